@@ -1,7 +1,6 @@
 // The history of a run, as facts: what devices did and saw, and what was tapped at nodes. All that invariants read.
 //
 // D facts speak of devices only, so the same judges can read the history of real processes. T facts are taps at nodes.
-// Over 400 lines because all facts stand here.
 // A device is named by its number in the run, which outlives its device ids. Message texts are unique in a run, so a
 // text names its message. Over 400 lines because every fact stands here once.
 #pragma once

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 
+#include "core/base/check.h"
 #include "core/base/hash_index.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -52,6 +53,10 @@ class BucketTable {
     return *young_.find(key);
   }
   [[nodiscard]] std::uint64_t size() const { return young_.size() + old_.size(); }
+  void check_invariants() const {
+    CHASQUI_ASSERT(young_.size() <= half_, "a full half becomes the old one");
+    CHASQUI_ASSERT(old_.empty() || old_.size() == half_, "no bucket is forgotten while there is room");
+  }
 
  private:
   std::uint64_t half_;

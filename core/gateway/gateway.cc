@@ -1,4 +1,4 @@
-// Over 400 lines because what a session is let in with, answered and told share one table of sessions.
+// Lets sessions in, answers them, and tells them what happens. Over 400 lines because all three share one table.
 #include "core/gateway/gateway.h"
 
 #include <algorithm>
@@ -83,6 +83,7 @@ void Gateway::opened(Now now, const SessionOpened& input, Outputs& out) {
 
 // Who has begun is let finish, or on a slow line nobody ever would; whoever had time enough for a Hello makes room.
 void Gateway::make_room(Now now, SessionId newest, Outputs& out) {
+  CHASQUI_ASSERT(!not_logged_in_.empty(), "room is made among sessions without Hello");
   const auto [opened_at, oldest] = *not_logged_in_.begin();
   if (opened_at + hello_takes + hello_takes <= now.mono) {
     CHASQUI_MARK("half_open_closed");
@@ -104,15 +105,18 @@ void Gateway::forget(SessionId id) {
     not_logged_in_.erase({session->opened_at, id});
   } else if (std::vector<SessionId>* of_user = by_user_.find(session->user)) {
     std::erase(*of_user, id);
-    if (of_user->empty()) by_user_.erase(session->user);
+    if (of_user->empty() && !CHASQUI_CANARY("users_never_forgotten")) by_user_.erase(session->user);
     const ShardId shard = shard_of(session->user, shards_);
     const auto of_shard = by_shard_.find(shard);
+    CHASQUI_ASSERT(of_shard != by_shard_.end(), "a registered session is listed under its shard");
     of_shard->second.erase(id);
     if (of_shard->second.empty()) by_shard_.erase(of_shard);
     gone_.push_back({shard, id});
   }
   if (session->behind) behind_.erase({session->progress_at, id});
   if (session->recount_due) recounts_.erase({*session->recount_due, id});
+  CHASQUI_ASSERT(missed_ >= session->missed.size() + session->recounted.size(),
+                 "the heads kept for a session are counted");
   missed_ -= session->missed.size() + session->recounted.size();
   all_.erase(id);
   sessions_.erase(id);
@@ -471,6 +475,7 @@ void Gateway::writable(Now now, const SessionWritable& input, Outputs& out) {
 }
 
 void Gateway::tell_missed(Now now, Session& session, Outputs& out) {
+  CHASQUI_ASSERT(session.state == Session::State::Live, "heads follow the answer to Hello");
   while (!session.missed.empty() && !session.behind) {
     CHASQUI_MARK("head_told");
     const auto first = session.missed.begin();
@@ -608,6 +613,7 @@ void Gateway::ephemeral(Now now, const std::vector<SessionId>& sessions, const c
 void Gateway::wants_to_watch(SessionId id, const std::vector<UserId>& users) {
   Session* session = find(id);
   if (session == nullptr) return;
+  CHASQUI_ASSERT(std::ranges::is_sorted(users), "the users to watch come in order");
   std::vector<UserId> still;
   std::set_intersection(users.begin(), users.end(), session->watched.begin(), session->watched.end(),
                         std::back_inserter(still));

@@ -137,6 +137,8 @@ class Gateway {
     std::uint64_t rate_entries_most = 0;
   };
   [[nodiscard]] Sizes sizes() const;  // looks at every session
+  void check_invariants() const;      // likewise
+  void check_counts() const;          // the part of it that takes constant time
 
  private:
   Session* find(SessionId session);
@@ -154,27 +156,28 @@ class Gateway {
   void settle(Session& session, Outputs& out);  // one request less is unanswered
   void bad_frame(SessionId session, std::string_view message, Outputs& out);
   void forget(SessionId session);
+  void check_registered(const Session& session) const;
 
   const Limits& limits_;
   const ShardCount shards_;
   HashIndex<SessionId, std::unique_ptr<Session>> sessions_;
   HashIndex<UserId, std::vector<SessionId>> by_user_;              // registered ones, by time of registration
   absl::btree_map<ShardId, absl::btree_set<SessionId>> by_shard_;  // the same
-  std::vector<Gone> gone_;
+  std::vector<Gone> gone_;                                         // until take_gone(), which each step calls
   absl::btree_set<std::pair<MonoTime, SessionId>> not_logged_in_;  // by opening
   absl::btree_set<std::pair<MonoTime, SessionId>> behind_;         // by last progress
   absl::btree_set<std::pair<MonoTime, SessionId>> leaving_;        // when a drained session is closed
   absl::btree_set<std::pair<MonoTime, SessionId>> recounts_;       // when what is unread is told
-  absl::btree_set<SessionId> all_;
-  std::uint64_t missed_ = 0;  // heads kept for all sessions
+  absl::btree_set<SessionId> all_;                                 // the keys of sessions_, in order
+  std::uint64_t missed_ = 0;                                       // heads kept for all sessions
   Bucket hellos_;
   Turns hello_turns_;  // of those who were not let in
   BucketTable<Address> connections_;
   BucketTable<UserId> look_ups_;
   BucketTable<UserId> group_creations_;
   Latencies delivered_;
-  std::uint64_t pushes_ = 0;
-  bool draining_ = false;
+  std::uint64_t pushes_ = 0;      // events so far: each 16th is timed
+  bool draining_ = false;         // the node is to stop; never taken back
   bool leaving_is_told_ = false;  // to those in leaving_
 };
 

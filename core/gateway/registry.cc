@@ -23,6 +23,7 @@ void SessionSum::add(SessionId session) {
   hash += mixed(session.value());
 }
 void SessionSum::remove(SessionId session) {
+  CHASQUI_ASSERT(count > 0, "only a session that was added is removed");
   --count;
   hash -= mixed(session.value());
 }
@@ -62,6 +63,7 @@ void Registry::take_out(const Registered& entry) {
   Node& at = nodes_[node];
   at.sessions.erase(session);
   at.sum.remove(session);
+  CHASQUI_ASSERT(size_ > 0, "a registered session is counted");
   --size_;
 }
 
@@ -161,6 +163,7 @@ void Registry::device_gone(UserId user, DeviceId device) {
 bool Registry::check_end(UserId user, NodeId node, std::uint64_t ask) {
   const auto it = checks_.find({user, {node, ask}});
   if (it == checks_.end()) return true;
+  CHASQUI_ASSERT(it->second.under_way > 0, "a check that has ended is forgotten");
   const bool is_void = it->second.is_void;
   if (--it->second.under_way == 0) checks_.erase(it);
   return is_void;

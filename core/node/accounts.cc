@@ -236,6 +236,7 @@ UserId Accounts::draw_user(std::string_view handle) {
 }
 
 void Accounts::propose_account(Now now, CallId id, Call& call, std::string credential, Outputs& out) {
+  CHASQUI_ASSERT(secret_hash_of(call.body) != nullptr, "an account begins with a device");
   log::Command command;
   log::CreateAccount& create = *command.mutable_create_account();
   create.set_handle(call.handle);
@@ -285,6 +286,7 @@ Rate Accounts::failure_rate() const {
 }
 
 void Accounts::propose_device(Now now, CallId id, Call& call, Outputs& out) {
+  CHASQUI_ASSERT(call.user, "a device is added to an account that was found");
   log::Command command;
   log::AddDevice& add = *command.mutable_add_device();
   add.set_user(call.user.value());
@@ -301,6 +303,8 @@ void Accounts::answer_proven(CallId id, const Call& call, Outputs& out) {
 }
 
 void Accounts::change_password(Now now, CallId id, const Call& call, std::string credential, Outputs& out) {
+  CHASQUI_ASSERT(call.is_proven, "only the old password sets a new one");
+  CHASQUI_ASSERT(!credential.empty(), "which was hashed");
   log::Command command;
   log::SetCredential& change = *command.mutable_set_credential();
   change.set_user(call.user.value());
@@ -310,9 +314,17 @@ void Accounts::change_password(Now now, CallId id, const Call& call, std::string
 }
 
 void Accounts::delete_account(Now now, CallId id, const Call& call, Outputs& out) {
+  CHASQUI_ASSERT(call.is_proven, "only its password ends an account");
   log::Command command;
   command.mutable_delete_account()->set_user(call.user.value());
   ask(now, id, router().of_user(call.user).shard, std::move(command), out);
+}
+
+void Accounts::check_invariants() const {
+  CHASQUI_ASSERT(calls_.size() <= node_.limits().calls_max, "one more call is refused");
+  registrations_.check_invariants();
+  logins_.check_invariants();
+  login_failures_.check_invariants();
 }
 
 }  // namespace chasqui

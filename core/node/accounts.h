@@ -30,6 +30,7 @@ class Accounts {
   [[nodiscard]] std::size_t rate_entries_most() const {
     return std::max({registrations_.size(), logins_.size(), login_failures_.size()});
   }
+  void check_invariants() const;
 
  private:
   struct Call {

@@ -7,17 +7,12 @@
 #include "core/base/points.h"
 #include "core/node.h"
 #include "core/node/peer_outbox.h"
+#include "core/node/requests/requests.h"
 #include "core/node/sessions.h"
 #include "core/node/shards.h"
 
 namespace chasqui {
 namespace {
-
-bool is_command(const client::ClientFrame& frame) {
-  return frame.has_send() || frame.has_renew_device() || frame.has_logout() || frame.has_hide() ||
-         frame.has_set_privacy() || frame.has_set_profile() || frame.has_set_gate() || frame.has_name_device() ||
-         frame.has_end_device() || frame.has_add_device();
-}
 
 gateway::Refusal refusal_of(const client::Error& error) {
   return {error.code(),           error.message(),         error.retry_after_ms(), OutboxSeq(error.next_outbox_seq()),
@@ -47,7 +42,7 @@ void put(const ShardRequest& request, peer::Ask& ask) {
   ask.set_frame(request.frame.SerializeAsString());
 }
 
-// As Node::Impl::take_ask() (serving.cc) reads it.
+// As Node::Impl::take() (serving.cc) reads it.
 void put(const AskedOfShard& wants, peer::Ask& ask) {
   if (const auto* query = std::get_if<peer::GateQuery>(&wants)) {
     *ask.mutable_gates() = *query;
@@ -249,14 +244,17 @@ void ShardAsks::expire(Now now, Outputs& out) {
 
 void ShardAsks::check_invariants() const {
   asks_.check_invariants();
+  std::size_t parts = 0;
   for (const auto& [id, whole] : wholes_) {
+    parts += whole.parts;
+    CHASQUI_ASSERT(whole.answer.has_marks() || whole.answer.has_presences(), "no other answers are put together");
     CHASQUI_ASSERT(id.second > 0 && id.second <= last_whole_, "a question over several shards has a number");
     CHASQUI_ASSERT(whole.parts > 0, "and is answered with its last part");
   }
+  CHASQUI_ASSERT(parts <= asks_.size(), "each part that is waited for is an ask with a deadline");
 }
 
-// ------------------------------------------------------------------------------------------------------- what comes
-// back
+// ------------------------------------------------------------------------------------------------- what comes back
 
 void ShardAsks::respond(Now now, const Asker& asker, Outcome what, Outputs& out) {
   if (asker.node == config_.node) return outcome(now, asker.ask, std::move(what), out);
@@ -324,7 +322,7 @@ void ShardAsks::session_outcome(Now now, std::uint64_t id, SessionAsk& ask, Outc
   if (auto* refusal = std::get_if<gateway::Refusal>(&what)) {
     if (request->frame.has_logout() || request->frame.has_renew_device()) gateway_.stays(request->session);
     // A reader is not told that its question "may be stored".
-    if (refusal->code == client::ABORTED && !is_command(request->frame)) {
+    if (refusal->code == client::ABORTED && !requests::stores(request->frame)) {
       refusal->code = client::UNAVAILABLE;
       refusal->message = "this shard has no leader just now: try again";
     }
@@ -356,6 +354,7 @@ void ShardAsks::part_outcome(Now now, const WholeId& id, Outcome& what, Outputs&
   if (found == wholes_.end()) return;
   const SessionId session = id.first;
   Whole* whole = &found->second;
+  CHASQUI_ASSERT(whole->parts > 0, "each part is answered once");
   --whole->parts;
   if (const auto* frame = std::get_if<client::ServerFrame>(&what)) {
     if (whole->answer.has_marks()) whole->answer.mutable_marks()->MergeFrom(frame->marks());

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/bounds.h"
+#include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/points.h"
 #include "core/node.h"
@@ -136,6 +137,7 @@ void Ephemeral::take(Now now, const peer::EphemeralBatch& batch, Outputs& out) {
 
 void Ephemeral::tell_here(Now now, const std::vector<SessionId>& sessions, const client::ServerFrame& frame,
                           Outputs& out) {
+  CHASQUI_ASSERT(frame.has_presences() || frame.has_typing(), "nothing else is told to who only watches");
   if (frame.has_presences()) asks_.told(sessions, frame.presences());
   gateway_.ephemeral(now, sessions, frame, out);
 }
@@ -300,6 +302,11 @@ void Ephemeral::tell_watchers(Now now, const std::vector<gateway::Watcher>& watc
     for (const SessionId session : sessions) item.add_sessions(session.value());
     item.set_frame(frame.SerializeAsString());
   }
+}
+
+void Ephemeral::check_invariants(const Shard& shard) {
+  shard.leading->watchers.check_invariants();
+  CHASQUI_ASSERT(shard.leading->last_seen.size() <= gateway::LastSeen::users_max, "who went first is forgotten");
 }
 
 }  // namespace chasqui

@@ -42,6 +42,8 @@ class Ephemeral {
   // At the leader of a group in which somebody writes.
   void tell_group_typing(Now now, Shard& shard, UserId user, const peer::TypingInGroup& typing, Outputs& out);
 
+  static void check_invariants(const Shard& shard);  // one that is led here
+
  private:
   void ask_watched(Now now, const gateway::Request& request, const std::vector<UserId>& blocked, Outputs& out);
   void see_off(Now now, Shard& shard);

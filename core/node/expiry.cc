@@ -112,4 +112,9 @@ MonoTime Expiry::next_deadline(const Shard& shard, Now now) {
                   shard.leading->unnamed_blobs.next_deadline(now, log_time));
 }
 
+void Expiry::check_invariants(const Shard& shard) {
+  shard.leading->expiry.check_invariants();
+  shard.leading->unnamed_blobs.check_invariants();
+}
+
 }  // namespace chasqui

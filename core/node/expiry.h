@@ -20,6 +20,7 @@ class Expiry {
   void propose_due(Shard& shard, Now now);
   void read_due(Shard& shard, Now now, Outputs& out);
   [[nodiscard]] static MonoTime next_deadline(const Shard& shard, Now now);
+  static void check_invariants(const Shard& shard);  // one that is led here
 
  private:
   template <class Row>

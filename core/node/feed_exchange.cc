@@ -128,6 +128,7 @@ void FeedExchange::move(Now now, Outputs& out) {
     std::vector<peer::NotifyBatch> batches;
     source.leading->feed.take_batches(now, batches);
     for (peer::NotifyBatch& batch : batches) {
+      CHASQUI_ASSERT(batch.from_shard() == id.value(), "a feed speaks for its own shard (R8)");
       const router::Route route = router_.of(ShardId(batch.to_shard()));
       if (route.here) {
         if (CHASQUI_CANARY("linger_lost")) {
@@ -257,6 +258,7 @@ void FeedExchange::propose_parking(Shard& shard, Now now) {
         if (shard.led()) shard.leading->feed.park_refused(then);
         return;
       }
+      CHASQUI_ASSERT(shard.led(), "only a leader hears what was applied");
       shard.leading->feed.park_applied(parked);
       out.push_back(Note{NoteKind::FeedParked, shard.id, {}, static_cast<std::uint64_t>(parked.marks_size()), 0});
     };
@@ -271,11 +273,26 @@ void FeedExchange::propose_parking(Shard& shard, Now now) {
       if (shard.led()) shard.leading->feed.unpark_refused(then);
       return;
     }
+    CHASQUI_ASSERT(shard.led(), "only a leader hears what was applied");
     shard.leading->feed.unpark_applied();
     out.push_back(Note{NoteKind::FeedUnparked, shard.id, {}, count, 0});
   };
   if (node_.enqueue(shard, unpark, std::move(proposer), now, MonoTime::never(), false))
     shard.leading->feed.unpark_refused(now);
+}
+
+void FeedExchange::check_invariants() const {
+  for (const ShardId id : feeding_) CHASQUI_ASSERT(shards_.find(id) != nullptr, "only shards that are here send");
+  CHASQUI_ASSERT(led_anew_.empty() || led_anew_.rbegin()->value() < shards_.count(), "leaders are of known shards");
+}
+
+void FeedExchange::check_invariants(const Shard& shard) {
+  const Leading& leading = *shard.leading;
+  leading.feed.check_invariants();
+  leading.notify.check_invariants();
+  CHASQUI_ASSERT(leading.feed.committed() <= RaftIndex(shard.machine.numbers().feed_cursor()),
+                 "the feed's cursor is moved by the log");
+  CHASQUI_ASSERT(!leading.cursor_proposed || leading.cursor_due == MonoTime::never(), "by one command at a time");
 }
 
 }  // namespace chasqui

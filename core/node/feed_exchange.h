@@ -42,6 +42,9 @@ class FeedExchange {
   void take(Now now, NodeId from, const peer::NotifyBatch& batch, Outputs& out);
   void take(Now now, const peer::NotifyAck& ack);
 
+  void check_invariants() const;
+  static void check_invariants(const Shard& shard);  // one that is led here
+
  private:
   void take(Shard& destination, const peer::NotifyBatch& batch, NodeId from, Now now, Outputs& out);
   void acknowledge(const fanout::BatchName& name, Now now);

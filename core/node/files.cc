@@ -195,6 +195,7 @@ void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask
 
 // The node of who asked last has it, and so do those that have said so.
 void Files::offer(const Key& key, const Gathered& blob, NodeId at, Outputs& out) {
+  CHASQUI_ASSERT(!blob.askers.empty(), "who brings a file has its bytes");
   peer::BlobOffer offer;
   offer.set_shard(static_cast<std::uint32_t>(std::get<ShardId>(key).value()));
   offer.set_hash(std::get<std::string>(key));
@@ -222,6 +223,7 @@ void Files::held(Now now, NodeId by, const peer::BlobHeld& blob, Outputs& out) {
 
 void Files::propose(Now now, Shard& shard, const Key& key, Outputs& out) {
   Gathered& blob = gathered_.at(key);
+  CHASQUI_ASSERT(!blob.is_proposed, "one command says that a file is stored");
   blob.is_proposed = true;
   log::Command command;
   log::StoreBlob& store = *command.mutable_store_blob();
@@ -336,7 +338,13 @@ void Files::check_invariants() const {
   CHASQUI_ASSERT(wanted_.size() <= wanted_max, "the others are offered again");
   for (const auto& [key, blob] : gathered_) {
     CHASQUI_ASSERT(shards_.led(std::get<ShardId>(key)) != nullptr, "a leader asks who holds a file");
+    CHASQUI_ASSERT(std::get<std::string>(key).size() == bounds::digest_bytes, "a file is named by its hash");
     CHASQUI_ASSERT(!blob.askers.empty() && blob.askers.size() <= askers_max, "since somebody brings it");
+  }
+  uploads_.check_invariants();
+  conversations_.check_invariants();
+  for (const auto& [shard, leader] : all_asked_by_) {
+    CHASQUI_ASSERT(shards_.find(shard) != nullptr, "files are compared with rows that are here");
   }
   for (const auto& [hash, leaders] : wanted_) CHASQUI_ASSERT(!leaders.empty(), "and who wants it here is told");
 }

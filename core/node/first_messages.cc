@@ -75,6 +75,7 @@ void Sends::send_gated(Now now, Shard& shard, log::Command command, Sent sent, M
 }
 
 Gated::Send Sends::take_first(Leading& leading, Gated& gated) {
+  CHASQUI_ASSERT(!gated.sends.empty() && leading.gated_waiting > 0, "a message waits, and is counted");
   Gated::Send send = std::move(gated.sends.front());
   gated.sends.pop_front();
   --leading.gated_waiting;
@@ -128,6 +129,7 @@ void Sends::first_applied(Shard& shard, const Gated::Key& key) {
 // many shards; who writes to somebody, once it is known that it is a stranger.
 void Sends::ask_gates(Now now, Shard& shard, const Gated::Key& key, Outputs& out) {
   Gated& gated = shard.leading->gated[key];
+  CHASQUI_ASSERT(gated.round == 0 && !gated.sends.empty(), "one round at a time, about a message that waits");
   gated.round = ++last_gate_round_;
   gated.is_charged = false;
   const auto& [conversation, sender] = key;
@@ -142,6 +144,7 @@ void Sends::ask_gates(Now now, Shard& shard, const Gated::Key& key, Outputs& out
 
 void Sends::charge(Now now, Shard& shard, const Gated::Key& key, peer::GateQuery query, Outputs& out) {
   Gated& gated = shard.leading->gated[key];
+  CHASQUI_ASSERT(!gated.is_charged, "a message counts once against its sender's rate");
   gated.is_charged = true;
   gated.asked = 1;
   query.set_who(key.second.value());
@@ -155,6 +158,7 @@ void Sends::ask_users(Now now, Shard& shard, const Gated::Key& key, const std::v
     query.set_who(key.second.value());
     query.add_users(user.value());
   }
+  CHASQUI_ASSERT(!queries.empty(), "a round without a question would never end");
   shard.leading->gated[key].asked = queries.size();
   for (auto& [id, query] : queries) ask_shard(now, shard, key, id, std::move(query), out);
 }
@@ -190,6 +194,7 @@ void Sends::gates_answered(Now now, Shard& shard, const Gated::Key& key, std::ui
     return fail_gated(now, shard, key, refusal, out);
   }
   for (std::size_t i = 0; i < users.size(); ++i) gated.answers[users[i]] = told->answers(static_cast<int>(i));
+  CHASQUI_ASSERT(gated.asked > 0, "each shard answers a round once");
   if (--gated.asked > 0) return;
   if (key.first.is_group()) return group_answered(now, shard, key, out);
   direct_answered(now, shard, key, out);
@@ -241,11 +246,31 @@ void Sends::fail_gated(Now now, Shard& shard, const Gated::Key& key, const Outco
   if (found == shard.leading->gated.end()) return;
   std::deque<Gated::Send> sends;
   sends.swap(found->second.sends);
+  CHASQUI_ASSERT(shard.leading->gated_waiting >= sends.size(), "messages that wait are counted");
   shard.leading->gated_waiting -= sends.size();
   found->second.round = 0;
   found->second.answers.clear();
   if (found->second.in_flight == 0) shard.leading->gated.erase(found);
   for (Gated::Send& send : sends) Proposals::tell(sender_of(shard, std::move(send.sent)), what, now, out);
+}
+
+// Of each sender and conversation the first message that waits is being asked about.
+void Sends::check_invariants(const Shard& shard) const {
+  const Leading& leading = *shard.leading;
+  sends_.check_invariants();
+  std::size_t waiting = 0;
+  for (const auto& [key, gated] : leading.gated) {
+    waiting += gated.sends.size();
+    CHASQUI_ASSERT(!gated.sends.empty() || gated.in_flight > 0, "a sender with nothing under way is forgotten");
+    CHASQUI_ASSERT(gated.sends.empty() == (gated.round == 0), "messages wait only while a shard is asked");
+    CHASQUI_ASSERT(gated.round <= last_gate_round_, "rounds are numbered by this node");
+    CHASQUI_ASSERT(gated.round == 0 || gated.asked > 0, "a round ends with its last answer");
+    CHASQUI_ASSERT(gated.round > 0 || gated.answers.empty(), "answers are of the round under way");
+    CHASQUI_ASSERT((gated.in_flight > 0) == gated.known.has_value(), "a gate is remembered until the log has it");
+    CHASQUI_ASSERT(!gated.known || !key.first.is_group(), "a group has no gate");
+  }
+  CHASQUI_ASSERT(waiting == leading.gated_waiting, "messages that wait are counted");
+  CHASQUI_ASSERT(waiting <= node_.limits().shard_waiting_commands_max, "one more is refused");
 }
 
 }  // namespace chasqui

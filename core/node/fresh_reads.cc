@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/node/proposals.h"
 #include "core/node/service.h"
@@ -32,6 +33,7 @@ void FreshReads::wait(Now now, Shard& shard, const Asker& asker, std::function<v
   if (shard.leading->unfresh.size() >= node_.limits().shard_waiting_commands_max) {
     return node_.refuse(now, asker, client::UNAVAILABLE, too_many_reads, out, 500);
   }
+  CHASQUI_ASSERT(!shard.leading->is_fresh, "a read that has waited does not wait again");
   CHASQUI_MARK("read_unfresh");
   shard.leading->unfresh.push_back({asker, std::move(again)});
   shards_.touch(shard.id);
@@ -71,6 +73,16 @@ void FreshReads::serve(Now now, Shard& shard, Outputs& out) {
   leading.is_fresh = true;
   for (const Unfresh& read : waiting) read.again(now, out);
   leading.is_fresh = false;
+}
+
+void FreshReads::check_invariants(const Shard& shard) const {
+  const Leading& leading = *shard.leading;
+  CHASQUI_ASSERT(leading.unfresh.size() <= node_.limits().shard_waiting_commands_max, "one more read is refused");
+  CHASQUI_ASSERT(!leading.is_fresh, "reads are fresh by a barrier only while they are served");
+  if (!leading.barrier) return;
+  CHASQUI_ASSERT(leading.barrier_covers > 0, "a barrier is proposed for the sake of a read");
+  CHASQUI_ASSERT(leading.barrier_covers <= leading.unfresh.size(), "the reads that it covers still wait");
+  CHASQUI_ASSERT(leading.barrier <= shard.replica.last_index(), "it is in the log");
 }
 
 }  // namespace chasqui

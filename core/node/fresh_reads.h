@@ -22,6 +22,7 @@ class FreshReads {
   // Calls `again` when it is, or sends the asker elsewhere.
   void wait(Now now, Shard& shard, const Asker& asker, std::function<void(Now, Outputs&)> again, Outputs& out);
   void serve(Now now, Shard& shard, Outputs& out);  // what waits, if it may be answered now
+  void check_invariants(const Shard& shard) const;  // one that is led here
 
  private:
   Shards& shards_;

@@ -28,6 +28,10 @@ class Gates {
   [[nodiscard]] bool is_stance(const log::Command& command, ShardId shard, NodeId from) const;
 
   [[nodiscard]] std::size_t rate_entries_most() const { return std::max(first_messages_.size(), adds_.size()); }
+  void check_invariants() const {
+    first_messages_.check_invariants();
+    adds_.check_invariants();
+  }
 
  private:
   // False: he is over it, and that was answered.

@@ -107,7 +107,10 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void apply(Shard& shard, const replica::Committed& entry, Now now, Outputs& out);
   void consequences(Shard& shard, RaftIndex index, shard::Applied& applied, Now now, Outputs& out);
 
-  void check_invariants(const absl::btree_set<ShardId>& concerned);  // invariants.cc
+  // invariants.cc
+  void check_invariants(const absl::btree_set<ShardId>& concerned) const;
+  void check_led(const Shard& shard) const;
+  void check_counts() const;
 
   // requests.cc
   void request(Now now, gateway::Request& request, Outputs& out);
@@ -159,14 +162,14 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
 
   // The loop's own.
   bool started_ = false;
-  MonoTime now_;                       // of the last step
-  std::vector<AppliedEntry> applied_;  // in it
-  MonoTime applied_at_;                // when something was applied last,
-  std::size_t applied_then_ = 0;       // and how many commands at that moment
-  absl::btree_set<std::pair<MonoTime, ShardId>> timers_;
-  MonoTime beat_due_ = MonoTime::never();
-  std::uint64_t beats_ = 0;
-  std::uint64_t steps_ = 0;  // of which the invariants were looked at
+  MonoTime now_;                                          // of the last step
+  std::vector<AppliedEntry> applied_;                     // in it
+  MonoTime applied_at_;                                   // when something was applied last,
+  std::size_t applied_then_ = 0;                          // and how many commands at that moment
+  absl::btree_set<std::pair<MonoTime, ShardId>> timers_;  // each Shard::timer that is not never()
+  MonoTime beat_due_ = MonoTime::never();                 // never: this node stands alone
+  std::uint64_t beats_ = 0;                               // since the start
+  std::uint64_t steps_ = 0;                               // since the start
 
   // In an order in which each is made of earlier ones, but for references.
   NodeStores stores_;

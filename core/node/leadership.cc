@@ -53,7 +53,7 @@ void Leadership::step_begins(MonoTime now, bool stood_still) {
 void Leadership::unreachable(Now now, NodeId node) {
   reachable_.erase(node);
   clock_ahead_ms_.erase(node);
-  reaches_.erase(node);
+  if (!CHASQUI_CANARY("lost_peer_still_reaches")) reaches_.erase(node);
   peer_lost_at_ = now.mono;
 }
 
@@ -123,8 +123,7 @@ void Leadership::judge_disk(Now now, Outputs& out) {
   balance(now, out);
 }
 
-// -------------------------------------------------------------------------------------------------- shards that it
-// leads
+// ------------------------------------------------------------------------------------------- shards that it leads
 
 void Leadership::leads(Now now, Shard& shard) {
   const bool lost = shard.given_at && now.mono - *shard.given_at < lost_soon;
@@ -214,9 +213,17 @@ void Leadership::hand_over(Now now, Shard& shard, Outputs& out) {
 
 void Leadership::check_invariants() const {
   CHASQUI_ASSERT(!reachable_.contains(config_.node), "a node is no peer of its own");
+  CHASQUI_ASSERT(!clock_ahead_ms_.contains(config_.node), "its own clock counts once in the median (R7)");
+  CHASQUI_ASSERT(clock_ahead_ms_.size() == reaches_.size(), "what a peer has said is forgotten as a whole");
+  CHASQUI_ASSERT(disk_slow_until_ <= now_ + disk_slow_rest, "a disk that is quick again leads again");
   CHASQUI_ASSERT(is_alone() || reached() <= config_.members.size(), "nobody else is reached than the cluster's nodes");
   for (const Shard* shard : shards_.held()) {
-    CHASQUI_ASSERT(!shard->led() || shard->leading->handing_to != config_.node, "a leadership is handed to another");
+    CHASQUI_ASSERT(shard->balance_wait <= balance_after_most, "a shard goes home within a minute");
+    CHASQUI_ASSERT(!shard->given_at || *shard->given_at <= now_, "it was given away in the past");
+    CHASQUI_ASSERT(shard->announced.node != config_.node, "a leader is deposed by another");
+    if (!shard->led() || !shard->leading->handing_to) continue;
+    CHASQUI_ASSERT(shard->leading->handing_to != config_.node, "a leadership is handed to another");
+    CHASQUI_ASSERT(shard->leading->handing_until <= now_ + handing_most_at_end, "proposals wait for that only briefly");
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/meta/placement.h"
 #include "core/node.h"
@@ -50,6 +51,11 @@ void Membership::move(Now now, Outputs& out) {
     proposals_.take(*shard, outputs, out);
     shards_.touch(shard->id);
   }
+}
+
+void Membership::check_invariants(const Shard& shard) const {
+  CHASQUI_ASSERT(node_of(shard.replica.self()) == config_.node, "a replica keeps the number of its node");
+  CHASQUI_ASSERT(!shard.leading->with_all_files.contains(config_.node), "a leader asks others for their files");
 }
 
 }  // namespace chasqui

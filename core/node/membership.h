@@ -27,7 +27,8 @@ class Membership {
 
   // At the start, and whenever a node has another store: who may speak to these replicas, and whom they need not try.
   void introduce();
-  void move(Now now, Outputs& out);  // each second
+  void move(Now now, Outputs& out);                 // each second
+  void check_invariants(const Shard& shard) const;  // one that is led here
 
  private:
   const NodeConfig& config_;

@@ -1,4 +1,5 @@
 #include "core/node/peer_outbox.h"
+#include "core/base/check.h"
 
 namespace chasqui {
 namespace {
@@ -68,6 +69,18 @@ void PeerOutbox::flush_tells(NodeId to, ShardId shard, peer::Tells& tells, const
     part.add_tells()->Swap(&tell);
   }
   leave();
+}
+
+void PeerOutbox::check_invariants(NodeId self) const {
+  for (const auto& [node, peer] : peers_) {
+    CHASQUI_ASSERT(node != self || peer.asks.asks().empty(), "a leader at this node is asked by a call");
+    CHASQUI_ASSERT(node != self || (peer.answers.answers().empty() && peer.tells.empty()), "and answers by one");
+    for (const auto& [shard, tells] : peer.tells)
+      CHASQUI_ASSERT(!tells.tells().empty(), "no number is spent on nothing");
+    for (const peer::RaftMessage& message : peer.raft.messages()) {
+      CHASQUI_ASSERT(node_of(ReplicaId(message.from())) == self, "a node speaks for its own replicas");
+    }
+  }
 }
 
 }  // namespace chasqui

@@ -33,6 +33,7 @@ class PeerOutbox {
   // `stamp`: the number of the next Tells of a shard to that node; nullopt: it is not led here any more.
   using Stamp = std::function<std::optional<gateway::Registry::Stamp>(ShardId, NodeId)>;
   void flush(const Stamp& stamp, Outputs& out);
+  void check_invariants(NodeId self) const;  // before flush()
 
  private:
   static void flush_tells(NodeId to, ShardId shard, peer::Tells& tells, const Stamp& stamp, Outputs& out);

@@ -89,6 +89,7 @@ void Proposals::propose(Shard& shard, Now now, Outputs& out) {
 void Proposals::propose_entry(Shard& shard, Now now, Outputs& out) {
   Leading& leading = *shard.leading;
   const LogTime time = entry_time(shard, now);
+  CHASQUI_ASSERT(time.ms >= shard.machine.log_time().ms, "log time does not go back (R7)");
   InFlight entry;
   std::string payload = leading.batch.take_entry(time.ms, entry.proposers);
   entry.bytes = payload.size();
@@ -194,6 +195,7 @@ std::vector<Proposer> Proposals::proposers_of(Shard& shard, const replica::Commi
   std::vector<Proposer> proposers;
   while (shard.led() && !shard.leading->in_flight.empty() && shard.leading->in_flight.front().index <= entry.index) {
     InFlight& front = shard.leading->in_flight.front();
+    CHASQUI_ASSERT(bytes_in_flight_ >= front.bytes, "an entry in flight is counted");
     bytes_in_flight_ -= front.bytes;
     if (front.index == entry.index && front.term == entry.term) {
       proposers = std::move(front.proposers);
@@ -207,6 +209,23 @@ std::vector<Proposer> Proposals::proposers_of(Shard& shard, const replica::Commi
 
 std::optional<MonoTime> Proposals::oldest_append() const {
   return appends_.empty() ? std::nullopt : std::optional(appends_.front().at);
+}
+
+void Proposals::check_invariants(const Shard& shard) const {
+  const Leading& leading = *shard.leading;
+  leading.batch.check_invariants();
+  CHASQUI_ASSERT(leading.in_flight.size() <= entries_ahead_most(), "further commands wait for the next entry");
+  CHASQUI_ASSERT(leading.proposed_at <= now_, "the last entry was proposed in the past");
+  RaftIndex below = shard.machine.applied_index();
+  MonoTime until;
+  for (const InFlight& entry : leading.in_flight) {
+    CHASQUI_ASSERT(entry.index > below, "entries are applied in their order, and then no longer in flight");
+    CHASQUI_ASSERT(entry.term == shard.replica.term(), "entries of a lost leadership go with it");
+    CHASQUI_ASSERT(entry.until >= until, "the oldest entry times out first");
+    below = entry.index;
+    until = entry.until;
+  }
+  CHASQUI_ASSERT(leading.in_flight.empty() || below <= shard.replica.last_index(), "what is proposed is in the log");
 }
 
 void Proposals::check_invariants() const {

@@ -72,6 +72,7 @@ class Proposals {
   [[nodiscard]] AppendId last_append() const { return last_append_; }
   [[nodiscard]] std::uint64_t bytes_in_flight() const { return bytes_in_flight_; }
   void check_invariants() const;
+  void check_invariants(const Shard& shard) const;  // one that is led here
 
   static void tell(const Proposer& proposer, const shard::Reply& reply, Now now, Outputs& out);
   static void tell(const Proposer& proposer, Outcome why_not, Now now, Outputs& out);

@@ -205,6 +205,7 @@ void Receipts::take(Now now, const peer::ReceiptItem& item, Outputs& out) {
 
 void Receipts::tell_due(Now now, Shard& shard, Outputs& out) {
   for (const fanout::GroupReceipts::Due& due : shard.leading->receipts.take(now, groups_per_step)) {
+    CHASQUI_ASSERT(!due.moved.empty(), "a group is due because a mark has moved");
     Seq above = due.moved.front().above;
     Seq to;
     for (const fanout::GroupReceipts::Moved& moved : due.moved) {
@@ -330,6 +331,11 @@ void Receipts::take(Now now, const peer::AckedFrame& acked, Outputs& out) {
   if (!frame.ParseFromString(acked.frame()) || !frame.has_acked()) return;
   const SessionId session(acked.session());
   if (gateway_.belongs(session, UserId(acked.user()))) gateway_.acked(now, session, acked.request_id(), frame, out);
+}
+
+void Receipts::check_invariants(const Shard& shard) {
+  shard.leading->marks.check_invariants();
+  shard.leading->receipts.check_invariants();
 }
 
 }  // namespace chasqui

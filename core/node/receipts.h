@@ -55,6 +55,8 @@ class Receipts {
   void take(Now now, const peer::ReceiptItem& item, Outputs& out);
   void take(Now now, const peer::AckedFrame& acked, Outputs& out);
 
+  static void check_invariants(const Shard& shard);  // one that is led here
+
  private:
   void tell_acked(Now now, UserId user, const fanout::AckOrigin& ack, client::ServerFrame& frame, Outputs& out);
   void tell(Now now, UserId to, const client::Receipt& receipt, Outputs& out);

@@ -6,8 +6,9 @@
 #include <optional>
 
 #include "absl/container/btree_map.h"
+#include "core/base/check.h"
 #include "core/base/now.h"
-#include "core/node/shard.h"
+#include "core/node/shards.h"
 
 namespace chasqui {
 
@@ -35,6 +36,10 @@ class Replay {
     return std::ranges::none_of(replaying_, [&](const auto& shard) {
       return shard.second.committed || now.mono < watched_since + leaderless_most;
     });
+  }
+  void check_invariants(const Shards& shards) const {
+    for (const auto& [id, start] : replaying_)
+      CHASQUI_ASSERT(shards.find(id) != nullptr, "only a log here is replayed");
   }
 
  private:

@@ -6,20 +6,9 @@
 #include "core/gateway/content.h"
 #include "core/node/answers.h"
 #include "core/node/impl.h"
+#include "core/node/requests/requests.h"
 
 namespace chasqui {
-namespace {
-
-// nullptr: it is about no conversation, or about several.
-const std::string* conversation_of(const client::ClientFrame& frame) {
-  if (frame.has_send()) return &frame.send().conversation();
-  if (frame.has_history()) return &frame.history().conversation();
-  if (frame.has_ack()) return &frame.ack().conversation();
-  if (frame.has_ask_receipts()) return &frame.ask_receipts().conversation();
-  return frame.has_describe_group() ? &frame.describe_group().conversation() : nullptr;
-}
-
-}  // namespace
 
 void Node::Impl::request(Now now, gateway::Request& in, Outputs& out) {
   const auto frame_case = in.frame.body_case();
@@ -51,7 +40,7 @@ std::optional<ShardId> Node::Impl::shard_of_request(Now now, gateway::Request& i
     gateway_.refuse(now, in.session, in.request_id, {code, std::move(message), 0, OutboxSeq()}, out);
     return std::nullopt;
   };
-  if (const std::string* named = conversation_of(in.frame)) {
+  if (const std::string* named = requests::conversation_of(in.frame)) {
     if (const auto conversation = ConversationId::parse(*named)) return router_.of_conversation(*conversation).shard;
     // An Ack has no answer of its own: what is not taken is not confirmed, and said again.
     if (in.frame.has_ack()) return std::nullopt;

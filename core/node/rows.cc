@@ -43,6 +43,7 @@ void Rows::write(Shard& shard) {
 }
 
 void Rows::take(Shard& shard, WriteBatch& batch) {
+  CHASQUI_ASSERT(unwritten_bytes_ >= shard.machine.unwritten_bytes(), "what the store lacks is counted");
   if (!CHASQUI_CANARY("rows_written_thrice")) unwritten_bytes_ -= shard.machine.unwritten_bytes();
   shard.machine.write_out(batch, limits_.overlay_bytes_max / shards_.held().size());
   if (CHASQUI_CANARY("applied_apart")) {
@@ -51,6 +52,7 @@ void Rows::take(Shard& shard, WriteBatch& batch) {
     batch.writes.pop_back();
     store_.write(numbers);
   }
+  CHASQUI_ASSERT(shard.machine.unwritten_bytes() == 0, "a shard's rows are written together (R6)");
   ahead_.erase(shard.id);
 }
 
@@ -68,6 +70,7 @@ bool Rows::read(std::vector<RangeRead> ranges, Continuation then, Outputs& out) 
     if (!shard || !ahead_.contains(*shard)) continue;
     if (shards_.at(*shard).machine.is_ahead_in(range.begin, range.end)) write(shards_.at(*shard));
   }
+  CHASQUI_ASSERT(then != nullptr, "somebody waits for each read");
   last_read_ = last_read_.next();
   reads_.insert(last_read_, std::move(then));
   out.push_back(Read{last_read_, std::move(ranges)});

@@ -29,6 +29,7 @@ class Sends {
   void send(Now now, Shard& shard, const RequestPtr& request, Outputs& out);
   // It is led here no more: whoever waits is sent elsewhere.
   void follows(ShardId shard, Leading& former, Now now, Outputs& out);
+  void check_invariants(const Shard& shard) const;  // one that is led here
 
  private:
   // The number that this device is to take next there: a lower one is a retry.

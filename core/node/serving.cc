@@ -10,11 +10,12 @@
 namespace chasqui {
 
 void Node::Impl::serve(Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
+  CHASQUI_ASSERT(shard.led(), "requests are served by a leader");
   switch (request->frame.body_case()) {
     case client::ClientFrame::kHello: return sessions_.hello(now, shard, request, out);
     case client::ClientFrame::kSend: return sends_.send(now, shard, request, out);
     case client::ClientFrame::kWatch: return ephemeral_.watch(now, shard, request, out);
-#define CHASQUI_REQUEST(kind, function) \
+#define CHASQUI_REQUEST(kind, function, effect, conversation) \
   case client::ClientFrame::kind: return requests::function(*this, now, shard, request, out);
       CHASQUI_REQUESTS(CHASQUI_REQUEST)
 #undef CHASQUI_REQUEST

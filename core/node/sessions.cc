@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/points.h"
 #include "core/gateway/frames_out.h"
@@ -25,6 +26,7 @@ constexpr std::size_t heads_per_read = 64;
 // ------------------------------------------------------------------------------------------------ the leader tells
 
 peer::Tell& Sessions::new_tell(Shard& shard, NodeId to, UserId user) {
+  CHASQUI_ASSERT(to != config_.node, "sessions at this node are told by a call");
   peer::Tell& tell = *peers_.to(to).tells[shard.id].add_tells();
   tell.set_user(user.value());
   return tell;
@@ -167,6 +169,7 @@ void Sessions::catch_up_all(Now now, Shard& shard, const CatchUpPtr& list,
 
 // One read less is under way for that list; after the last its node hears that this was all.
 void Sessions::all_told(Shard& shard, const CatchUpPtr& list) {
+  CHASQUI_ASSERT(list->reads > 0, "a list is done once");
   if (--list->reads > 0) return;
   if (list->node == config_.node) return list_done(shard.id, list->round);
   new_tell(shard, list->node, UserId()).set_all_told(list->round);
@@ -206,6 +209,7 @@ void Sessions::catch_up(Shard& shard, const CatchUpPtr& list, std::vector<peer::
 
 void Sessions::caught_up(Shard& shard, const CatchUpPtr& list, const std::vector<peer::RegisteredSession>& sessions,
                          ReadDone& done, Outputs& out) {
+  CHASQUI_ASSERT(done.results.size() == 3 * sessions.size(), "device, versions and account were read of each");
   const NodeId node = list->node;
   std::vector<Lacking> lacking;
   std::vector<peer::RegisteredSession> further;  // more has changed than one read holds

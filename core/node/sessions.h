@@ -71,12 +71,14 @@ class Sessions {
   void doubt(Now now, Outputs& out);
   [[nodiscard]] bool is_in_doubt(UserId user) const;
 
+  void check_invariants() const;
+
  private:
   // What the leader of a shard whose users have sessions here should know, and what it told.
   struct Told {
-    NodeId leader;
-    std::uint64_t round = 0;
-    std::uint64_t number = 0;
+    NodeId leader;                 // whose Tells count; 0: none is known
+    std::uint64_t round = 0;       // of the last whole list that it was sent; 0: none was
+    std::uint64_t number = 0;      // of its last Tells in that round: a gap begins a new round
     std::size_t catching_up = 0;   // lists of the round whose lacks the leader has not told yet
     bool was_catching_up = false;  // at the last renewal: a list that lasts from one to the next was lost
     bool is_in_doubt = false;      // this node stood still: these devices may be logged out, and it has not heard it
@@ -120,7 +122,7 @@ class Sessions {
   PeerOutbox& peers_;
   Service& node_;
   HashIndex<ShardId, Told> told_;  // shards of which sessions are or were here
-  std::uint64_t last_round_;
+  std::uint64_t last_round_;       // only grows
 };
 
 // That device was there. Once an hour is all that is kept. `touched_ms`: when it was last, as far as is known.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/container/btree_map.h"
+#include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/gateway/frames_out.h"
 #include "core/node.h"
@@ -116,6 +117,8 @@ void Sessions::register_again(Now now, const gateway::Gateway::OfShard& session,
 
 void Sessions::leave_list(Now now, const peer::Registration& list, Outputs& out) {
   const router::Route route = router_.of(ShardId(list.shard()));
+  CHASQUI_ASSERT(route.leader, "a list of sessions goes to a leader");
+  CHASQUI_ASSERT(!list.sessions().empty(), "a node without sessions sends none");
   ++told_[route.shard].catching_up;
   if (route.here) return take(now, config_.node, list, out);
   *peers_.to(route.leader).first.emplace_back().mutable_registration() = list;
@@ -214,6 +217,21 @@ void Sessions::list_done(ShardId shard, std::uint64_t round) {
 bool Sessions::is_whole(ShardId shard) const {
   const Told* told = told_.find(shard);
   return told == nullptr || told->catching_up == 0;
+}
+
+void Sessions::check_invariants() const {
+  CHASQUI_ASSERT(told_.size() <= shards_.count(), "sessions are registered with known shards");
+  for (const auto& [id, sessions] : gateway_.by_shard()) {
+    const Told* told = told_.find(id);
+    if (told == nullptr) continue;
+    CHASQUI_ASSERT(told->round <= last_round_, "rounds are numbered by this node");
+    CHASQUI_ASSERT(told->round == 0 || told->leader, "a round is with a leader");
+    const NodeId leader = router_.of(id).leader;
+    CHASQUI_ASSERT(!leader || leader == told->leader, "the leader that is asked is the one that is listened to");
+  }
+  for (const Shard* shard : shards_.held()) {
+    if (shard->led()) shard->leading->registry.check_invariants();
+  }
 }
 
 }  // namespace chasqui

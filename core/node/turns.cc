@@ -15,6 +15,7 @@ constexpr bool are_invariants_checked = true;
 #else
 constexpr bool are_invariants_checked = false;
 #endif
+constexpr std::uint64_t steps_between_counts = 1024;  // where they are not
 
 // So that a step stays under a millisecond; what is left is applied in the next one, which is due at once.
 constexpr std::size_t commands_per_step_max = 128;
@@ -61,7 +62,12 @@ void Node::Impl::settle(Now now, Outputs& out) {
     set_timer(shards_.at(id), now);
     if (!much_waits) replay_.applied(shards_.at(id));
   }
-  if (are_invariants_checked) check_invariants(seen);
+  ++steps_;
+  if (are_invariants_checked) {
+    check_invariants(seen);
+  } else if (steps_ % steps_between_counts == 0) {
+    check_counts();
+  }
 }
 
 void Node::Impl::pump(Shard& shard, Now now, Outputs& out) {
@@ -106,6 +112,7 @@ void Node::Impl::role(Shard& shard, Now now, Outputs& out) {
 }
 
 void Node::Impl::leads(Shard& shard, Now now, Outputs& out) {
+  CHASQUI_ASSERT(!shard.led(), "a leadership begins with nothing of an earlier one");
   const RaftIndex applied = shard.machine.applied_index();
   if (applied > RaftIndex(1)) CHASQUI_MARK("leads_after_replay");
   shard.leading = std::make_unique<Leading>(shard.id, config_.shards, config_.limits, shard.last_feed_batch);
@@ -119,6 +126,7 @@ void Node::Impl::leads(Shard& shard, Now now, Outputs& out) {
 
 void Node::Impl::follows(Shard& shard, Now now, Outputs& out) {
   const std::unique_ptr<Leading> former = std::move(shard.leading);
+  CHASQUI_ASSERT(former->feed.last_batch() >= shard.last_feed_batch, "no id of a batch is used twice");
   shard.last_feed_batch = former->feed.last_batch();
   if (router_.of(shard.id).here) router_.leads(shard.id, NodeId(), router_.term(shard.id));
   // Whoever waits is sent elsewhere.
@@ -159,6 +167,7 @@ void Node::Impl::apply(Shard& shard, const replica::Committed& entry, Now now, O
   if (CHASQUI_CANARY("local_clock")) said = otherwise = at_own_clock(bytes, now);
   const std::uint64_t unwritten = shard.machine.unwritten_bytes();
   shard::Applied applied = shard.machine.apply(entry.index, entry.term, is_command, said);
+  CHASQUI_ASSERT(shard.machine.applied_index() == entry.index, "applying cannot fail (R6)");
   rows_.changed(shard, unwritten, now);
   feature_level_.see(shard, out);
   applied_.push_back({shard.id, entry.index});

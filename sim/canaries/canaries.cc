@@ -1,4 +1,4 @@
-// Over 400 lines because each bug has its row, and they are read as one table.
+// The bugs that can be switched on, a row each. Over 400 lines because they are read as one table.
 #include "sim/canaries/canaries.h"
 
 namespace chasqui::sim {
@@ -44,7 +44,7 @@ constexpr Canary all_canaries[] = {
     {77, "block_at_leisure", "a block is said to be in force before the conversation knows", {14}, ""},
     {32, "token_cached", "a gateway trusts a token that is revoked", {19}, ""},
     {33, "payload_kept", "a deletion forgets the edits of its message", {20}, ""},
-    {35, "prevote_off", "a node that hears nobody calls elections", {22}, "cluster", true},
+    {35, "prevote_off", "a node that is cut off raises its term, and disturbs a live leader", {22}, "cluster", true},
     {36, "lost_wakeup", "next_deadline forgets one timer", {23}, ""},
     {39, "level_early", "the level is raised while a node runs a program that does not apply it", {29}, "cluster"},
     {40, "one_stale_byte", "a frame carries an uninitialised byte", {30}, ""},
@@ -396,6 +396,8 @@ constexpr Canary all_canaries[] = {
     {220, "mark_under_way_for_ever", "an index mark that is owed again stays among those under way", {28}, ""},
     {221, "place_never_left", "who was away and is told all takes the place of the next", {28}, "cluster"},
     {222, "part_wanted_for_ever", "a part of a state is read again while it is being read", {28}, "cluster"},
+    {223, "users_never_forgotten", "a gateway keeps an entry for each user who was ever there", {28}, ""},
+    {224, "lost_peer_still_reaches", "what a peer said of its links outlives the link to it", {28}, "cluster"},
 };
 }  // namespace
 

@@ -2,7 +2,7 @@
 //
 // Three exceptions. Who was no member of a group took no number, so a device that forgets the refusal (a crash, a
 // backup) sends it once more, and may be a member by then. And a restored phone that has not sent it yet, as far as it
-// knows, sends it under a new device id: what it is about may be there by then (seed 645 of three to five nodes). So
+// knows, sends it under a new device id: what it is about may be there by then. So
 // may a copy of a phone, which hears its own answer: refused is what every phone that has the message has heard to be
 // refused.
 #pragma once

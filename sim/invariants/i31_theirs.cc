@@ -1,4 +1,4 @@
-// Over 400 lines because each kind of frame has its rule here.
+// Who may be told what. Over 400 lines because each kind of frame has its rule here.
 #include "sim/invariants/i31_theirs.h"
 
 #include <algorithm>

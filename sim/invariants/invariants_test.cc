@@ -316,7 +316,7 @@ TEST(Invariant, i4_no_seq_is_skipped) {
   };
   accepts<Gapless>({given(2), given(1), given(1), given(3)});
   refuses<Gapless>({given(1), given(3)});
-  // No answer ever came, but the device has found its message in the history under its old id (seed 16 of 3..5 nodes).
+  // No answer ever came, but the device has found its message in the history under its old id.
   accepts<Gapless>(
       {given(1), given(3), AcceptedHeard{1, ConversationId::direct(UserId(1), UserId(2)), OutboxSeq(2), Seq(2), {1}}});
 }

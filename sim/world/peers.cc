@@ -238,8 +238,7 @@ void Peers::send(VirtualNode& node, Time at, PeerSend& send) {
   if (sender.open && !link.alive) return;                   // into the void
   if (!sender.open && plan_.knobs.peer_keeps == 0) return;  // nobody carries it
   // Small queues are a fault too: one below a single answer would never let that answer through. Nor, where something
-  // is always on its way, one below a piece of a stream, so each frame has room beside as much again (seed 1706 of
-  // three to five nodes: pieces of 14 KiB, a queue of 8).
+  // is always on its way, one below a piece of a stream, so each frame has room beside as much again.
   const std::uint64_t queue_kb = healed() ? healthy_queue_kb : plan_.knobs.peer_queue_kb;
   const std::uint64_t bytes_max = std::max<std::uint64_t>(queue_kb * 1024, 2 * send.bytes.size());
   (void)sender.out.push({node.index, other, std::move(send.bytes), course_.event()}, bytes_max);

@@ -1,35 +1,40 @@
-// The requests of sessions that their shard's leader answers with what Service has. One row each: the kind of frame,
-// and the function, in a file of this folder. What needs more of the node is in Node::Impl::serve
-// (core/node/serving.cc).
+// The requests of sessions that a shard's leader answers with what Service has. One row each: the kind of frame; its
+// function, in a file of this folder; whether it stores something; the conversation whose shard is asked (nullptr: the
+// user's own). What needs more of the node is in Node::Impl::request and Node::Impl::serve.
 #pragma once
 
 #include "core/node/service.h"
 
-#define CHASQUI_REQUESTS(X)         \
-  X(kSync, sync)                    \
-  X(kHistory, history)              \
-  X(kLookup, look_up)               \
-  X(kDescribeGroup, describe_group) \
-  X(kMarks, marks)                  \
-  X(kAskReceipts, receipts_of)      \
-  X(kRenewDevice, renew_device)     \
-  X(kLogout, log_out)               \
-  X(kHide, hide)                    \
-  X(kAskHidden, ask_hidden)         \
-  X(kSetPrivacy, set_privacy)       \
-  X(kSetProfile, set_profile)       \
-  X(kSetGate, set_gate)             \
-  X(kAskDevices, ask_devices)       \
-  X(kNameDevice, name_device)       \
-  X(kEndDevice, end_device)         \
-  X(kAddDevice, add_device)
+#define CHASQUI_REQUESTS(X)                                                        \
+  X(kSync, sync, Reads, nullptr)                                                   \
+  X(kHistory, history, Reads, &frame.history().conversation())                     \
+  X(kLookup, look_up, Reads, nullptr)                                              \
+  X(kDescribeGroup, describe_group, Reads, &frame.describe_group().conversation()) \
+  X(kMarks, marks, Reads, nullptr)                                                 \
+  X(kAskReceipts, receipts_of, Reads, &frame.ask_receipts().conversation())        \
+  X(kRenewDevice, renew_device, Stores, nullptr)                                   \
+  X(kLogout, log_out, Stores, nullptr)                                             \
+  X(kHide, hide, Stores, nullptr)                                                  \
+  X(kAskHidden, ask_hidden, Reads, nullptr)                                        \
+  X(kSetPrivacy, set_privacy, Stores, nullptr)                                     \
+  X(kSetProfile, set_profile, Stores, nullptr)                                     \
+  X(kSetGate, set_gate, Stores, nullptr)                                           \
+  X(kAskDevices, ask_devices, Reads, nullptr)                                      \
+  X(kNameDevice, name_device, Stores, nullptr)                                     \
+  X(kEndDevice, end_device, Stores, nullptr)                                       \
+  X(kAddDevice, add_device, Stores, nullptr)
 
 namespace chasqui::requests {
 
-#define CHASQUI_REQUEST(kind, function) \
+#define CHASQUI_REQUEST(kind, function, effect, conversation) \
   void function(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out);
 CHASQUI_REQUESTS(CHASQUI_REQUEST)
 #undef CHASQUI_REQUEST
+
+// Whether it may have changed something though no answer came.
+[[nodiscard]] bool stores(const client::ClientFrame& frame);
+// nullptr: it is about no conversation, or about several.
+[[nodiscard]] const std::string* conversation_of(const client::ClientFrame& frame);
 
 // A page of what has changed above `since`, and below `below` (0: the newest); `hello`: it is the answer to that.
 void sync_since(Service& node, Now now, Shard& shard, const RequestPtr& request, Version since, Version below,
