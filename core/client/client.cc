@@ -359,11 +359,7 @@ void ClientImpl::flush(MonoTime now, Outputs& out) {
   }
   flush_frames(out);
   flush_journal(out);
-  if (!are_invariants_checked) return;
-  outbox_.check_invariants();
-  inbox_.check_invariants();
-  acks_.check_invariants();
-  sync_.check_invariants();
+  if (are_invariants_checked) check_invariants();
 }
 
 void ClientImpl::flush_frames(Outputs& out) {

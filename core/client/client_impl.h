@@ -185,6 +185,8 @@ class ClientImpl final : public Client {
   absl::Status replay(const JournalRecord& record);
   [[nodiscard]] JournalRecord marks_record(const ConversationId& conversation) const;
 
+  void check_invariants() const;  // invariants.cc
+
   Config config_;
   Random random_;
   Journal journal_;

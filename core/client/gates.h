@@ -29,6 +29,7 @@ class Gates {
 
   void replay(const ConversationId& conversation, const JournalGate& record);
   void compact(std::vector<JournalRecord>& out) const;
+  void check_invariants() const;  // invariants.cc
 
  private:
   void keep(const ConversationId& conversation, const Standing& standing);

@@ -14,6 +14,7 @@
 #include "core/base/now.h"
 #include "core/base/seq_ranges.h"
 #include "core/client/journal.h"
+#include "core/client/requests.h"
 #include "proto/client.pb.h"
 
 namespace chasqui::client {
@@ -48,6 +49,7 @@ class Hidden {
 
   absl::Status replay(const ConversationId& conversation, const JournalHidden& record);
   void compact(std::vector<JournalRecord>& out) const;
+  void check_invariants(const Requests& requests) const;  // invariants.cc
 
  private:
   struct Lane {

@@ -27,6 +27,7 @@
 #include "core/client/inbox.h"
 #include "core/client/journal.h"
 #include "core/client/outbox.h"
+#include "core/client/requests.h"
 #include "proto/client.pb.h"
 
 namespace chasqui::client {
@@ -77,6 +78,7 @@ class Identity {
   void replay(const JournalDevice& record);
   void replay(const JournalRenewal& record);
   void compact(std::vector<JournalRecord>& out) const;
+  void check_invariants(const Requests& requests) const;  // invariants.cc
 
  private:
   void become(DeviceId device, const std::string& secret);

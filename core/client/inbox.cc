@@ -121,6 +121,7 @@ void Inbox::buffer(Lane& lane, const Event& event) {
 
 void Inbox::forget(Lane& lane, Seq seq) {
   const auto it = lane.above_gap.find(seq);
+  CHASQUI_ASSERT(it != lane.above_gap.end(), "only a buffered event is forgotten");
   --buffered_;
   buffered_bytes_ -= it->second.ByteSizeLong();
   lane.above_gap.erase(it);

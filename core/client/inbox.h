@@ -28,6 +28,7 @@
 #include "core/base/random.h"
 #include "core/client/client.h"
 #include "core/client/journal.h"
+#include "core/client/requests.h"
 #include "core/client/timers.h"
 #include "proto/client.pb.h"
 
@@ -49,6 +50,7 @@ class Inbox {
   static constexpr std::uint64_t fetches_max = 8;
   static constexpr std::uint64_t fetch_events_max = 200;
   static constexpr std::uint64_t conversations_max = 262'144;
+  static_assert(fetch_events_max <= unsynced_events_max / 2, "a page fits the room that a fetch waits for");
 
   // `fetch` false: heads are followed, nothing is taken.
   Inbox(Journal& journal, Random& random, Duration retry_base, Duration retry_cap, bool fetch)
@@ -97,7 +99,7 @@ class Inbox {
   // The last event of that user's in each conversation where it waits for what is missing below.
   [[nodiscard]] std::vector<std::pair<ConversationId, Seq>> waiting_of(UserId user) const;
   [[nodiscard]] std::vector<ConversationId> conversations() const;
-  void check_invariants() const;  // invariants.cc
+  void check_invariants(const Requests& requests) const;  // invariants.cc
 
  private:
   struct Lane {

@@ -113,6 +113,7 @@ JournalRecord Inbox::position_record(const ConversationId& conversation, const L
 }
 
 void Inbox::pass(const ConversationId& conversation, Lane& lane, Seq to) {
+  CHASQUI_ASSERT(to > lane.journaled, "passing over moves forward");
   lane.journaled = to;
   unsynced_.push_back({journal_.write(position_record(conversation, lane)), conversation, to, 0, true});
   while (!lane.above_gap.empty() && lane.above_gap.begin()->first <= to) forget(lane, lane.above_gap.begin()->first);

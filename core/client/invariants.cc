@@ -1,10 +1,11 @@
-// What the parts of a client know of themselves after each call of it. Dev, simulator and fuzz builds look, while it
-// is not much.
+// The invariants of a client and its parts, checked after each call in dev, simulator and fuzz builds. Large
+// collections are not walked, so that a check stays cheap.
 #include <algorithm>
 
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/client/acks.h"
+#include "core/client/client_impl.h"
 #include "core/client/inbox.h"
 #include "core/client/outbox.h"
 #include "core/client/sync.h"
@@ -16,11 +17,68 @@ constexpr std::uint64_t looked_at_most = 256;  // messages, conversations
 
 }  // namespace
 
-void Outbox::check_invariants() const {
+void ClientImpl::check_invariants() const {
+  CHASQUI_ASSERT(frames_.empty(), "a call hands out every frame that it made");
+  const std::uint64_t hellos = requests_.count(Asked::Hello);
+  CHASQUI_ASSERT(hellos == (link_.state() == Link::State::Greeting ? 1U : 0U), "a new connection waits for one Hello");
+  if (is_connected()) {
+    CHASQUI_ASSERT(calls_.empty(), "the application's requests wait only for a session");
+  } else {
+    CHASQUI_ASSERT(requests_.size() == hellos, "without a session only Hello is unanswered");
+    CHASQUI_ASSERT(naming_.next() == MonoTime::never(), "the wait for names is timed only during a session");
+  }
+  CHASQUI_ASSERT(link_.state() != Link::State::Ended || calls_.empty(), "a client that has ended refuses all requests");
+  CHASQUI_ASSERT(link_.is_up() || unserved_since_ == MonoTime::never(), "only a connection can be unserved");
+  CHASQUI_ASSERT(given_up_.empty() || !journal_.is_safe(given_up_.front().first),
+                 "a refusal is told once it is synced");
+  naming_.check_invariants();
+  journal_.check_invariants();
+  link_.check_invariants();
+  requests_.check_invariants();
+  outbox_.check_invariants(requests_);
+  inbox_.check_invariants(requests_);
+  acks_.check_invariants();
+  sync_.check_invariants(requests_);
+  identity_.check_invariants(requests_);
+  hidden_.check_invariants(requests_);
+  receipts_.check_invariants();
+  unread_.check_invariants();
+  gates_.check_invariants();
+  watching_.check_invariants();
+}
+
+void Journal::check_invariants() const {
+  CHASQUI_ASSERT(waiting_.empty(), "a call hands out every record that it wrote");
+  CHASQUI_ASSERT(persisted_ <= written_, "only what was written is synced");
+}
+
+void Link::check_invariants() const {
+  CHASQUI_ASSERT(generation_ < generation_below_, "the journal reserves each generation that is used");
+  CHASQUI_ASSERT(!is_up() || generation_ > 0, "each connection has a generation");
+  CHASQUI_ASSERT(!held_ || (!is_up() && state_ != State::Connecting), "a link that is held does not connect");
+  CHASQUI_ASSERT(state_ != State::Live || failures_ == 0, "an answered Hello resets the backoff");
+}
+
+void Requests::check_invariants() const {
+  std::uint64_t counted = 0;
+  for (const std::uint64_t of_kind : count_) counted += of_kind;
+  CHASQUI_ASSERT(counted == open_.size(), "each open request is counted under its kind");
+  CHASQUI_ASSERT(open_.empty() || open_.rbegin()->first <= last_id_, "no id is given twice");
+  CHASQUI_ASSERT(count(Asked::Ping) <= 1, "one Ping at a time");
+  CHASQUI_ASSERT(count(Asked::Logout) <= 1, "one Logout at a time");
+}
+
+void Outbox::check_invariants(const Requests& requests) const {
   CHASQUI_ASSERT(in_flight_ <= in_flight_max, "so many leave before one is answered");
   CHASQUI_ASSERT(in_flight_bytes_ <= in_flight_bytes_max || in_flight_ == 1, "nor more than a server reads soon");
   CHASQUI_ASSERT(size_ <= bounds::outbox_messages_max, "one more is not taken");
   CHASQUI_ASSERT(unsafe_.empty() || unsafe_.front().first <= unsafe_.back().first, "records are synced in their order");
+  CHASQUI_ASSERT(unsafe_.empty() || !journal_.is_safe(unsafe_.front().first), "a synced record has woken its lane");
+  CHASQUI_ASSERT(in_flight_ == requests.count(Asked::Send), "each message in flight has a request that can time out");
+  CHASQUI_ASSERT(files_under_way_.size() <= files_at_once_max, "uploads are bounded");
+  CHASQUI_ASSERT(unfinished_ == 0 || wrote_unfinished_, "the journal holds each unfinished message");
+  retries_.check_invariants();
+  files_later_.check_invariants();
   if (size_ > looked_at_most || lanes_.size() > looked_at_most) return;
   std::uint64_t entries = 0;
   std::uint64_t in_flight = 0;
@@ -29,6 +87,8 @@ void Outbox::check_invariants() const {
   for (const auto& [conversation, lane] : lanes_) {
     CHASQUI_ASSERT(lane.in_flight <= lane.entries.size(), "what is in flight has no answer yet");
     CHASQUI_ASSERT(lane.window > 0 && lane.window <= bounds::client_unanswered_max, "one may always leave");
+    CHASQUI_ASSERT(!lane.going_back || lane.in_flight > 0, "a lane goes on once all its answers are in");
+    CHASQUI_ASSERT(!lane.renumber_from || lane.in_flight > 0, "renumbering waits only for answers");
     for (std::uint64_t i = 0; i < lane.in_flight && !lane.going_back; ++i) {
       CHASQUI_ASSERT(lane.entries[i].in_flight, "the oldest leave first");
     }
@@ -45,6 +105,8 @@ void Outbox::check_invariants() const {
       CHASQUI_ASSERT(!entry.in_flight || !entry.is_unnamed, "what leaves says whom it names");
       unfinished += entry.is_unfinished ? 1 : 0;
       if (!entry.in_flight) continue;
+      CHASQUI_ASSERT(entry.number, "a message leaves under a number");
+      CHASQUI_ASSERT(journal_.is_safe(entry.record), "message and number are synced before they leave");
       ++of_lane;
       in_flight_bytes += entry.payload.size();
     }
@@ -58,12 +120,21 @@ void Outbox::check_invariants() const {
   CHASQUI_ASSERT(unfinished == unfinished_, "who waits for files is counted");
 }
 
-void Inbox::check_invariants() const {
+void Inbox::check_invariants(const Requests& requests) const {
   CHASQUI_ASSERT(fetching_ <= fetches_max, "so many pages are asked for at once");
   CHASQUI_ASSERT(buffered_ <= buffer_events_max && buffered_bytes_ <= buffer_bytes_max, "so much waits above gaps");
   CHASQUI_ASSERT(unsynced_.size() <= unsynced_events_max, "so much waits for the disk");
   CHASQUI_ASSERT(unsynced_.empty() || unsynced_.front().record <= unsynced_.back().record, "and in its order");
   CHASQUI_ASSERT(queue_.size() <= lanes_.size(), "a conversation waits for its turn once");
+  CHASQUI_ASSERT(fetching_ == requests.count(Asked::Fetch), "each fetch has a request that can time out");
+  CHASQUI_ASSERT(unsynced_.empty() || !journal_.is_safe(unsynced_.front().record), "a synced event is taken at once");
+  CHASQUI_ASSERT(!unsynced_.empty() || unsynced_bytes_ == 0, "unsynced bytes belong to unsynced events");
+  CHASQUI_ASSERT((buffered_ == 0) == (buffered_bytes_ == 0), "buffered bytes belong to buffered events");
+  CHASQUI_ASSERT(lanes_.size() <= conversations_max, "conversations are bounded");
+  CHASQUI_ASSERT(verifying_.size() <= behind_.size(), "a conversation whose head is in doubt wants a fetch");
+  CHASQUI_ASSERT(fetch_ || (behind_.empty() && unsynced_.empty()), "a client that only follows heads takes no event");
+  retries_.check_invariants();
+  expectations_.check_invariants();
   if (lanes_.size() > looked_at_most) return;
   std::uint64_t buffered = 0;
   std::uint64_t fetching = 0;
@@ -90,16 +161,78 @@ void Inbox::check_invariants() const {
 }
 
 void Acks::check_invariants() const {
+  lingering_.check_invariants();
+  repeats_.check_invariants();
   if (lanes_.size() > looked_at_most) return;
   for (const auto& [conversation, lane] : lanes_) {
     CHASQUI_ASSERT(lane.read <= lane.delivered, "what was seen was delivered");
   }
 }
 
-void SyncRun::check_invariants() const {
+void SyncRun::check_invariants(const Requests& requests) const {
   CHASQUI_ASSERT(running_ || (!wants_page_ && !outstanding_), "pages are asked for by a session");
   CHASQUI_ASSERT(!wants_page_ || !outstanding_, "one page at a time");
   CHASQUI_ASSERT(running_ || waiting_.empty(), "who has all waits for nothing");
+  CHASQUI_ASSERT(requests.count(Asked::Sync) == (outstanding_ ? 1U : 0U), "an outstanding page has one request");
+  const bool lacks_page = running_ && (!top_known_ || below_ != 0);
+  CHASQUI_ASSERT(!lacks_page || wants_page_ || outstanding_, "a sync goes on until its last page");
+}
+
+void Identity::check_invariants(const Requests& requests) const {
+  const bool is_renewing = !next_secret_.empty();
+  CHASQUI_ASSERT(credentials_.user == user_ && credentials_.device == device_,
+                 "credentials and journal name one device");
+  CHASQUI_ASSERT(outbox_.is_paused() == is_renewing, "nothing is sent under the old numbers during a renewal (R9)");
+  CHASQUI_ASSERT(requests.count(Asked::Renew) == (asked_ ? 1U : 0U), "one RenewDevice at a time");
+  if (asked_ || guess_ > 0) {
+    CHASQUI_ASSERT(is_renewing, "only a renewal asks for a device id, or guesses one");
+    CHASQUI_ASSERT(journal_.is_safe(intent_record_), "a new secret is synced before a server hears of it");
+  }
+  CHASQUI_ASSERT(device_record_ == 0 || !journal_.is_safe(device_record_), "a new id is told once it is synced");
+  CHASQUI_ASSERT(requests.count(Asked::Search) == (search_outstanding_ ? 1U : 0U), "one page is searched at a time");
+  CHASQUI_ASSERT(!search_outstanding_ || searching_.has_value(), "a search is of one conversation");
+}
+
+void Hidden::check_invariants(const Requests& requests) const {
+  CHASQUI_ASSERT(requests.count(Asked::Hide) == (is_asking_ ? 1U : 0U), "one request about hidden events at a time");
+  if (lanes_.size() > looked_at_most) return;
+  std::size_t lacking = 0;
+  for (const auto& [conversation, lane] : lanes_) {
+    CHASQUI_ASSERT(may_want_ || (!lane.lacks && lane.wanted.empty()), "a lane with work to do is looked at again");
+    lacking += lane.lacks ? 1 : 0;
+  }
+  CHASQUI_ASSERT(lacking == lacking_, "lanes that lack ranges are counted");
+}
+
+void Receipts::check_invariants() const {
+  CHASQUI_ASSERT(marks_ <= marks_max, "remembered marks are bounded");
+  if (lanes_.size() > looked_at_most) return;
+  std::uint64_t marks = 0;
+  for (const auto& [conversation, lane] : lanes_) {
+    CHASQUI_ASSERT(lane.marks.size() <= members_max, "and so are those of one conversation");
+    marks += lane.marks.size();
+  }
+  CHASQUI_ASSERT(marks == marks_, "remembered marks are counted");
+}
+
+void Unread::check_invariants() const {
+  if (lanes_.size() > looked_at_most) return;
+  for (const auto& [conversation, lane] : lanes_) {
+    CHASQUI_ASSERT(lane.counts.covers(lane.recorded), "counts only grow");
+  }
+}
+
+void Gates::check_invariants() const {
+  if (standings_.size() > looked_at_most) return;
+  for (const auto& [conversation, standing] : standings_) {
+    CHASQUI_ASSERT(standing != Standing(), "the default standing is not kept");
+  }
+}
+
+void Watching::check_invariants() const {
+  CHASQUI_ASSERT(users_.size() <= bounds::watched_max, "no more are watched than a server takes");
+  CHASQUI_ASSERT(typing_.size() <= conversations_max, "remembered typing is bounded");
+  CHASQUI_ASSERT(users_.empty() || say_at_ != MonoTime::never(), "a watch is renewed before it lapses");
 }
 
 }  // namespace chasqui::client

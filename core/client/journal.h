@@ -24,6 +24,7 @@ class Journal {
 
   [[nodiscard]] bool has_records() const { return !waiting_.empty(); }
   [[nodiscard]] std::vector<std::string> take();
+  void check_invariants() const;  // invariants.cc
 
  private:
   std::vector<std::string> waiting_;  // written, not yet in an Outputs

@@ -54,6 +54,7 @@ class Link {
   [[nodiscard]] std::uint64_t next_generation(WallTime wall);
   void replay(const JournalGeneration& record);
   void compact(std::vector<JournalRecord>& out) const;
+  void check_invariants() const;  // invariants.cc
 
  private:
   [[nodiscard]] MonoTime ping_at() const;

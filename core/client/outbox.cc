@@ -17,7 +17,7 @@ constexpr Duration advised_cap = seconds(2);
 
 constexpr std::size_t nonce_field_bytes = 2 + bounds::nonce_bytes;  // a payload begins with it
 
-// What it says but for whom it means; empty: it names nobody.
+// The payload without its mentions; empty: it names nobody.
 std::string but_for_mentions(const std::string& payload) {
   Payload parsed;
   if (payload.find('@') == std::string::npos || !parsed.ParseFromString(payload)) return {};
@@ -209,7 +209,7 @@ SendVerdict Outbox::on_error(const ConversationId& conversation, OutboxSeq ticke
   } else if (is_retryable(error.code())) {
     lane.going_back = true;
     if (error.code() == RESOURCE_EXHAUSTED) lane.window = 1;
-    // Who is told what to say says it at once; told so again, he waits.
+    // The first error that names a known_seq is retried at once; later ones back off.
     const bool is_told = lane.known == Seq() && error.known_seq() != 0;
     lane.known = std::max(lane.known, Seq(error.known_seq()));
     if (!is_told) back_off(conversation, lane, error, now);

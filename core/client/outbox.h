@@ -42,6 +42,7 @@
 #include "core/base/now.h"
 #include "core/base/random.h"
 #include "core/client/journal.h"
+#include "core/client/requests.h"
 #include "core/client/timers.h"
 #include "proto/client.pb.h"
 
@@ -127,6 +128,7 @@ class Outbox {
 
   // Renewal (renewal.h). Paused: nothing leaves.
   void pause(bool on) { paused_ = on; }
+  [[nodiscard]] bool is_paused() const { return paused_; }
   void on_device_changed();
   void on_history_restored();  // what was known of places is void: search from the start
   [[nodiscard]] std::optional<ConversationId> next_unnumbered() const;
@@ -146,7 +148,7 @@ class Outbox {
   [[nodiscard]] bool is_outdated() const { return wrote_unfinished_ && unfinished_ == 0; }
   void journal_replaced() { wrote_unfinished_ = unfinished_ > 0; }
 
-  void check_invariants() const;  // invariants.cc
+  void check_invariants(const Requests& requests) const;  // invariants.cc
 
   [[nodiscard]] std::uint64_t size() const { return size_; }
   [[nodiscard]] bool has_in_flight() const { return in_flight_ > 0; }

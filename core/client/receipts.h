@@ -48,6 +48,7 @@ class Receipts {
   void replay(const ConversationId& conversation, const JournalMarks& record);
   void describe(const ConversationId& conversation, JournalMarks& record) const;
   [[nodiscard]] std::vector<ConversationId> conversations() const;
+  void check_invariants() const;  // invariants.cc
 
  private:
   struct Lane {

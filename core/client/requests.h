@@ -79,10 +79,13 @@ class Requests {
     return all;
   }
   [[nodiscard]] std::uint64_t count(Asked asked) const { return count_[static_cast<std::size_t>(asked)]; }
+  [[nodiscard]] std::uint64_t size() const { return open_.size(); }
   // All wait equally long, so the oldest is due first.
   [[nodiscard]] MonoTime next_deadline() const {
     return open_.empty() ? MonoTime::never() : open_.begin()->second.deadline;
   }
+
+  void check_invariants() const;  // invariants.cc
 
  private:
   Duration timeout_;

@@ -20,6 +20,7 @@
 #include "core/base/index_marks.h"
 #include "core/base/now.h"
 #include "core/client/journal.h"
+#include "core/client/requests.h"
 #include "proto/client.pb.h"
 
 namespace chasqui::client {
@@ -69,7 +70,7 @@ class SyncRun {
 
   void replay(const JournalSynced& record);
   void compact(std::vector<JournalRecord>& out) const;
-  void check_invariants() const;  // invariants.cc
+  void check_invariants(const Requests& requests) const;  // invariants.cc
 
  private:
   [[nodiscard]] absl::StatusOr<std::vector<Known>> read(const SyncPage& page);

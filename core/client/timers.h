@@ -10,6 +10,7 @@
 
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
+#include "core/base/check.h"
 #include "core/base/now.h"
 #include "core/base/random.h"
 
@@ -45,6 +46,8 @@ class Timers {
     return key;
   }
   [[nodiscard]] MonoTime next() const { return order_.empty() ? MonoTime::never() : order_.begin()->first; }
+
+  void check_invariants() const { CHASQUI_ASSERT(at_.size() == order_.size(), "each key has one timer"); }
 
  private:
   absl::btree_map<Key, MonoTime> at_;

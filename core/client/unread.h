@@ -37,6 +37,7 @@ class Unread {
   [[nodiscard]] std::optional<JournalRecord> take_unrecorded(const ConversationId& conversation);
   [[nodiscard]] JournalRecord record(const ConversationId& conversation) const;
   [[nodiscard]] std::vector<ConversationId> conversations() const;
+  void check_invariants() const;  // invariants.cc
 
  private:
   struct Lane {

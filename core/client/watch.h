@@ -58,6 +58,8 @@ class Watching {
     return typing;
   }
 
+  void check_invariants() const;  // invariants.cc
+
  private:
   static constexpr std::size_t conversations_max = 64;  // in which somebody writes at a time; then it is said too often
   std::vector<UserId> users_;
