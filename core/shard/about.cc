@@ -122,6 +122,9 @@ namespace {
 
 // Counted at its message. Who does not see all of them is shown the last one that he does (core/shard/gates.h).
 void put_edit(client::Event& target, client::Event& edit) {
+  CHASQUI_ASSERT(target.edits() < bounds::edits_per_message_max, "one edit too many was refused");
+  CHASQUI_ASSERT(edit.sender() == target.sender() || CHASQUI_CANARY("admin_edits_others"),
+                 "only its sender edits a message");
   const std::uint64_t shown = target.edits_withheld() ? target.shown_edit() : target.edited_by();
   const std::uint32_t shown_count = target.edits_withheld() ? target.shown_edits() : target.edits();
   if (edit.withheld() || target.edits_withheld()) {
@@ -140,6 +143,9 @@ void put_edit(client::Event& target, client::Event& edit) {
 
 void carry_out_about(const ShardView& view, const ConversationId& conversation, client::Event& event,
                      client::Event target, state::Header& header, Effects& effects) {
+  CHASQUI_ASSERT(is_message_event(target), "only a message is the target of an event");
+  const bool is_erased = target.erased_by() != 0 || target.expired();
+  CHASQUI_ASSERT(!is_erased || event.about().kind() == About::REPLY, "an erased message can only be replied to");
   const Seq seq(event.seq());
   if (event.about().kind() == About::EDIT) {
     put_edit(target, event);
@@ -149,6 +155,7 @@ void carry_out_about(const ShardView& view, const ConversationId& conversation, 
     erase_message(view, conversation, std::move(target), seq, header, effects);
   } else if (event.about().kind() == About::PIN) {
     CHASQUI_MARK("message_pinned");
+    CHASQUI_ASSERT(!is_pinned(header, target.seq()), "a message is pinned once");
     header.add_pins(target.seq());
     if (event.withheld()) {
       state::WithheldPin& pin = *header.add_pins_withheld();
@@ -182,6 +189,7 @@ void put_timer(const ShardView& view, const ConversationId& conversation, const 
 
 void carry_out(const ShardView& view, const ConversationId& conversation, const log::Send& command,
                std::optional<client::Event> target, client::Event& event, state::Header& header, Effects& effects) {
+  CHASQUI_ASSERT(event.seq() == header.head(), "the event under way is the conversation's last");
   event.set_payload(command.payload());
   name_blobs(view, conversation, command, event, effects);
   if (command.has_timer_s()) {

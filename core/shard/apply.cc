@@ -168,6 +168,11 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
   for (const log::Command& command : entry.commands()) {
     Effects effects = run(view, command);
     count_namings(view, effects);
+    for (const Effects::Change& change : effects.changes) {
+      CHASQUI_ASSERT(keys::shard_of(change.key) == shard_, "a command writes rows of its own shard only");
+    }
+    CHASQUI_ASSERT(!effects.level || *effects.level <= level_max_,
+                   "a shard rises only to a level that this program applies");
     write(effects, overlay, numbers_, owed, applied);
   }
   write_feed(index, owed, overlay, shard_, numbers_, applied);
@@ -183,6 +188,7 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
 }
 
 void Machine::write_out(WriteBatch& batch, std::uint64_t kept_bytes_max) {
+  CHASQUI_ASSERT(is_ahead_ || !overlay_->has_changes(), "rows change only together with the applied index (R6)");
   if (!std::exchange(is_ahead_, false)) return;
   overlay_->take_changes(batch, kept_bytes_max);
   batch.put(keys::numbers(shard_), serialize(numbers_));

@@ -40,6 +40,7 @@ void name_blobs(const ShardView& view, const ConversationId& conversation, const
 void count_namings(const ShardView& view, Effects& effects) {
   std::map<std::pair<ConversationId, std::string>, int> changes;
   for (Effects::Naming& naming : effects.namings) {
+    CHASQUI_ASSERT(naming.count == 1 || naming.count == -1, "a naming adds or drops one reference");
     changes[{naming.conversation, std::move(naming.hash)}] += naming.count;
   }
   for (const auto& [named, change] : changes) {

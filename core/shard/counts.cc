@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/bounds.h"
+#include "core/base/check.h"
 #include "core/base/few.h"
 #include "core/base/points.h"
 #include "core/shard/direct.h"
@@ -88,6 +89,7 @@ void count_from(const Standing& now, const Intervals* intervals, Seq read, state
 }
 
 void count_own(const Standing& now, const Intervals* intervals, Seq read, state::MemberCounts& counts) {
+  CHASQUI_ASSERT(now.head, "the member's own message is at the head");
   counts.add_own(now.head.value());
   if (static_cast<std::uint64_t>(counts.own_size()) <= CHASQUI_FEW(bounds::own_unread_kept)) {
     counts.set_messages_read(counts.messages_read() + 1);
@@ -102,6 +104,7 @@ void count_withheld(state::MemberCounts& counts) {
 }
 
 void count_mention(Seq head, state::MemberCounts& counts) {
+  CHASQUI_ASSERT(head, "a mention is in an event");
   counts.set_mentions(counts.mentions() + 1);
   counts.add_named_at(head.value());
   if (static_cast<std::uint64_t>(counts.named_at_size()) > CHASQUI_FEW(bounds::mentions_unread_kept)) {

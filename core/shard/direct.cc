@@ -14,6 +14,7 @@ int place_of(const ConversationId& conversation, UserId user) {
 }  // namespace
 
 state::Header header_or_new(const state::Header* stored, const ConversationId& conversation) {
+  CHASQUI_ASSERT(!conversation.is_group(), "a group's members are in a row of their own");
   if (stored != nullptr) return *stored;
   state::Header header;
   header.add_members();

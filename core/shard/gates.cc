@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/shard/direct.h"
 #include "core/shard/steps.h"
@@ -21,6 +22,7 @@ ToldMarks told_to_other(const state::Header& header, const ConversationId& conve
 
 // What the other was told last stands while no more may flow.
 void keep_told(state::Header& header, const ConversationId& conversation, UserId user) {
+  CHASQUI_ASSERT(!conversation.is_with_oneself(), "a gate stands between two users");
   const ToldMarks told = told_to_other(header, conversation, user);
   state::DirectMember& kept = member(header, conversation, user);
   kept.set_told_delivered(told.delivered.value());
@@ -37,6 +39,7 @@ void hold(state::Header& header, const ConversationId& conversation, UserId user
 // whose gate was not open yet, or who had blocked him, was there.
 void note_steps(state::Header& header, const ConversationId& conversation, UserId user, const ToldMarks& before,
                 LogTime time) {
+  CHASQUI_ASSERT(tells_marks(header, conversation, user), "times are noted only of marks that the other is told");
   const ToldMarks now = told_to_other(header, conversation, user);
   state::MemberSteps& steps = *member(header, conversation, user).mutable_steps();
   if (now.delivered > before.delivered) note_step(*steps.mutable_delivered(), now.delivered.value(), time);
@@ -131,6 +134,7 @@ bool learn_written(state::Header& header, const ConversationId& conversation, Us
 }
 
 void note_withheld(const ConversationId& conversation, bool as_message, client::Event& event, state::Header& header) {
+  CHASQUI_ASSERT(event.seq() == header.head(), "withheld messages are counted up to the head");
   if (event.withheld() && as_message) {
     state::DirectMember& reader = member(header, conversation, conversation.other_than(UserId(event.sender())));
     reader.set_withheld(reader.withheld() + 1);

@@ -96,6 +96,7 @@ void join(state::Group& group, UserId user, client::GroupRole role, Seq seq, con
   const int place = place_of(group, user);
   CHASQUI_ASSERT(!is_at(group, place, user), "who joins is no member");
   CHASQUI_ASSERT(static_cast<std::uint64_t>(group.members_size()) < bounds::group_members_max, "there is room");
+  CHASQUI_ASSERT(seq, "a member joins by an event");
   state::Member& member = *group.add_members();
   member.set_user(user.value());
   member.set_role(static_cast<std::uint32_t>(role));
@@ -116,6 +117,7 @@ void join(state::Group& group, UserId user, client::GroupRole role, Seq seq, con
   interval.set_joined(seq.value());
   auto& members = *group.mutable_members();
   std::rotate(members.pointer_begin() + place, members.pointer_end() - 1, members.pointer_end());
+  CHASQUI_ASSERT(is_at(group, place, user), "a new member stands where the search finds it");
 }
 
 state::FormerMember leave(state::Group& group, UserId user, Seq seq) {
@@ -178,6 +180,7 @@ void set_marks(state::GroupMarks& marks, UserId user, MemberMarks now) {
     }
   }
   marks.mutable_read_told()->Resize(marks.users_size(), 0);
+  CHASQUI_ASSERT(is_at(marks, place, user), "marks are written at their member's place");
   marks.set_delivered(place, now.delivered);
   marks.set_read(place, now.read);
   marks.set_read_told(place, now.read_told);
@@ -223,6 +226,7 @@ void move_marks(state::GroupMarks& marks, UserId user, MemberMarks now, LogTime 
   const MemberMarks before = marks_of(marks, user);
   set_marks(marks, user, now);
   if (is_first) marks.add_steps();
+  CHASQUI_ASSERT(marks.steps_size() == marks.users_size(), "each member with marks has steps");
   state::MemberSteps& steps = *marks.mutable_steps(place_of(marks, user));
   if (now.delivered > before.delivered) note_step(*steps.mutable_delivered(), now.delivered, time);
   if (now.read_told > before.read_told) note_step(*steps.mutable_read(), now.read_told, time);

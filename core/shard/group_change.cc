@@ -171,6 +171,9 @@ class Change {
   }
 
   state::Group run(GroupChange& change) {
+    CHASQUI_ASSERT(change.has_create() == (by_.group == nullptr), "a group is created once, before any other change");
+    CHASQUI_ASSERT((by_.member == nullptr) == (change.has_create() || change.has_join()),
+                   "a non-member only creates or joins");
     switch (change.what_case()) {
       case GroupChange::kCreate: create(*change.mutable_create()); break;
       case GroupChange::kAdd: add(*change.mutable_add()); break;
@@ -287,6 +290,8 @@ class Change {
 
   void remove(const client::RemoveMember& remove) {
     CHASQUI_MARK("member_removed");
+    CHASQUI_ASSERT(by_.member->role() >= client::ADMIN, "only an admin or the owner removes");
+    CHASQUI_ASSERT(remove.user() != by_.user.value(), "a member goes by leaving, which passes the ownership on");
     const UserId user(remove.user());
     if (find_member(group_, user) != nullptr) go(user);
     if (!remove.ban()) return;
@@ -320,11 +325,13 @@ class Change {
   }
 
   void set_role(const client::SetRole& set) {
+    CHASQUI_ASSERT(set.user() != by_.user.value(), "nobody sets their own role");
     if (set.role() == client::OWNER) find_member(group_, by_.user)->set_role(client::ADMIN);
     find_member(group_, UserId(set.user()))->set_role(static_cast<std::uint32_t>(set.role()));
   }
 
   void create_link(const client::CreateLink& create) {
+    CHASQUI_ASSERT(create.secret_hash().size() == bounds::digest_bytes, "a malformed link was refused");
     state::Link& link = *group_.add_links();
     link.set_secret_hash(create.secret_hash());
     link.set_asks_approval(create.asks_approval());
@@ -345,6 +352,7 @@ class Change {
   void join_by_link(client::JoinByLink& join) {
     CHASQUI_MARK("joined_by_link");
     const state::Link* link = open_link(by_, join.secret());  // nullptr: by invitation
+    CHASQUI_ASSERT((link == nullptr) == join.secret().empty(), "a secret that opens no link was refused");
     for (state::Link& used : *group_.mutable_links()) {
       if (link == nullptr || used.secret_hash() != link->secret_hash()) continue;
       if (!CHASQUI_CANARY("link_uses_uncounted")) used.set_uses(used.uses() + 1);
@@ -360,12 +368,14 @@ class Change {
 
   void delete_group() {
     CHASQUI_MARK("group_deleted");
+    CHASQUI_ASSERT(by_.member->role() == client::OWNER, "only its owner deletes a group");
     for (const UserId user : member_users(group_)) go(user);
     erase_contents();
   }
 
   // What stays says only that the id is used up.
   void erase_contents() {
+    CHASQUI_ASSERT(group_.members().empty(), "a group is erased after its last member has gone");
     set_picture("");
     state::Group empty;
     empty.set_creator(group_.creator());

@@ -49,6 +49,7 @@ bool asks_approval(const Changer& by, const client::GroupChange& change) {
 
 void note_request(const Changer& by, Effects& effects) {
   CHASQUI_ASSERT(by.group != nullptr, "a link is a group's");
+  CHASQUI_ASSERT(by.member == nullptr, "a member does not ask to join");
   if (is_request(*by.group, by.user.value())) return;
   state::Group group = *by.group;
   group.add_requests(by.user.value());

@@ -109,6 +109,7 @@ void count(const Changer& by, const log::Send& command, const state::Header& hea
 void store_message(const Changer& by, const log::Send& command, std::optional<client::Event> target,
                    state::Header& header, Effects& effects) {
   client::Event event = next_event(by.view, command, header);
+  CHASQUI_ASSERT(by.group != nullptr && by.member != nullptr, "only a member writes into a group");
   count(by, command, header, effects);
   carry_out(by.view, by.conversation, command, std::move(target), event, header, effects);
   store_event(by.view, by.conversation, event, audience_of(*by.group, {}), effects);
@@ -136,6 +137,8 @@ void set_end(const ShardView& view, std::uint64_t lasts_ms, client::GroupChange&
 }  // namespace
 
 Effects send_to_group(const ShardView& view, const ConversationId& conversation, const log::Send& command) {
+  CHASQUI_ASSERT(conversation.is_group(), "a direct conversation takes the other path");
+  CHASQUI_ASSERT(command.device() != 0 && command.outbox_seq() != 0, "a malformed send was refused");
   const UserId user(command.sender());
   const DeviceId device(command.device());
   const OutboxSeq number(command.outbox_seq());
@@ -205,17 +208,20 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
   state::SenderRow after = row == nullptr ? state::SenderRow() : *row;
   after.set_device(static_cast<std::uint32_t>(device.value()));
   take(after, std::move(answer));
+  CHASQUI_ASSERT(after.last() == number.value(), "a send takes its own number, stored or refused");
   effects.put(keys::sender(view.shard(), conversation, user, device), std::move(after));
   return effects;
 }
 
 Effects unknown_epoch(const ShardView& view, HistoryEpoch epoch) {
+  CHASQUI_ASSERT(epoch > view.history_epoch(), "an older epoch is ignored, not refused (R14)");
   return Effects::refused(client::INVALID_ARGUMENT,
                           absl::StrCat("history epoch ", epoch.value(), " is not known here, the present one is ",
                                        view.history_epoch().value(), ": say Hello again"));
 }
 
 Effects mark_in_group(const ShardView& view, const ConversationId& conversation, const log::Mark& command) {
+  CHASQUI_ASSERT(conversation.is_group(), "a direct conversation takes the other path");
   const UserId user(command.user());
   const state::Group* group = view.group(conversation);
   const state::Member* member = group == nullptr ? nullptr : find_member(*group, user);
@@ -243,6 +249,8 @@ Effects mark_in_group(const ShardView& view, const ConversationId& conversation,
   now.read_told = before.read_told;
   if (!command.read_is_private() || CHASQUI_CANARY("group_reads_told"))
     now.read_told = std::max(before.read_told, std::min(command.read(), last));
+  CHASQUI_ASSERT(now.read <= now.delivered, "a read mark raises delivered");
+  CHASQUI_ASSERT(now.read == before.read || now.read <= header->head(), "no mark moves beyond the head (R8)");
   if (now == before) return Effects::only(as_it_is);
 
   Effects effects;

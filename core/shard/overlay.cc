@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/shard/row_rules.h"
 
 namespace chasqui::shard {
@@ -115,9 +116,11 @@ std::vector<Overlay::Changed> Overlay::entry_changes() {
 
 void Overlay::take_changes(WriteBatch& batch, std::uint64_t kept_bytes_max) {
   CHASQUI_ASSERT(in_entry_.empty(), "an entry is written wholly or not at all");
+  if (are_rows_checked) check_invariants();
   for (const auto& [key, cell] : ahead_) {
     cell->is_ahead = false;
     if (cell->row) {
+      CHASQUI_ASSERT(cell->bytes.has_value(), "a changed row was serialized when its entry ended");
       batch.put(cell->key, std::move(*cell->bytes));
     } else if (cell->stored != Stored::No) {  // or it came and went
       batch.remove(cell->key);
@@ -138,9 +141,23 @@ bool Overlay::has_changes(std::string_view begin, std::string_view end) const {
 }
 
 void Overlay::drop(Cells::iterator cell) {
+  CHASQUI_ASSERT(!cell->is_ahead, "a row that the store lacks is never evicted");
+  CHASQUI_ASSERT(cell->size <= bytes_, "each cell is counted");
   bytes_ -= cell->size;
   index_.erase(cell->key);
   cells_.erase(cell);
+}
+
+void Overlay::check_invariants() const {
+  CHASQUI_ASSERT(index_.size() == cells_.size(), "each cell is found by its key");
+  CHASQUI_ASSERT(cells_.empty() == (bytes_ == 0), "only cells are counted");
+  std::uint64_t changed_bytes = 0;
+  for (const auto& [key, cell] : ahead_) {
+    CHASQUI_ASSERT(key.data() == cell->key.data(), "a key is a view into its own cell");
+    CHASQUI_ASSERT(cell->is_ahead && cell->parsed, "a cell that is to be written was changed");
+    changed_bytes += cell->size;
+  }
+  CHASQUI_ASSERT(changed_bytes == changed_bytes_ && changed_bytes <= bytes_, "what the store lacks is counted");
 }
 
 std::string serialize(const google::protobuf::MessageLite& message) {

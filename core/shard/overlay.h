@@ -99,8 +99,8 @@ class Overlay {
   [[nodiscard]] Cell& cell_of(std::string key);    // without reading
   void change(Cell& cell);
   void resize(Cell& cell, std::uint64_t bytes);
-  void settle(Cell& cell);
   void drop(Cells::iterator cell);
+  void check_invariants() const;  // before each write to the store, in dev, simulator and fuzz builds
 
   const Store* store_;
   Cells cells_;

@@ -5,6 +5,7 @@
 
 #include "core/base/bounds.h"
 #include "core/base/check.h"
+#include "core/base/owed.h"
 #include "core/base/points.h"
 #include "core/shard/group.h"
 #include "core/shard/sender_row.h"
@@ -43,6 +44,7 @@ void check(const state::MemberCounts& counts) {
 void check(const state::SenderRow& row) {
   CHASQUI_ASSERT(static_cast<std::uint64_t>(row.sent_size()) <= std::min(bounds::outbox_window, row.last()),
                  "an answer is kept for a number that was taken");
+  CHASQUI_ASSERT(row.device() != 0 && row.last() > 0, "a device has a row from its first number on");
 }
 
 void check_closed(const Intervals& intervals, int closed) {
@@ -83,6 +85,16 @@ void check(const state::Header& header) {
     }
     CHASQUI_ASSERT(windows <= sender_windows_max, "so many devices keep their window");
     CHASQUI_ASSERT(member.withheld() <= header.messages(), "what is withheld was said");
+    CHASQUI_ASSERT(member.read() <= member.delivered(), "a read mark raises delivered");
+    CHASQUI_ASSERT(member.delivered() <= header.head() || CHASQUI_CANARY("ack_unclamped"),
+                   "marks are cut at the head (R8)");
+    const bool may_sink = CHASQUI_CANARY("mark_assigned");
+    CHASQUI_ASSERT(member.read_told() <= member.read() || may_sink, "no more is told than was read");
+    CHASQUI_ASSERT(member.told_delivered() <= member.delivered() || may_sink,
+                   "a closed gate shows an earlier delivered mark");
+    CHASQUI_ASSERT(member.told_read() <= member.read() || may_sink, "and an earlier read mark");
+    CHASQUI_ASSERT(member.stance() == state::NOTHING_SAID || member.stance_version() > 0,
+                   "a stance comes with its version");
     check(member.counts());
     check(member.steps().delivered());
     check(member.steps().read());
@@ -96,6 +108,7 @@ void check(const state::Group& group) {
     users.push_back(member.user());
     owners += member.role() == client::OWNER ? 1U : 0U;
     CHASQUI_ASSERT(!member.intervals().empty(), "a member has come");
+    CHASQUI_ASSERT(member.role() <= client::OWNER, "an unknown role was refused");
     check_closed(member.intervals(), member.intervals_size() - 1);
   }
   CHASQUI_ASSERT(is_ascending(users), "members are ascending, each once");
@@ -110,12 +123,20 @@ void check(const state::Group& group) {
   CHASQUI_ASSERT(static_cast<std::uint64_t>(group.links_size()) <= bounds::group_links_max, "links are few");
   CHASQUI_ASSERT(static_cast<std::uint64_t>(group.requests_size()) <= bounds::group_requests_max, "requests are few");
   CHASQUI_ASSERT(static_cast<std::uint64_t>(group.invited_size()) <= bounds::group_invited_max, "invitations are few");
+  for (const state::Link& link : group.links()) {
+    CHASQUI_ASSERT(link.uses_max() == 0 || link.uses() <= link.uses_max(), "a link that is used up admits nobody");
+  }
 }
 
 void check(const state::GroupMarks& marks) {
   CHASQUI_ASSERT(is_ascending(marks.users()), "marks stand in the order of the members");
   const bool is_whole = marks.delivered_size() == marks.users_size() && marks.read_size() == marks.users_size();
   CHASQUI_ASSERT(is_whole, "each member has both marks");
+  CHASQUI_ASSERT(marks.read_told_size() <= marks.users_size(), "a told mark is a member's");
+  for (int i = 0; i < marks.users_size(); ++i) {
+    CHASQUI_ASSERT(marks.read(i) <= marks.delivered(i), "a read mark raises delivered");
+    CHASQUI_ASSERT(i >= marks.read_told_size() || marks.read_told(i) <= marks.read(i), "no more is told than was read");
+  }
   CHASQUI_ASSERT(marks.steps().empty() || marks.steps_size() == marks.users_size(), "steps are kept of all or of none");
   for (const state::MemberSteps& steps : marks.steps()) {
     check(steps.delivered());
@@ -124,6 +145,8 @@ void check(const state::GroupMarks& marks) {
 }
 
 void check(const state::FormerMember& former) {
+  CHASQUI_ASSERT(!former.intervals().empty(), "who has left was a member");
+  CHASQUI_ASSERT(former.read_told() <= former.read() && former.read() <= former.delivered(), "marks keep their order");
   check_closed(former.intervals(), former.intervals_size());
 }
 
@@ -131,6 +154,8 @@ void check(const state::Account& account) {
   CHASQUI_ASSERT(is_ascending(account.devices()), "devices are counted, and never come again");
   CHASQUI_ASSERT(account.devices().empty() || account.devices().rbegin()[0] <= account.last_device(),
                  "no device is newer than the last one");
+  CHASQUI_ASSERT(account.picture_hash().empty() || account.picture_hash().size() == bounds::digest_bytes,
+                 "a picture is known by its hash");
 }
 
 void check(const state::Device& device) {
@@ -151,9 +176,16 @@ void check(const state::Handle& handle) {
 
 void check(const state::Feed& feed) {
   CHASQUI_ASSERT(!feed.items().empty(), "a feed row owes something");
+  for (const state::FeedItem& item : feed.items()) {
+    const auto conversation = ConversationId::parse(item.conversation());
+    CHASQUI_ASSERT(conversation.has_value(), "an item is about a conversation");
+    CHASQUI_ASSERT(conversation->may_have_member(UserId(item.user())), "and is owed to a member of it");
+  }
 }
 
-void check(const state::Parked&) {}
+void check(const state::Parked& parked) {
+  CHASQUI_ASSERT(!Owed::of(parked).says_nothing(), "a parked row owes something");
+}
 
 void check(const state::Hidden& hidden) {
   CHASQUI_ASSERT(hidden.ranges_size() % 2 == 0, "a stretch has two ends");
@@ -166,10 +198,12 @@ void check(const state::Hidden& hidden) {
 
 void check(const state::Gate& gate) {
   CHASQUI_ASSERT(gate.version() > 0, "a stance was taken by some entry");
+  CHASQUI_ASSERT(state::Stance_IsValid(static_cast<int>(gate.stance())), "an unknown stance was refused");
 }
 
 void check(const state::Blob& blob) {
   CHASQUI_ASSERT((blob.names() == 0) == (blob.expires_ms() != 0), "what nothing names is forgotten some time");
+  CHASQUI_ASSERT(blob.size_bytes() > 0 && blob.stored_index() > 0, "a blob has bytes, and an entry that stored it");
 }
 
 void check(const state::ClusterMap& map) {

@@ -76,6 +76,7 @@ void take(state::DirectMember& member, DeviceId device, state::Sent answer) {
 }
 
 void take(state::SenderRow& row, state::Sent answer) {
+  CHASQUI_ASSERT((answer.seq() == 0) != (answer.code() == 0), "a number is answered by a seq or by a refusal");
   row.set_last(row.last() + 1);
   const int most = CHASQUI_CANARY("one_answer_kept") ? 1 : window();
   if (row.sent_size() >= most) row.mutable_sent()->DeleteSubrange(0, row.sent_size() - most + 1);

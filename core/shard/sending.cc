@@ -27,6 +27,7 @@ std::string next_link(const std::string& chain, const std::string& digest) {
 }  // namespace
 
 Refused kept_refusal(std::uint32_t code, OutboxSeq next, std::string_view why) {
+  CHASQUI_ASSERT(code != client::OK, "code 0 is kept for a message that was accepted");
   const auto named = static_cast<client::Code>(code);
   if (!why.empty()) return {named, std::string(why), next};
   return {named,
@@ -63,6 +64,7 @@ Effects repeated_answer(const state::SenderRow& row, OutboxSeq number, std::uint
 }
 
 Effects leaves_a_gap(OutboxSeq number, OutboxSeq next) {
+  CHASQUI_ASSERT(number > next, "a gap lies between the next number and a higher one");
   CHASQUI_MARK("number_too_high");
   return Effects::refused(
       client::OUT_OF_RANGE,
@@ -71,6 +73,7 @@ Effects leaves_a_gap(OutboxSeq number, OutboxSeq next) {
 
 client::Event next_event(const ShardView& view, const log::Send& command, state::Header& header) {
   CHASQUI_ASSERT(header.head() < std::numeric_limits<std::uint64_t>::max(), "2^64 events are never reached");
+  CHASQUI_ASSERT(command.digest().size() == bounds::digest_bytes, "only a whole digest enters the chain");
   header.set_head(header.head() + 1);
   if (is_message(command)) header.set_messages(header.messages() + 1);
   header.set_chain(next_link(header.chain(), command.digest()));
@@ -94,6 +97,8 @@ client::Event next_event(const ShardView& view, const log::Send& command, state:
 
 void store_event(const ShardView& view, const ConversationId& conversation, const client::Event& event,
                  Audience audience, Effects& effects) {
+  CHASQUI_ASSERT(conversation.is_group() == (audience != nullptr), "a group's event says who is told of it");
+  CHASQUI_ASSERT(!conversation.is_group() || !event.withheld(), "only direct conversations have gates");
   std::string bytes = serialize(event);
   const Seq seq(event.seq());
   std::string told = bytes;

@@ -16,7 +16,9 @@ namespace chasqui::shard {
 void move_versions(const ShardView& view, UserId user, Version now,
                    const std::map<Version, std::set<std::string>>& leaving, const std::set<std::string>& joining,
                    Effects& effects) {
+  CHASQUI_ASSERT(now && !joining.empty(), "a version is given to something that has changed");
   for (const auto& [version, left] : leaving) {
+    CHASQUI_ASSERT(version && version != now, "an entry leaves an earlier version for this one");
     const state::Version* old = view.version_row(user, version);
     CHASQUI_ASSERT(old != nullptr, "each version that an index entry names has its row");
     state::Version rest;

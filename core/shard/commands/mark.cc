@@ -3,6 +3,7 @@
 // with what is unread then; others are told of it only if the member lets them.
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/counts.h"
@@ -46,6 +47,7 @@ Effects mark(const ShardView& view, const log::Mark& command) {
   }
   std::uint64_t read_told = before->read_told();
   if (!command.read_is_private()) read_told = std::max(read_told, std::min(command.read(), read));
+  CHASQUI_ASSERT(read <= delivered, "a read mark raises delivered");
   const bool moves = read != before->read() || delivered != before->delivered() || read_told != before->read_told();
   if (!moves) return Effects::only(now);
 

@@ -5,6 +5,7 @@
 // entry before its own: what this entry owes is not settled yet.
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/shard/commands/commands.h"
 
 namespace chasqui::shard {
@@ -24,6 +25,7 @@ Effects move_cursor(const ShardView& view, const log::MoveCursor& command) {
   for (std::uint64_t index = old + 1; index <= cursor; ++index) {
     if (view.has_feed_row(RaftIndex(index))) effects.remove(keys::feed(view.shard(), RaftIndex(index)));
   }
+  CHASQUI_ASSERT(cursor < view.index().value(), "the cursor stays below the entry that moves it");
   effects.feed_cursor = RaftIndex(cursor);
   return effects;
 }

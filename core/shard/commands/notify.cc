@@ -12,6 +12,7 @@
 #include <map>
 #include <set>
 
+#include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/owed.h"
 #include "core/base/points.h"
@@ -70,6 +71,7 @@ void merge_into_index(const ShardView& view, UserId user, const ByConversation& 
     after.set_opened(before.opened() || owed.opened);
     after.set_invited(std::max(before.invited(), owed.invited));
     put_index_marks(now_known, after);
+    CHASQUI_ASSERT(index_marks_of(after).covers(owed.marks()), "an index entry holds all that is acknowledged");
     after.set_version(now.value());
     const Version old(before.version());
     if (old && old != now && !CHASQUI_CANARY("old_versions_stay")) leaving[old].insert(conversation.str());

@@ -39,6 +39,7 @@ void count(const ShardView& view, const ConversationId& conversation, const log:
   state::DirectMember& own = member(header, conversation, sender);
   count_own(standing_of(view, conversation, header, sender), nullptr, Seq(own.read()), *own.mutable_counts());
   if (withheld) {
+    CHASQUI_ASSERT(!conversation.is_with_oneself(), "nothing is withheld from its own sender");
     count_withheld(*member(header, conversation, conversation.other_than(sender)).mutable_counts());
     return;
   }
@@ -61,6 +62,7 @@ void store(const ShardView& view, const ConversationId& conversation, const log:
            std::optional<client::Event> target, state::Header& header, Effects& effects) {
   const UserId sender(command.sender());
   const UserId other = conversation.other_than(sender);
+  CHASQUI_ASSERT(conversation.has_direct_member(sender), "who is no member was refused before");
   client::Event event = next_event(view, command, header);
   const Seq seq(event.seq());
   event.set_withheld(is_withheld(header, conversation, sender) || goes_with_withheld(event, target));

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/bounds.h"
+#include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/points.h"
 #include "core/shard/commands/commands.h"
@@ -30,6 +31,7 @@ bool says_something(std::uint32_t stance) {
 
 void put_row(const ShardView& view, UserId user, UserId other, std::uint32_t stance, const state::Gate* stored,
              Effects& effects) {
+  CHASQUI_ASSERT(stance != (stored == nullptr ? 0 : stored->stance()), "a repeated stance writes nothing");
   state::Gate row;
   row.set_stance(stance);
   row.set_version(next_version(view, stored));
