@@ -63,6 +63,7 @@ class Batch {
       origins.push_back(std::move(next.origin));
       waiting_.pop_front();
     }
+    CHASQUI_ASSERT(!origins.empty(), "the first command is taken whatever its size");
     return entry;
   }
 

@@ -22,6 +22,7 @@ bool is_empty(const ReplicaImage& image) {
 }
 
 ReplicaImage first_image(ShardId shard, std::vector<ReplicaId> voters) {
+  CHASQUI_ASSERT(!voters.empty(), "a new Raft group has a voter");
   std::sort(voters.begin(), voters.end());
   ReplicaImage image;
   image.shard = shard;

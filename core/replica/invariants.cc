@@ -22,6 +22,15 @@ void RaftGroup::check_invariants() const {
   tail_.check_invariants();
   writes_.check_invariants();
   fence_.check_invariants(writes_.given(), writes_.synced());  // 1
+  CHASQUI_ASSERT(stopped_.ok(), "a replica that has stopped does not run again");
+  CHASQUI_ASSERT(starting_ == nullptr, "the image is let go of once the library has started");
+  CHASQUI_ASSERT(!answering_stale_, "no message is under way between two steps");
+  CHASQUI_ASSERT(own_term_ <= term(), "a term that a sole voter gave itself is not taken back");
+  CHASQUI_ASSERT(gone_.term <= term(), "a dead leader is of this term or an earlier one");
+  CHASQUI_ASSERT(!descriptor_ || !all_synced(), "a pending descriptor waits for a write");
+  CHASQUI_ASSERT(!install_written_ || !all_synced(), "and so does the end of an install");
+  CHASQUI_ASSERT(drop_below_ <= snapshot_.index.next(), "the disk drops only what a synced descriptor covers");
+  CHASQUI_ASSERT(snapshot_.configuration_index <= snapshot_.index, "a snapshot's configuration is not of its future");
   CHASQUI_ASSERT(raft_.current_term > 0, "a group that runs has had a leader, or a beginning");
   CHASQUI_ASSERT(!is_leader() || raft_.voted_for == raft_.id, "who leads has voted for itself");
   CHASQUI_ASSERT(!term_begin_ || is_leader(), "the beginning of a term is its leader's");

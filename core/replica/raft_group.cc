@@ -83,6 +83,8 @@ absl::Status RaftGroup::start(Now now, Start start, Outputs& out) {
 }
 
 void RaftGroup::start_library(Outputs& out) {
+  CHASQUI_ASSERT(phase_ == Phase::Starting && starting_ != nullptr, "the library starts once, from a checked image");
+  CHASQUI_ASSERT(all_synced(), "and only when that image is on disk (rule 13)");
   const std::unique_ptr<ReplicaImage> image = std::move(starting_);
   snapshot_ = image->snapshot;
   delivered_ = snapshot_.index;
@@ -155,6 +157,7 @@ void RaftGroup::timeout(Now now, Outputs& out) {
 // It asks itself for its vote, as if it were another, in the next term: the library writes term and vote, and starts
 // the election timer anew. The answer to itself is dropped by send().
 void RaftGroup::take_new_term(Outputs& out) {
+  CHASQUI_ASSERT(raft_.state == RAFT_FOLLOWER, "a sole voter takes its new term before it leads (rule 13)");
   const std::string address = absl::StrCat(settings_.self.value());
   own_term_ = term().next();
   raft_message message{};
@@ -238,6 +241,7 @@ absl::Status RaftGroup::barrier(Now now, RaftIndex& index, Outputs& out) {
 }
 
 absl::Status RaftGroup::submit(LogEntry entry, RaftIndex& index, Outputs& out) {
+  CHASQUI_ASSERT(entry.term == term(), "a leader adds entries of its own term");
   raft_entry shown{};
   shown.term = entry.term.value();
   shown.type = to_raft(entry.type);
@@ -262,6 +266,7 @@ absl::Status RaftGroup::submit(LogEntry entry, RaftIndex& index, Outputs& out) {
   CHASQUI_ASSERT(rv != RAFT_NOMEM, "out of memory inside a step");
   if (rv == RAFT_NOTLEADER) return absl::UnavailableError("the leadership is being handed over: try again");
   if (rv != 0) return absl::FailedPreconditionError(absl::StrCat("refused: ", raft_strerror(rv)));
+  CHASQUI_ASSERT(tail_.last() == at, "a SUBMIT appends exactly one entry (rule 15)");
   submitted_ = clock_.now();
   index = at;
   settle(out);
@@ -287,8 +292,10 @@ void RaftGroup::appended(Now now, std::uint64_t count, Outputs& out) {
     CHASQUI_ASSERT(rv == 0, "a report fails only without memory");
   }
   if (synced.descriptor) {
+    CHASQUI_ASSERT(descriptor_ != nullptr, "a descriptor is kept until its write is synced");
     raft_event event = event_of(RAFT_SNAPSHOT);
     const auto configuration = parse_configuration(descriptor_->configuration);
+    CHASQUI_ASSERT(configuration.has_value(), "a descriptor's configuration decodes");
     event.snapshot.metadata.index = descriptor_->index.value();
     event.snapshot.metadata.term = descriptor_->term.value();
     event.snapshot.metadata.configuration = to_raft(*configuration);  // taken or closed by the library
@@ -324,6 +331,8 @@ bool RaftGroup::compact(Now now, RaftIndex index, std::uint64_t trailing, Output
   descriptor_->configuration =
       change > snapshot_.configuration_index ? *tail_.at(change).payload : snapshot_.configuration;
   descriptor_->configuration_index = std::max(change, snapshot_.configuration_index);
+  CHASQUI_ASSERT(descriptor_->term, "a descriptor names the term of its entry");
+  CHASQUI_ASSERT(descriptor_->configuration_index <= index, "and a configuration that was in force there");
   descriptor_trailing_ = trailing;
   LogAppend& append = new_append(out);
   append.snapshot = *descriptor_;

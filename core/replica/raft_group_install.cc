@@ -71,6 +71,8 @@ void RaftGroup::ingested(Now now, RaftIndex applied, Outputs& out) {
 }
 
 void RaftGroup::end_install(Outputs& out) {
+  CHASQUI_ASSERT(installing_ && install_written_, "an install ends after its state was ingested");
+  CHASQUI_ASSERT(applied_ >= installing_->index, "the state covers the entries that the log loses");
   snapshot_ = *std::exchange(installing_, std::nullopt);
   install_written_ = false;
   tail_.reset(snapshot_.index, snapshot_.term);

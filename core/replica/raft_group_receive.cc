@@ -161,6 +161,7 @@ void RaftGroup::receive_append(const peer::RaftMessage& message, Outputs& out) {
 // would corrupt the library's log. A leader of our term or a later one has all that is committed, so we may answer for
 // it. False: it contradicts what is committed.
 bool RaftGroup::trim_committed(Incoming& incoming, Outputs& out) {
+  CHASQUI_ASSERT(!installing_, "during an install there is no log to compare with");
   const RaftIndex commit(raft_.commit_index);
   if (incoming.prev >= commit) return true;
   const std::uint64_t surplus =
@@ -184,6 +185,7 @@ bool RaftGroup::trim_committed(Incoming& incoming, Outputs& out) {
 }
 
 void RaftGroup::receive_append_part(Incoming& incoming, std::span<LogEntry> part, Outputs& out) {
+  CHASQUI_ASSERT(!answering_stale_ || part.empty(), "entries of an older term's leader never reach the library");
   const RaftIndex first = incoming.prev.next();
   std::vector<EncodedConfiguration> encoded;
   if (!part.empty() && part.front().type == EntryType::Change && !answering_stale_) {

@@ -10,6 +10,7 @@
 namespace chasqui::replica {
 
 int RaftGroup::step(raft_event& event, Offered offered, Outputs& out, bool* took_entries) {
+  CHASQUI_ASSERT(phase_ != Phase::New && phase_ != Phase::Starting, "the library gets no event before START");
   raft_update update{};
   event.time = clock_.now();
   const int rv = raft_step(&raft_, &event, &update);
@@ -67,6 +68,7 @@ void RaftGroup::take_entries(const raft_update& update, Offered offered, LogAppe
     for (LogEntry& entry : offered.entries.subspan(skip)) append.entries.push_back(std::move(entry));
   }
   for (const LogEntry& entry : append.entries) tail_.append(entry);
+  CHASQUI_ASSERT(append.entries.size() == update.entries.n, "the disk is given the entries that the library took");
 }
 
 void RaftGroup::send(const raft_message& message, Outputs& out) {
@@ -154,6 +156,7 @@ void RaftGroup::settle(Outputs& out) {
 // change is accepted, and a removed leader never steps down.
 void RaftGroup::feed_configuration(RaftIndex index, Outputs& out) {
   if (!rules_->feed_configurations) return;
+  CHASQUI_ASSERT(tail_.at(index).type == EntryType::Change, "only a CHANGE holds a configuration");
   const auto configuration = parse_configuration(*tail_.at(index).payload);
   CHASQUI_ASSERT(configuration.has_value(), "a CHANGE in the log decodes");
   raft_event event{};
@@ -172,6 +175,7 @@ LogAppend& RaftGroup::new_append(Outputs& out) {
 }
 
 void RaftGroup::give_write(const LogAppend& append) {
+  CHASQUI_ASSERT(!append.reset || append.snapshot.has_value(), "a log is emptied only for a descriptor");
   const RaftIndex first = append.entries.empty() ? RaftIndex() : append.first_index;
   const RaftIndex last(append.entries.empty() ? 0 : append.first_index.value() + append.entries.size() - 1);
   const bool descriptor = append.snapshot.has_value() && !append.reset;
@@ -180,6 +184,7 @@ void RaftGroup::give_write(const LogAppend& append) {
 }
 
 void RaftGroup::stop(absl::Status why, Outputs& out) {
+  CHASQUI_ASSERT(!why.ok(), "a replica that stops says why");
   phase_ = Phase::Stopped;
   stopped_ = std::move(why);
   out.role_changed = true;

@@ -53,6 +53,7 @@ void SnapshotSink::begin_some(Now now, Random& random, StreamId& last_stream, ch
 }
 
 void SnapshotSink::pull(Now now, ShardId shard, Stream& stream, chasqui::Outputs& out) {
+  CHASQUI_ASSERT(waits(stream) || stream.state == State::Writing, "a stream that has ended pulls nothing");
   stream.state = State::Pulling;
   stream.due = now.mono + ms(limits_.stream_answer_ms);
   peer::SnapshotPull asked;
@@ -126,6 +127,7 @@ void SnapshotSink::refused(Now now, NodeId from, const peer::SnapshotRefusal& re
 }
 
 void SnapshotSink::begin_anew(Now now, Stream& stream, Duration after, chasqui::Outputs& out) {
+  CHASQUI_ASSERT(stream.state == State::Pulling, "only the answer to a pull restarts a stream");
   out.push_back(StreamClose{stream.local});
   stream.state = State::Waiting;
   stream.due = now.mono + after;
@@ -171,6 +173,7 @@ void SnapshotSink::rows_written(Now now, const StreamRowsWritten& written, chasq
 }
 
 void SnapshotSink::give_up(ShardId shard, Stream& stream, chasqui::Outputs& out) {
+  CHASQUI_ASSERT(waits(stream), "a stream is not given up while the disk works on it");
   CHASQUI_MARK("stream_given_up");
   if (stream.state == State::Pulling) out.push_back(StreamClose{stream.local});
   stream.state = State::GivenUp;
@@ -264,6 +267,7 @@ std::optional<SnapshotSink::Done> SnapshotSink::ingested(const StreamIngested& a
     auto& [shard, stream] = *it;
     if (stream.local != answer.stream || stream.state != State::Ingesting) continue;
     CHASQUI_MARK("state_ingested");
+    CHASQUI_ASSERT(stream.ingests > 0, "each ingest is answered once");
     if (--stream.ingests > 0) return std::nullopt;
     out.push_back(StreamClose{stream.local});
     peer::SnapshotPull done;

@@ -175,6 +175,7 @@ void SnapshotSource::check_invariants() const {
   CHASQUI_ASSERT(streams_.size() <= limits_.streams_out_max, "one more is refused");
   for (const auto& [where, stream] : streams_) {
     CHASQUI_ASSERT(!stream.wanted || !stream.reading, "one part is asked for at a time");
+    CHASQUI_ASSERT(!stream.wanted || sent_any_, "a part waits only for the time of earlier ones");
     CHASQUI_ASSERT(stream.local != StreamId() && stream.index, "a stream has a number, and a descriptor");
   }
 }
