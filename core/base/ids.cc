@@ -33,6 +33,7 @@ ConversationId ConversationId::direct(UserId a, UserId b) {
   ConversationId id;
   put_big_endian(std::min(a, b).value(), id.bytes_.data());
   put_big_endian(std::max(a, b).value(), id.bytes_.data() + 8);
+  CHASQUI_ASSERT(id.has_direct_member(a) && id.has_direct_member(b), "a direct conversation's id names both members");
   return id;
 }
 
@@ -42,6 +43,7 @@ ConversationId ConversationId::group(UserId creator, std::uint64_t drawn) {
   const std::uint64_t first = std::uint64_t{1} << 63 | (drawn & hashed_bits);
   put_big_endian(first, id.bytes_.data());
   put_big_endian(proof_of(first, creator), id.bytes_.data() + 8);
+  CHASQUI_ASSERT(id.is_group(), "the kind bit tells a group from a pair of users");
   return id;
 }
 

@@ -8,13 +8,16 @@ namespace {
 constexpr std::size_t prefix_bytes = 2;
 constexpr std::size_t conversation_bytes = 16;
 constexpr std::size_t hash_bytes = 32;
+static_assert(conversation_bytes == sizeof(ConversationId), "a key holds the whole id");
 
 template <std::size_t Bytes>
 void put(std::string& key, std::uint64_t value) {
+  static_assert(Bytes >= 1 && Bytes <= 8);
   for (std::size_t i = 0; i < Bytes; ++i) key.push_back(static_cast<char>(value >> (8 * (Bytes - 1 - i)) & 0xff));
 }
 
 std::uint64_t get(std::string_view bytes) {
+  CHASQUI_ASSERT(bytes.size() <= 8, "a number in a key has at most 64 bits");
   std::uint64_t value = 0;
   for (const char c : bytes) value = value << 8 | static_cast<std::uint8_t>(c);
   return value;
@@ -233,6 +236,7 @@ std::optional<Parsed> parse(std::string_view key) {
   const char tag = key[prefix_bytes];
   std::string_view rest = key.substr(prefix_bytes + 1);
   const auto take = [&rest](std::size_t bytes) {
+    CHASQUI_ASSERT(bytes <= rest.size(), "a key's length is checked before its fields are read");
     const std::string_view taken = rest.substr(0, bytes);
     rest.remove_prefix(bytes);
     return taken;

@@ -1,6 +1,7 @@
 // How long something took, counted by bounds: for the operator alone, nothing in the core looks at it.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -12,6 +13,7 @@ namespace chasqui {
 class Latencies {
  public:
   static constexpr std::array<std::int64_t, 12> bounds_ms = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1'000, 2'000, 5'000};
+  static_assert(std::ranges::is_sorted(bounds_ms), "add() takes the first bound that fits");
 
   void add(Duration time) {
     std::size_t bucket = 0;

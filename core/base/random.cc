@@ -15,6 +15,7 @@ std::uint64_t Random::next_64() {
                                seed_.size());
     used_ = 0;
   }
+  CHASQUI_ASSERT(used_ + 8 <= block_.size(), "a draw lies within one block");
   std::uint64_t value = 0;
   for (std::size_t i = 0; i < 8; ++i) value = value << 8 | block_[used_ + i];
   used_ += 8;

@@ -36,6 +36,7 @@ bool SeqRanges::add(std::uint64_t first, std::uint64_t last) {
   after.insert(after.end(), ends_.begin() + static_cast<std::ptrdiff_t>(i), ends_.end());
   if (after == ends_) return false;
   ends_ = std::move(after);
+  CHASQUI_ASSERT_SLOW(is_valid(), "ranges stay ascending and apart");
   return true;
 }
 

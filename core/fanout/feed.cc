@@ -172,6 +172,7 @@ void Feed::acknowledged(const peer::NotifyAck& ack, Now now) {
 void Feed::forget(Batches::iterator it) {
   Batch& batch = it->second;
   if (batch.counted) --destinations_[ShardId(batch.frame.to_shard())].batches;
+  CHASQUI_ASSERT(batch.event_bytes <= kept_event_bytes_, "a batch's kept events are counted");
   kept_event_bytes_ -= batch.event_bytes;
   due_.erase({batch.due, it->first});
   sent_.erase(it);

@@ -28,6 +28,7 @@ std::vector<GroupReceipts::Due> GroupReceipts::take(Now now, std::size_t most) {
     const ConversationId group = due_.begin()->second;
     due_.erase(due_.begin());
     const auto entry = waiting_.find(group);
+    CHASQUI_ASSERT(entry != waiting_.end(), "a group that is due is waiting");
     if (entry->second.moved.empty()) {  // it has rested
       if (!CHASQUI_CANARY("ticks_rest_for_good")) waiting_.erase(entry);
       continue;

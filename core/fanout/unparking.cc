@@ -176,6 +176,7 @@ void Unparking::applied() {
 void Unparking::finish(Destinations::iterator at) {
   Destination& destination = at->second;
   if (destination.more) {
+    CHASQUI_ASSERT(!destination.marks.empty(), "a pass goes on above the last row that it read");
     const log::IndexMark& last = destination.marks.back();
     destination.above = {UserId(last.user()), *ConversationId::parse(last.conversation())};
   } else {

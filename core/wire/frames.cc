@@ -28,6 +28,7 @@ static_assert(prefix_bytes + checksum_bytes == peer_frame_overhead_bytes);
 static_assert(bounds::peer_frame_bytes_max <= std::numeric_limits<std::uint32_t>::max());
 
 CodedInputStream reader_of(std::string_view bytes) {
+  CHASQUI_ASSERT(bytes.size() <= std::size_t{std::numeric_limits<int>::max()}, "sizes are checked before parsing");
   return CodedInputStream(reinterpret_cast<const std::uint8_t*>(bytes.data()), static_cast<int>(bytes.size()));
 }
 
@@ -139,6 +140,7 @@ absl::Status FrameSplitter::take(std::string_view chunk, std::vector<std::string
     if (!pending_.empty()) {
       const std::size_t known =
           pending_.size() < prefix_bytes ? prefix_bytes : read_u32(pending_) + peer_frame_overhead_bytes;
+      CHASQUI_ASSERT(pending_.size() < known, "what is pending lacks at least a byte");
       const std::size_t more = std::min(known - pending_.size(), chunk.size());
       pending_.append(chunk.substr(0, more));
       chunk.remove_prefix(more);
