@@ -22,9 +22,9 @@ class Random {
 
  private:
   Seed seed_;
-  std::uint64_t block_number_ = 0;
+  std::uint64_t block_number_ = 0;  // the counter from which the next block is made
   std::array<std::uint8_t, 64> block_{};
-  std::size_t used_ = 64;
+  std::size_t used_ = 64;  // bytes of block_ that were drawn; a multiple of 8
 };
 
 }  // namespace chasqui

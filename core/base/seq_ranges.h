@@ -37,7 +37,7 @@ class SeqRanges {
 
  private:
   [[nodiscard]] bool is_valid() const;
-  std::vector<std::uint64_t> ends_;
+  std::vector<std::uint64_t> ends_;  // first and last seq of each range; is_valid() holds
 };
 
 }  // namespace chasqui

@@ -21,7 +21,7 @@ class Turns {
   }
 
  private:
-  MonoTime last_;
+  MonoTime last_;  // the turn that was given last
 };
 
 }  // namespace chasqui

@@ -50,11 +50,11 @@ class Acks {
 
  private:
   struct Lane {
-    Seq delivered;
-    Seq read;
-    Seq delivered_confirmed;
-    Seq read_confirmed;
-    std::uint32_t repeats = 0;
+    Seq delivered;              // all of 1..delivered is on this device's disk
+    Seq read;                   // the person has seen all of 1..read; at most `delivered`
+    Seq delivered_confirmed;    // committed at the server; another device may have raised it further
+    Seq read_confirmed;         // likewise
+    std::uint32_t repeats = 0;  // acks sent without a confirmation, up to 4; doubles the delay
     [[nodiscard]] bool is_confirmed() const { return delivered_confirmed >= delivered && read_confirmed >= read; }
   };
   void say(const ConversationId& conversation, Lane& lane, MonoTime now, HistoryEpoch epoch, std::vector<Ack>& out);

@@ -228,7 +228,7 @@ void ClientImpl::log_out(Now now, Outputs& out) {
   pump(now, out);
 }
 
-// Whose time is over has nothing to say, also while it is not erased yet since no server has told the time.
+// Expired events come without their payload, even while erasing them waits for a server to tell the time.
 std::vector<Received> ClientImpl::not_shown() const {
   std::vector<Received> all = inbox_.not_shown();
   for (Received& received : all) (void)expire_copy(received.event, wall_);

@@ -1,6 +1,6 @@
-// Over 400 lines because each kind of answer and of error has its case here.
+// What the server says, and what follows from it. Nothing here is trusted: a malformed frame ends the connection.
 //
-// What the server says, and what follows from it. Nothing here is trusted: what cannot be gives up the connection.
+// Over 400 lines because each kind of answer and of error has its case here.
 #include <algorithm>
 #include <utility>
 

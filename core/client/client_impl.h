@@ -203,23 +203,23 @@ class ClientImpl final : public Client {
   Gates gates_{journal_};
   Watching watching_;
 
-  HistoryEpoch epoch_;               // the session's
-  std::vector<ClientFrame> frames_;  // said, not yet in an Outputs
-  std::deque<Call> calls_;           // wait for a session
-  std::uint64_t last_call_ = 0;
+  HistoryEpoch epoch_;                           // the session's
+  std::vector<ClientFrame> frames_;              // said, not yet in an Outputs
+  std::deque<Call> calls_;                       // wait for a session
+  std::uint64_t last_call_ = 0;                  // the id of the application's last request
   absl::btree_set<ConversationId> marks_dirty_;  // to be journaled when something else is
   MonoTime marks_at_{};                          // Marks are not asked before
-  MonoTime marks_again_at_{};                    // all of them
+  MonoTime marks_again_at_{};                    // when the marks of all conversations are asked for again
   MonoTime unserved_since_ = MonoTime::never();
   std::deque<std::pair<std::uint64_t, SendRefused>> given_up_;  // told once that record is safe
-  MonoTime logout_at_{};
-  bool logging_out_ = false;
-  Timers<std::pair<ConversationId, OutboxSeq>> naming_;  // until when names are waited for
+  MonoTime logout_at_{};                                        // Logout is not sent before
+  bool logging_out_ = false;                                    // log_out() was called
+  Timers<std::pair<ConversationId, OutboxSeq>> naming_;         // until when names are waited for
   ServerClock clock_;
-  MonoTime now_{};       // of the last call: deadlines in the past are no deadlines
-  WallTime own_wall_{};  // likewise, as this device's clock has it
-  WallTime wall_{};      // likewise, at the server
-  bool outdated_told_ = false;
+  MonoTime now_{};              // of the last call: deadlines in the past are no deadlines
+  WallTime own_wall_{};         // likewise, as this device's clock has it
+  WallTime wall_{};             // likewise, at the server
+  bool outdated_told_ = false;  // JournalOutdated was told since the journal was replaced
 };
 
 [[nodiscard]] absl::Status to_status(const Error& error);

@@ -55,19 +55,19 @@ class Hidden {
   struct Lane {
     std::uint64_t hides = 0;  // at which `known` is all that the server knew
     SeqRanges known;
-    SeqRanges wanted;  // not confirmed yet
-    bool lacks = false;
-    std::uint64_t noted = 0;  // since it was asked for last
+    SeqRanges wanted;         // not confirmed yet
+    bool lacks = false;       // the index counts more hides than `hides`
+    std::uint64_t noted = 0;  // the highest count that the index told since the last request
   };
   [[nodiscard]] JournalRecord record(const ConversationId& conversation, const Lane& lane) const;
 
   Journal& journal_;
   absl::btree_map<ConversationId, Lane> lanes_;
   void know(Lane& lane, bool lacks);
-  bool is_asking_ = false;
-  std::size_t lacking_ = 0;  // lanes
+  bool is_asking_ = false;   // a request is unanswered
+  std::size_t lacking_ = 0;  // lanes with `lacks`
   bool may_want_ = true;     // some lane may have something to say or to ask
-  MonoTime retry_at_{};
+  MonoTime retry_at_{};      // no request before this, after an error
 };
 
 }  // namespace chasqui::client

@@ -65,7 +65,6 @@ TEST(Hidden, what_another_device_hides_is_asked_for_when_the_index_says_so) {
   EXPECT_FALSE(device.hidden.is_lacking()) << "it knows that one";
 }
 
-// Seed 482627979.
 TEST(Hidden, what_is_hidden_while_the_answer_is_on_its_way_is_asked_for_again) {
   Device device;
   device.hidden.note(chat, 2);

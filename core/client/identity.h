@@ -92,22 +92,22 @@ class Identity {
   // What the journal says.
   UserId user_;
   DeviceId device_;
-  std::string secret_;  // empty: the owner's
-  std::vector<std::uint32_t> replaced_;
-  std::string next_secret_;  // of the renewal under way; empty: none
+  std::string secret_;                   // empty: the owner's
+  std::vector<std::uint32_t> replaced_;  // this journal's earlier device ids, oldest first; at most 64
+  std::string next_secret_;              // of the renewal under way; empty: none
   // The renewal under way.
   std::uint64_t intent_record_ = 0;  // must be safe before RenewDevice leaves
   std::uint64_t device_record_ = 0;  // must be safe before the owner hears of it; 0: it has
   bool tell_owner_ = false;          // the journal knew better than the owner
   std::uint64_t guess_ = 0;          // added to the device's id; 0: the old credentials
-  bool asked_ = false;
-  MonoTime ask_at_{};
-  std::uint32_t renewals_ = 0;  // in a row, without anything accepted
+  bool asked_ = false;               // RenewDevice is unanswered
+  MonoTime ask_at_{};                // it is not sent before
+  std::uint32_t renewals_ = 0;       // in a row, without anything accepted
   // The search under way.
   std::optional<ConversationId> searching_;
-  Seq searched_;  // up to where
-  bool search_outstanding_ = false;
-  MonoTime search_at_{};
+  Seq searched_;                     // up to where
+  bool search_outstanding_ = false;  // a page of searching_ is unanswered
+  MonoTime search_at_{};             // no page is asked for before; only grows
 };
 
 }  // namespace chasqui::client

@@ -103,20 +103,20 @@ class Inbox {
 
  private:
   struct Lane {
-    Seq taken;
-    Seq journaled;
-    Seq shown;
-    Seq shown_elsewhere;          // up to here the journal holds nothing of what was shown
-    bool own_in_journal = false;  // sends that were answered
-    bool has_deletion = false;    // one was taken since the journal was replaced
-    Seq head;
-    Seq head_since_fetch;  // told while a fetch is outstanding: its page may not know it yet
-    Seq expected;          // see expect_head
-    absl::btree_map<Seq, Event> above_gap;
-    std::deque<Event> kept;  // shown + 1 .. journaled, less what is hidden
-    std::uint32_t failures = 0;
-    bool fetching = false;
-    bool queued = false;
+    Seq taken;                              // all of 1..taken is synced; shown <= taken <= journaled
+    Seq journaled;                          // all of 1..journaled was handed to the journal
+    Seq shown;                              // the application has shown all of 1..shown
+    Seq shown_elsewhere;                    // up to here the journal holds nothing of what was shown
+    bool own_in_journal = false;            // sends that were answered
+    bool has_deletion = false;              // one was taken since the journal was replaced
+    Seq head;                               // the highest seq that the server is known to have
+    Seq head_since_fetch;                   // told while a fetch is outstanding: its page may not know it yet
+    Seq expected;                           // see expect_head
+    absl::btree_map<Seq, Event> above_gap;  // came early; all above `journaled`
+    std::deque<Event> kept;                 // shown + 1 .. journaled, less what is hidden
+    std::uint32_t failures = 0;             // fetches in a row that brought nothing; doubles the delay
+    bool fetching = false;                  // a page is unanswered; never together with `queued`
+    bool queued = false;                    // it is in queue_
   };
   struct Unsynced {
     std::uint64_t record = 0;
@@ -150,19 +150,19 @@ class Inbox {
   Duration retry_cap_;
   bool fetch_;
   absl::btree_map<ConversationId, Lane> lanes_;
-  absl::btree_set<ConversationId> behind_;  // want a fetch, whether they wait for it or not
-  absl::btree_set<ConversationId> verifying_;
-  std::deque<ConversationId> queue_;  // whose turn it is to fetch
+  absl::btree_set<ConversationId> behind_;     // want a fetch, whether they wait for it or not
+  absl::btree_set<ConversationId> verifying_;  // their heads are in doubt after a restore (R14)
+  std::deque<ConversationId> queue_;           // whose turn it is to fetch
   Timers<ConversationId> retries_;
   Timers<ConversationId> expectations_;
-  MonoTime paused_until_{};  // the server asked us to slow down
-  std::deque<Unsynced> unsynced_;
-  std::uint64_t unsynced_bytes_ = 0;
-  std::uint64_t buffered_ = 0;
-  std::uint64_t buffered_bytes_ = 0;
-  std::uint64_t fetching_ = 0;
+  MonoTime paused_until_{};              // the server asked us to slow down
+  std::deque<Unsynced> unsynced_;        // journaled and not taken yet, by record
+  std::uint64_t unsynced_bytes_ = 0;     // the sum of their bytes
+  std::uint64_t buffered_ = 0;           // events in above_gap of all lanes
+  std::uint64_t buffered_bytes_ = 0;     // their size, serialized
+  std::uint64_t fetching_ = 0;           // lanes with `fetching`; at most fetches_max
   std::optional<WallTime> next_expiry_;  // of an event in the journal, or before
-  bool holds_erased_ = false;
+  bool holds_erased_ = false;            // the journal may hold a deleted or expired payload
 };
 
 // Erases what it says if its time is over. True: it has.

@@ -134,7 +134,7 @@ TEST(InboxErase, what_one_has_sent_goes_from_the_journal_too_whichever_is_heard_
   EXPECT_TRUE(device.inbox.holds_erased());
 }
 
-// Seed 126 of three to five nodes: a restored phone finds what it had sent in the history, long after it was deleted.
+// A restored phone finds what it had sent in the history, long after it was deleted.
 TEST(InboxErase, what_one_has_sent_may_be_answered_after_its_deletion_was_shown) {
   Device device;
   Event erased = message(1);

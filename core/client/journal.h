@@ -28,8 +28,8 @@ class Journal {
 
  private:
   std::vector<std::string> waiting_;  // written, not yet in an Outputs
-  std::uint64_t written_ = 0;
-  std::uint64_t persisted_ = 0;
+  std::uint64_t written_ = 0;         // the number of the last record, from 1 at each start
+  std::uint64_t persisted_ = 0;       // records up to this number are synced; only grows
 };
 
 }  // namespace chasqui::client

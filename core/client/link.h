@@ -34,11 +34,11 @@ class Link {
   [[nodiscard]] bool connect_due(MonoTime now);
   void on_connected(MonoTime now);  // of a Connecting one
   void on_greeted(MonoTime now);    // Hello was answered
-  // Hello was answered, by no: who has another one to try need not wait as for a server that is silent.
+  // Hello was refused. The server is there, so the backoff starts anew for the next credentials.
   void on_refused() { failures_ = 0; }
   // It broke, or was given up; the next one not before `at_least`. `misunderstood`: see above.
   void on_lost(MonoTime now, Duration at_least, bool misunderstood);
-  // The server that it stood with sent it on to another one, when its turn came: it need not draw when to come.
+  // Reconnects without jitter: a server that shuts down sends its clients away one after the other.
   void hurry(MonoTime now);
   // No new connection before release().
   void hold() { held_ = true; }
@@ -64,14 +64,14 @@ class Link {
   Duration retry_base_;
   Duration retry_cap_;
   State state_ = State::Stopped;
-  MonoTime connect_at_{};
-  MonoTime heard_{};
-  MonoTime live_since_{};
-  bool held_ = false;
+  MonoTime connect_at_{};                // State::Waiting: when to connect
+  MonoTime heard_{};                     // when the server last sent something
+  MonoTime live_since_{};                // when Hello was last answered
+  bool held_ = false;                    // between hold() and release()
   std::uint32_t failures_ = 0;           // in a row, without a Hello answered
   std::uint32_t misunderstandings_ = 0;  // since the last connection that stood for a minute
   std::uint64_t generation_ = 0;         // named last
-  std::uint64_t generation_below_ = 1;   // journaled
+  std::uint64_t generation_below_ = 1;   // journaled: above every generation that was named
 };
 
 }  // namespace chasqui::client

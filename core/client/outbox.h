@@ -126,7 +126,7 @@ class Outbox {
   void on_persisted();
   void on_connection_lost();
 
-  // Renewal (renewal.h). Paused: nothing leaves.
+  // Renewal (identity.h). Paused: nothing leaves.
   void pause(bool on) { paused_ = on; }
   [[nodiscard]] bool is_paused() const { return paused_; }
   void on_device_changed();
@@ -160,7 +160,7 @@ class Outbox {
     OutboxSeq number;  // 0: not given yet
     std::string payload;
     Digest digest{};
-    Seq after;
+    Seq after;                 // the last seq known when it was sent: a search begins above it
     std::uint64_t record = 0;  // the journal record that must be safe before it leaves
     bool in_flight = false;
     bool is_unnamed = false;
@@ -169,20 +169,20 @@ class Outbox {
     std::optional<MonoTime> first_file_at;  // when it was there; nullopt: in an earlier life
   };
   struct Lane {
-    std::deque<Entry> entries;  // unanswered, ascending; those in flight are at the front unless going back
-    OutboxSeq last_ticket;
-    OutboxSeq next_number{1};
-    OutboxSeq renumber_from;  // once nothing is in flight; 0: no need
-    std::uint64_t in_flight = 0;
+    std::deque<Entry> entries;        // unanswered, ascending; those in flight are at the front unless going back
+    OutboxSeq last_ticket;            // the highest given; only grows
+    OutboxSeq next_number{1};         // above the number of every entry
+    OutboxSeq renumber_from;          // once nothing is in flight; 0: no need
+    std::uint64_t in_flight = 0;      // entries that were sent and wait for an answer
     std::uint64_t window;             // that many may be in flight: 1 after "too fast", then growing
     std::uint64_t refused_below = 0;  // so many numbers right below the lowest unanswered were refused
-    bool going_back = false;
-    bool proven = false;  // see the head
-    OutboxSeq untaken;    // likewise; 0: not known
-    Seq known;            // as an error named it
-    std::uint32_t attempts = 0;
-    MonoTime retry_at{};
-    std::uint32_t file_attempts = 0;
+    bool going_back = false;          // nothing leaves until all in flight is answered
+    bool proven = false;              // see the head
+    OutboxSeq untaken;                // likewise; 0: not known
+    Seq known;                        // as an error named it
+    std::uint32_t attempts = 0;       // failures in a row; doubles the delay
+    MonoTime retry_at{};              // nothing leaves before
+    std::uint32_t file_attempts = 0;  // failed uploads in a row
     Lane();
   };
 
@@ -214,12 +214,12 @@ class Outbox {
   Timers<ConversationId> retries_;
   std::deque<std::pair<std::uint64_t, ConversationId>> unsafe_;  // record, and whose turn it is once that is safe
   ConversationId last_;                                          // served last: the next one in order is next
-  std::uint64_t size_ = 0;
-  std::uint64_t in_flight_ = 0;
-  std::uint64_t in_flight_bytes_ = 0;
-  bool paused_ = false;
-  std::uint64_t unfinished_ = 0;  // messages
-  bool wrote_unfinished_ = false;
+  std::uint64_t size_ = 0;                        // entries of all lanes; at most bounds::outbox_messages_max
+  std::uint64_t in_flight_ = 0;                   // those of them in flight; at most in_flight_max
+  std::uint64_t in_flight_bytes_ = 0;             // of their payloads
+  bool paused_ = false;                           // the device is being renewed: nothing leaves
+  std::uint64_t unfinished_ = 0;                  // entries that wait for files
+  bool wrote_unfinished_ = false;                 // the journal has a record of such an entry
   absl::btree_set<ConversationId> files_wanted_;  // may have a file to bring, and none under way
   absl::btree_map<ConversationId, std::pair<OutboxSeq, std::uint32_t>> files_under_way_;  // ticket and place
   Timers<ConversationId> files_later_;

@@ -61,9 +61,9 @@ class Receipts {
 
   UserId self_;
   absl::btree_map<ConversationId, Lane> lanes_;
-  std::deque<ConversationId> to_ask_;
+  std::deque<ConversationId> to_ask_;     // their marks are asked for next, in this order
   absl::btree_set<ConversationId> late_;  // to be asked as well
-  std::uint64_t marks_ = 0;
+  std::uint64_t marks_ = 0;               // entries in `marks` of all lanes; at most marks_max
 };
 
 }  // namespace chasqui::client

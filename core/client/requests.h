@@ -89,8 +89,8 @@ class Requests {
 
  private:
   Duration timeout_;
-  std::uint64_t last_id_ = 0;
-  absl::btree_map<std::uint64_t, Request> open_;
+  std::uint64_t last_id_ = 0;                     // the highest request id given
+  absl::btree_map<std::uint64_t, Request> open_;  // by id, and so by deadline
   std::uint64_t count_[static_cast<std::size_t>(Asked::MarksOf) + 1] = {};
 };
 

@@ -47,11 +47,11 @@ class ServerClock {
 
  private:
   static constexpr std::int64_t little_ms = 5'000;
-  bool is_heard_ = false;
-  std::int64_t heard_ms_ = 0;
-  MonoTime heard_at_{};
-  std::int64_t ahead_ms_ = 0;
-  MonoTime certain_at_ = MonoTime::never();
+  bool is_heard_ = false;                    // a server has told its time since the start
+  std::int64_t heard_ms_ = 0;                // that time, since the Unix epoch
+  MonoTime heard_at_{};                      // when it was told
+  std::int64_t ahead_ms_ = 0;                // the device's wall clock less the server's
+  MonoTime certain_at_ = MonoTime::never();  // from here on the device's clock is trusted, if no server is heard
 };
 
 }  // namespace chasqui::client

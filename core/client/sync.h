@@ -81,13 +81,13 @@ class SyncRun {
   Version version_;            // likewise
   HistoryEpoch server_epoch_;  // of the connection that stands
   Version since_;              // of the run under way
-  Version top_;
-  std::uint64_t below_ = 0;  // the next page's; 0: from the top
-  bool top_known_ = false;
-  bool running_ = false;
-  bool wants_page_ = false;  // a page is to be asked
-  bool outstanding_ = false;
-  MonoTime retry_at_{};
+  Version top_;                // of the run's first page: becomes version_ when the run is complete
+  std::uint64_t below_ = 0;    // the next page's; 0: from the top
+  bool top_known_ = false;     // that page has come
+  bool running_ = false;       // from the answer to Hello until complete() or the session's end
+  bool wants_page_ = false;    // a page is to be asked
+  bool outstanding_ = false;   // a page is unanswered; never together with wants_page_
+  MonoTime retry_at_{};        // no page is asked for before
   std::int64_t clock_ahead_ms_ = 0;
   std::int64_t recorded_ahead_ms_ = 0;            // in the journal
   absl::btree_map<ConversationId, Seq> waiting_;  // announced, not yet taken: up to where

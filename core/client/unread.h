@@ -42,9 +42,9 @@ class Unread {
  private:
   struct Lane {
     Counts counts;
-    Counts recorded;  // in the journal
-    Seq last;         // the highest event that came
-    std::uint64_t messages_at_last = 0;
+    Counts recorded;                     // in the journal
+    Seq last;                            // the highest event that came
+    std::uint64_t messages_at_last = 0;  // the conversation's messages up to `last`
   };
   [[nodiscard]] static std::optional<UnreadMoved> moved(const ConversationId& conversation, const Counts& before,
                                                         const Counts& now);

@@ -62,10 +62,10 @@ class Watching {
 
  private:
   static constexpr std::size_t conversations_max = 64;  // in which somebody writes at a time; then it is said too often
-  std::vector<UserId> users_;
-  MonoTime say_at_ = MonoTime::never();
-  bool is_told_ = false;                              // of some
-  absl::btree_map<ConversationId, MonoTime> typing_;  // until when it need not be said again
+  std::vector<UserId> users_;                           // watched; at most bounds::watched_max
+  MonoTime say_at_ = MonoTime::never();                 // when Watch is sent next
+  bool is_told_ = false;                                // this session has sent a Watch that names somebody
+  absl::btree_map<ConversationId, MonoTime> typing_;    // until when it need not be said again
 };
 
 }  // namespace chasqui::client

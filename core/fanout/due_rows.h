@@ -29,7 +29,7 @@ class DueRows {
     due_.clear();
   }
 
-  // There is one more, that is over then; 0: it never is.
+  // A new row expires at that log time; 0: it never does.
   void stored(std::int64_t expires_ms) {
     if (expires_ms > 0) next_ms_ = std::min(next_ms_, expires_ms);
   }
@@ -96,9 +96,9 @@ class DueRows {
   static constexpr Duration look_again = seconds(60);
 
   State state_ = State::New;
-  std::int64_t next_ms_ = never_ms;  // nothing is over before
-  MonoTime not_before_;
-  std::vector<Row> due_;
+  std::int64_t next_ms_ = never_ms;  // log time before which no row is due; 0: unknown, read the rows
+  MonoTime not_before_;              // no read before this, after a refusal or a lack of room
+  std::vector<Row> due_;             // rows to be proposed; not empty exactly in State::Read
 };
 
 }  // namespace chasqui::fanout

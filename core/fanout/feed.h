@@ -121,15 +121,15 @@ class Feed {
     std::vector<RaftIndex> rows;    // one for each item
     std::uint64_t users = 0;        // told by all items
     MonoTime due;                   // to be sent (again): so it stands in due_, once it is closed
-    bool counted = false;           // among its destination's
+    bool counted = false;           // in Destination::batches
     bool left = false;              // it has been sent before
     std::uint64_t event_bytes = 0;  // kept, since it could not be sent
   };
   using Batches = absl::btree_map<std::uint64_t, Batch>;
   struct Destination {
     std::uint64_t batches = 0;  // not acknowledged
-    MonoTime heard_at;          // or the first of those was sent
-    bool silent = false;
+    MonoTime heard_at;          // its last ack, or when the first unacknowledged batch left
+    bool silent = false;        // no ack for silent_after: its items are parked
   };
   void forget_all();
   [[nodiscard]] bool room() const { return outstanding_ < limits_.feed_outstanding_items_max; }
@@ -152,10 +152,10 @@ class Feed {
   ShardId shard_;
   ShardCount shards_;
   const Limits& limits_;
-  bool leads_ = false;
-  bool reading_ = false;
-  RaftTerm term_;
-  RaftIndex cursor_;
+  bool leads_ = false;     // lead() was called; until then nothing is sent
+  bool reading_ = false;   // a read of feed rows is under way
+  RaftTerm term_;          // of this leadership; acks of another term are ignored
+  RaftIndex cursor_;       // as committed: all rows up to it are settled; at most last_
   RaftIndex last_;         // the highest row there is, sent or not
   RaftIndex unread_from_;  // rows in (unread_from_, unread_to_] are in the store only
   RaftIndex unread_to_;
@@ -167,10 +167,10 @@ class Feed {
   absl::btree_map<ShardId, Destination> destinations_;       // that have not acknowledged all, or are silent
   Parking parking_;
   Unparking unparking_;
-  std::uint64_t last_batch_;
-  std::uint64_t outstanding_ = 0;  // items in memory
-  std::uint64_t kept_event_bytes_ = 0;
-  std::uint64_t rows_done_ = 0;
+  std::uint64_t last_batch_;            // the highest batch id given; grows across leaderships
+  std::uint64_t outstanding_ = 0;       // items neither acknowledged nor parked: the sum over rows_
+  std::uint64_t kept_event_bytes_ = 0;  // the sum of event_bytes over sent_; at most feed_kept_event_bytes_max
+  std::uint64_t rows_done_ = 0;         // rows settled since the cursor last moved
 };
 
 }  // namespace chasqui::fanout

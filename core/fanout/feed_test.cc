@@ -93,7 +93,7 @@ TEST_F(FeedTest, every_event_of_an_entry_rides_before_its_last_head) {
   EXPECT_EQ(batches[0].items(2).head(), 3U);
 }
 
-// Seed 68 of three to five nodes: the first of six messages said that all before the last were read or one's own.
+// The counts at an entry's end hold for its last event only: earlier events must not carry them.
 TEST_F(FeedTest, an_earlier_event_of_an_entry_says_nothing_of_what_is_read_by_its_end) {
   feed.lead(RaftTerm(1), RaftIndex(), RaftIndex());
   state::Feed owed = row(2, {3});
@@ -129,7 +129,7 @@ TEST_F(FeedTest, a_new_leader_reads_what_the_old_one_owed) {
   EXPECT_EQ(feed.movable(), RaftIndex(31));
 }
 
-// Seed 493: a message was accepted, and its recipient never told, since its row came while an empty read was under way.
+// A read does not see rows that are written while it is under way: they need another.
 TEST_F(FeedTest, a_row_that_comes_while_a_read_finds_nothing_is_read_by_the_next) {
   feed.lead(RaftTerm(2), RaftIndex(10), RaftIndex(12));
   feed.reading();

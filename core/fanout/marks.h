@@ -46,8 +46,8 @@ class Marks {
 
  private:
   const Limits& limits_;
-  absl::btree_map<std::pair<ConversationId, UserId>, DueMark> waiting_;
-  MonoTime due_at_ = MonoTime::never();
+  absl::btree_map<std::pair<ConversationId, UserId>, DueMark> waiting_;  // not proposed yet; at most waiting_max
+  MonoTime due_at_ = MonoTime::never();  // when the shortest linger ends; never() exactly if none waits
 };
 
 }  // namespace chasqui::fanout

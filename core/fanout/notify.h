@@ -66,13 +66,13 @@ class Notify {
   void is_back(const Command& command);                    // whatever became of it
 
   const Limits& limits_;
-  absl::btree_map<Key, Owed> waiting_;
+  absl::btree_map<Key, Owed> waiting_;                             // merged, and in no command yet
   absl::btree_map<std::pair<Key, std::uint64_t>, Owed> proposed_;  // by command: one mark may be in several
-  std::vector<BatchName> batches_;  // whose marks are all in waiting_ or were proposed before
-  std::uint64_t commands_ = 0;      // under way
-  std::uint64_t last_command_ = 0;
-  std::uint64_t last_doubted_ = 0;  // when one was given back, that was the last one
-  MonoTime due_at_ = MonoTime::never();
+  std::vector<BatchName> batches_;       // whose marks are all in waiting_ or were proposed before
+  std::uint64_t commands_ = 0;           // taken and not back yet; at most commands_max
+  std::uint64_t last_command_ = 0;       // the number of the command taken last
+  std::uint64_t last_doubted_ = 0;       // commands up to this number complete no batch: one of them was given back
+  MonoTime due_at_ = MonoTime::never();  // when the linger ends; set while batches_ is not empty
 };
 
 }  // namespace chasqui::fanout

@@ -39,17 +39,17 @@ class Parking {
  private:
   struct Mark {
     Owed owed;
-    std::vector<RaftIndex> rows;
+    std::vector<RaftIndex> rows;  // the feed row of each item that was merged into it
   };
   // The last: whether it is a stance, which goes elsewhere.
   using Marks = absl::btree_map<std::tuple<UserId, ConversationId, bool>, Mark>;
   static void merge(Mark& into, Mark&& from);
 
-  Marks waiting_;
-  Marks proposed_;
-  std::uint64_t items_waiting_ = 0;
-  MonoTime due_at_;
-  MonoTime not_before_;  // however much waits
+  Marks waiting_;                    // in no command yet
+  Marks proposed_;                   // in the one Park under way; at most command_marks_max
+  std::uint64_t items_waiting_ = 0;  // the sum of rows.size() over waiting_
+  MonoTime due_at_;                  // the next Park lingers until then, unless it is full
+  MonoTime not_before_;              // after a refusal even a full one waits until then
 };
 
 }  // namespace chasqui::fanout

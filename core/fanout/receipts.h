@@ -40,8 +40,8 @@ class GroupReceipts {
     MonoTime due;
   };
   const Limits& limits_;
-  absl::btree_map<ConversationId, Waiting> waiting_;
-  absl::btree_set<std::pair<MonoTime, ConversationId>> due_;
+  absl::btree_map<ConversationId, Waiting> waiting_;          // at most bounds::receipt_groups_max
+  absl::btree_set<std::pair<MonoTime, ConversationId>> due_;  // each of waiting_, by its time
 };
 
 }  // namespace chasqui::fanout

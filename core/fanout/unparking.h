@@ -83,15 +83,15 @@ class Unparking {
   enum class Step : std::uint8_t { Resting, Reading, Ready, Sent, Told, Unparking };
   struct Destination {
     Step step = Step::Resting;
-    bool dirty = true;  // rows may lie where this pass has been
-    bool away = false;
+    bool dirty = true;                                       // rows may lie where this pass has been
+    bool away = false;                                       // it did not answer: probed with one row at retry_at
     bool more = false;                                       // rows above those that were read
     bool has_place = false;                                  // among the sending_max
     MonoTime retry_at;                                       // if away
     std::optional<std::pair<UserId, ConversationId>> above;  // how far this pass has come
     std::vector<log::IndexMark> marks;                       // that were read
-    std::uint64_t batch = 0;
-    MonoTime sent_at;
+    std::uint64_t batch = 0;                                 // Step::Sent: the id that its ack must name
+    MonoTime sent_at;                                        // Step::Sent: when that batch left
   };
   using Destinations = absl::btree_map<ShardId, Destination>;
   void rest(Destination& destination);
@@ -101,13 +101,13 @@ class Unparking {
   [[nodiscard]] MonoTime read_due(const Destination& destination) const;
 
   const Limits& limits_;
-  Destinations destinations_;
-  std::optional<std::uint64_t> scan_from_;
-  bool scanning_ = false;
-  bool unparking_ = false;
-  std::uint64_t places_ = 0;  // taken, of sending_max
-  MonoTime read_at_;          // no read before: the pace of rows
-  MonoTime unpark_at_;
+  Destinations destinations_;               // that may have parked rows
+  std::optional<std::uint64_t> scan_from_;  // the shard at which the first scan goes on; nullopt: it is done
+  bool scanning_ = false;                   // a read of that scan is under way
+  bool unparking_ = false;                  // an Unpark is under way
+  std::uint64_t places_ = 0;                // taken, of sending_max
+  MonoTime read_at_;                        // no read before: the pace of rows
+  MonoTime unpark_at_;                      // no Unpark before this, after a refusal
 };
 
 }  // namespace chasqui::fanout

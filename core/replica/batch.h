@@ -89,7 +89,7 @@ class Batch {
   struct Waiting {
     std::string bytes;
     Origin origin;
-    MonoTime until;
+    MonoTime until;  // dropped if it is not proposed by then
   };
 
   // As protobuf would write `repeated Command commands = 2`, without encoding the command twice.
@@ -102,8 +102,8 @@ class Batch {
   }
 
   const Limits& limits_;
-  std::deque<Waiting> waiting_;
-  std::uint64_t bytes_ = 0;
+  std::deque<Waiting> waiting_;  // oldest first; at most shard_waiting_commands_max
+  std::uint64_t bytes_ = 0;      // of the commands in waiting_; at most shard_waiting_bytes_max
 };
 
 }  // namespace chasqui::replica

@@ -1,4 +1,4 @@
-// What a replica knows of itself between two steps. Dev, simulator and fuzz builds look (core/node/invariants.cc).
+// A replica's invariants, checked between two steps in dev, simulator and fuzz builds (core/node/invariants.cc).
 #include "core/base/check.h"
 #include "core/replica/raft_group.h"
 

@@ -58,9 +58,9 @@ class Lease {
     const auto it = stamps_.find(from);
     return it == stamps_.end() ? 0 : it->second;
   }
-  std::map<ReplicaId, std::uint64_t> stamps_;
-  ReplicaId transferee_;
-  std::uint64_t transfer_stamp_ = 0;
+  std::map<ReplicaId, std::uint64_t> stamps_;  // the newest stamp that each has echoed in this term
+  ReplicaId transferee_;                       // the target of this term's last transfer; 0: there was none
+  std::uint64_t transfer_stamp_ = 0;           // when that transfer began
 };
 
 }  // namespace chasqui::replica

@@ -48,12 +48,12 @@ class LogTail {
   [[nodiscard]] const Held& held(RaftIndex index) const;
   [[nodiscard]] std::uint64_t offset(RaftIndex index) const;
 
-  RaftIndex base_;
-  RaftTerm base_term_;
-  std::uint64_t base_offset_ = 0;
-  RaftIndex released_;
+  RaftIndex base_;                 // the index before the first of entries_
+  RaftTerm base_term_;             // of the entry at base_; 0: not known
+  std::uint64_t base_offset_ = 0;  // Held::end of the entry at base_
+  RaftIndex released_;             // payloads up to here are freed; base_ <= released_ <= last()
   std::deque<Held> entries_;
-  std::vector<RaftIndex> changes_;  // ascending; few
+  std::vector<RaftIndex> changes_;  // indexes of the CHANGE entries among entries_, ascending
 };
 
 }  // namespace chasqui::replica

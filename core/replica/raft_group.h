@@ -10,8 +10,7 @@
 //   4. The library sees (index, term) of entries, and the content of CHANGEs only; payloads are in `tail_`.
 //   5. After start() fails, or a peer's log contradicts what is committed here, the group is stopped for good.
 //   6. While a snapshot is being installed nothing is handed out, reported or compacted: the library's log is empty,
-//   and
-//      the disk's (and `tail_`) is the old one until the write that ends the install is synced.
+//      and the disk's (and `tail_`) is the old one until the write that ends the install is synced.
 #pragma once
 
 #include <cstdint>
@@ -193,28 +192,28 @@ class RaftGroup {
   const RuleSwitches rules_;
   raft raft_{};
   Phase phase_ = Phase::New;
-  absl::Status stopped_;
+  absl::Status stopped_;  // why; not OK exactly in Phase::Stopped
   RaftGroupClock clock_;
   Now now_;  // of the call under way
   LogTail tail_;
-  Snapshot snapshot_;                     // what the library was told of; `index` 0: none
-  std::unique_ptr<Snapshot> descriptor_;  // written, not yet synced
-  std::uint64_t descriptor_trailing_ = 0;
-  std::optional<Snapshot> installing_;
-  bool install_written_ = false;  // the state is there, the write that ends it is under way
-  RaftIndex drop_below_;          // for the next write; 0: nothing
+  Snapshot snapshot_;                      // what the library was told of; `index` 0: none
+  std::unique_ptr<Snapshot> descriptor_;   // written, not yet synced
+  std::uint64_t descriptor_trailing_ = 0;  // entries to be kept up to descriptor_'s index
+  std::optional<Snapshot> installing_;     // the snapshot whose state is on its way; newer than snapshot_
+  bool install_written_ = false;           // the state is there, the write that ends it is under way
+  RaftIndex drop_below_;                   // for the next write; 0: nothing
   WriteQueue writes_;
   SendFence fence_;
   Lease lease_;
 
   std::unique_ptr<ReplicaImage> starting_;  // while the new term of rule 13 is not synced
-  std::uint64_t start_write_ = 0;
-  RaftIndex applied_;     // at start, or by the snapshot that was installed
-  RaftIndex delivered_;   // all up to here is committed, stored and was handed out (or was applied at start)
-  RaftIndex term_begin_;  // of a leader: its first entry; 0: none yet
-  bool barrier_due_ = false;
-  RaftTerm own_term_;  // a term that this sole voter gave itself (rule 13)
-  MonoTime started_;
+  std::uint64_t start_write_ = 0;           // the write that must be synced before the library starts
+  RaftIndex applied_;                       // at start, or by the snapshot that was installed
+  RaftIndex delivered_;           // all up to here is committed, stored and was handed out (or was applied at start)
+  RaftIndex term_begin_;          // of a leader: its first entry; 0: none yet
+  bool barrier_due_ = false;      // a new leader must still add its first entry; false between steps
+  RaftTerm own_term_;             // a term that this sole voter gave itself (rule 13)
+  MonoTime started_;              // no vote is given for one election timeout from here (R5)
   raft_time submitted_ = 0;       // last SUBMIT
   bool answering_stale_ = false;  // the message under way is of an older term (rule 8)
   struct {
@@ -226,10 +225,10 @@ class RaftGroup {
   struct {
     ReplicaId leader;
     RaftTerm term;
-    bool to_stand = false;  // this replica has not yet moved its clock
-  } gone_;                  // a leader whose process is dead
-  std::set<ReplicaId> links_down_;
-  std::set<ReplicaId> known_;
+    bool to_stand = false;                // this replica has not yet moved its clock
+  } gone_;                                // a leader whose process is dead
+  std::set<ReplicaId> links_down_;        // messages to these are dropped
+  std::set<ReplicaId> known_;             // may send requests though no configuration here names them
   std::vector<raft_entry> raft_entries_;  // reused, for one step
 };
 

@@ -30,9 +30,9 @@ class RaftGroupClock {
   }
 
  private:
-  std::int64_t begin_ms_ = 0;
-  raft_time skipped_ms_ = 0;
-  raft_time now_ = 1;
+  std::int64_t begin_ms_ = 0;  // the owner's monotonic time at start()
+  raft_time skipped_ms_ = 0;   // the sum of all skip()s
+  raft_time now_ = 1;          // ms since start() + skipped_ms_ + 1; only grows
 };
 
 }  // namespace chasqui::replica

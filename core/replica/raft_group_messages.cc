@@ -97,7 +97,7 @@ peer::RaftMessage to_peer(const raft_message& message, ShardId shard, ReplicaId 
       result.set_term(message.request_vote.term);
       vote->set_last_index(message.request_vote.last_log_index);
       vote->set_last_term(message.request_vote.last_log_term);
-      // The bug is that who hears nobody is heard: by leaders too, not only by who lost theirs.
+      // With the canary, a vote request may disturb a live leader.
       vote->set_disrupt_leader(message.request_vote.disrupt_leader || CHASQUI_CANARY("prevote_off"));
       vote->set_pre_vote(message.request_vote.pre_vote);
       break;

@@ -95,12 +95,12 @@ class Replica {
   // It may speak to this one, though no configuration here names it yet.
   void know(ReplicaId peer);
 
+  // Stops this replica for good (as Outputs.stopped): its state differs from the other replicas'. `why` is not OK.
+  void stop(absl::Status why, Outputs& out);
+  [[nodiscard]] std::vector<ReplicaId> voters() const;  // as far as it knows
   // What is known of a peer. Its link is down: it is sent nothing (each is up until said otherwise). Its process is
   // gone, since its host answered for it: if it led, another is elected as soon as no lease of its can be left;
   // next_deadline() changes.
-  // Its state is not what the log makes of it elsewhere: this replica does nothing any more (as Outputs.stopped).
-  void stop(absl::Status why, Outputs& out);
-  [[nodiscard]] std::vector<ReplicaId> voters() const;  // as far as it knows
 
   void link(ReplicaId peer, bool up);
   void peer_gone(Now now, ReplicaId peer);
@@ -116,8 +116,8 @@ class Replica {
 
   // Answers to Outputs.install. While it is under way nothing is committed here and this replica neither votes nor
   // stands. can_ingest(): all it had to write before is synced, so the state may be replaced now. ingested(): it is,
-  // and durable, with a row that says so, applied up to `applied`. give_up(): it will not be; the replica goes on from
-  // its log, and its leader offers a snapshot anew. `applied`: the state's.
+  // and durable, with a row that says so, applied up to `applied`. give_up_install(): it will not be; the replica goes
+  // on from its log, and its leader offers a snapshot anew. `applied`: the state's.
   [[nodiscard]] bool installing() const;
   [[nodiscard]] bool can_ingest() const;
   void ingested(Now now, RaftIndex applied, Outputs& out);

@@ -107,8 +107,8 @@ TEST_F(ThreeVoters, bootstrap_one_group_and_elect) {
   }
 }
 
-// Seed 330 of several nodes: a replica whose state had come as a stream, and was ahead of its log, was offered the next
-// one and gave up on it. It took its state for one that had lost its log, and stopped.
+// A state that came as a stream may be ahead of the log. A replica that gives up the next install must not take that
+// for a lost log.
 TEST(Replica, gives_up_an_install_while_its_log_is_behind_the_state_that_came_with_the_last) {
   peer::Configuration three;
   for (const std::uint64_t id : {1U, 2U, 3U}) {

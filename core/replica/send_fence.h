@@ -52,8 +52,8 @@ class SendFence {
     std::uint64_t fence = 0;
     peer::RaftMessage message;
   };
-  std::uint64_t fence_ = 0;
-  std::deque<Waiting> waiting_;
+  std::uint64_t fence_ = 0;      // the number of the last write with a term or vote; only grows
+  std::deque<Waiting> waiting_;  // in the order of sending; each waits for the write `fence`
 };
 
 }  // namespace chasqui::replica

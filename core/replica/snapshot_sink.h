@@ -69,16 +69,16 @@ class SnapshotSink {
     State state = State::Waiting;
     NodeId from;
     Snapshot descriptor;
-    StreamId local;
-    std::uint64_t drawn = 0;
-    std::uint32_t part = 0;  // wanted, or being written
-    std::string after;
-    std::string upto;  // of the part being written
-    bool last = false;
-    RaftIndex applied;  // as its numbers say; 0: not seen yet
-    MonoTime due;       // Waiting: to begin; Pulling: to ask again
-    MonoTime moved_at;
-    bool unreachable = false;
+    StreamId local;             // names the staged rows to this node's store; new for each attempt
+    std::uint64_t drawn = 0;    // names the attempt to the source; random
+    std::uint32_t part = 0;     // wanted, or being written
+    std::string after;          // all keys up to this one are staged; empty: none
+    std::string upto;           // of the part being written
+    bool last = false;          // the part that came last ends the state
+    RaftIndex applied;          // as its numbers say; 0: not seen yet
+    MonoTime due;               // Waiting: to begin; Pulling: to ask again
+    MonoTime moved_at;          // last progress, or loss of the link: patience() counts from here
+    bool unreachable = false;   // the link to `from` is down
     std::uint32_t ingests = 1;  // to be answered
   };
   using Streams = absl::btree_map<ShardId, Stream>;

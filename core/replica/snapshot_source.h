@@ -36,15 +36,15 @@ class SnapshotSource {
 
  private:
   struct Stream {
-    StreamId local;
-    std::uint64_t drawn = 0;  // by who pulls
-    RaftIndex index;
-    std::uint32_t part = 0;
-    std::string after;
-    bool wanted = false;   // a part is asked for, and waits for its turn
-    bool reading = false;  // and is being read
-    std::uint64_t parts = 0;
-    MonoTime pulled_at;
+    StreamId local;           // names the snapshot to this node's store
+    std::uint64_t drawn = 0;  // the puller's random name for this attempt
+    RaftIndex index;          // of the descriptor: the log above it is kept for the puller
+    std::uint32_t part = 0;   // the number of the part asked for last, from 0
+    std::string after;        // that part begins above this key; empty: at the start
+    bool wanted = false;      // a part is asked for, and waits for its turn
+    bool reading = false;     // and is being read
+    std::uint64_t parts = 0;  // sent so far, repeats included
+    MonoTime pulled_at;       // the last pull; closed stream_idle_ms after it
   };
   using Streams = absl::btree_map<std::pair<NodeId, ShardId>, Stream>;
 
@@ -53,8 +53,8 @@ class SnapshotSource {
 
   const Limits& limits_;
   Streams streams_;
-  MonoTime free_at_;  // when what was sent before has had its time
-  bool sent_any_ = false;
+  MonoTime free_at_;       // no read before this, to keep stream_bytes_per_s
+  bool sent_any_ = false;  // free_at_ is set
 };
 
 }  // namespace chasqui::replica

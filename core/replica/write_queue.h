@@ -69,9 +69,9 @@ class WriteQueue {
     bool descriptor = false;
     bool reset = false;
   };
-  std::deque<Write> waiting_;
-  std::uint64_t given_ = 0;
-  std::uint64_t synced_ = 0;
+  std::deque<Write> waiting_;  // writes synced_ + 1 to given_
+  std::uint64_t given_ = 0;    // writes handed out
+  std::uint64_t synced_ = 0;   // writes known to be on disk; at most given_
 };
 
 }  // namespace chasqui::replica

@@ -198,11 +198,11 @@ class Machine {
 
   ShardId shard_;
   ShardCount shards_;
-  std::uint32_t level_max_;
+  std::uint32_t level_max_;  // the highest feature level that this machine applies
   const Store& store_;
   std::unique_ptr<Overlay> overlay_;  // of the store
-  bool is_ahead_ = false;
-  state::Shard numbers_;
+  bool is_ahead_ = false;             // an entry was applied since write_out()
+  state::Shard numbers_;              // row `R state` as of the last applied entry
   std::deque<std::uint64_t> hashes_;  // of applied_index() and the ones before it, the last one last
 };
 

@@ -20,7 +20,7 @@ ToldMarks told_to_other(const state::Header& header, const ConversationId& conve
   return told_of(header, conversation, user, conversation.other_than(user));
 }
 
-// What the other was told last stands while no more may flow.
+// Freezes the marks that the other member sees, for as long as a gate keeps new ones back.
 void keep_told(state::Header& header, const ConversationId& conversation, UserId user) {
   CHASQUI_ASSERT(!conversation.is_with_oneself(), "a gate stands between two users");
   const ToldMarks told = told_to_other(header, conversation, user);
@@ -29,7 +29,7 @@ void keep_told(state::Header& header, const ConversationId& conversation, UserId
   kept.set_told_read(told.read.value());
 }
 
-// Nor when it may again, until a mark moves.
+// The same, and they stay frozen after the gate has opened, until a mark moves.
 void hold(state::Header& header, const ConversationId& conversation, UserId user) {
   keep_told(header, conversation, user);
   member(header, conversation, user).set_held(!CHASQUI_CANARY("unblocking_tells_reads"));

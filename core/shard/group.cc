@@ -105,7 +105,7 @@ void join(state::Group& group, UserId user, client::GroupRole role, Seq seq, con
     member.set_muted_until_ms(before->muted_until_ms());
   }
   auto& intervals = *member.mutable_intervals();
-  // Away from the member's favour: he sees no more of the oldest.
+  // At the bound the oldest intervals go: the member loses sight of events, and never gains any.
   const int most = static_cast<int>(CHASQUI_FEW(bounds::member_intervals_max)) - 1;
   if (intervals.size() > most) intervals.DeleteSubrange(0, intervals.size() - most);
   state::Interval& interval = *intervals.Add();

@@ -1,4 +1,6 @@
-// Over 400 lines because it holds each change of a group twice, and nothing else: who may, and what it does.
+// Each change of a group: who may make it, and what it does.
+//
+// Over 400 lines because each kind of change has a function in both halves.
 #include "core/shard/group_change.h"
 
 #include <algorithm>
@@ -229,7 +231,7 @@ class Change {
     effects_.put(keys::member_counts(by_.view.shard(), by_.conversation, user), std::move(counts));
   }
 
-  // Told apart from the group: up to here, and never further.
+  // Removes a member, whose index is owed this event by an item of its own, and no later one.
   void go(UserId user) {
     state::FormerMember former = leave(group_, user, seq_);
     if (by_.view.level() < levels::mute_stays) former.clear_muted_until_ms();
@@ -246,7 +248,7 @@ class Change {
     gone_.push_back(user);
   }
 
-  // Will become one if he wants to. Of those who are invited the ones longest ago are forgotten.
+  // Invites a user, who may then join without a link. At the bound the oldest invitation is dropped.
   void invite(UserId user) {
     CHASQUI_MARK("invited_to_group");
     auto& invited = *group_.mutable_invited();

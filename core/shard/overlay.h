@@ -88,10 +88,10 @@ class Overlay {
     std::string key;
     std::optional<std::string> bytes;  // as read, or as it has to be written
     std::optional<RowValue> row;       // as it is now; nullopt and parsed: there is none
-    bool parsed = false;
+    bool parsed = false;               // `row` is current; else `bytes` is
     Stored stored = Stored::Unknown;
     std::uint64_t size = 0;  // counted in bytes_, and while the store lacks it in changed_bytes_
-    bool is_ahead = false;
+    bool is_ahead = false;   // changed since take_changes(), and so in ahead_
   };
   using Cells = std::list<Cell>;  // used last first
 
@@ -105,10 +105,10 @@ class Overlay {
   const Store* store_;
   Cells cells_;
   HashIndex<std::string_view, Cells::iterator> index_;  // keys are those of the cells
-  absl::btree_map<std::string_view, Cell*> in_entry_;
-  absl::btree_map<std::string_view, Cell*> ahead_;  // of the store
-  std::uint64_t bytes_ = 0;
-  std::uint64_t changed_bytes_ = 0;
+  absl::btree_map<std::string_view, Cell*> in_entry_;   // changed by the entry under way; a subset of ahead_
+  absl::btree_map<std::string_view, Cell*> ahead_;      // changed and not yet given to the store; never evicted
+  std::uint64_t bytes_ = 0;                             // the sum of Cell::size over cells_
+  std::uint64_t changed_bytes_ = 0;                     // the same over ahead_
 };
 
 // Equal messages give equal bytes.

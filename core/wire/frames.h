@@ -77,13 +77,13 @@ class FrameSplitter {
   // Bytes of a frame that is not whole; at the end of a stream: 0, or the last frame was torn.
   [[nodiscard]] std::uint64_t pending_bytes() const { return pending_.size(); }
 
-  // For what comes from now on: who has said who it is may send more than a stranger.
+  // Allows larger frames from now on: a peer that has identified itself may send more than a stranger.
   void raise_limit(std::uint64_t body_bytes_max) { body_bytes_max_ = std::max(body_bytes_max_, body_bytes_max); }
 
  private:
-  std::uint64_t body_bytes_max_;
-  std::string pending_;
-  absl::Status error_;
+  std::uint64_t body_bytes_max_;  // a longer body is an error; only grows
+  std::string pending_;           // the start of a frame that is not whole, with its prefix
+  absl::Status error_;            // the first error; once set it stays
 };
 
 }  // namespace chasqui::wire

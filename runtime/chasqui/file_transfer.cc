@@ -1,3 +1,5 @@
+// Moves files to and from a server by HTTP, and goes on after an interruption.
+//
 // Over 400 lines because uploads, copies and downloads share how they call, wait and go on.
 #include "runtime/chasqui/file_transfer.h"
 
