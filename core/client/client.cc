@@ -228,7 +228,7 @@ void ClientImpl::log_out(Now now, Outputs& out) {
   pump(now, out);
 }
 
-// Whose time is over has nothing to say, also while it is not erased yet since no server has told the time.
+// Expired events come without their payload, even while erasing them waits for a server to tell the time.
 std::vector<Received> ClientImpl::not_shown() const {
   std::vector<Received> all = inbox_.not_shown();
   for (Received& received : all) (void)expire_copy(received.event, wall_);
@@ -359,11 +359,7 @@ void ClientImpl::flush(MonoTime now, Outputs& out) {
   }
   flush_frames(out);
   flush_journal(out);
-  if (!are_invariants_checked) return;
-  outbox_.check_invariants();
-  inbox_.check_invariants();
-  acks_.check_invariants();
-  sync_.check_invariants();
+  if (are_invariants_checked) check_invariants();
 }
 
 void ClientImpl::flush_frames(Outputs& out) {

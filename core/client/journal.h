@@ -24,11 +24,12 @@ class Journal {
 
   [[nodiscard]] bool has_records() const { return !waiting_.empty(); }
   [[nodiscard]] std::vector<std::string> take();
+  void check_invariants() const;  // invariants.cc
 
  private:
   std::vector<std::string> waiting_;  // written, not yet in an Outputs
-  std::uint64_t written_ = 0;
-  std::uint64_t persisted_ = 0;
+  std::uint64_t written_ = 0;         // the number of the last record, from 1 at each start
+  std::uint64_t persisted_ = 0;       // records up to this number are synced; only grows
 };
 
 }  // namespace chasqui::client

@@ -79,15 +79,18 @@ class Requests {
     return all;
   }
   [[nodiscard]] std::uint64_t count(Asked asked) const { return count_[static_cast<std::size_t>(asked)]; }
+  [[nodiscard]] std::uint64_t size() const { return open_.size(); }
   // All wait equally long, so the oldest is due first.
   [[nodiscard]] MonoTime next_deadline() const {
     return open_.empty() ? MonoTime::never() : open_.begin()->second.deadline;
   }
 
+  void check_invariants() const;  // invariants.cc
+
  private:
   Duration timeout_;
-  std::uint64_t last_id_ = 0;
-  absl::btree_map<std::uint64_t, Request> open_;
+  std::uint64_t last_id_ = 0;                     // the highest request id given
+  absl::btree_map<std::uint64_t, Request> open_;  // by id, and so by deadline
   std::uint64_t count_[static_cast<std::size_t>(Asked::MarksOf) + 1] = {};
 };
 

@@ -37,13 +37,14 @@ class Unread {
   [[nodiscard]] std::optional<JournalRecord> take_unrecorded(const ConversationId& conversation);
   [[nodiscard]] JournalRecord record(const ConversationId& conversation) const;
   [[nodiscard]] std::vector<ConversationId> conversations() const;
+  void check_invariants() const;  // invariants.cc
 
  private:
   struct Lane {
     Counts counts;
-    Counts recorded;  // in the journal
-    Seq last;         // the highest event that came
-    std::uint64_t messages_at_last = 0;
+    Counts recorded;                     // in the journal
+    Seq last;                            // the highest event that came
+    std::uint64_t messages_at_last = 0;  // the conversation's messages up to `last`
   };
   [[nodiscard]] static std::optional<UnreadMoved> moved(const ConversationId& conversation, const Counts& before,
                                                         const Counts& now);
