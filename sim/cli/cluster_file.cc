@@ -3,6 +3,7 @@
 #include <toml++/toml.h>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <functional>
 #include <string_view>
@@ -34,12 +35,12 @@ absl::Status take_whole(const toml::node& node, std::uint64_t least, std::uint32
   return absl::OkStatus();
 }
 
-absl::Status take_number(const toml::node& node, double least, double most, double& into) {
+absl::Status take_thousandths(const toml::node& node, double least, double most, std::uint64_t& into) {
   const auto value = node.is_number() ? node.value<double>() : std::nullopt;
   if (!value || !(*value >= least && *value <= most)) {
     return absl::InvalidArgumentError(absl::StrCat("must be a number from ", least, " to ", most));
   }
-  into = *value;
+  into = static_cast<std::uint64_t>(std::llround(*value * 1'000));
   return absl::OkStatus();
 }
 
@@ -80,14 +81,14 @@ const std::vector<std::pair<std::string_view, Take>>& keys() {
       {"shards", [](const toml::node& node, OwnCluster& cluster) { return take_whole(node, 1, cluster.shards); }},
       {"people", [](const toml::node& node, OwnCluster& cluster) { return take_whole(node, 2, cluster.people); }},
       {"delay_ms",
-       [](const toml::node& node, OwnCluster& cluster) { return take_number(node, 0, ms_max, cluster.delay_ms); }},
-      {"zone_delay_ms",
-       [](const toml::node& node, OwnCluster& cluster) { return take_number(node, 0, ms_max, cluster.zone_delay_ms); }},
+       [](const toml::node& node, OwnCluster& cluster) { return take_thousandths(node, 0, ms_max, cluster.delay_us); }},
+      {"zone_delay_ms", [](const toml::node& node,
+                           OwnCluster& cluster) { return take_thousandths(node, 0, ms_max, cluster.zone_delay_us); }},
       {"sync_ms",
-       [](const toml::node& node, OwnCluster& cluster) { return take_number(node, 0, ms_max, cluster.sync_ms); }},
+       [](const toml::node& node, OwnCluster& cluster) { return take_thousandths(node, 0, ms_max, cluster.sync_us); }},
       {"messages_per_s",
        [](const toml::node& node, OwnCluster& cluster) {
-         return take_number(node, 0.1, messages_per_s_max, cluster.messages_per_s);
+         return take_thousandths(node, 0.1, messages_per_s_max, cluster.messages_per_1000_s);
        }},
   };
   return all;

@@ -92,7 +92,7 @@ int rehearse(const Options& options, const OwnCluster& cluster) {
     const std::size_t zones = cluster.zones().size();
     std::printf("%zu server%s in %zu zone%s, %u shards; %u people write %g messages a second\n", cluster.servers.size(),
                 cluster.servers.size() == 1 ? "" : "s", zones, zones == 1 ? "" : "s", cluster.shards, cluster.people,
-                cluster.messages_per_s);
+                static_cast<double>(cluster.messages_per_1000_s) / 1'000);
     std::printf("%*s %10s %10s %5s\n", static_cast<int>(width + 4), "", "longest", "all well", "");
     std::printf("%*s %10s %10s %5s\n", static_cast<int>(width + 4), "", "pause", "after", "lost");
     std::fflush(stdout);

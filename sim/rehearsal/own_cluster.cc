@@ -1,7 +1,6 @@
 #include "sim/rehearsal/own_cluster.h"
 
 #include <algorithm>
-#include <cmath>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
@@ -84,13 +83,9 @@ class Faults {
   std::vector<SingleFault> all_;
 };
 
-std::uint64_t in_us(double ms) {
-  return static_cast<std::uint64_t>(std::llround(ms * 1'000));
-}
-
 // People write evenly, each in turn to each of their contacts.
 void add_load(const OwnCluster& cluster, Plan& plan) {
-  const auto gap = static_cast<Time>(1e9 / cluster.messages_per_s);
+  const Time gap = 1'000 * second / static_cast<Time>(cluster.messages_per_1000_s);
   std::uint64_t n = 0;
   for (Time at = writing_begins; at < Time{plan.seconds} * second; at += gap, ++n) {
     Item item{.at = at, .kind = ItemKind::Send, .subject = static_cast<std::uint32_t>(n % cluster.people)};
@@ -137,9 +132,9 @@ Plan plan_with(const OwnCluster& cluster, const SingleFault& fault) {
     }
   }
   plan.knobs.cluster = plan.nodes > 1 ? 1 : 0;
-  plan.knobs.peer_us = in_us(cluster.delay_ms);
-  plan.knobs.zone_us = in_us(cluster.zone_delay_ms);
-  plan.knobs.sync_us = in_us(cluster.sync_ms);
+  plan.knobs.peer_us = cluster.delay_us;
+  plan.knobs.zone_us = cluster.zone_delay_us;
+  plan.knobs.sync_us = cluster.sync_us;
   plan.knobs.mobile_ppm = 0;
   plan.knobs.unserved_s = 8;  // Patience::unserved
   // They would come from many addresses, and have known each other for long.

@@ -17,11 +17,11 @@ struct OwnCluster {
   };
   std::vector<Server> servers;
   std::uint32_t shards = 64;
-  double delay_ms = 0.3;       // between two servers of a zone, one way
-  double zone_delay_ms = 2;    // between zones
-  double sync_ms = 1;          // until a write is on the disk
-  std::uint32_t people = 100;  // who are there at the same time
-  double messages_per_s = 10;  // of all of them
+  std::uint64_t delay_us = 300;                // between two servers of a zone, one way
+  std::uint64_t zone_delay_us = 2'000;         // between zones
+  std::uint64_t sync_us = 1'000;               // until a write is on the disk
+  std::uint32_t people = 100;                  // who are there at the same time
+  std::uint64_t messages_per_1000_s = 10'000;  // of all of them
 
   // In the order in which they are named.
   [[nodiscard]] std::vector<std::string> zones() const;
