@@ -9,7 +9,7 @@ list(TRANSFORM servers APPEND .cc OUTPUT_VARIABLE files)
 chasqui_program(bench_servers SOURCES harness/main.cc ${files} DEPS bench_harness Boost::json)
 chasqui_unity(bench_servers)
 add_dependencies(bench_servers chasquid)
-target_compile_options(bench_servers PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)  # what is hot is in the libraries
+chasqui_cold(bench_servers)
 foreach(name ${servers})
   set(link ${CMAKE_BINARY_DIR}/bin/bench_${name})
   add_custom_command(OUTPUT ${link} COMMAND ${CMAKE_COMMAND} -E create_symlink bench_servers ${link}
@@ -20,6 +20,7 @@ endforeach()
 chasqui_program(storage_bench SOURCES storage_bench.cc DEPS storage)
 
 chasqui_program(bench_sim SOURCES sim.cc DEPS sim sim_core)
+chasqui_cold(storage_bench bench_sim)
 string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
 target_compile_definitions(bench_sim PRIVATE
   CHASQUI_COMPILER="${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}"

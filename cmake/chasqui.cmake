@@ -245,6 +245,13 @@ function(chasqui_program name)
   target_link_libraries(${name} PRIVATE chasqui_options chasqui_warnings ${arg_DEPS})
 endfunction()
 
+# chasqui_cold(TARGET...): nothing of them is hot, and with -O1 they compile in two thirds of the time.
+function(chasqui_cold)
+  foreach(target ${ARGN})
+    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+  endforeach()
+endfunction()
+
 # chasqui_wanted(RESULT label...): is a test with these labels part of this build?
 function(chasqui_wanted result)
   set(wanted OFF)
@@ -275,7 +282,7 @@ function(chasqui_test name)
     GTest::gtest_main ${RAPIDCHECK_LIBRARY})
   target_compile_definitions(${name} PRIVATE CHASQUI_SOURCE_DIR="${CMAKE_SOURCE_DIR}"
     CHASQUI_BIN_DIR="${CMAKE_BINARY_DIR}/bin")
-  target_compile_options(${name} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)  # what is hot is in the libraries
+  chasqui_cold(${name})
   chasqui_unity(${name})
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 300)  # so that one that takes half a minute passes on a slow machine beside others

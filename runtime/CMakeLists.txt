@@ -11,6 +11,7 @@ chasqui_library(runtime TEST_LABELS threads DEPS core_node storage net web_files
 target_precompile_headers(runtime PRIVATE pch.h)
 
 chasqui_program(chasquid SOURCES chasquid/main.cc DEPS runtime)
+chasqui_cold(chasquid)  # its own file reads the arguments
 if(NOT CHASQUI_SANITIZE)  # sanitizers have an allocator of their own
   target_link_libraries(chasquid PRIVATE PkgConfig::JEMALLOC)  # docs/decisions/0015-jemalloc.md
 endif()

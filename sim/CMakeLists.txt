@@ -54,6 +54,7 @@ target_link_libraries(sim_cli PUBLIC sim PRIVATE chasqui_warnings tomlplusplus::
 chasqui_unity(sim_cli)
 chasqui_program(chasqui-sim SOURCES main.cc DEPS sim_cli sim sim_core)
 chasqui_program(chasqui-sim-plain SOURCES main.cc DEPS sim_cli sim core_node core_client core_meta)
+chasqui_cold(sim_cli chasqui-sim chasqui-sim-plain)
 
 # The same seed gives the same hash in every build: one golden file for dev and release.
 if(NOT CHASQUI_TESTS STREQUAL none AND NOT CHASQUI_TESTS STREQUAL threads)

@@ -9,7 +9,6 @@ find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
 chasqui_library(chasqui_cli DEPS client_transport core_client core_base proto Boost::json PkgConfig::SODIUM PkgConfig::CURL
   ${EDIT_LIBRARY} ${UTF8PROC_LIBRARY})
 target_precompile_headers(chasqui_cli PRIVATE pch.h)
-# Nothing of it is hot, and it compiles in two thirds of the time.
-target_compile_options(chasqui_cli PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 target_compile_definitions(chasqui_cli PRIVATE CHASQUI_VERSION="${PROJECT_VERSION}")
 chasqui_program(chasqui SOURCES main.cc DEPS chasqui_cli)
+chasqui_cold(chasqui_cli chasqui)
