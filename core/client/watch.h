@@ -21,7 +21,6 @@ class Watching {
     users.resize(std::min<std::size_t>(users.size(), bounds::watched_max));
     users_ = std::move(users);
     say_at_ = now;
-    is_told_ = is_told_ && !users_.empty();
   }
   // It is asked once more every watch_again_ms; one that was refused, as soon as the server says.
   [[nodiscard]] std::optional<Watch> next_request(MonoTime now) {
