@@ -10,6 +10,7 @@
 //   {"id", "forward": {"who", "seq", "to"}}        -> the same
 //   {"id", "place": {"who"}}             -> {"id", "place": {"conversation"}}
 //   {"id", "hide": {"who", "seq"}}       -> {"id", "hidden": {"conversation", "seq"}} once the server has it
+//   {"id", "hide": {"shown_in", "seq"}}  -> the same at once, offline too: of a conversation, by its id, that is open
 //   {"id", "presence": {"who"}}          -> {"id", "presence": {"user", "online"?: true, "last_seen_ms"?}} at once and
 //                                           at each change, {"id", "typing": {"user", "typing": true}} when they write
 //   {"id", "privacy": {"presence"?, "adds"?, "profile"?, "read_receipts"?}}  -> {"id", "privacy": {all of them, as they

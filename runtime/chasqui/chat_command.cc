@@ -233,12 +233,10 @@ class Chat {
     }
   }
 
+  static constexpr std::uint64_t hide_id = 2;  // of its request; all others have 1
   void hide(Seq seq) {
-    const absl::Status status = device_.transport().call([&](client::Client& client, Now now, client::Outputs& out) {
-      return client.hide(now, conversation_, seq, seq, out);
-    });
-    screen_.show_status(status.ok() ? absl::StrCat("#", seq.value(), " is hidden from you from now on")
-                                    : absl::StrCat("not hidden: ", status.message()));
+    session_.channel().request(
+        {{"id", hide_id}, {"hide", json::object{{"shown_in", conversation_.hex()}, {"seq", seq.value()}}}});
   }
 
   void set_gate(client::Gate gate) {
@@ -257,7 +255,9 @@ class Chat {
   void on_reply(const json::object& reply) {
     if (id_of(reply) == 0) return;  // the device has ended, which is heard otherwise
     if (const absl::Status status = error_of(reply); !status.ok()) {
-      screen_.show_status(absl::StrCat("not done: ", status.message()));
+      screen_.show_status(absl::StrCat(id_of(reply) == hide_id ? "not hidden: " : "not done: ", status.message()));
+    } else if (const json::object* hidden = object_at(reply, "hidden")) {
+      screen_.show_status(absl::StrCat("#", number_at(*hidden, "seq"), " is hidden from you from now on"));
     } else if (const json::object* gate = object_at(reply, "gate")) {
       screen_.show_status(absl::StrCat("@", gate_words(*gate)));
     } else if (const json::object* receipts = object_at(reply, "receipts")) {

@@ -54,7 +54,9 @@ class Requests : public std::enable_shared_from_this<Requests> {
   using OnEvent = std::function<void(const client::HistoryDone&, const client::Event*)>;
   void ask_event(const ConversationId& conversation, Seq seq, OnEvent done);
   void hide(std::uint64_t id, const boost::json::object& request);
-  void hide_here(std::uint64_t id, const ConversationId& conversation, Seq seq);
+  void hide_everywhere(std::uint64_t id, const ConversationId& conversation, Seq seq);
+  bool hide_here(std::uint64_t id, const ConversationId& conversation, Seq seq);  // false: refused, and answered so
+  void say_hidden(std::uint64_t id, const ConversationId& conversation, Seq seq);
   void say_if_hidden();
   void presence(std::uint64_t id, const boost::json::object& request);
   void say_presence(const client::Presence& presence);

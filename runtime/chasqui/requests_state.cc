@@ -13,28 +13,40 @@ namespace json = boost::json;
 
 void Requests::hide(std::uint64_t id, const json::object& request) {
   const Seq seq(number_at(request, "seq"));
+  if (const auto shown = ConversationId::from_hex(string_at(request, "shown_in"))) {
+    if (hide_here(id, *shown, seq)) say_hidden(id, *shown, seq);
+    return;
+  }
   with_conversation(id, request, [id, seq](Requests& self, const ConversationId& conversation) {
-    self.hide_here(id, conversation, seq);
+    self.hide_everywhere(id, conversation, seq);
   });
 }
 
 // Of this home first: then it is kept, whatever becomes of the server. Answered once that has it, too.
-void Requests::hide_here(std::uint64_t id, const ConversationId& conversation, Seq seq) {
-  if (!device_.is_synced()) return later([this, id, conversation, seq] { hide_here(id, conversation, seq); });
+void Requests::hide_everywhere(std::uint64_t id, const ConversationId& conversation, Seq seq) {
+  if (!device_.is_synced()) return later([this, id, conversation, seq] { hide_everywhere(id, conversation, seq); });
+  if (!hide_here(id, conversation, seq)) return;
+  hiding_[id] = {conversation, seq};
+  say_if_hidden();
+}
+
+bool Requests::hide_here(std::uint64_t id, const ConversationId& conversation, Seq seq) {
   const absl::Status status = device_.transport().call([&](client::Client& client, Now now, client::Outputs& out) {
     return client.hide(now, conversation, seq, seq, out);
   });
-  if (!status.ok()) return reply_(error_reply(id, status));
-  hiding_[id] = {conversation, seq};
-  say_if_hidden();
+  if (!status.ok()) reply_(error_reply(id, status));
+  return status.ok();
+}
+
+void Requests::say_hidden(std::uint64_t id, const ConversationId& conversation, Seq seq) {
+  reply_({{"id", id}, {"hidden", json::object{{"conversation", conversation.hex()}, {"seq", seq.value()}}}});
 }
 
 void Requests::say_if_hidden() {
   for (auto it = hiding_.begin(); it != hiding_.end();) {
     const auto& [id, hiding] = *it;
     if (device_.client().is_hidden_everywhere(hiding.conversation, hiding.seq)) {
-      reply_({{"id", id},
-              {"hidden", json::object{{"conversation", hiding.conversation.hex()}, {"seq", hiding.seq.value()}}}});
+      say_hidden(id, hiding.conversation, hiding.seq);
       it = hiding_.erase(it);
     } else {
       ++it;
