@@ -76,6 +76,12 @@ constexpr std::uint64_t golden = 0x9e3779b97f4a7c15ULL;
   return mix(c ^ a, b ^ 0xa0761d6478bd642fULL);
 }
 
+// The n-th further draw that follows from one. Not mix(bits, n): a small factor leaves the upper bits, which
+// distributions go by, a function of those before.
+[[nodiscard]] constexpr std::uint64_t another(std::uint64_t bits, std::uint64_t n) {
+  return draw(bits, Concern::Plan, 0, n);
+}
+
 // Distributions over 64 uniform bits.
 
 // 0..bound-1; bound > 0.

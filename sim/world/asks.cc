@@ -39,16 +39,17 @@ client::SetProfile drawn_profile(Dice& dice) {
 // Mostly one that this device has seen; now and then a group, one that they have left, or the conversation of two
 // others.
 ConversationId Asks::drawn_conversation(const Device& device, std::uint64_t bits) const {
-  if (device.left_group != ConversationId() && chance_ppm(mix(bits, 6), 400'000)) return device.left_group;
+  if (device.left_group != ConversationId() && chance_ppm(another(bits, 6), 400'000)) return device.left_group;
   if (!device.seen.empty() && !chance_ppm(bits, 150'000)) {
-    const auto at = static_cast<std::ptrdiff_t>(below(mix(bits, 1), device.seen.size()));
+    const auto at = static_cast<std::ptrdiff_t>(below(another(bits, 1), device.seen.size()));
     return std::next(device.seen.begin(), at)->first;
   }
-  if (chance_ppm(mix(bits, 2), 500'000)) {
-    if (const ConversationId group = world_.groups.drawn(device, mix(bits, 3)); group != ConversationId()) return group;
+  if (chance_ppm(another(bits, 2), 500'000)) {
+    if (const ConversationId group = world_.groups.drawn(device, another(bits, 3)); group != ConversationId())
+      return group;
   }
-  const UserId one = world_.people.drawn_near(device, mix(bits, 4));
-  const UserId other = world_.people.drawn_near(device, mix(bits, 5));
+  const UserId one = world_.people.drawn_near(device, another(bits, 4));
+  const UserId other = world_.people.drawn_near(device, another(bits, 5));
   return one && other ? ConversationId::direct(one, other) : ConversationId();
 }
 
@@ -58,27 +59,27 @@ void Asks::ask(Device& device, const Item& item) {
     world_.findings.list_absences(*world_.devices[(device.index + i * item.object) % world_.devices.size()]);
   }
   const std::uint64_t bits = noise(Concern::Asks, item.object, item.subject);
-  if (chance_ppm(mix(bits, 7), guessers_ppm)) {
-    const std::uint64_t tries = 2 + below(mix(bits, 8), 12);
+  if (chance_ppm(another(bits, 7), guessers_ppm)) {
+    const std::uint64_t tries = 2 + below(another(bits, 8), 12);
     world_.logins.guess(*world_.nodes[device.node],
                         {absl::StrCat("person.", device.person), guesser_base + device.index, tries});
   }
-  const ConversationId conversation = drawn_conversation(device, mix(bits, 1));
+  const ConversationId conversation = drawn_conversation(device, another(bits, 1));
   if (conversation == ConversationId()) return;
-  const std::uint64_t more = mix(bits, 2);
+  const std::uint64_t more = another(bits, 2);
   const Now its_now = device.now(now());
   client::Client& client = *device.client;
   client::Outputs outputs;
   const std::uint64_t known = client.taken(conversation).value();
   // Now and then beyond what there is.
-  const Seq seq(below(mix(more, 1), known + 1 + (chance_ppm(mix(more, 2), 100'000) ? 3 : 0)));
+  const Seq seq(below(another(more, 1), known + 1 + (chance_ppm(another(more, 2), 100'000) ? 3 : 0)));
   std::uint64_t request = 0;
-  switch (below(mix(bits, 3), 12)) {
+  switch (below(another(bits, 3), 12)) {
     case 0:
     case 1:
       request =
           client.history(its_now, conversation, seq, 1 + static_cast<std::uint32_t>(below(more, 30)), true, outputs);
-      device.scrolling[request] = below(mix(more, 3), pages_most);
+      device.scrolling[request] = below(another(more, 3), pages_most);
       break;
     case 2: request = client.history(its_now, conversation, seq, 0, false, outputs); break;
     case 3:
@@ -87,7 +88,8 @@ void Asks::ask(Device& device, const Item& item) {
     case 6: request = client.ask_marks(its_now, conversation, outputs); break;
     case 7:
     case 8: {
-      const ConversationId group = conversation.is_group() ? conversation : world_.groups.drawn(device, mix(more, 4));
+      const ConversationId group =
+          conversation.is_group() ? conversation : world_.groups.drawn(device, another(more, 4));
       if (group == ConversationId()) return;
       request = client.describe_group(its_now, group, outputs);
       break;
@@ -101,8 +103,8 @@ void Asks::ask(Device& device, const Item& item) {
     case 10: {
       const UserId user = world_.people.drawn_near(device, more);
       const UserId somebody = user ? user : UserId(1 + (more >> 12));
-      request = chance_ppm(mix(more, 5), 500'000) ? client.look_up(its_now, somebody, outputs)
-                                                  : client.look_up_with_picture(its_now, somebody, outputs);
+      request = chance_ppm(another(more, 5), 500'000) ? client.look_up(its_now, somebody, outputs)
+                                                      : client.look_up_with_picture(its_now, somebody, outputs);
       break;
     }
     default: {

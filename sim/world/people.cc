@@ -21,8 +21,8 @@ bool People::takes_an_id(std::uint32_t person) {
 UserId People::drawn_near(const Device& device, std::uint64_t bits) const {
   const std::uint32_t clusters = plan_.clusters();
   const std::uint32_t home = plan_.cluster_of(device.person);
-  if (world_.hostiles.size() > 0 && chance_ppm(mix(bits, 3), 100'000)) {
-    const Hostile& hostile = *world_.hostiles[below(mix(bits, 4), world_.hostiles.size())];
+  if (world_.hostiles.size() > 0 && chance_ppm(another(bits, 3), 100'000)) {
+    const Hostile& hostile = *world_.hostiles[below(another(bits, 4), world_.hostiles.size())];
     if (hostile.device.node % clusters == home) return hostile.scene.user;
   }
   const std::uint64_t here = (all_.size() - home + clusters - 1) / clusters;
@@ -72,7 +72,7 @@ void People::hide(Device& device, const ConversationId& conversation, Seq seen, 
   if (!chance_ppm(bits, plan_.knobs.hide_ppm)) return;
   const std::uint64_t more = mix(bits, golden);
   const std::uint64_t first = 1 + below(more, seen.value());
-  const bool is_one = chance_ppm(mix(more, 1), 900'000);
+  const bool is_one = chance_ppm(another(more, 1), 900'000);
   (void)device.client->hide(device.now(now()), conversation, Seq(is_one ? first : 1), Seq(first), outputs);
 }
 

@@ -24,7 +24,7 @@ constexpr About::Kind kinds[16] = {About::REPLY,    About::REPLY,    About::REPL
 // Mostly a message that is there; some edit another's, or mean what is not there yet.
 client::About Talk::drawn_about(const Device& device, const ConversationId& conversation, std::uint64_t bits) const {
   About about;
-  const bool pins = plan_.knobs.timer_s != 0 && chance_ppm(mix(bits, 3), 150'000);  // what is to disappear, mostly
+  const bool pins = plan_.knobs.timer_s != 0 && chance_ppm(another(bits, 3), 150'000);  // what is to disappear, mostly
   about.set_kind(pins ? About::PIN : kinds[below(bits, 16)]);
   if (about.kind() == About::NOTHING) return about;
   const std::uint64_t more = mix(bits, golden);
@@ -32,11 +32,11 @@ client::About Talk::drawn_about(const Device& device, const ConversationId& conv
   about.set_seq(1 + below(mix(more, bits), taken + (chance_ppm(mix(more, more), 100'000) || taken == 0 ? 3 : 0)));
   // As people do: they edit what they have just said, and answer what they have just read.
   const auto said = device.said.find(conversation);
-  if (about.kind() == About::EDIT && said != device.said.end() && chance_ppm(mix(more, 4), 500'000)) {
+  if (about.kind() == About::EDIT && said != device.said.end() && chance_ppm(another(more, 4), 500'000)) {
     about.set_seq(said->second.value());
   }
   const auto heard = device.heard.find(conversation);
-  if (about.kind() == About::REPLY && heard != device.heard.end() && chance_ppm(mix(more, 5), 500'000)) {
+  if (about.kind() == About::REPLY && heard != device.heard.end() && chance_ppm(another(more, 5), 500'000)) {
     about.set_seq(heard->second.first.value());
   }
   const auto poll = device.polls.find(conversation);
@@ -65,26 +65,26 @@ client::Payload Talk::drawn_payload(const Device& device, const ConversationId& 
     say(size);
     return payload;
   }
-  if (about.kind() == About::REACTION && chance_ppm(mix(more, 1), 800'000)) {
+  if (about.kind() == About::REACTION && chance_ppm(another(more, 1), 800'000)) {
     payload.set_text(absl::StrCat("sign ", device.messages, " of ", device.index));
     return payload;
   }
   set_name(payload, name);
   if (about.kind() == About::VOTE) {
     for (std::uint32_t option = 0; option < 4; ++option) {
-      if (chance_ppm(mix(more, 2 + option), 250'000)) payload.add_votes(option);
+      if (chance_ppm(another(more, 2 + option), 250'000)) payload.add_votes(option);
     }
   }
   if (about.kind() != About::NOTHING) return payload;
-  const std::uint64_t what = below(mix(more, 10), 6);
+  const std::uint64_t what = below(another(more, 10), 6);
   if (what <= 1) {
     client::Poll& poll = *payload.mutable_poll();
     poll.set_question("which?");
-    for (std::uint64_t option = 0; option < 2 + below(mix(more, 11), 3); ++option) poll.add_options("this");
-    poll.set_choices_max(static_cast<std::uint32_t>(1 + below(mix(more, 12), 2)));
+    for (std::uint64_t option = 0; option < 2 + below(another(more, 11), 3); ++option) poll.add_options("this");
+    poll.set_choices_max(static_cast<std::uint32_t>(1 + below(another(more, 12), 2)));
   } else if (what == 2 && plan_.knobs.timer_s != 0) {
-    const bool off = chance_ppm(mix(more, 13), 200'000);
-    const std::uint64_t seconds = off ? 0 : 1 + below(mix(more, 14), plan_.knobs.timer_s);
+    const bool off = chance_ppm(another(more, 13), 200'000);
+    const std::uint64_t seconds = off ? 0 : 1 + below(another(more, 14), plan_.knobs.timer_s);
     payload.mutable_timer()->set_seconds(static_cast<std::uint32_t>(seconds));
   } else if (what == 3) {
     payload.mutable_location()->set_latitude_e7(-120'464'000);
@@ -95,7 +95,7 @@ client::Payload Talk::drawn_payload(const Device& device, const ConversationId& 
   } else {
     payload.clear_text();
     payload.set_sealed(std::string("\xff\0\x01", 3));
-    payload.set_forwards(static_cast<std::uint32_t>(below(mix(more, 15), 8)));
+    payload.set_forwards(static_cast<std::uint32_t>(below(another(more, 15), 8)));
   }
   return payload;
 }
@@ -105,19 +105,19 @@ void Talk::name_somebody(const Device& device, const ConversationId& conversatio
   const std::uint64_t bits = noise(Concern::Mentions, device.index + 1, device.messages);
   // As people type it; the device asks who that is.
   const bool is_said = payload.has_text() && payload.about().kind() != About::REACTION;
-  if (plan_.knobs.names != 0 && is_said && chance_ppm(mix(bits, 10), 100'000)) {
-    absl::StrAppend(payload.mutable_text(), " @Person.", below(mix(bits, 11), world_.people.size() + 1), ".");
+  if (plan_.knobs.names != 0 && is_said && chance_ppm(another(bits, 10), 100'000)) {
+    absl::StrAppend(payload.mutable_text(), " @Person.", below(another(bits, 11), world_.people.size() + 1), ".");
   }
   std::set<std::uint64_t> named(payload.mentions().begin(), payload.mentions().end());
   const auto heard = device.heard.find(conversation);
   const bool answers_it = payload.about().kind() == About::REPLY && heard != device.heard.end() &&
                           payload.about().seq() == heard->second.first.value();
-  if (answers_it && chance_ppm(mix(bits, 12), 500'000) && named.insert(heard->second.second.value()).second) {
+  if (answers_it && chance_ppm(another(bits, 12), 500'000) && named.insert(heard->second.second.value()).second) {
     payload.add_mentions(heard->second.second.value());
   }
   if (!chance_ppm(bits, conversation.is_group() ? 300'000 : 50'000)) return;
-  for (std::uint64_t i = 0; i <= below(mix(bits, 1), 3); ++i) {
-    const UserId user = world_.people.drawn_near(device, mix(bits, 2 + i));
+  for (std::uint64_t i = 0; i <= below(another(bits, 1), 3); ++i) {
+    const UserId user = world_.people.drawn_near(device, another(bits, 2 + i));
     if (user && named.insert(user.value()).second) payload.add_mentions(user.value());
   }
 }

@@ -36,19 +36,19 @@ void Transfers::send(Device& device, const Item& item) {
   const auto& contacts = plan_.contacts[device.person];
   const UserId other = world_.people[contacts[below(bits, contacts.size())]];
   ConversationId conversation =
-      chance_ppm(mix(bits, 1), 300'000) ? world_.groups.drawn(device, mix(bits, 2)) : ConversationId();
+      chance_ppm(another(bits, 1), 300'000) ? world_.groups.drawn(device, another(bits, 2)) : ConversationId();
   if (conversation == ConversationId() && other) conversation = ConversationId::direct(device.credentials.user, other);
   if (conversation == ConversationId()) return;
   client::Payload payload;
   std::vector<std::string> files;
-  for (std::uint64_t i = 0; i <= below(mix(bits, 4), 2); ++i) {
-    files.push_back(absl::StrCat("file ", below(mix(bits, 3) + i, contents), " of device ", device.index));
+  for (std::uint64_t i = 0; i <= below(another(bits, 4), 2); ++i) {
+    files.push_back(absl::StrCat("file ", below(another(bits, 10 + i), contents), " of device ", device.index));
     payload.mutable_files()->add_attachments()->set_size_bytes(blob_bytes);
   }
   set_name(payload, absl::StrCat("message ", ++device.messages, " of device ", device.index, " with a file"));
   world_.talk.say(device, conversation, std::move(payload), std::move(files));
   // And what belongs to it.
-  if (chance_ppm(mix(bits, 5), 500'000)) world_.talk.send_text(device, conversation, 10);
+  if (chance_ppm(another(bits, 5), 500'000)) world_.talk.send_text(device, conversation, 10);
 }
 
 void Transfers::begin_upload(const Device& device, const client::FileWanted& file) {
@@ -108,9 +108,9 @@ void Transfers::fetch(Device& device, const Item& item) {
     if (std::ranges::find(known->events[i].blobs, hash) != known->events[i].blobs.end()) naming.emplace_back(i + 1);
   }
   if (naming.empty()) return;
-  const Seq seq = naming[below(mix(bits, 1), naming.size())];
+  const Seq seq = naming[below(another(bits, 1), naming.size())];
   Device* reader = &device;
-  for (std::size_t i = 0; !chance_ppm(mix(bits, 2), 300'000) && i < world_.devices.size(); ++i) {
+  for (std::size_t i = 0; !chance_ppm(another(bits, 2), 300'000) && i < world_.devices.size(); ++i) {
     Device& each = *world_.devices[(device.index + i) % world_.devices.size()];
     if (!each.up() || !each.has_account || !model().has_part(conversation, each.credentials.user)) continue;
     reader = &each;
@@ -119,7 +119,7 @@ void Transfers::fetch(Device& device, const Item& item) {
   VirtualNode& node = *world_.nodes[reader->node];
   if (!node.up() || !reader->up() || plan_.cluster_of(reader->person) != plan_.cluster_of(device.person)) return;
   const CallId call(++node.last_call);
-  const bool is_forged = chance_ppm(mix(bits, 3), 100'000);
+  const bool is_forged = chance_ppm(another(bits, 3), 100'000);
   const DeviceProof proof = is_forged ? forged_link(reader->credentials.user) : proof_of(*reader);
   fetched_[{node.index, call.value()}] = hash;
   see(FileAsked{node.index, call, is_forged ? UserId() : reader->credentials.user, conversation, seq, hash});
