@@ -37,6 +37,7 @@ std::map<std::string, std::uint64_t> Coverage::answers() const {
 std::span<const std::string_view> known_answers() {
   static constexpr std::string_view all[] = {
       "ack OK",
+      "add_device OK",
       "ask_devices OK",
       "ask_hidden OK",
       "ask_receipts NOT_FOUND",
@@ -44,6 +45,7 @@ std::span<const std::string_view> known_answers() {
       "ask_receipts PERMISSION_DENIED",
       "describe_group OK",
       "describe_group PERMISSION_DENIED",
+      "end_device OK",
       "hello OK",
       "hello UNAUTHENTICATED",
       "hello UNAVAILABLE",

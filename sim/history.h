@@ -208,6 +208,10 @@ struct DeviceRevoked {  // the node answered a logout, or a renewal under anothe
   UserId user;
   DeviceId id;
 };
+struct SecretShown {  // to somebody else, so that the device has cause to take another
+  std::uint32_t node = 0;
+  std::uint32_t device = 0;
+};
 struct ToldDevice {  // the node greeted such a device, or told its session anything
   std::uint32_t node = 0;
   UserId user;
@@ -577,7 +581,7 @@ using Fact =
                  ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
                  CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed,
                  PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
-                 SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered>;
+                 SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown>;
 
 // T facts are those of nodes, but for what operators do to them or are told by them.
 template <class Known>

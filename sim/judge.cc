@@ -38,6 +38,7 @@
 #include "sim/invariants/i36_added.h"
 #include "sim/invariants/i37_files.h"
 #include "sim/invariants/i38_guesses.h"
+#include "sim/invariants/i39_cut_off.h"
 
 namespace chasqui::sim {
 
@@ -113,6 +114,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<AddedWillingly>(model_));
   invariants_.push_back(std::make_unique<Files>(model_, shape, shards));
   invariants_.push_back(std::make_unique<Guesses>(limits));
+  if (cluster) invariants_.push_back(std::make_unique<CutOff>(limits, shape.process_of));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -143,7 +143,9 @@ void Tap::watch_device(SessionId session, const client::ClientFrame& frame) {
   if (frame.has_hello()) {
     claims_[session] = {UserId(frame.hello().user()), DeviceId(frame.hello().device())};
   } else if (frame.has_logout() || frame.has_renew_device()) {
-    leaving_.insert({session, frame.request_id()});
+    leaving_[{session, frame.request_id()}] = DeviceId();
+  } else if (frame.has_end_device() && !hostile_.contains(session)) {  // they may name ids that are yet to be given
+    leaving_[{session, frame.request_id()}] = DeviceId(frame.end_device().device());
   }
 }
 
@@ -162,13 +164,15 @@ void Tap::watch_device(SessionId session, bool leaves, std::vector<Fact>& facts)
       if (leaves && gone_->contains(claim->second)) {
         facts.push_back(ToldDevice{node_, claim->second.first, claim->second.second, true});
       }
-    } else if (!leaving_.empty() && !frame.has_error() && leaving_.erase({session, frame.request_id()}) > 0) {
+    } else if (!leaving_.empty() && !frame.has_error() && leaving_.contains({session, frame.request_id()})) {
+      const DeviceId other = leaving_.extract({session, frame.request_id()}).mapped();
       const auto leaver = greeted_.find(session);
       if (leaver == greeted_.end()) continue;
       // An old renewal said again names the device that it made then, and changes nothing.
       if (frame.has_device_renewed() && frame.device_renewed().device() <= leaver->second.second.value()) continue;
-      gone_->insert(leaver->second);
-      facts.push_back(DeviceRevoked{node_, leaver->second.first, leaver->second.second});
+      const OfUser gone{leaver->second.first, other ? other : leaver->second.second};
+      gone_->insert(gone);
+      facts.push_back(DeviceRevoked{node_, gone.first, gone.second});
     }
   }
 }

@@ -66,7 +66,7 @@ class Tap {
   // or renewed and has no answer yet.
   std::map<SessionId, OfUser> claims_;
   std::map<SessionId, OfUser> greeted_;
-  std::set<std::pair<SessionId, std::uint64_t>> leaving_;
+  std::map<std::pair<SessionId, std::uint64_t>, DeviceId> leaving_;  // by request: the device that it ends; 0: its own
   bool idle_ = false;
   std::uint64_t frames_up_ = 0;  // of honest sessions
   std::uint64_t frames_down_ = 0;

@@ -17,7 +17,7 @@ constexpr Canary all_canaries[] = {
     {11, "cursor_early", "the cursor moves before the user shards acknowledged", {7}, ""},
     {12, "linger_lost", "index marks are acknowledged while they linger, and lost at a crash", {7}, ""},
     {13, "version_reused", "a user's version counter restarts", {7, 28}, ""},
-    {14, "stale_leader", "a leader answers without a lease", {16, 7}, "cluster"},
+    {14, "stale_leader", "a leader answers without a lease", {16, 7, 39}, "cluster"},
     {15, "sent_rows_off", "outbox rows are not consulted", {5, 2}, ""},
     {16, "outbox_gap", "n+2 is taken before n+1", {5, 2}, ""},
     {17, "refusal_keeps_number", "a refused command does not take its number", {5, 23}, ""},

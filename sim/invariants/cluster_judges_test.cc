@@ -10,6 +10,7 @@
 #include "sim/invariants/i22_available.h"
 #include "sim/invariants/i27_beyond_is_named.h"
 #include "sim/invariants/i29_levels.h"
+#include "sim/invariants/i39_cut_off.h"
 
 namespace chasqui::sim::cluster_judges_test {
 namespace {
@@ -455,6 +456,22 @@ TEST(I29, where_all_programs_apply_a_level_each_shard_comes_to_it) {
   Levels judge;
   EXPECT_EQ(found(judge, {LevelFound{0, shard, 3, 3}, LevelFound{0, shard, 1, 0}}), 0U);
   EXPECT_EQ(found(judge, {LevelFound{0, shard, 2, 3}}), 1U);
+}
+
+TEST(I39, who_has_heard_nobody_for_an_election_answers_no_history) {
+  const PathChanged one{1, 0, false};
+  const PathChanged other{2, 0, false};
+  const HistoryAsked asked{0, SessionId(1), 9, {}};
+  const HistoryLeft left{0, SessionId(1), 9, Seq(1)};
+  const auto judged = [](const History& history, Time step) {
+    CutOff judge(Limits{}, {0, 1, 2});
+    return found(judge, history, step);
+  };
+  EXPECT_EQ(judged({one, other, asked, left}, second), 1U);
+  EXPECT_EQ(judged({one, other, asked, left}, millisecond), 0U);  // its lease holds
+  EXPECT_EQ(judged({one, asked, left}, second), 0U);
+  EXPECT_EQ(judged({asked, one, other, left}, second), 0U);
+  EXPECT_EQ(judged({one, other, asked, PathChanged{1, 0, true}, left}, second), 0U);
 }
 
 }  // namespace

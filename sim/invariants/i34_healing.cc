@@ -37,6 +37,9 @@ void Healing::see(Time at, const Fact& fact) {
   } else if (const auto* replaced = std::get_if<JournalReplaced>(&fact)) {
     const std::set<Id>& ids = ids_[replaced->device];
     doubtful_.insert(ids.begin(), ids.end());
+  } else if (const auto* shown = std::get_if<SecretShown>(&fact)) {
+    const std::set<Id>& ids = ids_[shown->device];
+    doubtful_.insert(ids.begin(), ids.end());
   } else if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
     RaftIndex& index = committed_[committed->entry.shard.shard];
     index = std::max(index, committed->entry.index);

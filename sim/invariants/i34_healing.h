@@ -1,8 +1,9 @@
 // I34. Healing has a cause, and its price is that of the cause. A device renews its id only if another may have used
-// it: its journal was replaced, or copied. What a device says that it has of the index is not told again. A replica
-// takes a whole state only if the log no longer holds what it lacks, or its own state is not what it wrote. And a shard
-// changes its leader so often only as something happens to its nodes, and once all has been quiet for long it only goes
-// home: when that is, its home may have had to prove first that it stands, and that its clock agrees.
+// it: its journal was replaced or copied, or its secret shown. What a device says that it has of the index is not told
+// again. A replica takes a whole state only if the log no longer holds what it lacks, or its own state is not what it
+// wrote. And a shard changes its leader so often only as something happens to its nodes, and once all has been quiet
+// for long it only goes home: when that is, its home may have had to prove first that it stands, and that its clock
+// agrees.
 #pragma once
 
 #include <deque>

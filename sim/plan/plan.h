@@ -104,7 +104,10 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
     "the person of device `subject` logs out, and in again a moment later; 1, 2: of one at node `subject`")            \
   X(Stop, "stop", "an operator stops node `subject`, which ends in good order, and starts it `length` later")          \
   X(Upgrade, "upgrade",                                                                                                \
-    "node `subject`, which began with an old program, is up after `length` with one of feature level `size`")
+    "node `subject`, which began with an old program, is up after `length` with one of feature level `size`")          \
+  X(EndDevice, "end_device", "device `subject` is ended from another of its person; size 1: those at node `subject`")  \
+  X(AddDevice, "add_device", "device `subject` logs one more in, which is never used")                                 \
+  X(NewSecret, "new_secret", "device `subject` takes another secret, since somebody may have seen its own")
 
 enum class ItemKind : std::uint8_t {
 #define CHASQUI_SIM_ITEM(name, word, meaning) name,
@@ -161,6 +164,7 @@ struct Item {
   X(names, 0, "1: devices look up who is meant where a text has an @")                                                 \
   X(unserved_s, 0, "after which a device leaves a node that can do nothing for one that lets it in; 0: it stays")      \
   X(mistype_ppm, 0, "of the logins: first with a wrong password")                                                      \
+  X(busy_s, 0, "from the start, in which most logins and some connections are told to come again")                     \
   X(few, 0, "most that is kept where a bound of the core (CHASQUI_FEW) allows more; 0: as much as the bound")
 
 struct Knobs {

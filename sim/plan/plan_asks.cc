@@ -1,6 +1,7 @@
 #include "sim/plan/plan_asks.h"
 
 #include <algorithm>
+#include <array>
 
 #include "sim/draw.h"
 
@@ -10,9 +11,23 @@ namespace {
 constexpr std::uint64_t asks_most = 600;
 constexpr std::uint64_t log_outs_most = 4;  // each takes a device id that its person may have
 
+void draw_own_devices(Plan& plan) {
+  static constexpr std::array kinds{ItemKind::EndDevice, ItemKind::AddDevice, ItemKind::NewSecret};
+  Dice dice(plan.seed, Concern::Asks, 1);
+  if (plan.plan_class == PlanClass::Calm || !dice.chance(300'000)) return;
+  for (std::uint64_t i = dice.roll(1, log_outs_most); i > 0; --i) {
+    Item item{.at = Time{plan.seconds} * second / 100 * static_cast<Time>(dice.roll(5, 80))};
+    item.kind = kinds[dice.roll(0, kinds.size() - 1)];
+    item.subject = static_cast<std::uint32_t>(dice.roll(0, plan.owners.size() - 1));
+    item.object = static_cast<std::uint32_t>(i);
+    plan.items.push_back(item);
+  }
+}
+
 }  // namespace
 
 void draw_asks(Plan& plan) {
+  draw_own_devices(plan);
   Dice dice(plan.seed, Concern::Asks, 0);
   if (!dice.chance(700'000)) return;
   plan.knobs.names = dice.chance(500'000) ? 1 : 0;

@@ -182,7 +182,8 @@ void upgrade(Plan& plan) {
 // Leaders that are cut off while people go on reading there (world/partings.h).
 void part_leaders(Plan& plan) {
   Dice dice(plan.seed, Concern::ClusterPlan, 10);
-  const bool on = dice.chance(250'000);
+  const bool has_groups = std::ranges::find(plan.items, ItemKind::Group, &Item::kind) != plan.items.end();
+  const bool on = dice.chance(has_groups ? 600'000 : 250'000);
   const std::uint64_t count = dice.roll(2, 12);
   const auto kind = static_cast<std::uint64_t>(dice.chance(500'000) ? 0 : 1);
   if (!on || !make_room(plan)) return;
@@ -290,6 +291,17 @@ void log_out_behind_pauses(Plan& plan) {
   plan.items.insert(plan.items.end(), items.begin(), items.end());
 }
 
+// Devices are ended while their node hears nothing of it, and the shards that it led have gone to others.
+void end_devices_behind_cuts(Plan& plan) {
+  Dice dice(plan.seed, Concern::ClusterPlan, 13);
+  const bool on = dice.chance(300'000);
+  const Time at = Time{plan.seconds} * second / 100 * static_cast<Time>(dice.roll(20, 70));
+  const auto node = static_cast<std::uint32_t>(dice.roll(0, plan.nodes - 1));
+  if (!on || plan.plan_class != PlanClass::Swarm) return;
+  plan.items.push_back({.at = at, .kind = ItemKind::Isolate, .subject = node, .length = 3 * second});
+  plan.items.push_back({.at = at + 2 * second, .kind = ItemKind::EndDevice, .subject = node, .size = 1});
+}
+
 }  // namespace
 
 void draw_cluster_size(Plan& plan, const PlanOverrides& overrides) {
@@ -337,6 +349,7 @@ void draw_cluster_faults(Plan& plan, const PlanOverrides& overrides) {
   part_leaders(plan);
   Quorums(plan).fill();
   log_out_behind_pauses(plan);
+  end_devices_behind_cuts(plan);
 }
 
 bool draw_long_run(const Plan& plan, const PlanOverrides& overrides) {

@@ -104,7 +104,11 @@ void Connections::connect_answered(Connection& connection) {
   client::Outputs outputs;
   if (connection.refused || connection.cut) {
     device.connection = 0;
-    device.client->disconnected(device.now(now()), outputs);
+    if (now() < static_cast<Time>(plan_.knobs.busy_s) * second) {
+      device.client->turned_away(device.now(now()), seconds(2), outputs);
+    } else {
+      device.client->disconnected(device.now(now()), outputs);
+    }
   } else {
     connection.device_open = true;
     device.client->connected(device.now(now()), outputs);

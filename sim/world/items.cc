@@ -52,6 +52,10 @@ void Items::start(const Item& item) {
     // What befalls them, their devices and their lines.
     case ItemKind::LogOut:
       return item.size == 0 ? world_.phones.log_out(device) : world_.phones.log_out_elsewhere(node, item);
+    case ItemKind::EndDevice:
+      return item.size == 0 ? world_.phones.end_elsewhere(device) : world_.phones.end_those_at(node);
+    case ItemKind::AddDevice: return world_.phones.add_another(device, item);
+    case ItemKind::NewSecret: return world_.phones.take_new_secret(device);
     case ItemKind::PhoneCrash: return world_.phones.crash(device, item.length);
     case ItemKind::Reinstall: return world_.phones.reinstall(device, item.length);
     case ItemKind::Backup: return world_.phones.back_up(device);

@@ -89,7 +89,9 @@ void Logins::hash(VirtualNode& node, Time at, const PasswordWork& work) const {
                                 : absl::StrCat("password of person ", world_.devices.at(caller->second).person);
   const bool is_mistyped = caller != node.caller_of.end() && world_.devices.at(caller->second).mistypes;
   const std::uint64_t bits = noise(Concern::Password, node.index, token);
-  if (plan_.plan_class == PlanClass::Swarm && chance_ppm(bits, 20'000)) {
+  const bool is_busy =
+      work.kind == PasswordWork::Kind::Verify && now() < static_cast<Time>(plan_.knobs.busy_s) * second;
+  if (is_busy ? chance_ppm(bits, 900'000) : plan_.plan_class == PlanClass::Swarm && chance_ppm(bits, 20'000)) {
     hashed.result = PasswordHashed::Result::Overloaded;
   } else if (work.kind == PasswordWork::Kind::Hash) {
     hashed.credential = right;

@@ -36,10 +36,12 @@ void Partings::begin(const Item& item) {
   if (conversations.empty()) return;
   const std::uint64_t bits = noise(Concern::Narrow, item.object, item.size);
   auto at = std::next(conversations.begin(), static_cast<std::ptrdiff_t>(below(bits, conversations.size())));
+  const bool rather_a_group = chance_ppm(another(bits, 1), 500'000);
   Parted parted;
-  for (std::size_t tries = 0; tries < conversations.size(); ++tries) {
+  for (std::size_t tries = 0; tries < 2 * conversations.size(); ++tries) {
     const ConversationId& conversation = at->first;
     if (++at == conversations.end()) at = conversations.begin();
+    if (rather_a_group && tries < conversations.size() && !conversation.is_group()) continue;
     const ShardId shard = shard_of(conversation, {plan_.shards});
     const auto leads = [shard](const auto& node) { return node->up() && node->leads.contains(shard); };
     const auto leader = std::ranges::find_if(world_.nodes, leads);

@@ -33,6 +33,12 @@ class Phones : public Part {
   void log_out_elsewhere(const VirtualNode& node, const Item& item);
   void throw_away_twins();  // when all heals
 
+  // own_devices.cc
+  void end_elsewhere(Device& device);  // by another device of its person; in a cluster, at another node
+  void end_those_at(const VirtualNode& node);
+  void add_another(Device& device, const Item& item);
+  void take_new_secret(Device& device);
+
   void sent_away(Device& device, const client::Ended& ended);
   void returns(Device& device);
 

@@ -66,6 +66,13 @@ void Transfers::upload_ends(std::uint64_t token) {
   Device& device = world_.devices.at(upload.device);
   const std::uint64_t bits = noise(Concern::Files, token, device.index);
   VirtualNode& node = *world_.nodes[device.node];
+  if (device.up() && device.incarnation == upload.incarnation && !healed() && chance_ppm(another(bits, 1), 30'000)) {
+    const client::FileWanted file = upload.file;
+    uploads_.erase(it);
+    client::Outputs outputs;
+    (void)device.client->give_up(device.now(now()), file.conversation, file.outbox_seq, outputs);
+    return world_.devices.carry_out(device, outputs);
+  }
   const bool breaks = !healed() && chance_ppm(bits, 200'000);
   if (upload.is_whole || breaks || !device.network || !node.up() || node.is_stopping) {
     return upload_answered(token, absl::UnavailableError("the line broke"));

@@ -1,0 +1,61 @@
+// I39. A process that has heard no other for an election timeout answers no history until it does again: another may
+// lead by then (R5). I16 notices such an answer only if it lacks something, which takes an election and a message
+// within the moment before the old leader steps down.
+#pragma once
+
+#include <set>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/bounds.h"
+#include "sim/invariants/invariant.h"
+
+namespace chasqui::sim {
+
+class CutOff : public Invariant {
+ public:
+  // `process_of`: by node, ascending.
+  CutOff(const Limits& limits, std::vector<std::uint32_t> process_of)
+      : Invariant(39, "who is cut off answers no reads"),
+        election_(static_cast<Time>(limits.election_timeout_ms) * millisecond),
+        process_of_(std::move(process_of)),
+        processes_(process_of_.back() + 1) {}
+  void see(Time at, const Fact& fact) override {
+    if (const auto* path = std::get_if<PathChanged>(&fact)) {
+      Process& process = processes_[path->to];
+      if (path->open) {
+        process.unheard.erase(path->from);
+        process.asked.clear();
+      } else if (process.unheard.insert(path->from).second) {
+        process.since = at;
+      }
+    } else if (const auto* asked = std::get_if<HistoryAsked>(&fact)) {
+      Process& process = processes_[process_of_[asked->node]];
+      const bool is_deaf = !process.unheard.empty() && process.unheard.size() + 1 == processes_.size();
+      if (is_deaf && at >= process.since + election_)
+        process.asked.emplace(asked->node, asked->session, asked->request_id);
+    } else if (const auto* left = std::get_if<HistoryLeft>(&fact)) {
+      const Process& process = processes_[process_of_[left->node]];
+      check(!process.asked.contains({left->node, left->session, left->request_id}), at, [&] {
+        return absl::StrCat("node ", left->node, " answers a history, and has heard no other process for ",
+                            (at - process.since) / millisecond, " ms");
+      });
+    }
+  }
+  [[nodiscard]] bool needed() const override { return false; }
+  [[nodiscard]] bool tapped() const override { return true; }
+
+ private:
+  struct Process {
+    std::set<std::uint32_t> unheard;                                      // processes from which nothing passes
+    Time since = 0;                                                       // the last of them was cut off
+    std::set<std::tuple<std::uint32_t, SessionId, std::uint64_t>> asked;  // too late; by node, session and request
+  };
+  Time election_;
+  std::vector<std::uint32_t> process_of_;
+  std::vector<Process> processes_;
+};
+
+}  // namespace chasqui::sim
