@@ -40,7 +40,7 @@ void Expiry::stored(Shard& shard, std::int64_t expires_ms) {
 // Whatever let go of a blob in that entry, it is kept for a day from then.
 void Expiry::applied(Shard& shard) {
   if (shard.machine.numbers().unnamed_blobs() == 0) return;
-  shard.leading->unnamed_blobs.stored(shard.machine.log_time().ms + shard::unnamed_kept_ms);
+  shard.leading->unnamed_blobs.stored(shard::unnamed_until_ms(shard.machine.log_time()));
 }
 
 void Expiry::propose_due(Shard& shard, Now now) {

@@ -7,11 +7,16 @@
 
 #include "core/base/bounds.h"
 #include "core/base/check.h"
+#include "core/base/few.h"
 #include "core/base/keys.h"
 #include "core/base/levels.h"
 #include "core/base/points.h"
 
 namespace chasqui::shard {
+
+std::int64_t unnamed_until_ms(LogTime since) {
+  return since.ms + CHASQUI_FEW(unnamed_kept_ms / 1'000) * 1'000;
+}
 
 bool is_blob(const ShardView& view, std::string_view picture) {
   return view.level() >= levels::blobs && picture.size() == bounds::digest_bytes;
@@ -52,13 +57,13 @@ void count_namings(const ShardView& view, Effects& effects) {
     state::Blob blob = *stored;
     CHASQUI_ASSERT(change > 0 || blob.names() >= static_cast<std::uint64_t>(-change), "who lets go has held on");
     blob.set_names(blob.names() + static_cast<std::uint64_t>(change));
-    if (blob.expires_ms() != 0) {
+    if (blob.expires_ms() != 0 && !CHASQUI_CANARY("collected_while_named")) {
       effects.remove(keys::unnamed_blob(view.shard(), blob.expires_ms(), hash, conversation));
       --effects.unnamed_blobs;
       blob.clear_expires_ms();
     }
     if (blob.names() == 0) {
-      blob.set_expires_ms(view.time().ms + unnamed_kept_ms);
+      blob.set_expires_ms(unnamed_until_ms(view.time()));
       effects.put(keys::unnamed_blob(view.shard(), blob.expires_ms(), hash, conversation), std::string("1"));
       ++effects.unnamed_blobs;
     }

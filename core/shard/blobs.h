@@ -17,6 +17,8 @@ namespace chasqui::shard {
 inline constexpr char no_files_yet[] =
     "files are taken once all servers of the cluster run this version: try again then";
 inline constexpr std::int64_t unnamed_kept_ms = std::int64_t{24} * 3'600 * 1'000;  // of log time
+// When a blob goes that no payload names from then on.
+[[nodiscard]] std::int64_t unnamed_until_ms(LogTime since);
 
 // A group's picture, or none. What is shorter is an id from before there were blobs, of which nothing is known.
 [[nodiscard]] bool is_blob(const ShardView& view, std::string_view picture);

@@ -309,6 +309,7 @@ constexpr Canary all_canaries[] = {
     {185, "lost_leads_fill_it", "each leadership that is lost leaves a node less room for what is proposed", {28}, ""},
     {186, "old_watches_count", "who is watched no more takes the place of others who would be", {28}, ""},
     {187, "rows_written_thrice", "all rows that the store was given count as missing there", {28}, ""},
+    {188, "collected_while_named", "a file is forgotten after its day though a message names it", {37, 28}, ""},
     {190, "profile_to_all", "a name and a picture that are for contacts or nobody are shown to everybody", {31}, ""},
     {200,
      "second_naming_uncounted",

@@ -6,7 +6,7 @@
 namespace chasqui::sim {
 namespace {
 
-constexpr std::int64_t day_ms = std::int64_t{24} * 3'600 * 1'000;
+constexpr std::uint64_t day_s = std::uint64_t{24} * 3'600;
 
 }  // namespace
 
@@ -36,7 +36,7 @@ Model::Names Model::names(const ConversationId& id, const std::string& hash) con
     if (names > 0 && event.erased) free_since = std::max(free_since, event.erased_at);
     if (!event.erased) count += names;
   }
-  return {count, count > 0 ? 0 : free_since.ms + day_ms};
+  return {count, count > 0 ? 0 : free_since.ms + static_cast<std::int64_t>(at_most(day_s)) * 1'000};
 }
 
 // What is not due by log time, or is named, is left alone.

@@ -128,8 +128,7 @@ constexpr std::size_t of_groups = 12;
 
 std::string_view why_unreached(std::string_view mark) {
   // A row is a debt: it says what the world cannot do yet.
-  static constexpr std::array<std::pair<std::string_view, std::string_view>, 2> reasons{{
-      {"blob_forgotten", "no run lasts for a day"},
+  static constexpr std::array<std::pair<std::string_view, std::string_view>, 1> reasons{{
       {"stranger_rate_refused", "nobody here writes to so many strangers that it would take minutes to settle"},
   }};
   for (const auto& [name, reason] : reasons) {

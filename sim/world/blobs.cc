@@ -51,6 +51,12 @@ void Blobs::pull(VirtualNode& node, Time at, BlobWanted wanted) const {
   push(at + takes, EventKind::BlobArrives, node.index, token);
 }
 
+void Blobs::pull_from(VirtualNode& node, ShardId shard, const std::string& hash) const {
+  BlobWanted wanted{hash, blob_bytes, {}};
+  for (const std::uint32_t replica : course_.shape().replicas[shard.value()]) wanted.at.emplace_back(replica + 1);
+  pull(node, now(), std::move(wanted));
+}
+
 void Blobs::arrives(VirtualNode& node, std::uint64_t token) {
   const auto it = node.blob_pulls.find(token);
   if (it == node.blob_pulls.end()) return;
@@ -89,9 +95,7 @@ bool Blobs::compare(VirtualNode& node, ShardId shard) const {
     const auto key = keys::parse(row.key);
     if (!key || node.blobs.contains(key->hash)) continue;
     are_here = false;
-    BlobWanted wanted{key->hash, blob_bytes, {}};
-    for (const std::uint32_t replica : course_.shape().replicas[shard.value()]) wanted.at.emplace_back(replica + 1);
-    pull(node, now(), std::move(wanted));
+    pull_from(node, shard, key->hash);
   }
   return are_here;
 }

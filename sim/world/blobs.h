@@ -22,6 +22,7 @@ class Blobs : public Part {
   // False: it is not there, or damaged; then that is known from now on.
   bool read(VirtualNode& node, const std::string& hash) const;
   void pull(VirtualNode& node, Time at, BlobWanted wanted) const;
+  void pull_from(VirtualNode& node, ShardId shard, const std::string& hash) const;  // its replicas
   void arrives(VirtualNode& node, std::uint64_t token);
   // As a process does when it starts, and now and then: what its rows name and it does not hold is taken from others.
   void compare(VirtualNode& node) const;

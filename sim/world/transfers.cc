@@ -45,10 +45,25 @@ void Transfers::send(Device& device, const Item& item) {
     files.push_back(absl::StrCat("file ", below(another(bits, 10 + i), contents), " of device ", device.index));
     payload.mutable_files()->add_attachments()->set_size_bytes(blob_bytes);
   }
+  const std::size_t seen = below(another(bits, 6), 2 * sent_.size() + 1);
+  if (seen < sent_.size() && model().has_part(sent_[seen].first, device.credentials.user)) {
+    files.back() = absl::StrCat("copy of file ", seen);
+    forwarded_[files.back()] = seen;
+  }
   set_name(payload, absl::StrCat("message ", ++device.messages, " of device ", device.index, " with a file"));
   world_.talk.say(device, conversation, std::move(payload), std::move(files));
   // And what belongs to it.
   if (chance_ppm(another(bits, 5), 500'000)) world_.talk.send_text(device, conversation, 10);
+}
+
+const std::pair<ConversationId, std::string>* Transfers::source_of(const client::FileWanted& file) const {
+  const auto found = forwarded_.find(file.reference);
+  return found == forwarded_.end() ? nullptr : &sent_[found->second];
+}
+
+std::string Transfers::hash_of(const client::FileWanted& file) const {
+  const auto* source = source_of(file);
+  return source != nullptr ? source->second : std::string(view(blake2b_256(file.reference)));
 }
 
 void Transfers::begin_upload(const Device& device, const client::FileWanted& file) {
@@ -77,9 +92,15 @@ void Transfers::upload_ends(std::uint64_t token) {
   if (upload.is_whole || breaks || !device.network || !node.up() || node.is_stopping) {
     return upload_answered(token, absl::UnavailableError("the line broke"));
   }
-  const std::string hash(view(blake2b_256(upload.file.reference)));
+  const std::string hash = hash_of(upload.file);
   if (!world_.blobs.has_room(node)) {
     return upload_answered(token, absl::ResourceExhaustedError("the server's disk is filling up"));
+  }
+  // What is forwarded the node takes from the replicas of where it is.
+  if (const auto* source = source_of(upload.file);
+      source != nullptr && plan_.is_cluster() && !world_.blobs.read(node, hash)) {
+    world_.blobs.pull_from(node, shard_of(source->first, {plan_.shards}), hash);
+    return push(now() + second, EventKind::UploadEnds, device.index, token);
   }
   world_.blobs.write(node, hash);
   const CallId call(++node.last_call);
@@ -96,7 +117,7 @@ void Transfers::upload_answered(std::uint64_t token, const absl::Status& status)
   Device& device = world_.devices.at(upload.device);
   if (!device.up() || device.incarnation != upload.incarnation) return;
   client::Attachment attachment = upload.file.attachment;
-  attachment.set_hash(std::string(view(blake2b_256(upload.file.reference))));
+  attachment.set_hash(hash_of(upload.file));
   if (status.ok()) sent_.emplace_back(upload.file.conversation, attachment.hash());
   client::Outputs outputs;
   const auto brought = status.ok() ? absl::StatusOr<client::Attachment>(attachment) : status;

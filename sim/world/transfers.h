@@ -29,6 +29,9 @@ class Transfers : public Part {
 
  private:
   void upload_answered(std::uint64_t token, const absl::Status& status);
+  // The file of another conversation that a reference stands for; nullptr: it is one of the device's own.
+  [[nodiscard]] const std::pair<ConversationId, std::string>* source_of(const client::FileWanted& file) const;
+  [[nodiscard]] std::string hash_of(const client::FileWanted& file) const;
 
   struct Upload {
     std::uint32_t device = 0;
@@ -40,6 +43,7 @@ class Transfers : public Part {
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t> asked_;  // tokens, by node and call
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::string> fetched_;  // hashes, likewise
   std::vector<std::pair<ConversationId, std::string>> sent_;                // by hash
+  std::map<std::string, std::size_t> forwarded_;                            // places in sent_, by reference
 };
 
 }  // namespace chasqui::sim

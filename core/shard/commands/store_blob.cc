@@ -33,7 +33,7 @@ Effects store_blob(const ShardView& view, const log::StoreBlob& command) {
     } else {
       ++effects.unnamed_blobs;
     }
-    blob.set_expires_ms(view.time().ms + unnamed_kept_ms);
+    blob.set_expires_ms(unnamed_until_ms(view.time()));
     effects.put(keys::unnamed_blob(view.shard(), blob.expires_ms(), command.hash(), *conversation), std::string("1"));
     effects.put(keys::blob(view.shard(), command.hash(), *conversation), std::move(blob));
   }
