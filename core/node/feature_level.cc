@@ -65,8 +65,11 @@ void FeatureLevel::propose(Shard& shard, Now now) {
   CHASQUI_MARK("level_rises");
   log::Command command;
   command.mutable_raise_level()->set_level(level);
-  // Refused for want of room: the next entry brings the next one.
-  if (!node_.enqueue(shard, command, nullptr, now, MonoTime::never(), false)) shard.leading->level_proposed = level;
+  // Refused for want of room, or dropped for its age: it is proposed again in the shard's next turn.
+  const auto proposer = [&shard](Now, Fate& fate, Outputs&) {
+    if (shard.led() && std::holds_alternative<Outcome>(fate)) shard.leading->level_proposed = 0;
+  };
+  if (!node_.enqueue(shard, command, proposer, now, MonoTime::never(), false)) shard.leading->level_proposed = level;
 }
 
 // Whenever it may have moved: at a start, by an entry, with a state that came from another node.
