@@ -240,6 +240,9 @@ Time Available::led_since(std::uint32_t number, Time at, std::uint32_t& leader) 
 }
 
 void Available::look_at_heirs(std::uint32_t node, Time at) {
+  // Where half of the clocks are wrong it may be the right ones that are far from the median, and unfit to lead (R7).
+  const auto right = std::ranges::count_if(nodes_, [](const Node& each) { return each.up && each.clock_right; });
+  if (2 * right <= std::ranges::count_if(nodes_, &Node::up)) return;
   for (std::uint32_t number = 0; number < shards_.size(); ++number) {
     const Shard& shard = shards_[number];
     if (!shard.leaders.contains(node) || shard.silent || at - shard.changed_at < settled) continue;

@@ -60,6 +60,9 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
   event.is_change = send.change.has_value();
   event.change = send.change;
   event.mentions = send.mentions;
+  if (const GroupModel* named_in = group(send.conversation)) {
+    std::erase_if(event.mentions, [named_in](UserId user) { return !named_in->is_member(user); });
+  }
   if (level_ >= 3) event.blobs = send.blobs;
   if (!send.conversation.is_group()) event.withheld = is_withheld(conversation, send);
   if (send.timer_s) conversation.timer_s = *send.timer_s;
@@ -381,12 +384,10 @@ Model::Unread Model::unread(const ConversationId& id, UserId user) const {
 
 std::uint64_t Model::named(const ConversationId& id, UserId user) const {
   const Conversation* known = conversation(id);
-  const GroupModel* group = this->group(id);
   std::uint64_t times = 0;
   for (std::size_t i = 0; known != nullptr && i < known->events.size(); ++i) {
     const Event& event = known->events[i];
     if (!is_message(event) || event.withheld || event.sender == user) continue;
-    if (group != nullptr && !group->was_member(user, Seq(i + 1))) continue;
     if (std::ranges::find(event.mentions, user) != event.mentions.end()) ++times;
   }
   return times;
