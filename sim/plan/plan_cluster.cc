@@ -291,15 +291,15 @@ void log_out_behind_pauses(Plan& plan) {
   plan.items.insert(plan.items.end(), items.begin(), items.end());
 }
 
-// Devices are ended while their node hears nothing of it, and the shards that it led have gone to others.
+// Devices are ended while their node hears nothing of it, and the others have given up their links to it.
 void end_devices_behind_cuts(Plan& plan) {
   Dice dice(plan.seed, Concern::ClusterPlan, 13);
-  const bool on = dice.chance(300'000);
-  const Time at = Time{plan.seconds} * second / 100 * static_cast<Time>(dice.roll(20, 70));
+  const bool on = dice.chance(700'000) && plan.owners.size() > plan.people;
+  const Time at = Time{plan.seconds} * second / 100 * static_cast<Time>(dice.roll(20, 60));
   const auto node = static_cast<std::uint32_t>(dice.roll(0, plan.nodes - 1));
   if (!on || plan.plan_class != PlanClass::Swarm) return;
-  plan.items.push_back({.at = at, .kind = ItemKind::Isolate, .subject = node, .length = 3 * second});
-  plan.items.push_back({.at = at + 2 * second, .kind = ItemKind::EndDevice, .subject = node, .size = 1});
+  plan.items.push_back({.at = at, .kind = ItemKind::Isolate, .subject = node, .length = 14 * second});
+  plan.items.push_back({.at = at + 12 * second, .kind = ItemKind::EndDevice, .subject = node, .size = 1});
 }
 
 }  // namespace

@@ -129,7 +129,10 @@ void Transfers::upload_answered(std::uint64_t token, const absl::Status& status)
 void Transfers::fetch(Device& device, const Item& item) {
   if (!device.has_account || sent_.empty()) return;
   const std::uint64_t bits = noise(Concern::Files, item.object, item.subject);
-  const auto& [conversation, hash] = sent_[below(bits, sent_.size())];
+  auto drawn = sent_.begin() + static_cast<std::ptrdiff_t>(below(bits, sent_.size()));
+  const auto of_group = std::find_if(drawn, sent_.end(), [](const auto& file) { return file.first.is_group(); });
+  if (of_group != sent_.end() && chance_ppm(another(bits, 4), 500'000)) drawn = of_group;
+  const auto& [conversation, hash] = *drawn;
   const Model::Conversation* known = model().conversation(conversation);
   std::vector<Seq> naming;
   for (std::size_t i = 0; known != nullptr && i < known->events.size(); ++i) {
@@ -142,7 +145,8 @@ void Transfers::fetch(Device& device, const Item& item) {
     Device& each = *world_.devices[(device.index + i) % world_.devices.size()];
     if (!each.up() || !each.has_account || !model().has_part(conversation, each.credentials.user)) continue;
     reader = &each;
-    break;
+    const GroupModel* group = model().group(conversation);
+    if (group == nullptr || !group->is_member(each.credentials.user)) break;  // rather who has left
   }
   VirtualNode& node = *world_.nodes[reader->node];
   if (!node.up() || !reader->up() || plan_.cluster_of(reader->person) != plan_.cluster_of(device.person)) return;
