@@ -35,6 +35,8 @@ if(wanted AND TARGET core_client)
   add_test(NAME web.build COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(web.build PROPERTIES LABELS "release;web" TIMEOUT 600 PROCESSORS 2 FIXTURES_SETUP web)
   web_test(core ${CMAKE_CURRENT_SOURCE_DIR}/core/check $<TARGET_FILE:web_trace>)
+  web_test(core_units ${CMAKE_CURRENT_SOURCE_DIR}/core/unit_tests)
+  set_tests_properties(web.core_units PROPERTIES LABELS slow TIMEOUT 900)  # to compile them
   web_test(lint ${CMAKE_CURRENT_SOURCE_DIR}/lint)
   web_test(sdk ${CMAKE_CURRENT_SOURCE_DIR}/sdk/check ${CMAKE_BINARY_DIR}/bin)
   if(CHASQUI_WEB)

@@ -107,3 +107,18 @@ endfunction()
 program(chasqui ../wasm.cc)
 target_link_options(chasqui PRIVATE -mexec-model=reactor)
 program(trace ../trace.cc)
+
+# ------------------------------------------------------------------------------------------------ the core's own tests
+
+# Not optimized, so that they compile quickly; the core that they call is the one that is delivered.
+set(googletest /usr/src/googletest)
+file(GLOB test_files CONFIGURE_DEPENDS ${root}/core/client/*_test.cc)
+library(googletest ${googletest} TOGETHER googletest/src/gtest-all.cc googlemock/src/gmock-all.cc googlemock/src/gmock_main.cc)
+target_include_directories(googletest SYSTEM PUBLIC ${googletest}/googletest/include ${googletest}/googlemock/include
+  PRIVATE ${googletest}/googletest ${googletest}/googlemock)
+target_compile_definitions(googletest PUBLIC GTEST_HAS_STREAM_REDIRECTION=0 _WASI_EMULATED_SIGNAL)
+target_compile_options(googletest PUBLIC -O0)
+program(unit_tests ${test_files})
+set_target_properties(unit_tests PROPERTIES UNITY_BUILD ON)
+target_include_directories(unit_tests PRIVATE laws)
+target_link_libraries(unit_tests PRIVATE googletest wasi-emulated-signal)
