@@ -21,12 +21,6 @@ namespace {
 namespace json = boost::json;
 constexpr std::size_t device_name_bytes_max = 64;
 
-std::string device_name() {
-  std::array<char, 256> host{};
-  if (::gethostname(host.data(), host.size() - 1) != 0) return "chasqui";
-  return absl::StrCat("chasqui on ", host.data()).substr(0, device_name_bytes_max);
-}
-
 std::int64_t number_of(const json::object& object, const char* name) {
   const json::value* value = object.if_contains(name);
   boost::system::error_code inexact;
@@ -99,6 +93,12 @@ absl::Status done_or_why(const absl::StatusOr<net::HttpReply>& reply) {
 }
 
 }  // namespace
+
+std::string device_name() {
+  std::array<char, 256> host{};
+  if (::gethostname(host.data(), host.size() - 1) != 0) return "chasqui";
+  return absl::StrCat("chasqui on ", host.data()).substr(0, device_name_bytes_max);
+}
 
 absl::StatusOr<Login> call_account(const Home& home, net::ServerList servers, AccountCall call,
                                    const std::string& handle, const Password& password, std::uint32_t ends_device,

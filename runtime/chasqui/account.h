@@ -15,6 +15,9 @@ namespace chasqui::cli {
 
 enum class AccountCall { Register, Login };
 
+// As the owner of an account finds this device among the others.
+[[nodiscard]] std::string device_name();
+
 // The home must be locked. `ends_device`: which is logged out by this login; 0: none. On success the login is written.
 // Errors: the server's refusal, with its code; Unavailable or DeadlineExceeded: repeat the same command.
 [[nodiscard]] absl::StatusOr<Login> call_account(const Home& home, net::ServerList servers, AccountCall call,

@@ -7,12 +7,17 @@
 #include "core/base/text.h"
 #include "runtime/chasqui/account.h"
 #include "runtime/chasqui/commands.h"
+#include "runtime/chasqui/device_link.h"
 #include "runtime/chasqui/names.h"
 #include "runtime/chasqui/outcome.h"
 #include "runtime/chasqui/session.h"
 
 namespace chasqui::cli {
 namespace {
+
+bool is_by_link(const Options& options) {
+  return options.command == Command::Login && is_device_link(options.who);
+}
 
 absl::StatusOr<Login> enter(const Options& options) {
   auto home = open_locked_home(options);
@@ -22,6 +27,10 @@ absl::StatusOr<Login> enter(const Options& options) {
                                     ": run `chasqui logout` first, or say another --home"));
   } else if (absl::IsDataLoss(login.status())) {
     return login.status();
+  }
+  if (is_by_link(options)) {
+    if (options.ends_device != 0) return usage_error("--end needs the handle and the password, not a link");
+    return keep_device_link(options, *home);
   }
   auto server = choose_server(options, "", "");
   if (!server.ok()) return server.status();
@@ -73,7 +82,8 @@ absl::Status leave(Session& session, bool force) {
 }  // namespace
 
 int run_account(const Options& options) {
-  const auto login = enter(options);
+  auto login = enter(options);
+  if (login.ok() && is_by_link(options)) login = use_device_link(options);
   if (!login.ok()) {
     report(login.status());
     const bool is_full = absl::StrContains(login.status().message(), "name one to be logged out");

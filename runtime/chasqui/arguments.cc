@@ -53,7 +53,9 @@ void add_account_commands(CLI::App& grammar, Options& options) {
     CLI::App* sub = add_command(
         grammar, options, command, is_new ? "register" : "login",
         is_new ? "create an account and log this device in" : "log this device in to an account, or log another out");
-    sub->add_option("HANDLE", options.who, "the account's name")->required();
+    sub->add_option("HANDLE", options.who,
+                    is_new ? "the account's name" : "the account's name, or the link that another device shows")
+        ->required();
     sub->add_option("--password-file", options.password_file, "its first line is the password; - is stdin")
         ->type_name("FILE");
     if (is_new) continue;
@@ -70,6 +72,9 @@ void add_account_commands(CLI::App& grammar, Options& options) {
   const auto set_name = [&options](const std::string& name) { options.device.name = name; };
   devices->add_option_function<std::string>("--name", set_name, "call it that")->type_name("TEXT");
   devices->add_flag("--end", options.device.ends, "log it out at once")->needs(number);
+  devices->add_flag("--link", options.device.links, "show a link and a code that log one more device in")
+      ->excludes(number)
+      ->excludes("--name");
 
   CLI::App* password = add_command(grammar, options, Command::Password, "password", "change the account's password");
   password->add_option("--password-file", options.password_file, "its first line is the present one; - is stdin")

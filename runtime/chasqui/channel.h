@@ -18,6 +18,7 @@
 //                                        -> {"id", "profile": {"user", "name"?, "picture"?, "picture_bytes"?}}: of
 //                                           oneself, if `who` is left out, after name and picture (base64; empty: none)
 //                                           were set. Told is the picture's hash, and in base64 what was asked for
+//   {"id", "devices": {"add": hash of a secret, in hex}}  -> {"id", "devices": {"added": its number}}
 //   {"id", "devices": {"device"?, "name"?, "end"?: true}}
 //                                        -> {"id", "devices": {"devices": [{"device", "name", "created_ms",
 //                                        "last_seen_ms",

@@ -24,11 +24,6 @@ namespace {
 namespace json = boost::json;
 constexpr const char* authority_copy = "authority.pem";
 
-std::string from_hex(const std::string& hex) {
-  const bool digits = hex.size() % 2 == 0 && hex.find_first_not_of("0123456789abcdef") == std::string::npos;
-  return digits ? absl::HexStringToBytes(hex) : std::string();
-}
-
 absl::StatusOr<json::object> read_object(const std::string& path) {
   auto bytes = read_file(path);
   if (!bytes.ok()) return bytes.status();
@@ -41,6 +36,11 @@ absl::StatusOr<json::object> read_object(const std::string& path) {
 }
 
 }  // namespace
+
+std::string from_hex(const std::string& hex) {
+  const bool digits = hex.size() % 2 == 0 && hex.find_first_not_of("0123456789abcdef") == std::string::npos;
+  return digits ? absl::HexStringToBytes(hex) : std::string();
+}
 
 std::string to_hex(std::string_view bytes) {
   return absl::BytesToHexString(text(bytes));

@@ -33,5 +33,6 @@ struct Login {
 [[nodiscard]] absl::Status forget_pending(const Home& home);
 
 [[nodiscard]] std::string to_hex(std::string_view bytes);
+[[nodiscard]] std::string from_hex(const std::string& hex);  // empty: these are no lower-case hexadecimal digits
 
 }  // namespace chasqui::cli

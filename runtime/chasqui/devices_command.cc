@@ -1,4 +1,4 @@
-// devices: where one is logged in. One of them can be renamed, or logged out at once.
+// devices: where one is logged in. One of them can be renamed, or logged out at once; one more can be linked.
 #include <boost/json.hpp>
 #include <cstdio>
 #include <string>
@@ -8,6 +8,7 @@
 #include "runtime/chasqui/ask_once.h"
 #include "runtime/chasqui/channel.h"
 #include "runtime/chasqui/commands.h"
+#include "runtime/chasqui/device_link.h"
 #include "runtime/chasqui/outcome.h"
 #include "runtime/chasqui/printable.h"
 #include "runtime/chasqui/typed_words.h"
@@ -30,6 +31,9 @@ void print(const json::object& device) {
 
 absl::Status carry_out(const Options& options) {
   const DeviceOptions& wanted = options.device;
+  if (wanted.links) {
+    if (absl::Status used = show_device_link(options); !used.ok()) return used;
+  }
   if (wanted.ends && wanted.name) return usage_error("--end or --name, not both");
   json::object body;
   if (wanted.number != 0) body["device"] = wanted.number;

@@ -80,6 +80,7 @@ struct DeviceOptions {
   std::uint32_t number = 0;  // 0: this one
   std::optional<std::string> name;
   bool ends = false;
+  bool links = false;  // instead: one more is logged in, by a link
 };
 
 struct Options {

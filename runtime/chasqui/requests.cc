@@ -121,7 +121,7 @@ void Requests::hear(const client::Happening& happening) {
     if (!profile->status.ok()) return reply_(error_reply(node.mapped().id, profile->status));
     say_profile(node.mapped().id, device_.me().user, node.mapped().with_picture);
   } else if (const auto* changed = std::get_if<client::DeviceDone>(&happening)) {
-    if (const auto node = of_devices_.extract(changed->request)) device_changed(node.mapped(), changed->status);
+    if (const auto node = of_devices_.extract(changed->request)) device_changed(node.mapped(), *changed);
   } else if (const auto* listed = std::get_if<client::DevicesDone>(&happening)) {
     if (const auto node = of_devices_.extract(listed->request)) say_devices(node.mapped(), *listed);
   } else if (const auto* gate = std::get_if<client::GateDone>(&happening)) {

@@ -63,7 +63,7 @@ class Requests : public std::enable_shared_from_this<Requests> {
   void say_profile(std::uint64_t id, UserId user, bool with_picture);
   // requests_devices.cc
   void devices(std::uint64_t id, const boost::json::object& request);
-  void device_changed(std::uint64_t id, const absl::Status& status);
+  void device_changed(std::uint64_t id, const client::DeviceDone& done);
   void list_devices(std::uint64_t id);
   void say_devices(std::uint64_t id, const client::DevicesDone& done);
   // requests_receipts.cc

@@ -1,4 +1,4 @@
-// Requests: which devices are logged in to this account; one of them gets another name, or is logged out.
+// Requests: which devices are logged in to this account; one is added, gets another name, or is logged out.
 #include <boost/json.hpp>
 #include <memory>
 #include <optional>
@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/chasqui/channel.h"
+#include "runtime/chasqui/credentials.h"
 #include "runtime/chasqui/outcome.h"
 #include "runtime/chasqui/requests.h"
 
@@ -19,20 +20,24 @@ void Requests::devices(std::uint64_t id, const json::object& request) {
   const bool ends = flag_at(request, "end");
   const std::optional<std::string> name =
       request.contains("name") ? std::optional(string_at(request, "name")) : std::nullopt;
-  device_.when_online([weak = weak_from_this(), id, device, ends, name] {
+  const std::string added_hash = from_hex(string_at(request, "add"));
+  device_.when_online([weak = weak_from_this(), id, device, ends, name, added_hash] {
     const auto self = weak.lock();
     if (!self) return;
-    if (!ends && !name) return self->list_devices(id);
+    if (!ends && !name && added_hash.empty()) return self->list_devices(id);
     const std::uint64_t asked =
         self->device_.transport().call([&](client::Client& client, Now now, client::Outputs& out) {
+          if (!added_hash.empty()) return client.add_device(now, added_hash, "by a link", out);
           return ends ? client.end_device(now, device, out) : client.name_device(now, device, *name, out);
         });
     self->of_devices_[asked] = id;
   });
 }
 
-void Requests::device_changed(std::uint64_t id, const absl::Status& status) {
-  status.ok() ? list_devices(id) : reply_(error_reply(id, status));
+void Requests::device_changed(std::uint64_t id, const client::DeviceDone& done) {
+  if (!done.status.ok()) return reply_(error_reply(id, done.status));
+  if (!done.added) return list_devices(id);
+  reply_({{"id", id}, {"devices", json::object{{"added", done.added.value()}}}});
 }
 
 void Requests::list_devices(std::uint64_t id) {
