@@ -11,6 +11,7 @@ import { Core } from './core.js';
 import { Device } from './device.js';
 import { Emitter } from './emitter.js';
 import { asError, ChasquiError, type ErrorCode } from './error.js';
+import { exportLines } from './export.js';
 import { About_Kind, Audience, CreateGroupSchema, Gate, type Event } from './gen/proto/client_pb.js';
 import { Group, parseLink, permissionsMessage, type Permissions } from './group.js';
 import { logIn, logInByLink, type LoginOptions, type RegisterOptions } from './login.js';
@@ -113,7 +114,7 @@ export class Account extends Emitter<AccountEvents> {
       throw new ChasquiError(
         'UNAUTHENTICATED',
         'this link does not count any more: show a new one on the other device',
-      );
+      ).during('loginByLink');
     }
   }
   // As it was left, also offline. NOT_FOUND: nobody is logged in there.
@@ -290,6 +291,10 @@ export class Account extends Emitter<AccountEvents> {
   changePassword(password: string, newPassword: string, { endsOthers = false } = {}): Promise<void> {
     return this.ask('changePassword', { password, newPassword, endsOthers });
   }
+  // All that the server holds of this account but the bytes of files, as JSON lines. It waits for a connection.
+  export(): AsyncGenerator<string> {
+    return exportLines(this);
+  }
   // Leaves all groups and ends the account, for good: nobody can have its handle again. What was said stays with those
   // it was said to; what is kept here is deleted.
   async unregister(password: string): Promise<void> {
@@ -460,6 +465,9 @@ export class Account extends Emitter<AccountEvents> {
         if (message && !message.isRemark) this.ticked(message);
         return;
       }
+      case 'expires':
+        this.#conversation(news.conversation).messages.get(news.seq)?.expireAt(news.timeMs);
+        return;
       case 'marks':
         this.#conversation(news.conversation).onMarks(news.user, news.deliveredSeq, news.readSeq);
         return;

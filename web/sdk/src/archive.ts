@@ -27,6 +27,7 @@ type Act = (transaction: IDBTransaction) => void;
 export type Write = (stores: string[], act: Act) => Promise<void>;
 
 const stores = ['messages', 'remarks', 'conversations'];
+const waitMsMax = 3_600_000; // for what disappears next: a timer cannot wait for months
 const searchRows = 500; // read at once
 
 export function createArchive(database: IDBDatabase): void {
@@ -50,6 +51,7 @@ export class Archive {
   readonly #conversations: Map<string, KeptConversation>;
   readonly #changed = new Set<string>();
   #acts: Act[] = [];
+  #expiry: { timeMs: number; timer: ReturnType<typeof setTimeout> } | undefined;
   #writing: Promise<void> | undefined;
 
   private constructor(database: IDBDatabase, write: Write, conversations: KeptConversation[]) {
@@ -83,6 +85,7 @@ export class Archive {
       const expires = event.expiresMs === 0n || event.expired ? {} : { expires: Number(event.expiresMs) };
       const row: Row = { conversation, seq, event: bytes, ...expires };
       this.#soon((transaction) => transaction.objectStore('messages').put(row));
+      if (row.expires !== undefined) this.#expireAt(row.expires);
       if (seq > (this.conversation(conversation)?.lastSeq ?? 0))
         this.keep(conversation, { lastSeq: seq, last: [bytes], lastExpires: expires.expires ?? Infinity });
       return;
@@ -125,19 +128,30 @@ export class Archive {
     transaction.objectStore('remarks').delete(IDBKeyRange.bound([conversation, first], [conversation, last, Infinity]));
   }
 
+  #expireAt(timeMs: number): void {
+    if (this.#expiry && this.#expiry.timeMs <= timeMs) return;
+    clearTimeout(this.#expiry?.timer);
+    const expire = (): void => {
+      this.#expiry = undefined;
+      this.expire();
+    };
+    this.#expiry = { timeMs, timer: setTimeout(expire, Math.min(timeMs - Date.now(), waitMsMax)) };
+  }
   // What disappears by itself.
   expire(): void {
+    const now = Date.now();
     for (const { conversation, last, lastExpires = Infinity } of this.#conversations.values()) {
-      if (lastExpires > Date.now() || !last?.[0]) continue;
+      if (lastExpires > now || !last?.[0]) continue;
       const expired = without(fromBinary(EventSchema, last[0]), { expired: true });
       this.keep(conversation, { last: [expired], lastExpires: Infinity });
     }
     this.#soon((transaction) => {
-      const due = transaction.objectStore('messages').index('expires').openCursor(IDBKeyRange.upperBound(Date.now()));
+      const due = transaction.objectStore('messages').index('expires').openCursor();
       due.onsuccess = () => {
         const cursor = due.result;
         if (!cursor) return;
-        const { conversation, seq } = cursor.value as Row;
+        const { conversation, seq, expires = 0 } = cursor.value as Row;
+        if (expires > now) return this.#expireAt(expires);
         this.#erase(transaction, conversation, seq, seq, { expired: true });
         cursor.continue();
       };

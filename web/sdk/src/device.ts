@@ -202,6 +202,7 @@ export class Device implements Operations, Holder {
       this.#tell({ kind: 'event', conversation, event });
       return;
     }
+    if (event.expiresMs !== 0n) this.#tell({ kind: 'expires', conversation, seq, timeMs: Number(event.expiresMs) });
     this.#own.set(conversation, seq);
     if (!this.#unshown.has(conversation)) this.#markShown(conversation, seq);
   }
@@ -215,7 +216,7 @@ export class Device implements Operations, Holder {
     if (!message) return;
     const conversation = toHex(message.conversation);
     const members = isGroup(conversation)
-      ? await this.describe(conversation).then(
+      ? await this.#described(conversation).then(
           (group) => new Set(group.members.map(({ user }) => user)),
           () => new Set<bigint>(),
         )
@@ -317,6 +318,10 @@ export class Device implements Operations, Holder {
     return bodyOf(await this.#asked({ case: 'askMarks', value: idBytes(conversation) }), 'marks').value;
   }
   describe(group: string): Promise<GroupDescription> {
+    if (this.#isOnline) this.#groups.delete(group);
+    return this.#described(group);
+  }
+  #described(group: string): Promise<GroupDescription> {
     let described = this.#groups.get(group);
     if (!described) {
       described = this.#asked({ case: 'describeGroup', value: idBytes(group) }).then((answer) => {

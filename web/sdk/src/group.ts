@@ -65,9 +65,14 @@ export function permissionsMessage(may: Permissions): GroupPermissions {
   });
 }
 
-// "ID.SECRET", as the command line prints it, or the id alone of a group that one is invited to.
+// "ID.SECRET", as the command line prints it or at the end of the page's address; or the id alone of a group that one
+// is invited to.
 export function parseLink(link: string): { group: string; secret: Uint8Array } {
-  const [group = '', hex = ''] = link.trim().toLowerCase().split('.');
+  const [group = '', hex = ''] = link
+    .trim()
+    .replace(/^.*#join=/, '')
+    .toLowerCase()
+    .split('.');
   const secret = fromHex(hex);
   if (!/^[89a-f][0-9a-f]{31}$/.test(group) || !secret || ![0, linkSecretBytes].includes(secret.length)) {
     throw new ChasquiError('INVALID_ARGUMENT', 'this is no whole invite link').during('group join');
@@ -101,6 +106,7 @@ export class Group extends Conversation {
   }
 
   async info(): Promise<GroupInfo> {
+    if (this.account.isOnline && this.#described) this.forget(); // no event tells of who asks to be let in
     const group = await this.describe();
     const people = [...group.members.map(({ user }) => user), ...group.requests, ...group.invited, ...group.banned];
     await this.account.learn(people);

@@ -42,6 +42,10 @@ export async function readPage(
     const next = Number(messages.at(isUpwards ? -1 : 0)?.seq ?? 0n);
     return { events: [...remarks, ...messages], next, isLast: messages.length < limit, isKept: true };
   }
+  return askPage(account, conversation, isUpwards, at);
+}
+// Likewise, from the server.
+export async function askPage(account: Account, conversation: string, isUpwards: boolean, at?: number): Promise<Page> {
   const asked = { conversation, afterSeq: at ?? 0, limit: pageEvents, newest: !isUpwards };
   const { events, head } = await account.ask('history', asked);
   const next = events.at(isUpwards ? -1 : 0)?.seq ?? (isUpwards ? head : 1n);

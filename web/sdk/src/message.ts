@@ -140,6 +140,10 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     this.#remarks = remarks;
     if (timeMs !== 0) this.#time = new Date(timeMs);
   }
+  expireAt(timeMs: number): void {
+    this.#expires = new Date(timeMs);
+    this.changed();
+  }
   // False: it is that far already.
   reach(state: MessageState, reach?: Reach): boolean {
     const isNews = order.indexOf(state) > order.indexOf(this.#state);

@@ -28,6 +28,7 @@ export type News =
   | ({ kind: 'sent' } & Sent)
   | ({ kind: 'accepted'; seq: number; timeMs: number } & Place)
   | ({ kind: 'refused'; code: ErrorCode; reason: string } & Place)
+  | { kind: 'expires'; conversation: string; seq: number; timeMs: number } // what this device has sent
   | { kind: 'marks'; conversation: string; user: bigint; deliveredSeq: number; readSeq: number }
   | { kind: 'counts'; conversation: string; seq: number; delivered: number; read: number; of: number }
   | { kind: 'unread'; conversation: string; unread: number; mentions: number }

@@ -1,5 +1,6 @@
 // What the owner of an account does with it: devices, password, its end.
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 
 import { Account } from '@chasqui/client';
@@ -10,7 +11,7 @@ let server: Server;
 const limits = { timeout: 60_000 };
 
 before(async () => {
-  server = await Server.start();
+  server = await Server.start('--limits', 'bench');
 });
 after(() => server.stop());
 
@@ -49,4 +50,57 @@ test('a_password_is_changed_and_the_account_ends', limits, async () => {
   await beto.unregister('another long one');
   await assert.rejects(Account.open({ store: server.store('beto') }), { code: 'NOT_FOUND' });
   await assert.rejects(server.register('beto'), { code: 'ALREADY_EXISTS' });
+});
+
+test('the_command_line_takes_a_link_and_shows_one', limits, async () => {
+  const { link } = await (await server.register('carla.m')).linkDevice();
+  assert.throws(() => server.chasqui('desk', 'login', link.slice(0, -20)), /no whole link/);
+  assert.match(server.chasqui('desk', 'login', ` ${link}\n`), /@carla.m is logged in/);
+  assert.throws(() => server.chasqui('late', 'login', link), /counts no more/);
+  assert.throws(() => server.chasqui('late', 'devices'), /nobody is logged in/);
+
+  const show = async () => {
+    const command = server.chasquiBeside('desk', 'devices', '--link');
+    return { command, over: once(command, 'exit'), link: String(await once(command.stdout, 'data')) };
+  };
+  const used = await show();
+  assert.match(server.chasqui('desk', 'devices'), /3 {2}chasqui.*this one/, 'other commands go on meanwhile');
+  const tablet = server.use(await Account.loginByLink({ link: used.link, store: server.store('tablet') }));
+  assert.deepEqual(await used.over, [0, null]);
+  const unused = await show();
+  unused.command.kill('SIGINT');
+  assert.deepEqual(await unused.over, [3, null]);
+  assert.throws(() => server.chasqui('late', 'login', unused.link), /counts no more/);
+  assert.equal((await tablet.devices()).length, 3);
+});
+
+test('all_data_comes_out_as_it_reads_now', limits, async () => {
+  const [dora, eva] = await Promise.all([server.register('dora'), server.register('eva')]);
+  await dora.setProfile({ name: 'Dora' });
+  const chat = await dora.conversation('eva');
+  const texts = Array.from({ length: 120 }, (_, i) => String(i)); // more than a page
+  const [edited, deleted, hidden] = await Promise.all(texts.map((text) => chat.send(text).until('accepted')));
+  await Promise.all([edited?.edit('zero'), edited?.react('👍'), deleted?.delete(), hidden?.hide()]);
+  const file = { data: Buffer.from('milk'), name: 'list.txt', preview: Buffer.from('tiny') };
+  await chat.send('a list', { files: [file] }).until('accepted');
+  const group = await eva.createGroup({ title: 'Left' });
+  await (await dora.join(await group.createLink())).leave();
+  await group.send('behind her back').until('accepted');
+
+  let all = '';
+  for await (const line of dora.export()) all += line;
+  const lines = all
+    .trim()
+    .split('\n')
+    .map((line) => JSON.parse(line) as Record<string, Record<string, unknown>>);
+  assert.deepEqual(lines[0], { profile: { id: dora.me.id, handle: 'dora', name: 'Dora', picture: '' } });
+  assert.equal(lines.filter(({ conversation }) => conversation).length, 2);
+  const said = lines.flatMap(({ message }) => (message?.conversation === chat.id ? [message] : []));
+  assert.deepEqual(
+    said.map(({ text, kind }) => text ?? kind),
+    ['zero', 'deleted', ...texts.slice(3), 'a list'],
+  );
+  assert.deepEqual(said[0]?.reactions, [{ from: dora.me, text: '👍' }]);
+  assert.match(all, /"name":"list.txt".*"preview":"dGlueQ=="/);
+  assert.doesNotMatch(all, /behind her back/);
 });

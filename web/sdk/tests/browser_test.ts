@@ -10,6 +10,7 @@ import { extname, join, normalize } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
+import { chromiumFlags } from './chromium.js';
 import { Server } from './server.js';
 
 const web = fileURLToPath(new URL('../../../', import.meta.url));
@@ -117,6 +118,7 @@ function browse(url: string, folder: string, failed: (why: Error) => void): void
     '--no-first-run',
     '--disable-gpu',
     '--disable-background-networking',
+    ...chromiumFlags,
     url,
   ];
   browser = spawn('chromium', options, {

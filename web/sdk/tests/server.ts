@@ -1,5 +1,5 @@
 // A server of its own for each test file: the real one, on loopback.
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFileSync, spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -83,6 +83,11 @@ export class Server {
     const options = ['--server', this.url, '--home', join(this.folder, `home-${who}`)];
     const rest = words[0] === 'register' ? [...words, '--password-file', secret] : words;
     return execFileSync(join(programs, 'chasqui'), [...options, ...rest], { encoding: 'utf8' });
+  }
+
+  // Likewise, for a command that stays.
+  chasquiBeside(who: string, ...words: string[]): ChildProcessWithoutNullStreams {
+    return spawn(join(programs, 'chasqui'), ['--home', join(this.folder, `home-${who}`), ...words]);
   }
 
   async stop(): Promise<void> {

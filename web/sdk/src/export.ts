@@ -1,0 +1,72 @@
+// All that the server holds of an account, as JSON lines (docs/sdk.md, "All of one's data").
+import { fromBinary } from '@bufbuild/protobuf';
+
+import type { Account } from './account.js';
+import { isRemark } from './archive.js';
+import type { Conversation } from './conversation.js';
+import { asError } from './error.js';
+import { PayloadSchema } from './gen/proto/client_pb.js';
+import { Group } from './group.js';
+import { askPage, peopleIn } from './history.js';
+import { Message, Remarks } from './message.js';
+
+// Not by `value`: Node's Buffer has made something else of itself by then.
+function withBytes(this: Record<string, unknown>, key: string, value: unknown): unknown {
+  const own = this[key];
+  return own instanceof Uint8Array ? btoa(Array.from(own, (byte) => String.fromCharCode(byte)).join('')) : value;
+}
+function line(value: object): string {
+  return `${JSON.stringify(value, withBytes)}\n`;
+}
+
+// Of a group that one has left, or is only invited to. Any other error ends the export: it would not be whole.
+function closed(thrown: unknown): { error: { code: string; message: string } } {
+  const { code, message } = asError(thrown);
+  if (code !== 'PERMISSION_DENIED' && code !== 'NOT_FOUND') throw thrown;
+  return { error: { code, message } };
+}
+
+export async function* exportLines(account: Account): AsyncGenerator<string> {
+  yield line({ profile: { ...account.me, ...(await account.profile(account.me)) } });
+  yield line({ privacy: await account.setPrivacy() });
+  yield line({ devices: await account.devices() });
+  await account.untilSynced();
+  await account.refresh();
+  for (const conversation of account.conversations) {
+    const { id, other, isBlocked, isRequest } = conversation;
+    if (other) await account.learn([BigInt(other.id)]);
+    const group = conversation instanceof Group ? await conversation.info().catch(closed) : undefined;
+    yield line({ conversation: { id, other, group, isBlocked, isRequest } });
+    yield* await messageLines(conversation).catch((error: unknown) => [line(closed(error))]);
+  }
+}
+
+// Read from the end, so that all that was said about a message is known when it comes. Not by history(), which would
+// push what the application shows out of the conversation's memory.
+async function messageLines(conversation: Conversation): Promise<string[]> {
+  const { account, id } = conversation;
+  const lines: string[] = [];
+  const remarks = new Map<bigint, Remarks>();
+  for (let at: number | undefined; ;) {
+    const page = await askPage(account, id, false, at);
+    await account.learn(page.events.flatMap(peopleIn));
+    for (const event of page.events.filter(({ withheld }) => !withheld).reverse()) {
+      const { seq, sender, about, body } = event;
+      if (about && isRemark(event)) {
+        const said = remarks.get(about.seq) ?? new Remarks();
+        const payload = body.case === 'payload' ? fromBinary(PayloadSchema, body.value) : undefined;
+        said.take(Number(seq), sender, payload, about.kind);
+        remarks.set(about.seq, said);
+      } else if (!conversation.isHidden(Number(seq))) {
+        const said = remarks.get(seq) ?? new Remarks();
+        const message = Message.of(conversation, account.person(sender), sender === account.userId, event, said);
+        const { number, time, from, content, replyTo, isEdited, reactions, votes } = message;
+        lines.push(
+          line({ message: { conversation: id, number, time, from, ...content, replyTo, isEdited, reactions, votes } }),
+        );
+      }
+    }
+    if (page.isLast) return lines.reverse();
+    at = page.next;
+  }
+}
