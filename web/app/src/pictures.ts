@@ -81,8 +81,11 @@ async function load(file: SharedFile): Promise<string> {
 }
 
 export async function save(message: Message, place: number, name: string): Promise<void> {
+  download(await addressOf(message, place), name);
+}
+export function download(address: string, name: string): void {
   const link = document.createElement('a');
-  link.href = await addressOf(message, place);
+  link.href = address;
   link.download = name;
   link.click();
 }

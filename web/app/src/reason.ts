@@ -17,9 +17,16 @@ export function reasonOf(error: unknown): string {
   return (texts.value.browserRefusals as Words)[error.name] ?? error.message;
 }
 
+// What several acts share.
+function widerWords(act: string): Words {
+  const { refusals } = texts.value;
+  if (act.startsWith('group ')) return refusals.group;
+  if (act === 'changePassword' || act === 'deleteAccount') return { ...refusals.login, ...refusals.password };
+  return act === 'reply' || act === 'edit' ? refusals.send : {};
+}
+
 export function refusalText({ act, code, message }: Pick<ChasquiError, 'act' | 'code' | 'message'>): string {
   const { refusals, didNotWork } = texts.value;
   const ofAct = refusals as Record<string, Words | undefined>;
-  const wider = act.startsWith('group ') ? refusals.group : ['reply', 'edit'].includes(act) ? refusals.send : {};
-  return ofAct[act]?.[code] ?? (wider as Words)[code] ?? (refusals.any as Words)[code] ?? didNotWork(message);
+  return ofAct[act]?.[code] ?? widerWords(act)[code] ?? (refusals.any as Words)[code] ?? didNotWork(message);
 }

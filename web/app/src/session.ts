@@ -75,6 +75,10 @@ export function openSession(): void {
   const isPossible = isSecureContext;
   if (!isPossible || !wasHere()) session.value = { state: 'out', reason: isPossible ? '' : texts.value.needsHttps };
   if (isPossible) opening = open();
+  // A link that is pasted into the address of this very page does not load it.
+  addEventListener('hashchange', () => {
+    if (location.hash.startsWith('#device=')) location.reload();
+  });
 }
 
 async function open(): Promise<void> {
@@ -95,6 +99,11 @@ async function open(): Promise<void> {
       }),
     );
     localStorage.setItem(memory, 'yes');
+    if (link)
+      void found.then(
+        (kept) => linkIfEnded(kept, link),
+        () => undefined,
+      );
   } catch (error) {
     const isNobody = isRefusal(error) && error.code === 'NOT_FOUND';
     if (hasLooked && !isNobody) remains = () => Promise.resolve();
@@ -102,6 +111,26 @@ async function open(): Promise<void> {
       session.value = { state: 'out', reason: isNobody ? '' : reasonOf(error) };
   }
   dispatchEvent(new Event('usable')); // to boot.js
+}
+
+// What is kept here may have been logged out from elsewhere, which only the server can say.
+async function linkIfEnded(kept: Account, link: string): Promise<void> {
+  if (!(await Promise.race([kept.once('ended'), kept.untilSynced()]))) return;
+  try {
+    await clearRemains();
+    const { Account } = await loadClient();
+    enter(await Account.loginByLink({ link, store, deviceName: deviceName() }));
+  } catch (error) {
+    session.value = { state: 'out', reason: reasonOf(error) };
+  }
+}
+
+async function clearRemains(): Promise<void> {
+  if (!remains) return;
+  await remains();
+  await (await loadClient()).Account.forget({ store });
+  await forgetTraces();
+  remains = undefined;
 }
 
 export interface Credentials {
@@ -115,16 +144,13 @@ export async function logIn(kind: 'register' | 'login', credentials: Credentials
   if (!hasLooked) await open();
   if (session.value.state === 'in') return; // somebody was logged in after all
   const { Account } = await loadClient();
-  if (remains) {
-    await remains();
-    await Account.forget({ store });
-    remains = undefined;
-  }
+  await clearRemains();
   enter(await Account[kind]({ ...credentials, store, deviceName: deviceName() }));
   localStorage.setItem(memory, 'yes');
 }
 
 export async function logOut(): Promise<void> {
+  if (!connection.value.isOnline) throw new Error(texts.value.stillLoggedIn);
   const leaving = account();
   session.value = { state: 'out', reason: '' };
   await leaving.logOut();
@@ -146,8 +172,10 @@ async function forgetTraces(): Promise<void> {
 // As the owner of an account finds it among their devices.
 function deviceName(): string {
   const agent = navigator.userAgent;
-  const browser = /Edg|OPR|Firefox|Chrome|Safari/.exec(agent)?.[0] ?? 'browser';
-  const system = /Android|iPhone|iPad|Windows|Mac OS|Linux/.exec(agent)?.[0] ?? '';
+  // In this order: Edge also says "Chrome", and Android "Linux".
+  const first = (...names: string[]): string | undefined => names.find((name) => agent.includes(name));
+  const browser = first('Edg', 'OPR', 'Firefox', 'Chrome', 'Safari') ?? 'browser';
+  const system = first('Android', 'iPhone', 'iPad', 'Windows', 'Mac OS', 'Linux');
   const names: Record<string, string> = { Edg: 'Edge', OPR: 'Opera' };
   return [names[browser] ?? browser, system].filter(Boolean).join(', ');
 }

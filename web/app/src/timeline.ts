@@ -19,7 +19,7 @@ let toShow: Message | undefined; // in the conversation that is opened next
 
 // What this page has sent, wherever in it.
 export function showSent(message: Message): void {
-  if (shown?.conversation === message.conversation) shown.add(message);
+  if (shown?.conversation === message.conversation) shown.addSent(message);
   else toShow = message;
 }
 
@@ -32,6 +32,7 @@ export class Timeline {
   readonly messages = signal<Message[]>([]);
   readonly isLoading = signal(true);
   readonly hasNewer = signal(false); // the last messages are not among those shown
+  readonly sentHere = signal(0); // counts; who writes is taken to the end
   firstUnread = 0; // the number of that message, as of opening; 0: all was read
   #hasOlder = true;
   #isPaging = false;
@@ -115,6 +116,16 @@ export class Timeline {
     }
   }
 
+  addSent(message: Message): void {
+    const isAway = this.hasNewer.value;
+    if (isAway) {
+      this.hasNewer.value = false;
+      this.messages.value = [];
+    }
+    this.add(message);
+    this.sentHere.value++;
+    if (isAway) void this.start();
+  }
   add(message: Message): void {
     const { value } = this.messages;
     const first = value.find(({ number }) => number !== undefined); // what is still being sent has no place yet

@@ -1,5 +1,6 @@
-// An account as its owner keeps it in the settings: devices, password, its end; and a cluster of which a node is gone.
+// An account as its owner keeps it in the settings: devices, password, its end, and its data.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 
 import { Account } from '@chasqui/client';
@@ -10,6 +11,7 @@ import { laptop, openBrowser, phone, Visitor } from './people.js';
 
 let server: Server;
 let browser: Browser;
+const edgeOnAndroid = 'Mozilla/5.0 (Linux; Android 10; K) Chrome/131.0.0.0 Mobile Safari/537.36 EdgA/131.0.0.0';
 const limits = { timeout: 120_000 };
 
 before(async () => {
@@ -59,24 +61,23 @@ test('another_device_comes_by_a_code_and_a_lost_one_is_logged_out', limits, asyn
   const link = await ana.page.evaluate('navigator.clipboard.readText()');
   assert.ok(typeof link === 'string');
 
-  const second = await Visitor.arrive(browser, link, phone);
+  const second = await Visitor.arrive(browser, link, { ...phone, userAgent: edgeOnAndroid });
   await second.page.getByRole('searchbox').waitFor();
   assert.equal(new URL(second.page.url()).hash, '', 'the secret stays nowhere');
   const code = ana.page.getByRole('button', { name: 'Done' });
   await code.click();
   await devices.nth(1).waitFor();
-  assert.match(await devices.nth(1).innerText(), /Chrome, .*/);
+  assert.match(await devices.nth(1).innerText(), /Edge, Android/);
   await ana.isAccessible('settings with devices');
-
-  const thief = await Visitor.arrive(browser, link, laptop);
-  await thief.page.getByLabel('Handle').waitFor();
 
   await devices
     .nth(1)
     .getByRole('button', { name: /^Log out/ })
     .click();
   await second.page.getByLabel('Handle').waitFor();
-  assert.equal(await devices.count(), 1);
+  await devices.nth(1).waitFor({ state: 'detached' });
+  await second.page.goto(link); // pasted into the page that is open
+  await second.page.getByText('This code counts no more').waitFor();
   for (const one of [ana, second]) assert.deepEqual(one.faults, []);
 });
 
@@ -88,10 +89,10 @@ test('a_password_is_changed_and_an_account_ends', limits, async () => {
   await beto.page.getByLabel('Present password').fill('not that one');
   await beto.page.getByLabel('New password').fill('another long password');
   await beto.page.getByRole('button', { name: 'Change password' }).click();
-  await beto.page.getByRole('status').filter({ hasText: /./ }).waitFor();
+  await beto.isTold('The password is not right');
   await beto.page.getByLabel('Present password').fill(password);
   await beto.page.getByRole('button', { name: 'Change password' }).click();
-  await beto.page.getByText('Your password is changed').waitFor();
+  await beto.isTold('Your password is changed');
 
   await beto.page.getByText('Delete account').first().click();
   await beto.page.getByLabel('Password', { exact: true }).fill('another long password');
@@ -100,4 +101,65 @@ test('a_password_is_changed_and_an_account_ends', limits, async () => {
   const again = Account.register({ server: server.url, handle: 'beto', password, store: server.store('beto') });
   await assert.rejects(again, { code: 'ALREADY_EXISTS' });
   assert.deepEqual(beto.faults, []);
+});
+
+test('the_eleventh_device_takes_the_place_of_one_and_takes_all_data_out', limits, async () => {
+  const first = await server.register('carla');
+  const group = await first.createGroup({ title: 'Sunday' });
+  await group.send('before this browser "was"\nhere').until('accepted');
+  for (let i = 2; i <= 10; i++) await first.linkDevice();
+  await first.nameDevice(4, 'the 13" laptop');
+
+  const carla = await Visitor.arrive(browser, server.url, laptop);
+  const { page } = carla;
+  await carla.click('I have an account already');
+  await page.getByLabel('Handle').fill(' @Carla ');
+  await page.getByLabel('Password').fill(password);
+  await carla.click('Log in');
+  await page.getByRole('listitem').nth(9).waitFor();
+  await carla.isAccessible('which device may go');
+  await page.getByRole('listitem').filter({ hasText: 'the 13" laptop' }).getByRole('button').click();
+  await settings(carla);
+  await carla.click('Rename Chrome, Linux');
+  await page.keyboard.type('at work');
+  await page.keyboard.press('Enter');
+  await carla.isTold('Saved');
+  const devices = await first.devices();
+  assert.deepEqual(
+    devices.map(({ number }) => number),
+    [1, 2, 3, 5, 6, 7, 8, 9, 10, 11],
+  );
+  assert.equal(devices.at(-1)?.name, 'at work');
+  await carla.click('Link a device');
+  await carla.isTold('log one out first');
+
+  const [file] = await Promise.all([page.waitForEvent('download'), carla.click('Download my data')]);
+  assert.equal(file.suggestedFilename(), 'chasqui-carla.jsonl');
+  const lines = readFileSync(await file.path(), 'utf8')
+    .trim()
+    .split('\n');
+  const all = lines.map((line) => JSON.parse(line) as { message?: { text: string } });
+  assert.deepEqual(all.flatMap(Object.keys), ['profile', 'privacy', 'devices', 'conversation', 'message', 'message']);
+  assert.equal(all.at(-1)?.message?.text, 'before this browser "was"\nhere');
+  assert.deepEqual(carla.faults, []);
+});
+
+test('who_seems_logged_out_is_and_leaves_nothing_to_the_next_one', limits, async () => {
+  const first = await server.register('dora');
+  await first.createGroup({ title: 'Monday' });
+  const dora = await Visitor.arrive(browser, (await first.linkDevice()).link, laptop);
+  const { page } = dora;
+  await page.getByRole('button', { name: /^Monday/ }).click();
+  await dora.field.fill('for nobody else');
+  await settings(dora);
+  await server.kill();
+  await page.getByText('what you write is sent later').waitFor();
+  await dora.click('Log out');
+  await dora.click('Log out');
+  await dora.isTold('You are still logged in');
+  await server.start();
+  await first.endDevice((await first.devices()).at(-1)?.number ?? 0);
+  await dora.click('I am new here');
+  await dora.register('eva');
+  assert.doesNotMatch(await page.evaluate(() => JSON.stringify(localStorage)), /nobody else/);
 });

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
-import type { Browser } from 'playwright-core';
+import { chromium, type Browser } from 'playwright-core';
 
 import { Server } from '../../sdk/tests/server.js';
-import { firstVisit, laptop, openBrowser, phone, Visitor } from './people.js';
+import { chromiumOptions, firstVisit, laptop, openBrowser, phone, until, Visitor } from './people.js';
 import { sea } from './sea.js';
 
 const firstUseBytesMax = 200_000;
@@ -24,17 +24,26 @@ after(async () => {
   await server.stop();
 });
 
+// With a profile on disk: a private window installs nothing.
+test('the_page_is_small_and_can_be_installed', async () => {
+  const context = await chromium.launchPersistentContext(server.store('profile'), { ...chromiumOptions, ...laptop });
+  try {
+    const page = context.pages()[0] ?? (await context.newPage());
+    const { bytes, late } = await firstVisit(page, server.url);
+    assert.ok(bytes > 100_000 && bytes < firstUseBytesMax, `${String(bytes)} bytes before the first use`);
+    assert.deepEqual(late, [], 'one file waits for another');
+    const session = await context.newCDPSession(page);
+    assert.deepEqual(await session.send('Page.getInstallabilityErrors'), { installabilityErrors: [] });
+  } finally {
+    await context.close();
+  }
+});
+
 test('two_people_who_have_read_nothing_chat', async () => {
   beto = await Visitor.arrive(browser, server.url, phone);
   await beto.page.getByRole('heading', { name: 'Welcome to Chasqui' }).waitFor();
   await beto.isAccessible('welcome');
   await beto.register('beto');
-
-  const context = await browser.newContext(laptop);
-  const { bytes, late } = await firstVisit(await context.newPage(), server.url);
-  assert.ok(bytes > 100_000 && bytes < firstUseBytesMax, `${String(bytes)} bytes before the first use`);
-  assert.deepEqual(late, [], 'one file waits for another');
-  await context.close();
 
   // By the link that beto gave her.
   ana = await Visitor.arrive(browser, `${server.url}/#@beto`, laptop);
@@ -117,6 +126,7 @@ test('the_browser_scrolls_without_the_page', async () => {
   });
   await session.send('DOM.enable');
   await session.send('LayerTree.enable');
+  await ana.page.screenshot(); // layers are told with the next frame, and a page at rest draws none
   await told;
   await session.detach();
   assert.ok(!kinds.has('RepaintsOnScroll'), [...kinds].join());
@@ -149,6 +159,90 @@ test('a_group_is_made_and_chats', async () => {
   await ana.page.getByText('2 people').waitFor();
   await ana.isAccessible('about a group');
   await ana.page.keyboard.press('Escape');
+});
+
+test('the_keyboard_alone_is_enough', async () => {
+  const { keyboard } = ana.page;
+  const focused = ana.page.locator(':focus');
+  const goTo = async (key: string, selector: string): Promise<void> => {
+    for (let i = 0; !(await focused.evaluate((one, wanted) => one.matches(wanted), selector)); i++) {
+      assert.ok(i < 8, `${key} does not lead to ${selector} soon`);
+      await keyboard.press(key);
+    }
+  };
+  await goTo('Shift+Tab', '.row');
+  await keyboard.press('ArrowDown');
+  await focused.filter({ hasText: 'word' }).waitFor();
+  await keyboard.press('Enter');
+  await ana.sees('at the beach');
+  await goTo('Shift+Tab', '.bubble');
+  await keyboard.press('ArrowUp');
+  await keyboard.press('ArrowUp');
+  await keyboard.press('Enter');
+  await ana.page.getByRole('dialog').waitFor();
+  await ana.isAccessible('the menu of a message');
+  await goTo('Tab', '.actions button');
+  await keyboard.press('Enter');
+  await focused.and(ana.field).waitFor();
+  await keyboard.type('by keys');
+  await keyboard.press('Enter');
+  await ana.page.locator('.bubble', { hasText: 'by keys' }).getByText('at the beach').waitFor();
+  await ana.page.locator('.chat .head').focus();
+  await goTo('Tab', '.picture'); // not through two buttons of each message above it
+  await ana.page.getByRole('button', { name: /Sunday football/ }).click();
+});
+
+// Zoom halves the window as the page measures it; the second size is a small phone's.
+test('at_twice_the_size_nothing_must_be_scrolled_sideways', async () => {
+  const { page } = ana;
+  const tooWide = (): Promise<string[]> =>
+    page
+      .locator('html, .messages, .composer, dialog')
+      .evaluateAll((all) => all.filter((one) => one.scrollWidth > one.clientWidth).map((one) => one.classList.value));
+  for (const width of [640, 320]) {
+    await page.setViewportSize({ width, height: 400 });
+    await ana.write(`${'w'.repeat(80)}${String(width)}`);
+    await until(() => ana.isInSight(page.locator('.bubble', { hasText: `w${String(width)}` })));
+    assert.ok(await ana.isInSight(ana.field));
+    assert.deepEqual(await tooWide(), []);
+    await ana.click('Back');
+    await ana.click('Settings');
+    await page.getByText('this browser').waitFor();
+    assert.deepEqual(await tooWide(), []);
+    await ana.click('Close');
+    await page.getByRole('button', { name: /Sunday football/ }).click();
+  }
+  await page.setViewportSize({ width: 1280, height: 800 });
+});
+
+test('nothing_moves_for_who_asks_for_that', async () => {
+  const moving = async (reducedMotion: 'reduce' | 'no-preference'): Promise<number> => {
+    await ana.page.emulateMedia({ reducedMotion });
+    return ana.page
+      .locator('*')
+      .evaluateAll(
+        (all) =>
+          all
+            .map((one) => getComputedStyle(one))
+            .filter(
+              (is) => is.transitionDuration !== '0s' || is.animationName !== 'none' || is.scrollBehavior !== 'auto',
+            ).length,
+      );
+  };
+  assert.ok((await moving('no-preference')) > 0);
+  assert.equal(await moving('reduce'), 0);
+});
+
+test('a_finger_votes_by_the_words_of_an_answer', async () => {
+  await beto.click('Add');
+  await beto.click('Poll');
+  await beto.page.getByLabel('Question').fill('When?');
+  await beto.page.getByLabel('Answer 1').fill('at ten');
+  await beto.page.getByLabel('Answer 2').fill('at noon');
+  await beto.click('Send');
+  await beto.page.getByText('at noon').tap();
+  await beto.sees('1 vote');
+  assert.equal(await beto.page.getByRole('dialog').count(), 0);
 });
 
 test('it_speaks_arabic_from_right_to_left_in_the_dark', async () => {

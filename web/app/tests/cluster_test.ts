@@ -1,4 +1,5 @@
 // Three servers on loopback: a page goes on when the one that it was opened at is gone.
+import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
@@ -8,8 +9,10 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { Account } from '@chasqui/client';
 import type { Browser } from 'playwright-core';
 
+import { password } from '../../sdk/tests/server.js';
 import { laptop, openBrowser, Visitor } from './people.js';
 
 const programs = process.env['CHASQUI_BIN_DIR'] ?? '';
@@ -71,6 +74,22 @@ after(async () => {
   await browser.close();
   for (const node of nodes) node.kill('SIGKILL');
   rmSync(folder, { recursive: true, force: true });
+});
+
+// How long it takes is told and not judged: that is the machine's. The devices say nothing meanwhile.
+test('a_device_is_ended_at_whichever_server_it_is', { timeout: 120_000 }, async (t) => {
+  const at = (server: string, store: string) => ({ server, handle: 'carla', password, store: join(folder, store) });
+  const carla = await Account.register(at(String(addresses[0]), 'carla'));
+  t.after(() => carla.close());
+  for (const [i, address] of addresses.entries()) {
+    const lost = await Account.login(at(address, `lost-${String(i)}`));
+    t.after(() => lost.close());
+    await lost.untilSynced();
+    const began = performance.now();
+    const [{ code }] = await Promise.all([lost.once('ended'), carla.endDevice(i + 2)]);
+    t.diagnostic(`node ${String(i + 1)}: out after ${(performance.now() - began).toFixed()} ms`);
+    assert.equal(code, 'UNAUTHENTICATED');
+  }
 });
 
 test('a_page_goes_on_at_another_server_when_its_own_is_gone', { timeout: 120_000 }, async () => {

@@ -65,6 +65,7 @@ test('a_picture_goes_on_to_another_conversation', async () => {
   // Its sender has not heard yet by what it is found at the server.
   await ana.choose('the sea', 'Forward');
   await ana.page.getByRole('searchbox', { name: 'Find a conversation' }).fill('SUNDAY');
+  await ana.isAccessible('forward');
   await ana.page
     .getByRole('dialog')
     .getByRole('button', { name: /Sunday football/ })

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
-import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
+import { chromium, type Browser, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
 
+import { chromiumFlags } from '../../sdk/tests/chromium.js';
 import { password } from '../../sdk/tests/server.js';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -14,8 +16,23 @@ const pictures = process.env['CHASQUI_PICTURES'];
 export const phone: BrowserContextOptions = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true };
 export const laptop: BrowserContextOptions = { viewport: { width: 1280, height: 800 } };
 
+export const chromiumOptions = {
+  executablePath: '/usr/bin/chromium',
+  args: [...chromiumFlags, '--use-fake-device-for-media-stream'],
+};
+const patienceMs = 20_000;
+
+// What `look` finds, once it does.
+export async function until<T>(look: () => T | false | undefined | Promise<T | false | undefined>): Promise<T> {
+  for (const end = Date.now() + patienceMs; Date.now() < end; await sleep(50)) {
+    const found = await look();
+    if (found) return found;
+  }
+  assert.fail(`never so: ${String(look)}`);
+}
+
 export function openBrowser(): Promise<Browser> {
-  return chromium.launch({ executablePath: '/usr/bin/chromium' });
+  return chromium.launch(chromiumOptions);
 }
 
 export interface FirstVisit {
@@ -74,7 +91,7 @@ export class Visitor {
   // `server` ends with what the address says of whom to write to.
   static async arrive(browser: Browser, address: string, options: BrowserContextOptions): Promise<Visitor> {
     const context = await browser.newContext({ locale: 'en-GB', reducedMotion: 'reduce', ...options });
-    context.setDefaultTimeout(10_000);
+    context.setDefaultTimeout(patienceMs);
     const visitor = new Visitor(await context.newPage());
     await visitor.page.goto(address);
     return visitor;
@@ -86,9 +103,29 @@ export class Visitor {
     await this.page.getByRole('button', { name: 'Create account' }).click();
     await this.page.getByRole('searchbox').waitFor();
   }
+  get field(): Locator {
+    return this.page.getByRole('textbox', { name: 'Message' });
+  }
+  click(name: string): Promise<void> {
+    return this.page.getByRole('button', { name, exact: true }).click();
+  }
+  async find(words: string): Promise<void> {
+    await this.page.getByRole('searchbox').fill(words);
+    await this.page.keyboard.press('Enter');
+  }
+  // Within the window, and nothing lies over it.
+  isInSight(what: Locator): Promise<boolean> {
+    return what.evaluate((element) => {
+      const { x, y, width, height } = element.getBoundingClientRect();
+      return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
+    });
+  }
+  async isTold(text: string): Promise<void> {
+    assert.ok(await this.isInSight(this.page.getByRole('status').filter({ hasText: text })), `covered: ${text}`);
+  }
   async write(text: string): Promise<void> {
-    await this.page.getByRole('textbox', { name: 'Message' }).fill(text);
-    await this.page.getByRole('button', { name: 'Send', exact: true }).click();
+    await this.field.fill(text);
+    await this.click('Send');
   }
   // The message is there, once.
   async sees(text: string): Promise<void> {
@@ -112,11 +149,12 @@ export class Visitor {
 
   // Nothing that keeps people with a screen reader, a keyboard or weak eyes out. The script comes by the debugger: the
   // page itself would not let it in.
-  async isAccessible(where: string): Promise<void> {
+  async isAccessible(where: string, part?: string): Promise<void> {
     const session = await this.page.context().newCDPSession(this.page);
-    await session.send('Runtime.evaluate', { expression: axe });
+    if (!(await this.page.evaluate(() => 'axe' in window))) await session.send('Runtime.evaluate', { expression: axe });
+    const within = part ? JSON.stringify(part) : 'document';
     const { result, exceptionDetails } = await session.send('Runtime.evaluate', {
-      expression: `axe.run(document, { resultTypes: ['violations'] }).then(({ violations }) =>
+      expression: `axe.run(${within}, { resultTypes: ['violations'] }).then(({ violations }) =>
         violations.flatMap(({ id, nodes }) =>
           nodes.map(({ html, failureSummary }) => [id, html, failureSummary].join(' '))).join('\\n'))`,
       awaitPromise: true,

@@ -58,6 +58,7 @@ test('a_message_never_becomes_markup_and_a_file_never_a_script', async () => {
   });
   assert.equal(result.value, 'markup,script,policy,eval,worker');
   assert.match(await ana.page.title(), /Chasqui$/);
+  assert.deepEqual(await ana.page.context().cookies(), []);
 });
 
 test('only_the_clients_own_files_are_served_and_with_their_policies', async () => {

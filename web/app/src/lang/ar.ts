@@ -154,6 +154,7 @@ export const ar: Texts = {
   removeFromGroup: 'إخراج من المجموعة',
   addToGroup: 'إضافة إلى المجموعة',
   wantToJoin: 'يريدون الانضمام',
+  asksApproval: 'يلزم أن يوافق مشرف على من يأتي عبر الرابط',
   copyInvitation: 'نسخ رابط الدعوة',
   leaveGroup: 'مغادرة المجموعة',
   joinGroup: 'الانضمام إلى المجموعة',
@@ -208,6 +209,7 @@ export const ar: Texts = {
   newPassword: 'كلمة المرور الجديدة',
   endOthers: 'تسجيل خروج كل الأجهزة الأخرى',
   passwordChanged: 'تغيّرت كلمة المرور',
+  downloadData: 'تنزيل بياناتي',
   deleteAccount: 'حذف الحساب',
   deletionMeans: (handle) =>
     `تغادر كل المجموعات، ولن يستطيع أحد أن يحمل اسم \u2068@${handle}\u2069 بعد ذلك. ` +
@@ -215,6 +217,7 @@ export const ar: Texts = {
   disappearing: 'اختفاء الرسائل الجديدة',
   after: (seconds) => (seconds === 0 ? 'أبدًا' : `بعد ${span(seconds)}`),
   logOut: 'تسجيل الخروج',
+  stillLoggedIn: 'ما زلت مسجّل الدخول: تسجيل الخروج يحتاج إلى اتصال.',
   logOutMeans: 'يُحذف ما يحفظه هذا المتصفح. تبقى رسائلك في الخادم وتعود عند تسجيل دخولك.',
 
   refusals: {
@@ -235,6 +238,9 @@ export const ar: Texts = {
       INVALID_ARGUMENT: 'كلمة المرور أقصر أو أطول مما ينبغي: اختر من 15 إلى 120 حرفًا.',
       RESOURCE_EXHAUSTED: 'محاولات كثيرة: انتظر بضع دقائق وحاول مجددًا.',
     },
+    password: { UNAUTHENTICATED: 'كلمة المرور غير صحيحة.' },
+    loginByLink: { UNAUTHENTICATED: 'لم يعد هذا الرمز صالحًا: اعرض رمزًا جديدًا على الجهاز الآخر.' },
+    addDevice: { RESOURCE_EXHAUSTED: 'بلغت الحد الأقصى من الأجهزة: سجّل خروج أحدها أولًا.' },
     session: {
       UNAUTHENTICATED: 'سُجّل خروجك من هذا المتصفح: سجّل الدخول من جديد.',
       FAILED_PRECONDITION: 'جرى الدخول من نسخة من بيانات هذا المتصفح: سجّل الدخول من جديد.',

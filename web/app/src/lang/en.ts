@@ -146,6 +146,7 @@ export const en = {
   removeFromGroup: 'Remove from the group',
   addToGroup: 'Add to the group',
   wantToJoin: 'Want to join',
+  asksApproval: 'An admin must let in whoever comes by the link',
   copyInvitation: 'Copy invitation link',
   leaveGroup: 'Leave group',
   joinGroup: 'Join the group',
@@ -200,6 +201,7 @@ export const en = {
   newPassword: 'New password',
   endOthers: 'Log out all other devices',
   passwordChanged: 'Your password is changed',
+  downloadData: 'Download my data',
   deleteAccount: 'Delete account',
   deletionMeans: (handle: string): string =>
     `You leave all groups, and nobody can ever be called @${handle} again. What you wrote stays with those you ` +
@@ -207,6 +209,7 @@ export const en = {
   disappearing: 'New messages disappear',
   after: (seconds: number): string => (seconds === 0 ? 'never' : `after ${span(seconds)}`),
   logOut: 'Log out',
+  stillLoggedIn: 'You are still logged in: logging out needs a connection.',
   logOutMeans:
     'What is kept in this browser is deleted. Your messages stay with the server, and come back when you log in.',
 
@@ -229,6 +232,9 @@ export const en = {
       INVALID_ARGUMENT: 'This password is too short or too long: take 15 to 250 characters.',
       RESOURCE_EXHAUSTED: 'Too many attempts: wait a few minutes, and try again.',
     },
+    password: { UNAUTHENTICATED: 'The password is not right.' },
+    loginByLink: { UNAUTHENTICATED: 'This code counts no more: show a new one on the other device.' },
+    addDevice: { RESOURCE_EXHAUSTED: 'You have as many devices as there may be: log one out first.' },
     session: {
       UNAUTHENTICATED: 'You are logged out in this browser: log in again.',
       FAILED_PRECONDITION: 'You were logged in here from a copy of this browser’s data: log in again.',

@@ -151,6 +151,7 @@ export const es: Texts = {
   removeFromGroup: 'Sacar del grupo',
   addToGroup: 'Añadir al grupo',
   wantToJoin: 'Quieren unirse',
+  asksApproval: 'Quien administra debe admitir a quien llegue por el enlace',
   copyInvitation: 'Copiar enlace de invitación',
   leaveGroup: 'Dejar el grupo',
   joinGroup: 'Unirse al grupo',
@@ -204,6 +205,7 @@ export const es: Texts = {
   newPassword: 'Contraseña nueva',
   endOthers: 'Cerrar la sesión en los demás dispositivos',
   passwordChanged: 'Tu contraseña ha cambiado',
+  downloadData: 'Descargar mis datos',
   deleteAccount: 'Borrar la cuenta',
   deletionMeans: (handle) =>
     `Sales de todos los grupos, y nadie podrá llamarse nunca más @${handle}. Lo que escribiste se queda con quienes ` +
@@ -211,6 +213,7 @@ export const es: Texts = {
   disappearing: 'Los mensajes nuevos desaparecen',
   after: (seconds) => (seconds === 0 ? 'nunca' : `después de ${span(seconds)}`),
   logOut: 'Cerrar sesión',
+  stillLoggedIn: 'Tu sesión sigue abierta: para cerrarla hace falta conexión.',
   logOutMeans:
     'Se borra lo que guarda este navegador. Tus mensajes siguen en el servidor y vuelven cuando entres otra vez.',
 
@@ -232,6 +235,9 @@ export const es: Texts = {
       INVALID_ARGUMENT: 'Esta contraseña es demasiado corta o larga: usa de 15 a 250 caracteres.',
       RESOURCE_EXHAUSTED: 'Demasiados intentos: espera unos minutos e inténtalo otra vez.',
     },
+    password: { UNAUTHENTICATED: 'La contraseña no es correcta.' },
+    loginByLink: { UNAUTHENTICATED: 'Este código ya no vale: muestra otro en el otro dispositivo.' },
+    addDevice: { RESOURCE_EXHAUSTED: 'Ya tienes el máximo de dispositivos: cierra antes la sesión de uno.' },
     session: {
       UNAUTHENTICATED: 'La sesión de este navegador está cerrada: entra otra vez.',
       FAILED_PRECONDITION: 'Has entrado desde una copia de los datos de este navegador: entra otra vez.',

@@ -9,7 +9,7 @@ import { reasonOf } from '../reason.js';
 import { Face, Name } from './avatar.js';
 import { closeSheet } from './dialog.js';
 import { Icon, IconButton } from './icon.js';
-import { PeopleField } from './people_field.js';
+import { allHandles, nobody, PeopleField } from './people_field.js';
 import { PicturePicker } from './picture_picker.js';
 import { TitleField } from './title_field.js';
 
@@ -18,7 +18,8 @@ const rank: Record<Role, number> = { member: 0, admin: 1, owner: 2 };
 export function AboutGroup({ group }: { group: Group }): JSX.Element {
   const t = texts.value;
   const [info, setInfo] = useState<GroupInfo>();
-  const [added, setAdded] = useState<string[]>([]);
+  const [added, setAdded] = useState(nobody);
+  const [asksApproval, setAsksApproval] = useState(false);
   const [trouble, setTrouble] = useState('');
   const look = useCallback(async () => {
     setInfo(await group.info());
@@ -38,8 +39,12 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
   if (!info) return <p aria-busy={!trouble}>{trouble || '…'}</p>;
   const own = info.members.find(({ person }) => person.id === group.account.me.id)?.role ?? 'member';
   const may = (what: 'edit' | 'add'): boolean => rank[own] >= rank[info.permissions[what]];
+  const add = async (): Promise<void> => {
+    await group.add(...(await allHandles(added)));
+    setAdded(nobody);
+  };
   const copyLink = async (): Promise<void> => {
-    await navigator.clipboard.writeText(groupLink(await group.createLink()));
+    await navigator.clipboard.writeText(groupLink(await group.createLink({ asksApproval })));
     tell(t.copied);
   };
   return (
@@ -126,17 +131,30 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
           class="form"
           onSubmit={(event) => {
             event.preventDefault();
-            act(group.add(...added));
-            setAdded([]);
+            act(add());
           }}
         >
           <PeopleField
-            chosen={added}
-            choose={setAdded}
+            value={added}
+            change={setAdded}
             isThere={(handle) => info.members.some(({ person }) => person.handle === handle)}
           />
-          {added.length > 0 && <button class="button main">{t.addToGroup}</button>}
+          {(added.handles.length > 0 || added.typed.trim() !== '') && (
+            <button class="button main">{t.addToGroup}</button>
+          )}
         </form>
+      )}
+      {rank[own] >= rank.admin && (
+        <label class="switch">
+          <input
+            type="checkbox"
+            checked={asksApproval}
+            onChange={() => {
+              setAsksApproval(!asksApproval);
+            }}
+          />
+          {t.asksApproval}
+        </label>
       )}
       <p class="buttons">
         {rank[own] >= rank.admin && (

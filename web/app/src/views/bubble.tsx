@@ -10,7 +10,7 @@ import { changeText, plainText } from '../plain_text.js';
 import { reasonOf } from '../reason.js';
 import { clock, fullTime } from '../times.js';
 import { showSent, type Timeline } from '../timeline.js';
-import { watch } from '../watch.js';
+import { useMessage, watch } from '../watch.js';
 import { Face, Name } from './avatar.js';
 import { replyingTo } from './composer.js';
 import { ContentOf } from './contents.js';
@@ -34,7 +34,7 @@ interface Props {
 
 export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Element {
   const t = texts.value;
-  watch(message);
+  useMessage(message);
   const { content, conversation, isMine, from } = message;
   if (content.kind === 'change' || content.kind === 'timer') {
     const who = isMine ? t.you : nameOf(from);
@@ -53,7 +53,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
         tabIndex={tabIndex}
         aria-label={`${isMine ? t.you : nameOf(from)}, ${clock(message.time)}: ${plainText(message, t)}`}
         onClick={(event) => {
-          const isOther = (event.target as Element).closest('a, button, input, audio, video');
+          const isOther = (event.target as Element).closest('a, button, input, label, audio, video');
           if (isTouched.matches && !isOther && !getSelection()?.toString()) openMenu(message, event.currentTarget);
         }}
         onContextMenu={(event) => {
@@ -93,6 +93,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
         <span class="line-actions">
           <IconButton
             icon="reply"
+            tabIndex={-1}
             label={t.reply}
             onClick={() => {
               replyingTo.value = message;
@@ -100,6 +101,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
           />
           <IconButton
             icon="more"
+            tabIndex={-1}
             label={t.more}
             onClick={(event) => {
               openMenu(message, event.currentTarget);
@@ -115,6 +117,7 @@ function Quote({ message, number }: { message: Message; number: number }): JSX.E
   const t = texts.value;
   const { conversation } = message;
   const [quoted, setQuoted] = useState(() => conversation.messages.get(number));
+  useMessage(quoted);
   useEffect(() => {
     if (quoted) return;
     void conversation.history({ before: number + 1, limit: 1 }).then(([found]) => {

@@ -1,5 +1,5 @@
 // The open conversation: who it is with, what was said, and where one writes.
-import type { Conversation } from '@chasqui/client';
+import type { Conversation, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 
@@ -11,7 +11,7 @@ import { plainText } from '../plain_text.js';
 import { connection, listVersion, raiseList } from '../session.js';
 import { shortTime } from '../times.js';
 import { hearWriters, Timeline } from '../timeline.js';
-import { watchNames } from '../watch.js';
+import { useMessage, watchNames } from '../watch.js';
 import { Avatar } from './avatar.js';
 import { Composer } from './composer.js';
 import { IconButton, Icon } from './icon.js';
@@ -136,6 +136,7 @@ function Pins({ conversation }: { conversation: Conversation }): JSX.Element | n
     };
   }, [conversation, isOnline]);
   const last = pinned.value.at(-1);
+  useMessage(last);
   if (!last) return null;
   return (
     <button
@@ -155,18 +156,18 @@ function Pins({ conversation }: { conversation: Conversation }): JSX.Element | n
 
 // New messages for who hears the page.
 function Spoken({ conversation }: { conversation: Conversation }): JSX.Element {
-  const [spoken, setSpoken] = useState('');
+  const [spoken, setSpoken] = useState<Message>();
+  useMessage(spoken);
   useEffect(
     () =>
       conversation.account.on('message', (message) => {
-        if (message.conversation === conversation)
-          setSpoken(`${nameOf(message.from)}: ${plainText(message, texts.value)}`.slice(0, 300));
+        if (message.conversation === conversation) setSpoken(message);
       }),
     [conversation],
   );
   return (
     <p class="unseen" role="log" aria-live="polite">
-      {spoken}
+      {spoken && `${nameOf(spoken.from)}: ${plainText(spoken, texts.value)}`.slice(0, 300)}
     </p>
   );
 }

@@ -3,11 +3,12 @@ import type { JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
-import { followAddress, notice, open, sheet } from '../place.js';
+import { followAddress, open, sheet } from '../place.js';
 import { listVersion, session } from '../session.js';
 import { Chat } from './chat.js';
 import { Icon } from './icon.js';
 import { later } from './later.js';
+import { Notice } from './notice.js';
 import { Sidebar } from './sidebar.js';
 
 const sheets = later(async () => (await import('./sheets.js')).SheetOf);
@@ -31,10 +32,7 @@ export function Chats(): JSX.Element {
           </div>
         )}
       </main>
-      {sheet.value && <sheets.View value={sheet.value} />}
-      <p class="notice" role="status">
-        {notice.value}
-      </p>
+      {sheet.value ? <sheets.View value={sheet.value} /> : <Notice />}
     </div>
   );
 }

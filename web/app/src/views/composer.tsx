@@ -201,7 +201,9 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
             onKeyDown={onKeyDown}
             onPaste={(event) => {
               const pasted = [...(event.clipboardData?.files ?? [])];
-              if (pasted.length === 0) return;
+              // Office programs add a picture of the text that was copied.
+              const isText = ['text/plain', 'text/html'].every((type) => event.clipboardData?.getData(type));
+              if (pasted.length === 0 || isText) return;
               event.preventDefault();
               take(pasted);
             }}

@@ -6,6 +6,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { texts } from '../i18n.js';
 import { sheet } from '../place.js';
 import { IconButton } from './icon.js';
+import { Notice } from './notice.js';
 
 export function closeSheet(): void {
   sheet.value = undefined;
@@ -49,6 +50,7 @@ export function Dialog({ title, kind = '', children, style }: Props): JSX.Elemen
         )}
         {children}
       </div>
+      <Notice />
     </dialog>
   );
 }

@@ -56,9 +56,18 @@ interface ButtonProps {
   class?: string;
   disabled?: boolean;
   pressed?: boolean;
+  tabIndex?: number;
 }
 
-export function IconButton({ icon, label, onClick, class: kind = '', disabled, pressed }: ButtonProps): JSX.Element {
+export function IconButton({
+  icon,
+  label,
+  onClick,
+  class: kind = '',
+  disabled,
+  pressed,
+  tabIndex,
+}: ButtonProps): JSX.Element {
   return (
     <button
       type="button"
@@ -66,6 +75,7 @@ export function IconButton({ icon, label, onClick, class: kind = '', disabled, p
       aria-label={label}
       title={label}
       disabled={disabled}
+      tabIndex={tabIndex}
       aria-pressed={pressed}
       onClick={onClick}
     >

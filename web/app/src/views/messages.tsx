@@ -33,6 +33,7 @@ export function Messages({ timeline, at }: { timeline: Timeline; at?: number }):
   const frame = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
   const isAtEnd = useRef(at === undefined);
+  const settledTop = useRef(Infinity); // where the page itself has scrolled to
   const held = useRef<{ row: Element; top: number } | undefined>(undefined);
   const [showsEnd, setShowsEnd] = useState(false);
   const messages = timeline.messages.value;
@@ -49,6 +50,7 @@ export function Messages({ timeline, at }: { timeline: Timeline; at?: number }):
     if (isAtEnd.current) box.scrollTop = box.scrollHeight;
     else if (held.current?.row.isConnected)
       box.scrollTop += held.current.row.getBoundingClientRect().top - held.current.top;
+    settledTop.current = box.scrollTop;
     hold();
   }, [hold]);
 
@@ -69,7 +71,9 @@ export function Messages({ timeline, at }: { timeline: Timeline; at?: number }):
     const box = frame.current;
     if (!box) return;
     const below = box.scrollHeight - box.scrollTop - box.clientHeight;
-    isAtEnd.current = below < endPx && !timeline.hasNewer.value;
+    // The page's own scrolling is told a frame later, when a picture may have come: nobody has left the end then.
+    const stays = isAtEnd.current && box.scrollTop >= settledTop.current;
+    isAtEnd.current = (stays || below < endPx) && !timeline.hasNewer.value;
     setShowsEnd(below > box.clientHeight || timeline.hasNewer.value);
     hold();
     markRead();
@@ -77,6 +81,10 @@ export function Messages({ timeline, at }: { timeline: Timeline; at?: number }):
     if (below < nearPx) void timeline.newer();
   }, [timeline, hold, markRead]);
 
+  const sentHere = timeline.sentHere.value;
+  useLayoutEffect(() => {
+    if (sentHere > 0) isAtEnd.current = true;
+  }, [sentHere]);
   useLayoutEffect(settle, [messages, settle]);
   useEffect(markRead, [messages, markRead]);
   useEffect(() => {
@@ -93,7 +101,7 @@ export function Messages({ timeline, at }: { timeline: Timeline; at?: number }):
   }, [timeline, settle, markRead]);
   // Where one begins to read: the message that was asked for, or the first that is new.
   useLayoutEffect(() => {
-    if (timeline.isLoading.value) return undefined;
+    if (timeline.isLoading.value || sentHere > 0) return undefined;
     const number = at ?? timeline.firstUnread;
     const row = number ? list.current?.querySelector(`[data-number="${String(number)}"]`) : undefined;
     if (!row) return undefined;

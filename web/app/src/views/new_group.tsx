@@ -7,20 +7,20 @@ import { show } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { account } from '../session.js';
 import { Dialog } from './dialog.js';
-import { PeopleField } from './people_field.js';
+import { allHandles, nobody, PeopleField } from './people_field.js';
 import { TitleField } from './title_field.js';
 
 export function NewGroup(): JSX.Element {
   const t = texts.value;
   const [title, setTitle] = useState('');
-  const [members, setMembers] = useState<string[]>([]);
+  const [members, setMembers] = useState(nobody);
   const [trouble, setTrouble] = useState('');
   const [isBusy, setBusy] = useState(false);
   const make = async (): Promise<void> => {
     setBusy(true);
     setTrouble('');
     try {
-      show(await account().createGroup({ title: title.trim(), members }));
+      show(await account().createGroup({ title: title.trim(), members: await allHandles(members) }));
     } catch (error) {
       setTrouble(reasonOf(error));
       setBusy(false);
@@ -36,7 +36,7 @@ export function NewGroup(): JSX.Element {
         }}
       >
         <TitleField title={title} change={setTitle} autofocus />
-        <PeopleField chosen={members} choose={setMembers} />
+        <PeopleField value={members} change={setMembers} />
         <p class="trouble" role="alert">
           {trouble}
         </p>

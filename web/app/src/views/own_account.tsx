@@ -1,22 +1,25 @@
-// In the settings: where one is logged in, another password, and the end of the account.
+// In the settings: where one is logged in, another password, one's data, and the end of the account.
 import type { Account, OwnDevice } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { encode } from 'uqr';
 
 import { texts } from '../i18n.js';
-import { attempt } from '../place.js';
-import { account, unregister } from '../session.js';
+import { download } from '../pictures.js';
+import { attempt, tell } from '../place.js';
+import { account, connection, unregister } from '../session.js';
 import { fullTime, shortTime } from '../times.js';
 import { Icon, IconButton } from './icon.js';
 
 const codeMs = 120_000;
+const downloadMs = 60_000; // for the browser to begin with a file
 
 export function OwnAccount(): JSX.Element {
   return (
     <>
       <Devices />
       <ChangePassword />
+      <DownloadData />
       <DeleteAccount />
     </>
   );
@@ -142,6 +145,11 @@ function Code({ text }: { text: string }): JSX.Element {
 
 function NameField({ name, save }: { name: string; save: (name: string) => void }): JSX.Element {
   const t = texts.value;
+  const field = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => {
+    field.current?.focus();
+    field.current?.select();
+  }, []);
   return (
     <form
       onSubmit={(event) => {
@@ -149,7 +157,7 @@ function NameField({ name, save }: { name: string; save: (name: string) => void 
         save(textOf(new FormData(event.currentTarget), 'name').trim());
       }}
     >
-      <input name="name" dir="auto" maxLength={64} aria-label={t.name} defaultValue={name} autofocus />
+      <input name="name" dir="auto" maxLength={64} aria-label={t.name} defaultValue={name} ref={field} />
       <button class="button">{t.save}</button>
     </form>
   );
@@ -187,6 +195,39 @@ function ChangePassword(): JSX.Element {
         <button class="button main">{t.changePassword}</button>
       </form>
     </details>
+  );
+}
+
+function DownloadData(): JSX.Element {
+  const t = texts.value;
+  const [isBusy, setBusy] = useState(false);
+  const save = async (): Promise<void> => {
+    if (!connection.value.isOnline) return tell(t.refusals.any.UNAVAILABLE);
+    setBusy(true);
+    try {
+      const lines: string[] = [];
+      for await (const line of account().export()) lines.push(line);
+      const address = URL.createObjectURL(new Blob(lines, { type: 'application/jsonl' }));
+      download(address, `chasqui-${account().me.handle}.jsonl`);
+      setTimeout(() => {
+        URL.revokeObjectURL(address);
+      }, downloadMs);
+    } finally {
+      setBusy(false);
+    }
+  };
+  return (
+    <button
+      type="button"
+      class="button"
+      disabled={isBusy}
+      aria-busy={isBusy}
+      onClick={() => {
+        attempt(save());
+      }}
+    >
+      <Icon name="down" /> {t.downloadData}
+    </button>
   );
 }
 

@@ -13,15 +13,33 @@ import { IconButton } from './icon.js';
 
 const shownMax = 6;
 
+export interface Chosen {
+  handles: string[];
+  typed: string; // and not confirmed
+}
+export const nobody: Chosen = { handles: [], typed: '' };
+
+// With those that are still in the field, which may be a pasted list. It rejects if one of these is nobody's.
+export async function allHandles({ handles, typed }: Chosen): Promise<string[]> {
+  const all = new Set(handles);
+  for (const word of typed.split(/[\s,;،]+/).filter(Boolean)) {
+    const address = parseAddress(word);
+    if (!address || !('handle' in address)) throw new Error(texts.value.handleRule);
+    await account().conversation(address.handle); // is there somebody of that name?
+    all.add(address.handle);
+  }
+  return [...all];
+}
+
 interface Props {
-  chosen: string[]; // handles
-  choose: (handles: string[]) => void;
+  value: Chosen;
+  change: (value: Chosen) => void;
   isThere?: (handle: string) => boolean;
 }
 
-export function PeopleField({ chosen, choose, isThere = () => false }: Props): JSX.Element {
+export function PeopleField({ value, change, isThere = () => false }: Props): JSX.Element {
   const t = texts.value;
-  const [typed, setTyped] = useState('');
+  const { handles: chosen, typed } = value;
   const [trouble, setTrouble] = useState('');
   const words = folded(typed.trim().replace(/^@/, ''));
   const known = conversations('known')
@@ -29,17 +47,10 @@ export function PeopleField({ chosen, choose, isThere = () => false }: Props): J
     .flatMap(({ other }) => (other ? [other] : []))
     .filter((person) => !chosen.includes(person.handle) && !isThere(person.handle))
     .filter((person) => folded(nameOf(person)).includes(words) || person.handle.includes(words));
-  const take = (handle: string): void => {
-    setTyped('');
-    if (!chosen.includes(handle)) choose([...chosen, handle]);
-  };
   const add = async (): Promise<void> => {
-    const address = parseAddress(typed);
     setTrouble('');
     try {
-      if (!address || !('handle' in address)) throw new Error(t.handleRule);
-      await account().conversation(address.handle); // is there somebody of that name?
-      take(address.handle);
+      change({ handles: await allHandles(value), typed: '' });
     } catch (error) {
       setTrouble(reasonOf(error));
     }
@@ -56,10 +67,10 @@ export function PeopleField({ chosen, choose, isThere = () => false }: Props): J
           placeholder="@"
           value={typed}
           onInput={(event) => {
-            setTyped(event.currentTarget.value);
+            change({ ...value, typed: event.currentTarget.value });
           }}
           onKeyDown={(event) => {
-            if ((event.key !== 'Enter' && event.key !== ',') || typed.trim() === '') return;
+            if (event.key !== 'Enter' || typed.trim() === '') return;
             event.preventDefault();
             void add();
           }}
@@ -77,7 +88,7 @@ export function PeopleField({ chosen, choose, isThere = () => false }: Props): J
                 icon="close"
                 label={`${t.remove}: ${handle}`}
                 onClick={() => {
-                  choose(chosen.filter((one) => one !== handle));
+                  change({ handles: chosen.filter((one) => one !== handle), typed });
                 }}
               />
             </li>
@@ -91,7 +102,7 @@ export function PeopleField({ chosen, choose, isThere = () => false }: Props): J
               type="button"
               class="row"
               onClick={() => {
-                take(person.handle);
+                change({ handles: [...chosen, person.handle], typed: '' });
               }}
             >
               <Face person={person} size="small" />

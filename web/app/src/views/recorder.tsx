@@ -25,11 +25,15 @@ export function Recorder({ done }: { done: (voice?: Voice) => void }): JSX.Eleme
     const parts: Blob[] = [];
     const begin = async (): Promise<void> => {
       const stream = await navigator.mediaDevices.getUserMedia({ audio: true });
+      const release = (): void => {
+        for (const track of stream.getTracks()) track.stop();
+      };
+      if (!isHere) return release();
       const type = types.find((one) => MediaRecorder.isTypeSupported(one)) ?? '';
       const made = new MediaRecorder(stream, type ? { mimeType: type } : {});
       made.ondataavailable = ({ data }) => parts.push(data);
       made.onstop = () => {
-        for (const track of stream.getTracks()) track.stop();
+        release();
         if (!isHere) return;
         const plainType = made.mimeType.split(';')[0] ?? '';
         const data = new Blob(parts, { type: plainType });
@@ -40,7 +44,6 @@ export function Recorder({ done }: { done: (voice?: Voice) => void }): JSX.Eleme
             : undefined,
         );
       };
-      if (!isHere) return made.stop();
       recorder.current = made;
       began.current = Date.now();
       made.start();

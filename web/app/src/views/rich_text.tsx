@@ -8,7 +8,9 @@ import { texts } from '../i18n.js';
 import { attempt, showPerson } from '../place.js';
 
 const shownAtOnce = 2_500; // characters
-const parts = /(https?:\/\/[^\s<>"]+[^\s<>".,;:!?)\]}'»”])|(?<![\w.@])(@[a-z0-9_.]*[a-z0-9_])/gi;
+// An address ends with no sign of the sentence around it; a bracket that it has opened itself is its own.
+const parts =
+  /(https?:\/\/[^\s<>"]+(?:[^\s<>".,;:!?)\]}'»”]|\)(?<=\([^\s()/]*\))))|(?<![\w.@])(@[a-z0-9_.]*[a-z0-9_])/gi;
 
 export function RichText({ text, message }: { text: string; message: Message }): JSX.Element {
   const [isWhole, setWhole] = useState(text.length <= shownAtOnce * 1.2);

@@ -12,7 +12,7 @@ import { attempt, open, parseAddress, sheet, show, showPerson } from '../place.j
 import { plainText } from '../plain_text.js';
 import { account, connection, conversations, listVersion } from '../session.js';
 import { shortTime } from '../times.js';
-import { watchNames } from '../watch.js';
+import { useMessage, watchNames } from '../watch.js';
 import { Avatar, Face } from './avatar.js';
 import { Icon, IconButton } from './icon.js';
 import { Rows } from './rows.js';
@@ -68,12 +68,7 @@ export function Sidebar(): JSX.Element {
           }}
           onKeyDown={(event) => {
             if (event.key === 'Escape') setWords('');
-            if (event.key !== 'Enter') return;
-            const address = parseAddress(words);
-            if (!address) return;
-            if ('join' in address) sheet.value = { kind: 'join', link: address.join };
-            else attempt(showPerson(address.handle));
-            setWords('');
+            if (event.key === 'Enter' && !event.isComposing && goTo(words)) setWords('');
           }}
         />
       </div>
@@ -116,6 +111,25 @@ export function Sidebar(): JSX.Element {
   );
 }
 
+// To the link or handle that was typed; if there is none, to the first conversation of that name. False: nowhere.
+function goTo(words: string): boolean {
+  const address = parseAddress(words);
+  const called = /^\s*(@|$)/.test(words) ? undefined : conversations('known').find(isCalled(words));
+  if (address && 'join' in address) {
+    sheet.value = { kind: 'join', link: address.join };
+  } else if (address) {
+    attempt(
+      showPerson(address.handle).catch((error: unknown) => {
+        if (!called) throw error;
+        show(called);
+      }),
+    );
+  } else if (called) {
+    show(called);
+  }
+  return (address ?? called) !== undefined;
+}
+
 function Beginning(): JSX.Element {
   const t = texts.value;
   return (
@@ -132,6 +146,7 @@ function Row({ conversation, tabIndex }: { conversation: Conversation; tabIndex:
   watchNames();
   const t = texts.value;
   const { last, unread, unreadMentions } = conversation;
+  useMessage(last);
   const isOpen = open.value?.conversation === conversation;
   const draft = isOpen ? '' : draftOf(conversation);
   const isFromOther = last && !last.isMine && conversation.isGroup && last.content.kind !== 'change';
@@ -151,7 +166,8 @@ function Row({ conversation, tabIndex }: { conversation: Conversation; tabIndex:
       tabIndex={tabIndex}
       aria-current={isOpen}
       onClick={() => {
-        show(conversation);
+        if (conversation.isInvitation) sheet.value = { kind: 'join', link: conversation.id };
+        else show(conversation);
       }}
     >
       <Avatar conversation={conversation} />

@@ -14,7 +14,7 @@ interface Device {
 
 // Of ten devices one must go: the refusal names them, e.g. `3 "Firefox, Linux" (seen 12 days ago)`.
 function devicesIn(message: string): Device[] {
-  const all = message.matchAll(/(\d+) "([^"]*)"(?: \(seen (\d+) days? ago\))?/g);
+  const all = message.matchAll(/(\d+) "(.*?)"(?: \(seen (\d+) days? ago\))?(?=, \d+ "|[^"]*$)/gs);
   return [...all].map(([, number = '', name = '', days = '0']) => ({
     number: Number(number),
     name,

@@ -1,0 +1,12 @@
+// The line that says what has happened. An open dialog has its own: it covers the page, also for screen readers.
+import type { JSX } from 'preact';
+
+import { notice } from '../place.js';
+
+export function Notice(): JSX.Element {
+  return (
+    <p class="notice" role="status">
+      {notice.value}
+    </p>
+  );
+}
