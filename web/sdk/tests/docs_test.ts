@@ -1,5 +1,5 @@
 // What docs/sdk.md shows, run as it stands, with the package as `npm pack` makes it, in a folder outside of the
-// repository.
+// repository. With CHASQUI_FROM_GIT it is installed from the repository's git address, which builds the last commit.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -19,9 +19,11 @@ before(async () => {
   outside = join(server.folder, 'bot');
   mkdirSync(outside);
   const npm = (...words: string[]): string => execFileSync('npm', words, { cwd: outside, encoding: 'utf8' });
-  const packed = npm('pack', '--silent', '--ignore-scripts', join(web, 'sdk')).trim();
+  const from = process.env['CHASQUI_FROM_GIT']
+    ? [`git+file://${join(web, '..')}`]
+    : ['--ignore-scripts', `./${npm('pack', '--silent', '--ignore-scripts', join(web, 'sdk')).trim()}`];
   writeFileSync(join(outside, 'package.json'), JSON.stringify({ name: 'bot', private: true, type: 'module' }));
-  npm('install', '--no-audit', '--no-fund', '--ignore-scripts', '--prefer-offline', '--loglevel=error', `./${packed}`);
+  npm('install', '--no-audit', '--no-fund', '--prefer-offline', '--loglevel=error', ...from);
 });
 after(() => server.stop());
 
