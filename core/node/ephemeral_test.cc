@@ -248,6 +248,24 @@ TEST(NodeEphemeral, who_blocks_sees_no_typing_while_their_next_watch_is_being_an
   EXPECT_EQ(world.typings(ana), 1U);
 }
 
+TEST(NodeEphemeral, who_is_accepted_goes_on_seeing_typing) {
+  World world;
+  world.nodes.run_for(seconds(30));  // until leaders stay where they are
+  const Client ana = world.nodes.connect(1, world.ana);
+  const Client beto = world.nodes.connect(2, world.beto);
+  world.nodes.send_frame(ana, watch(1, {world.beto.user}));
+  world.nodes.run_for(milliseconds(200));
+  client::ClientFrame accept;
+  accept.set_request_id(1);
+  accept.mutable_set_gate()->set_user(world.ana.user.value());
+  accept.mutable_set_gate()->set_gate(client::OPEN);
+  world.nodes.send_frame(beto, accept);
+  world.nodes.run_for(seconds(2));
+  world.nodes.send_frame(beto, typing(world.both));
+  world.nodes.run_for(milliseconds(200));
+  EXPECT_EQ(world.typings(ana), 1U);
+}
+
 TEST(NodeEphemeral, typing_in_a_group_reaches_members_who_watch_as_long_as_both_are_members) {
   World world;
   const Client ana = world.nodes.connect(1, world.ana);

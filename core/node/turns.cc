@@ -200,7 +200,8 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
     } else if (auto* head = std::get_if<shard::IndexMoved>(&consequence)) {
       if (head->marks.head != 0 || head->hides != 0 || head->gate_is_news) sessions_.tell_head(now, shard, *head, out);
     } else if (auto* gate = std::get_if<shard::GateMoved>(&consequence)) {
-      if (!CHASQUI_CANARY("watch_outlives_block")) leading.watchers.forget(gate->user, gate->other);
+      const bool may_see_less = gate->stance != state::ACCEPTED;
+      if (may_see_less && !CHASQUI_CANARY("watch_outlives_block")) leading.watchers.forget(gate->user, gate->other);
     } else if (auto* presence = std::get_if<shard::PresenceMoved>(&consequence)) {
       // Who may watch him still says so again.
       if (!CHASQUI_CANARY("hidden_presence_told")) leading.watchers.forget(presence->user);
