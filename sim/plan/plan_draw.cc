@@ -291,8 +291,9 @@ void draw_sends(Plan& plan) {
 // Last words that arrive while their answer does not: no later message brings their ticks along.
 void draw_last_words(Plan& plan) {
   Dice dice(plan.seed, Concern::Narrow, 0);
-  if (plan.plan_class != PlanClass::Swarm || plan.seconds < 10 || !dice.chance(200'000)) return;
-  const Time at = Time{plan.seconds - 4} * second;
+  if (plan.plan_class != PlanClass::Swarm || plan.is_cluster() || !dice.chance(100'000)) return;
+  const Time at = Time{plan.seconds + 30} * second;  // most of what was said before has been read
+  plan.seconds += 60;
   const auto devices = static_cast<std::uint32_t>(std::min<std::size_t>(plan.owners.size(), 20));
   for (std::uint32_t device = 0; device < devices; device += 2) {
     plan.items.push_back({.at = at, .kind = ItemKind::Stall, .subject = device, .length = 2 * second, .size = 1'000});
@@ -300,7 +301,7 @@ void draw_last_words(Plan& plan) {
     plan.items.push_back({.at = at + 1'700 * millisecond,
                           .kind = ItemKind::Offline,
                           .subject = device,
-                          .length = 3 * second,
+                          .length = 30 * second,
                           .size = 1});
   }
 }
@@ -384,9 +385,9 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_more(plan, overrides.points_off);
   draw_disks_and_clocks(plan);
   draw_cluster_faults(plan, overrides);
-  draw_last_words(plan);
   draw_audits(plan);
   if (plan.plan_class != PlanClass::Beyond) leave_time(plan);
+  if (!overrides.seconds) draw_last_words(plan);
   std::stable_sort(plan.items.begin(), plan.items.end(), [](const Item& a, const Item& b) { return a.at < b.at; });
   return plan;
 }
