@@ -53,26 +53,4 @@ Address to_address(const ip::address& address) {
   return result;
 }
 
-namespace {
-
-ip::address_v6 to_v6(const Address& address) {
-  ip::address_v6::bytes_type bytes{};
-  std::copy(address.begin(), address.end(), bytes.begin());
-  return ip::address_v6(bytes);
-}
-
-}  // namespace
-
-std::string redacted(const Address& address) {
-  const ip::address_v6 v6 = to_v6(address);
-  if (v6.is_v4_mapped()) {
-    auto bytes = ip::make_address_v4(ip::v4_mapped, v6).to_bytes();
-    bytes[3] = 0;
-    return absl::StrCat(ip::address_v4(bytes).to_string(), "/24");
-  }
-  auto bytes = v6.to_bytes();
-  std::fill(bytes.begin() + 6, bytes.end(), std::uint8_t{0});
-  return absl::StrCat(ip::address_v6(bytes).to_string(), "/48");
-}
-
 }  // namespace chasqui

@@ -1,4 +1,4 @@
-// Network addresses: as the core's 16 bytes, as text for an operator, and cut short for a log.
+// Network addresses: as the core's 16 bytes, and as text for an operator.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -17,7 +17,5 @@ using Endpoint = boost::asio::ip::tcp::endpoint;
 [[nodiscard]] absl::StatusOr<Endpoint> parse_endpoint(std::string_view text);
 [[nodiscard]] std::string endpoint_text(const Endpoint& endpoint);
 [[nodiscard]] Address to_address(const boost::asio::ip::address& address);
-// The network alone, /24 or /48: what a log may hold (architecture.md, Security).
-[[nodiscard]] std::string redacted(const Address& address);
 
 }  // namespace chasqui

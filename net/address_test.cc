@@ -23,8 +23,10 @@ TEST(AddressText, endpoints_are_read_and_written) {
 }
 
 TEST(AddressText, a_log_shows_only_the_network) {
-  EXPECT_EQ(redacted(address_of("203.0.113.77")), "203.0.113.0/24");
-  EXPECT_EQ(redacted(address_of("2001:db8:1:2:3:4:5:6")), "2001:db8:1::/48");
+  EXPECT_EQ(network_of(address_of("203.0.113.77")), "203.0.113.0/24");
+  EXPECT_EQ(network_of(address_of("2001:db8:1:2:3:4:5:6")), "2001:db8:1::/48");
+  EXPECT_EQ(network_of(address_of("2001:db8::7")), "2001:db8::/48");
+  EXPECT_EQ(network_of(address_of("::1")), "::/48");
 }
 
 TEST(AddressText, loopback_is_known_in_every_form) {

@@ -187,7 +187,7 @@ void PeerLinks::check_stores() {
 }
 
 std::string PeerLinks::address_of(const PeerLink& link) const {
-  return redacted(link.address());
+  return network_of(link.address());
 }
 
 void PeerLinks::log_refusal(std::string_view cause, const std::string& address, std::string sentence) {

@@ -128,7 +128,7 @@ void Reactor::run() {
 
 void Reactor::on_session_opened(SessionId session, const Address& address) {
   if (logging::is_on(Level::Debug)) {
-    log(Level::Debug, "session opened", {{"session", session.value()}, {"from", redacted(address)}});
+    log(Level::Debug, "session opened", {{"session", session.value()}, {"from", network_of(address)}});
   }
   inputs_.emplace_back(SessionOpened{session, address});
 }

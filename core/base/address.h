@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <string>
 
 #include "core/base/ids.h"
 
@@ -14,5 +15,8 @@ namespace chasqui {
   constexpr Address v6{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
   return address == v6 || std::equal(v4_mapped.begin(), v4_mapped.begin() + 13, address.begin());
 }
+
+// The network alone, "192.0.2.0/24" or "2001:db8:1::/48": all that logs and rows hold of an address.
+[[nodiscard]] std::string network_of(const Address& address);
 
 }  // namespace chasqui

@@ -12,7 +12,7 @@
 //   3  blobs: a conversation knows which bytes its replicas hold, and its messages name them; people have a name and a
 //      picture; who is muted in a group stays so when they leave and come back
 //   4  a device can be renamed, a password changed, an account deleted
-//   5  a node whose disk was lost comes back with another one
+//   5  a node whose disk was lost comes back with another one; a device keeps the network that it came from last
 #pragma once
 
 #include <cstdint>
@@ -27,6 +27,7 @@ constexpr std::uint32_t profiles = 3;
 constexpr std::uint32_t mute_stays = 3;
 constexpr std::uint32_t accounts = 4;
 constexpr std::uint32_t new_stores = 5;
+constexpr std::uint32_t device_networks = 5;
 constexpr std::uint32_t newest = new_stores;  // that this program applies
 
 }  // namespace chasqui::levels

@@ -218,6 +218,7 @@ void Gateway::one_frame(Now now, Session& session, client::ClientFrame& frame, s
     session.user = request.user = UserId(hello.user());
     session.device = request.device = DeviceId(hello.device());
     session.generation = hello.generation();
+    if (session.address != Address{}) request.network = network_of(session.address);
   }
   request.frame.Swap(&frame);
   requests.push_back(std::move(request));

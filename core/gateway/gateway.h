@@ -36,6 +36,7 @@ struct Request {
   MonoTime asked_at;
   MonoTime deadline;
   client::ClientFrame frame;
+  std::string network;  // of a Hello: from which it comes; empty: not known
 };
 
 struct Refusal {

@@ -39,6 +39,7 @@ void put(const ShardRequest& request, peer::Ask& ask) {
   ask.set_user(request.user.value());
   ask.set_device(static_cast<std::uint32_t>(request.device.value()));
   ask.set_session(request.session.value());
+  if (!request.network.empty()) ask.set_network(request.network);
   ask.set_frame(request.frame.SerializeAsString());
 }
 

@@ -4,6 +4,7 @@
 
 #include "core/base/digest.h"
 #include "core/base/keys.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
 #include "core/node.h"
 #include "core/node/peer_outbox.h"
@@ -61,7 +62,9 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   }
   const bool same_history =
       hello.history_epoch() == shard.machine.history_epoch().value() && !CHASQUI_CANARY("sync_from_zero");
-  touch_device(node_, now, shard, request->user, request->device, row.last_seen_ms());
+  const bool has_moved = shard.machine.level() >= levels::device_networks && request->network != row.network();
+  touch_device(node_, now, shard, request->user, request->device, row.last_seen_ms(),
+               has_moved ? request->network : "");
   // Versions of another history mean nothing here: such a device is told everything.
   const Version since = same_history ? Version(hello.synced_version()) : Version();
   client::HelloAnswer answer;
@@ -88,12 +91,14 @@ void Sessions::refuse_hello(Now now, const Shard& shard, const RequestPtr& reque
   }
 }
 
-void touch_device(Service& node, Now now, Shard& shard, UserId user, DeviceId device, std::int64_t touched_ms) {
+void touch_device(Service& node, Now now, Shard& shard, UserId user, DeviceId device, std::int64_t touched_ms,
+                  const std::string& moved_to) {
   constexpr std::int64_t hour_ms = 3'600'000;
-  if (touched_ms / hour_ms == now.wall.ms / hour_ms) return;
+  if (touched_ms / hour_ms == now.wall.ms / hour_ms && moved_to.empty()) return;
   log::Command touch;
   touch.mutable_touch_device()->set_user(user.value());
   touch.mutable_touch_device()->set_device(static_cast<std::uint32_t>(device.value()));
+  touch.mutable_touch_device()->set_network(moved_to);
   (void)node.enqueue(shard, touch, nullptr, now, MonoTime::never(), false);
 }
 

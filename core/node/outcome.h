@@ -30,6 +30,7 @@ struct ShardRequest {
   MonoTime asked_at;  // there
   MonoTime deadline;
   client::ClientFrame frame;
+  std::string network;  // as gateway::Request has it
 };
 using RequestPtr = std::shared_ptr<const ShardRequest>;
 
@@ -41,6 +42,7 @@ using RequestPtr = std::shared_ptr<const ShardRequest>;
   part->session = in.session;
   part->asked_at = in.asked_at;
   part->deadline = in.deadline;
+  part->network = in.network;
   return part;
 }
 

@@ -76,6 +76,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::Ask& ask, Outputs& out) 
       request->device = device;
       request->session = SessionId(ask.session());
       request->deadline = deadline;
+      request->network = ask.network();
       if (!request->frame.ParseFromString(ask.frame())) break;
       const bool is_users = router_.of_user(user).shard == id;
       if (request->frame.has_hello() && !is_users) break;

@@ -126,6 +126,8 @@ class Sessions {
 };
 
 // That device was there. Once an hour is all that is kept. `touched_ms`: when it was last, as far as is known.
-void touch_device(Service& node, Now now, Shard& shard, UserId user, DeviceId device, std::int64_t touched_ms);
+// `moved_to`: the network that it comes from, if that is another than before.
+void touch_device(Service& node, Now now, Shard& shard, UserId user, DeviceId device, std::int64_t touched_ms,
+                  const std::string& moved_to = {});
 
 }  // namespace chasqui

@@ -471,6 +471,7 @@ class World {
     } else if (what == "touch") {
       auto& body = *command.mutable_touch_device();
       body.set_user(line.user(1).value());
+      body.set_network(line.option("network"));
       body.set_device(line.device(1));
     } else if (what == "mark") {
       auto& body = *command.mutable_mark();
@@ -834,7 +835,8 @@ class World {
       case keys::Kind::Device: {
         const auto device = parsed<state::Device>(bytes);
         return absl::StrCat("device ", key.number, " \"", device.name(), "\" created=", device.created_ms(),
-                            " seen=", device.last_seen_ms());
+                            " seen=", device.last_seen_ms(), device.network().empty() ? "" : " from ",
+                            device.network());
       }
       case keys::Kind::Index: {
         const auto index = parsed<state::Index>(bytes);

@@ -22,7 +22,7 @@
 //   {"id", "devices": {"add": hash of a secret, in hex}}  -> {"id", "devices": {"added": its number}}
 //   {"id", "devices": {"device"?, "name"?, "end"?: true}}
 //                                        -> {"id", "devices": {"devices": [{"device", "name", "created_ms",
-//                                        "last_seen_ms",
+//                                           "last_seen_ms", "network"?,
 //                                           "online"?: true, "this"?: true}, ...]}}, after that one (this one, if it is
 //                                           left out) was renamed or logged out
 //   {"id", "gate": {"who", "gate": "open" | "blocked" | "request"}}

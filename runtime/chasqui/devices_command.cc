@@ -23,10 +23,11 @@ void print(const json::object& device) {
       flag_at(device, "online")
           ? "online"
           : absl::StrCat("last seen ", date_time(static_cast<std::int64_t>(number_at(device, "last_seen_ms"))));
-  std::printf("%llu  %s: logged in %s, %s%s\n", static_cast<unsigned long long>(number_at(device, "device")),
+  const std::string network = printable(string_at(device, "network"), " ");
+  std::printf("%llu  %s: logged in %s, %s%s%s%s\n", static_cast<unsigned long long>(number_at(device, "device")),
               printable(string_at(device, "name"), " ").c_str(),
               date_time(static_cast<std::int64_t>(number_at(device, "created_ms"))).c_str(), seen.c_str(),
-              flag_at(device, "this") ? " (this one)" : "");
+              flag_at(device, "this") ? " (this one)" : "", network.empty() ? "" : ", from ", network.c_str());
 }
 
 absl::Status carry_out(const Options& options) {

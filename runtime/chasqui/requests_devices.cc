@@ -59,6 +59,7 @@ void Requests::say_devices(std::uint64_t id, const client::DevicesDone& done) {
                      {"name", device.name()},
                      {"created_ms", device.created_ms()},
                      {"last_seen_ms", device.last_seen_ms()}};
+    if (!device.network().empty()) one["network"] = device.network();
     if (device.is_online()) one["online"] = true;
     if (device.device() == device_.me().device.value()) one["this"] = true;
     all.push_back(std::move(one));

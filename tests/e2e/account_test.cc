@@ -37,7 +37,7 @@ TEST_F(Accounts, a_lost_device_is_found_by_its_name_and_logged_out) {
   EXPECT_EQ(both[1].at("name").as_string(), "Ana's laptop");
   const Ran listed = chasqui("ana", {"devices"});
   EXPECT_NE(listed.out.find("2  Ana's laptop: logged in "), std::string::npos) << listed.out;
-  EXPECT_NE(listed.out.find("online (this one)"), std::string::npos) << listed.out;
+  EXPECT_NE(listed.out.find("online (this one), from 127.0.0.0/24"), std::string::npos) << listed.out;
 
   EXPECT_EQ(chasqui("ana", {"devices", "--end"}).exit_code, 2) << "which one?";
   EXPECT_EQ(chasqui("ana", {"devices", "1", "--end"}).exit_code, 1) << "this one: chasqui logout";

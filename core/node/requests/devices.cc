@@ -45,6 +45,7 @@ void ask_devices(Service& node, Now now, Shard& shard, const RequestPtr& request
           told.set_name(device.name());
           told.set_created_ms(device.created_ms());
           told.set_last_seen_ms(device.last_seen_ms());
+          told.set_network(device.network());
           told.set_is_online(shard.led() && shard.leading->registry.online(request->user, DeviceId(key->number)));
         }
         node.respond(then, request->asker, std::move(frame), outputs);

@@ -1,5 +1,6 @@
-// When a device was last seen, to the hour of log time. Only grows; nothing is written if it says nothing new, and a
-// device that is gone is no error: its logout may have overtaken this.
+// When a device was last seen, to the hour of log time, which only grows, and where. Nothing is written if it says
+// nothing new, and a device that is gone is no error: its logout may have overtaken this.
+#include "core/base/levels.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
 
@@ -10,11 +11,15 @@ Effects touch_device(const ShardView& view, const log::TouchDevice& command) {
   const DeviceId id(command.device());
   const state::Device* stored = view.device(user, id);
   const std::int64_t seen_ms = to_the_hour(view.time());
-  if (stored == nullptr || stored->last_seen_ms() >= seen_ms) return Effects::only(Done{});
+  if (stored == nullptr) return Effects::only(Done{});
+  const bool has_moved =
+      view.level() >= levels::device_networks && !command.network().empty() && command.network() != stored->network();
+  if (stored->last_seen_ms() >= seen_ms && !has_moved) return Effects::only(Done{});
 
   Effects effects;
   state::Device device = *stored;
   device.set_last_seen_ms(seen_ms);
+  if (has_moved) device.set_network(command.network());
   effects.put(keys::device(view.shard(), user, id), std::move(device));
   return effects;
 }

@@ -383,11 +383,12 @@ export class Device implements Operations, Holder {
   }
   async devices(): Promise<OwnDevice[]> {
     const { devices } = bodyOf(await this.#asked({ case: 'askDevices', value: {} }), 'devices').value;
-    return devices.map(({ device, name, createdMs, lastSeenMs, isOnline }) => ({
+    return devices.map(({ device, name, createdMs, lastSeenMs, network, isOnline }) => ({
       number: device,
       name,
       since: new Date(Number(createdMs)),
       lastSeen: new Date(Number(lastSeenMs)),
+      network,
       isOnline,
       isThis: device === this.#login.device,
     }));

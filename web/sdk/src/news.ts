@@ -123,6 +123,7 @@ export interface OwnDevice {
   name: string;
   since: Date; // it logged in
   lastSeen: Date; // to the hour
+  network: string; // from which it connected last, as '192.0.2.0/24'; empty: not known
   isOnline: boolean;
   isThis: boolean;
 }

@@ -31,6 +31,7 @@ test('a_second_device_comes_by_a_link_that_counts_once', limits, async () => {
   assert.equal((await phone.devices()).length, 2, 'whoever has used the link stays');
   await assert.rejects(Account.loginByLink({ link, store: server.store('thief') }), { code: 'UNAUTHENTICATED' });
   await phone.nameDevice(3, 'old laptop');
+  assert.equal((await phone.devices())[0]?.network, '127.0.0.0/24');
   const over = laptop.once('ended');
   await phone.endDevice(3);
   await over;

@@ -56,6 +56,11 @@ function Devices(): JSX.Element {
                 <small>
                   {device.isThis ? t.thisDevice : device.isOnline ? t.isOnline : t.lastSeen(shortTime(device.lastSeen))}
                 </small>
+                {device.network && (
+                  <small>
+                    <bdi dir="ltr">{device.network}</bdi>
+                  </small>
+                )}
               </span>
             )}
             <span>
