@@ -144,7 +144,7 @@ function Failed({ message, timeline }: { message: Message; timeline: Timeline })
   return (
     <div class="failed" role="alert">
       <p>{reasonOf(message.failure)}</p>
-      {text && (
+      {text && message.content.kind === 'text' && (
         <button
           type="button"
           class="button"

@@ -40,7 +40,7 @@ export function Recorder({ done }: { done: (voice?: Voice) => void }): JSX.Eleme
         const name = `${t.voiceNote}.${plainType.split('/')[1] ?? 'audio'}`;
         done(
           isWanted.current && data.size > 0
-            ? { data, name, type: plainType, durationMs: Date.now() - began.current }
+            ? { data, name, type: plainType, durationMs: Math.min(Date.now() - began.current, longestMs) }
             : undefined,
         );
       };
@@ -54,19 +54,19 @@ export function Recorder({ done }: { done: (voice?: Voice) => void }): JSX.Eleme
     });
     const timer = setInterval(() => {
       const passed = began.current === 0 ? 0 : Date.now() - began.current;
-      setPassed(passed);
-      if (passed > longestMs) recorder.current?.stop();
+      setPassed(Math.min(passed, longestMs));
+      if (passed > longestMs && recorder.current?.state === 'recording') recorder.current.pause();
     }, 250);
     return () => {
       isHere = false;
       clearInterval(timer);
-      if (recorder.current?.state === 'recording') recorder.current.stop();
+      if (recorder.current?.state !== 'inactive') recorder.current?.stop();
     };
   }, []);
 
   const end = (wanted: boolean) => () => {
     isWanted.current = wanted;
-    if (recorder.current?.state === 'recording') recorder.current.stop();
+    if (recorder.current && recorder.current.state !== 'inactive') recorder.current.stop();
     else done();
   };
   return (
