@@ -26,6 +26,8 @@ if(wanted AND TARGET core_client)
   add_library(web_proto STATIC ${generated}.cc)
   target_link_libraries(web_proto PUBLIC proto)
   chasqui_program(web_trace SOURCES core/trace.cc core/boundary.cc core/happenings.cc DEPS web_proto core_client)
+  chasqui_unity(web_trace)
+  chasqui_cold(web_proto web_trace)
 
   add_dependencies(chasqui_tests web_trace chasquid chasqui chasqui-sim)
   function(web_test name)
