@@ -356,6 +356,11 @@ bool Gateway::register_session(Now now, SessionId id, Outputs& out) {
   return true;
 }
 
+void Gateway::register_when_greeted(SessionId id) {
+  Session* session = find(id);
+  if (session != nullptr && session->state == Session::State::Greeting) session->registered_unanswered = true;
+}
+
 std::optional<Gateway::OfShard> Gateway::greet(Now now, SessionId id, std::uint64_t request_id,
                                                client::ServerFrame& answer_frame, Outputs& out) {
   Session* session = find(id);

@@ -61,6 +61,8 @@ class Gateway {
   // The token was good: of two sessions of one device the one with the higher generation stays. False: it was not
   // this one (it has been told), or it is gone. Once more for the same session changes nothing.
   bool register_session(Now now, SessionId session, Outputs& out);
+  // The leader may have forgotten it since: greet() gives it to be registered once more.
+  void register_when_greeted(SessionId session);
   // A registered session as the leader of its user's shard is to know it.
   struct OfShard {
     SessionId session;

@@ -173,9 +173,9 @@ bool ShardAsks::is_in_doubt(const ShardRequest& request) const {
 }
 
 void ShardAsks::dispatch(Now now, std::uint64_t id, Outputs& out) {
-  const auto* asked = asks_.find(id);
+  auto* asked = asks_.find(id);
   CHASQUI_ASSERT(asked != nullptr, "what is dispatched is kept");
-  const auto* session = std::get_if<SessionAsk>(&asked->body);
+  auto* session = std::get_if<SessionAsk>(&asked->body);
   if (session != nullptr && is_in_doubt(*session->request)) {
     CHASQUI_MARK("asked_in_doubt");
     const char why[] = "this node stood still, and makes sure that your device is still logged in: try again";
@@ -187,6 +187,7 @@ void ShardAsks::dispatch(Now now, std::uint64_t id, Outputs& out) {
     return asks_.wait(id);
   }
   asks_.sent(id, route.leader);
+  if (session != nullptr && session->request->frame.has_hello()) session->round = sessions_.round(route.shard);
   if (route.here) {  // what is asked may be gone before it has been served: so it is copied
     Shard& shard = shards_.at(route.shard);
     CHASQUI_ASSERT(shard.led(), "whom the router calls leader here has begun to lead");
@@ -308,14 +309,25 @@ void ShardAsks::outcome(Now now, std::uint64_t id, Outcome what, Outputs& out) {
   session_outcome(now, id, std::get<SessionAsk>(asked->body), what, out);
 }
 
+// A whole list that left behind the Hello may lack the session, and has made the leader forget it then.
+bool ShardAsks::register_session(Now now, const ShardRequest& hello, std::uint64_t round, Outputs& out) {
+  const ShardId shard = router_.of_user(hello.user).shard;
+  if (!gateway_.register_session(now, hello.session, out)) {
+    sessions_.tell_gone(shard, hello.session);
+    return false;
+  }
+  if (sessions_.round(shard) != round && !CHASQUI_CANARY("list_forgets_a_hello"))
+    gateway_.register_when_greeted(hello.session);
+  return true;
+}
+
 void ShardAsks::session_outcome(Now now, std::uint64_t id, SessionAsk& ask, Outcome& what, Outputs& out) {
   const RequestPtr request = ask.request;
   const std::uint64_t request_id = ask.request_id;
+  const std::uint64_t round = ask.round;
   if (std::holds_alternative<SessionRegistered>(what)) {
-    if (gateway_.register_session(now, request->session, out)) return;
-    // It is gone, or another one stands: the leader must not tell it anything.
-    asks_.erase(id);
-    return sessions_.tell_gone(router_.of_user(request->user).shard, request->session);
+    if (!register_session(now, *request, round, out)) asks_.erase(id);
+    return;
   }
   const WholeId whole{request->session, ask.whole};
   asks_.erase(id);
@@ -338,10 +350,8 @@ void ShardAsks::session_outcome(Now now, std::uint64_t id, SessionAsk& ask, Outc
     gateway_.stays(request->session);  // it asked once more, and is the new one
   }
   // The word that it is registered may have been lost on a link whose queue was full.
-  if (frame->has_hello() && !gateway_.register_session(now, request->session, out)) {
-    return sessions_.tell_gone(router_.of_user(request->user).shard, request->session);
-  }
   if (frame->has_hello()) {
+    if (!register_session(now, *request, round, out)) return;
     const auto again = gateway_.greet(now, request->session, request_id, *frame, out);
     if (again) sessions_.register_again(now, *again, out);
     return;

@@ -87,6 +87,7 @@ class ShardAsks {
     std::shared_ptr<ShardRequest> request;
     std::uint64_t request_id = 0;
     std::uint64_t whole = 0;  // > 0: a part of that one
+    std::uint64_t round = 0;  // of a Hello: Sessions::round() when it left
   };
   using Body = std::variant<SessionAsk, ShardAsk>;
   // A request over several shards.
@@ -103,6 +104,8 @@ class ShardAsks {
   [[nodiscard]] bool is_in_doubt(const ShardRequest& request) const;
   void outcome(Now now, std::uint64_t id, Outcome outcome, Outputs& out);
   void session_outcome(Now now, std::uint64_t id, SessionAsk& ask, Outcome& outcome, Outputs& out);
+  // False: it is gone, or another one stands, and the leader was told so.
+  bool register_session(Now now, const ShardRequest& hello, std::uint64_t round, Outputs& out);
   using WholeId = std::pair<SessionId, std::uint64_t>;
   void part_outcome(Now now, const WholeId& id, Outcome& outcome, Outputs& out);
 

@@ -7,6 +7,7 @@
 #include "core/base/keys.h"
 #include "core/node.h"
 #include "core/testing/town.h"
+#include "proto/peer.pb.h"
 
 namespace chasqui {
 namespace {
@@ -138,6 +139,25 @@ TEST(ClusterOfThree, what_waits_for_a_leader_is_in_doubt_though_its_session_has_
   }
   t.world.run_for(seconds(10));
   EXPECT_EQ(t.head(beto), 0U);
+}
+
+TEST(ClusterOfThree, who_says_hello_while_a_list_of_sessions_is_on_its_way_misses_nothing) {
+  for (std::int64_t later_ms = 0; later_ms <= 3; ++later_ms) {
+    Town t({1});
+    t.world.run_for(seconds(10));
+    const std::size_t leader = t.world.leader_of(ShardId(0));
+    const Client ana = t.world.connect(t.other_than(leader), t.ana);
+    const Client beto = t.world.open(ana.node);
+    t.world.send_frame(beto, testing::hello_of(t.beto, Version(), 1));
+    t.world.run_for(milliseconds(later_ms));
+    peer::PeerFrame again;
+    again.mutable_register_again();
+    t.world.input(ana.node, PeerFrame{NodeId(leader), again.SerializeAsString()});
+    t.world.run_for(milliseconds(50));
+    t.world.send_frame(ana, send(1, t.both));
+    t.world.run_for(milliseconds(200));
+    EXPECT_EQ(t.world.received(beto, Body::kPush).size(), 1U) << later_ms;
+  }
 }
 
 TEST(ClusterOfThree, who_stayed_at_a_node_that_stood_still_goes_on) {

@@ -63,6 +63,7 @@ class Sessions {
   void register_all(Now now, ShardId shard, Outputs& out);  // those of that shard's users, with its leader
   void register_again(Now now, const gateway::Gateway::OfShard& session, Outputs& out);  // one, in the same round
   void renew(Now now, Outputs& out);                                                     // each few seconds
+  [[nodiscard]] std::uint64_t round(ShardId shard) const;  // another one with each register_all() that sends a list
   void tell_gone(ShardId shard, SessionId session);
   void tell_gone();  // all that have gone since
   void take(Now now, NodeId from, const peer::Tells& tells, Outputs& out);

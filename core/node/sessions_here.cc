@@ -108,11 +108,17 @@ void Sessions::renew(Now now, Outputs& out) {
 void Sessions::register_again(Now now, const gateway::Gateway::OfShard& session, Outputs& out) {
   const router::Route route = router_.of_user(session.user);
   if (!route.leader) return;  // all are registered once it is known
+  if (round(route.shard) == 0) return register_all(now, route.shard, out);
   peer::Registration registration;
   registration.set_shard(static_cast<std::uint32_t>(route.shard.value()));
   registration.set_round(told_[route.shard].round);
   put(session, registration);
   leave_list(now, registration, out);
+}
+
+std::uint64_t Sessions::round(ShardId shard) const {
+  const Told* told = told_.find(shard);
+  return told == nullptr ? 0 : told->round;
 }
 
 void Sessions::leave_list(Now now, const peer::Registration& list, Outputs& out) {

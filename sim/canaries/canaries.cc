@@ -399,6 +399,12 @@ constexpr Canary all_canaries[] = {
     {222, "part_wanted_for_ever", "a part of a state is read again while it is being read", {28}, "cluster"},
     {223, "users_never_forgotten", "a gateway keeps an entry for each user who was ever there", {28}, ""},
     {224, "lost_peer_still_reaches", "what a peer said of its links outlives the link to it", {28}, "cluster"},
+    {225,
+     "list_forgets_a_hello",
+     "a list of sessions that crosses a Hello leaves that one untold",
+     {23, 1},
+     "cluster",
+     true},
 };
 }  // namespace
 
