@@ -1,4 +1,5 @@
 // Presence, typing, and what a user hides from themselves, over three nodes: it must not matter who is led where.
+// Over 400 lines because all of them are told in one world.
 #include <gtest/gtest.h>
 
 #include "core/testing/club.h"

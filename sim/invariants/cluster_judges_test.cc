@@ -458,7 +458,7 @@ TEST(I29, where_all_programs_apply_a_level_each_shard_comes_to_it) {
   EXPECT_EQ(found(judge, {LevelFound{0, shard, 2, 3}}), 1U);
 }
 
-TEST(I39, who_has_heard_nobody_for_an_election_answers_no_history) {
+TEST(I39, who_has_heard_nobody_for_a_lease_answers_no_history) {
   const PathChanged one{1, 0, false};
   const PathChanged other{2, 0, false};
   const HistoryAsked asked{0, SessionId(1), 9, {}};

@@ -1,5 +1,5 @@
-// I39. A process that has heard no other for an election timeout answers no history until it does again: another may
-// lead by then (R5). I16 notices such an answer only if it lacks something, which takes an election and a message
+// I39. A process that has heard no other for longer than a lease answers no history until it does again: another may
+// lead soon (R5). I16 notices such an answer only if it lacks something, which takes an election and a message
 // within the moment before the old leader steps down.
 #pragma once
 
@@ -19,7 +19,7 @@ class CutOff : public Invariant {
   // `process_of`: by node, ascending.
   CutOff(const Limits& limits, std::vector<std::uint32_t> process_of)
       : Invariant(39, "who is cut off answers no reads"),
-        election_(static_cast<Time>(limits.election_timeout_ms) * millisecond),
+        lease_(static_cast<Time>(limits.election_timeout_ms) * millisecond * 6 / 10),
         process_of_(std::move(process_of)),
         processes_(process_of_.back() + 1) {}
   void see(Time at, const Fact& fact) override {
@@ -34,7 +34,7 @@ class CutOff : public Invariant {
     } else if (const auto* asked = std::get_if<HistoryAsked>(&fact)) {
       Process& process = processes_[process_of_[asked->node]];
       const bool is_deaf = !process.unheard.empty() && process.unheard.size() + 1 == processes_.size();
-      if (is_deaf && at >= process.since + election_)
+      if (is_deaf && at >= process.since + lease_)
         process.asked.emplace(asked->node, asked->session, asked->request_id);
     } else if (const auto* left = std::get_if<HistoryLeft>(&fact)) {
       const Process& process = processes_[process_of_[left->node]];
@@ -53,7 +53,7 @@ class CutOff : public Invariant {
     Time since = 0;                                                       // the last of them was cut off
     std::set<std::tuple<std::uint32_t, SessionId, std::uint64_t>> asked;  // too late; by node, session and request
   };
-  Time election_;
+  Time lease_;  // half an election timeout, and a little for clocks that drift
   std::vector<std::uint32_t> process_of_;
   std::vector<Process> processes_;
 };

@@ -36,7 +36,7 @@ void Partings::begin(const Item& item) {
   if (conversations.empty()) return;
   const std::uint64_t bits = noise(Concern::Narrow, item.object, item.size);
   auto at = std::next(conversations.begin(), static_cast<std::ptrdiff_t>(below(bits, conversations.size())));
-  const bool rather_a_group = chance_ppm(another(bits, 1), 500'000);
+  const bool rather_a_group = chance_ppm(another(bits, 1), 700'000);
   Parted parted;
   for (std::size_t tries = 0; tries < 2 * conversations.size(); ++tries) {
     const ConversationId& conversation = at->first;

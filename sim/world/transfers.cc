@@ -36,7 +36,7 @@ void Transfers::send(Device& device, const Item& item) {
   const auto& contacts = plan_.contacts[device.person];
   const UserId other = world_.people[contacts[below(bits, contacts.size())]];
   ConversationId conversation =
-      chance_ppm(another(bits, 1), 300'000) ? world_.groups.drawn(device, another(bits, 2)) : ConversationId();
+      chance_ppm(another(bits, 1), 500'000) ? world_.groups.drawn(device, another(bits, 2)) : ConversationId();
   if (conversation == ConversationId() && other) conversation = ConversationId::direct(device.credentials.user, other);
   if (conversation == ConversationId()) return;
   client::Payload payload;
@@ -129,10 +129,8 @@ void Transfers::upload_answered(std::uint64_t token, const absl::Status& status)
 void Transfers::fetch(Device& device, const Item& item) {
   if (!device.has_account || sent_.empty()) return;
   const std::uint64_t bits = noise(Concern::Files, item.object, item.subject);
-  auto drawn = sent_.begin() + static_cast<std::ptrdiff_t>(below(bits, sent_.size()));
-  const auto of_group = std::find_if(drawn, sent_.end(), [](const auto& file) { return file.first.is_group(); });
-  if (of_group != sent_.end() && chance_ppm(another(bits, 4), 500'000)) drawn = of_group;
-  const auto& [conversation, hash] = *drawn;
+  if (chance_ppm(another(bits, 4), 300'000) && fetch_after_leaving(bits)) return;
+  const auto& [conversation, hash] = sent_[below(bits, sent_.size())];
   const Model::Conversation* known = model().conversation(conversation);
   std::vector<Seq> naming;
   for (std::size_t i = 0; known != nullptr && i < known->events.size(); ++i) {
@@ -145,17 +143,42 @@ void Transfers::fetch(Device& device, const Item& item) {
     Device& each = *world_.devices[(device.index + i) % world_.devices.size()];
     if (!each.up() || !each.has_account || !model().has_part(conversation, each.credentials.user)) continue;
     reader = &each;
-    const GroupModel* group = model().group(conversation);
-    if (group == nullptr || !group->is_member(each.credentials.user)) break;  // rather who has left
+    break;
   }
-  VirtualNode& node = *world_.nodes[reader->node];
-  if (!node.up() || !reader->up() || plan_.cluster_of(reader->person) != plan_.cluster_of(device.person)) return;
+  if (plan_.cluster_of(reader->person) != plan_.cluster_of(device.person)) return;
+  download(*reader, {conversation, seq, hash}, chance_ppm(another(bits, 3), 100'000));
+}
+
+// Somebody who is in a group no more fetches a file that was sent there, in their time or not.
+bool Transfers::fetch_after_leaving(std::uint64_t bits) {
+  std::vector<std::pair<const Device*, DownloadCall>> choices;
+  for (const auto& [id, conversation] : model().conversations()) {
+    const GroupModel* group = model().group(id);
+    if (group == nullptr) continue;
+    for (const auto& device : world_.devices) {
+      const UserId user = device->credentials.user;
+      if (!device->has_account || group->is_member(user) || !model().has_part(id, user)) continue;
+      for (std::size_t i = 0; i < conversation.events.size(); ++i) {
+        for (const std::string& hash : conversation.events[i].blobs)
+          choices.push_back({device.get(), {id, Seq(i + 1), hash}});
+      }
+    }
+  }
+  if (choices.empty()) return false;
+  const auto& [reader, file] = choices[below(bits, choices.size())];
+  download(*reader, file, false);
+  return true;
+}
+
+void Transfers::download(const Device& reader, const DownloadCall& file, bool is_forged) {
+  VirtualNode& node = *world_.nodes[reader.node];
+  if (!node.up() || !reader.up()) return;
   const CallId call(++node.last_call);
-  const bool is_forged = chance_ppm(another(bits, 3), 100'000);
-  const DeviceProof proof = is_forged ? forged_link(reader->credentials.user) : proof_of(*reader);
-  fetched_[{node.index, call.value()}] = hash;
-  see(FileAsked{node.index, call, is_forged ? UserId() : reader->credentials.user, conversation, seq, hash});
-  world_.nodes.feed(node, FileCall{call, proof, DownloadCall{conversation, seq, hash}});
+  const DeviceProof proof = is_forged ? forged_link(reader.credentials.user) : proof_of(reader);
+  fetched_[{node.index, call.value()}] = file.hash;
+  see(FileAsked{node.index, call, is_forged ? UserId() : reader.credentials.user, file.conversation, file.seq,
+                file.hash});
+  world_.nodes.feed(node, FileCall{call, proof, file});
 }
 
 void Transfers::answered(const VirtualNode& node, const FileAnswer& answer) {

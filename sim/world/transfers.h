@@ -28,6 +28,8 @@ class Transfers : public Part {
   void node_crashed(const VirtualNode& node);
 
  private:
+  bool fetch_after_leaving(std::uint64_t bits);  // false: there is nobody who could
+  void download(const Device& reader, const DownloadCall& file, bool is_forged);
   void upload_answered(std::uint64_t token, const absl::Status& status);
   // The file of another conversation that a reference stands for; nullptr: it is one of the device's own.
   [[nodiscard]] const std::pair<ConversationId, std::string>* source_of(const client::FileWanted& file) const;
