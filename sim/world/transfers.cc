@@ -81,7 +81,9 @@ void Transfers::upload_ends(std::uint64_t token) {
   Device& device = world_.devices.at(upload.device);
   const std::uint64_t bits = noise(Concern::Files, token, device.index);
   VirtualNode& node = *world_.nodes[device.node];
-  if (device.up() && device.incarnation == upload.incarnation && !healed() && chance_ppm(another(bits, 1), 30'000)) {
+  // Not on a copy or a backup, which cannot know whether the message has gone out in another life.
+  const bool may_give_up = device.up() && device.incarnation == upload.incarnation && !device.doubtful && !healed();
+  if (may_give_up && chance_ppm(another(bits, 1), 30'000)) {
     const client::FileWanted file = upload.file;
     uploads_.erase(it);
     client::Outputs outputs;
