@@ -18,9 +18,8 @@ void check_flow(const Session& session, const Limits& limits) {
                  "a session with too many open requests is not read");
   CHASQUI_ASSERT(session.reading || session.behind || session.unanswered > limits.session_unanswered_max / 2,
                  "a session is read again once half of its requests are answered");
-  CHASQUI_ASSERT(
-      session.behind || session.bytes_out <= limits.push_budget_bytes_max || CHASQUI_CANARY("queue_unbounded"),
-      "a session over its budget is behind");
+  const bool is_within = session.bytes_out <= limits.push_budget_bytes_max || CHASQUI_CANARY("queue_unbounded");
+  CHASQUI_ASSERT(session.behind || is_within, "a session over its budget is behind");
   CHASQUI_ASSERT(session.missed.size() <= Session::missed_max, "a session that misses more is ended");
   CHASQUI_ASSERT(session.recounted.empty() || session.recount_due, "counts that wait have a deadline");
 }
@@ -71,8 +70,8 @@ void Gateway::check_invariants() const {
                    "a session without Hello has a deadline");
     CHASQUI_ASSERT(!session.behind || behind_.contains({session.progress_at, id}), "so has one that does not read");
     const bool is_recounted = session.recount_due && recounts_.contains({*session.recount_due, id});
-    CHASQUI_ASSERT(is_recounted || !session.recount_due || CHASQUI_CANARY("recounted_once"),
-                   "counts are told when due");
+    const bool is_due = session.recount_due && !CHASQUI_CANARY("recounted_once");
+    CHASQUI_ASSERT(is_recounted || !is_due, "counts are told when due");
     registered += is_registered(session) ? 1U : 0U;
     behind += session.behind ? 1U : 0U;
     recounts += is_recounted ? 1U : 0U;

@@ -123,8 +123,8 @@ namespace {
 // Counted at its message. Who does not see all of them is shown the last one that he does (core/shard/gates.h).
 void put_edit(client::Event& target, client::Event& edit) {
   CHASQUI_ASSERT(target.edits() < bounds::edits_per_message_max, "one edit too many was refused");
-  CHASQUI_ASSERT(edit.sender() == target.sender() || CHASQUI_CANARY("admin_edits_others"),
-                 "only its sender edits a message");
+  const bool is_its_sender = edit.sender() == target.sender() || CHASQUI_CANARY("admin_edits_others");
+  CHASQUI_ASSERT(is_its_sender, "only its sender edits a message");
   const std::uint64_t shown = target.edits_withheld() ? target.shown_edit() : target.edited_by();
   const std::uint32_t shown_count = target.edits_withheld() ? target.shown_edits() : target.edits();
   if (edit.withheld() || target.edits_withheld()) {

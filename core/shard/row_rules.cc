@@ -86,8 +86,8 @@ void check(const state::Header& header) {
     CHASQUI_ASSERT(windows <= sender_windows_max, "so many devices keep their window");
     CHASQUI_ASSERT(member.withheld() <= header.messages(), "what is withheld was said");
     CHASQUI_ASSERT(member.read() <= member.delivered(), "a read mark raises delivered");
-    CHASQUI_ASSERT(member.delivered() <= header.head() || CHASQUI_CANARY("ack_unclamped"),
-                   "marks are cut at the head (R8)");
+    const bool is_cut = member.delivered() <= header.head() || CHASQUI_CANARY("ack_unclamped");
+    CHASQUI_ASSERT(is_cut, "marks are cut at the head (R8)");
     const bool may_sink = CHASQUI_CANARY("mark_assigned");
     CHASQUI_ASSERT(member.read_told() <= member.read() || may_sink, "no more is told than was read");
     CHASQUI_ASSERT(member.told_delivered() <= member.delivered() || may_sink,
