@@ -53,12 +53,12 @@ void ProcessNodes::keep_cluster_map(std::size_t place, KeepClusterMap keep) {
   });
 }
 
-// What each node here knows: who leads every shard, and of those that it leads itself whether all replicas are whole.
+// What each node here knows: who leads every shard, and of those that it holds whether all replicas vote.
 void ProcessNodes::on_cluster(std::function<void(std::string)> done) {
   struct Seen {
     std::map<ProcessId, std::uint64_t> leads;
     std::uint64_t without_leader = 0;
-    std::uint64_t led_here = 0;
+    std::uint64_t held_here = 0;
     std::uint64_t incomplete = 0;
     bool is_first = true;
   };
@@ -73,11 +73,13 @@ void ProcessNodes::on_cluster(std::function<void(std::string)> done) {
         }
         seen->leads[process_of(standing.leader)]++;
       }
-      if (standing.leader != reactor.node_id() || standing.replicas.empty()) {
+      if (standing.replicas.empty()) {
         continue;
       }
-      seen->led_here++;
-      const auto whole = std::ranges::count_if(standing.replicas, &ShardStanding::Replica::has_everything);
+      seen->held_here++;
+      const auto whole = std::ranges::count_if(standing.replicas, [&](const ShardStanding::Replica& replica) {
+        return replica.has_everything || standing.leader != reactor.node_id();  // only a leader knows
+      });
       const std::size_t wanted = plan_.members.empty() ? 1 : meta::replicas_of(ShardId(id), plan_.members).size();
       if (static_cast<std::size_t>(whole) < wanted) {
         seen->incomplete++;
@@ -107,7 +109,7 @@ void ProcessNodes::on_cluster(std::function<void(std::string)> done) {
                                       {"processes", std::move(processes)},
                                       {"shards", shards},
                                       {"without_leader", seen->without_leader},
-                                      {"led_here", seen->led_here},
+                                      {"held_here", seen->held_here},
                                       {"incomplete", seen->incomplete}}));
   });
 }

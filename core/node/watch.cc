@@ -36,6 +36,7 @@ ShardStanding Node::Impl::standing(ShardId id) const {
   const Shard* shard = shards_.find(id);
   if (shard == nullptr) return standing;
   for (const ReplicaId replica : shard->replica.voters()) {
+    if (!stores_.stands(replica)) continue;  // lost with its store
     const NodeId node = node_of(replica);
     standing.replicas.push_back({node, node == config_.node || shard->replica.can_transfer(replica)});
   }

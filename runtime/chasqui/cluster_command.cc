@@ -61,10 +61,10 @@ void print_status(const json::object& status) {
                                              .c_str()
                                        : "cannot be reached");
   }
-  std::printf("%llu shards, %llu without a leader; of the %llu that this node leads %llu lack a whole replica\n",
+  std::printf("%llu shards, %llu without a leader; of the %llu that this node holds %llu lack a whole replica\n",
               static_cast<unsigned long long>(number_at(status, "shards")),
               static_cast<unsigned long long>(number_at(status, "without_leader")),
-              static_cast<unsigned long long>(number_at(status, "led_here")),
+              static_cast<unsigned long long>(number_at(status, "held_here")),
               static_cast<unsigned long long>(number_at(status, "incomplete")));
 }
 

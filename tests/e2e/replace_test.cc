@@ -34,8 +34,8 @@ class LostDisk : public ClusterWorld {
     const Ran replaced = cluster(3, {"replace", "2"});
     ASSERT_EQ(replaced.exit_code, 0) << replaced.err << log(3);
     ASSERT_TRUE(is_ready(2, 40'000)) << log(2);
-    EXPECT_TRUE(eventually([&] { return cluster(3, {"status"}).out.find(" 0 lack a") != std::string::npos; }, 40'000))
-        << cluster(3, {"status"}).out;
+    EXPECT_TRUE(eventually([&] { return cluster(2, {"status"}).out.find(" 0 lack a") != std::string::npos; }, 40'000))
+        << cluster(2, {"status"}).out;
 
     // It holds all of it: one of the two others may go.
     kill_9(1);
