@@ -328,7 +328,14 @@ bool ClientImpl::on_search_page(const Request& request, const HistoryPage& page,
   if (page.conversation() != request.conversation.str()) return false;
   const absl::StatusOr<std::vector<Identity::Found>> all = identity_.on_search_page(request.conversation, page);
   if (!all.ok()) return false;
-  for (const Identity::Found& found : *all) accepted(request.conversation, found.ticket, found.seq, found.time, out);
+  for (const Identity::Found& found : *all) {
+    if (found.seq != Seq()) {
+      accepted(request.conversation, found.ticket, found.seq, found.time, out);
+      continue;
+    }
+    const char why[] = "the server has refused it, and taken what you wrote later: send it again if it is still meant";
+    out.happenings.emplace_back(SendRefused{request.conversation, found.ticket, absl::FailedPreconditionError(why)});
+  }
   return true;
 }
 

@@ -406,6 +406,26 @@ TEST_F(ClientTest, a_message_that_a_restored_backup_sends_too_late_is_found_in_t
   EXPECT_EQ(accepted[0].seq, Seq(1));
 }
 
+TEST_F(ClientTest, what_was_refused_does_not_come_from_a_backup_behind_what_was_written_later) {
+  settle();
+  ASSERT_TRUE(ana.send(chat, "refuse me").ok());
+  ASSERT_TRUE(ana.send(chat, "a").ok());
+  ana.sync_journal();
+  const std::vector<std::string> backup = ana.journal;
+  ana.settle();
+  for (int i = 0; i < 70; ++i) ASSERT_TRUE(ana.send(chat, "later").ok());
+  ana.settle();
+  restore_ana(backup);
+  ana.open();
+  ASSERT_TRUE(ana.send(chat, "b").ok());
+  settle_for(40'000);
+  EXPECT_THAT(server.texts(chat), SizeIs(72));
+  ASSERT_THAT(ana.heard<SendRefused>(), SizeIs(1));
+  EXPECT_EQ(ana.heard<SendRefused>()[0].outbox_seq, OutboxSeq(1));
+  // Asked once more, the server would have said InvalidArgument.
+  EXPECT_EQ(ana.heard<SendRefused>()[0].status.code(), absl::StatusCode::kFailedPrecondition);
+}
+
 TEST_F(ClientTest, what_was_announced_before_a_crash_is_announced_again) {
   settle();
   beto.break_connection();

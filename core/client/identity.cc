@@ -180,6 +180,7 @@ absl::StatusOr<std::vector<Identity::Found>> Identity::on_search_page(const Conv
     if (ticket) all.push_back({*ticket, searched_, {event.time_ms()}});
   }
   if (page.events().empty() || searched_.value() >= page.head()) {
+    for (const OutboxSeq ticket : outbox_.drop_overtaken(conversation)) all.push_back({ticket, Seq(), {}});
     outbox_.number_from_1(conversation);
     searching_.reset();
   }

@@ -66,7 +66,7 @@ class Identity {
   // Step 4. What to ask next; the answer's findings are (ticket, place, time).
   struct Found {
     OutboxSeq ticket;
-    Seq seq;
+    Seq seq;  // 0: it was refused (Outbox::drop_overtaken)
     LogTime time;
   };
   [[nodiscard]] std::optional<Fetch> next_search(MonoTime now);

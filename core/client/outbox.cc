@@ -302,6 +302,7 @@ void Outbox::drop(const ConversationId& conversation, Lane& lane, OutboxSeq tick
   record.mutable_answered()->set_ticket(ticket.value());
   record.mutable_answered()->set_seq(seq.value());
   journal_.write(record);
+  if (seq != Seq()) lane.last_stored = std::max(lane.last_stored, ticket);
   set_unfinished(*it, false);
   lane.entries.erase(it);
   --size_;
@@ -324,6 +325,7 @@ void Outbox::on_device_changed() {
 
 void Outbox::on_history_restored() {
   for (auto& [conversation, lane] : lanes_) {
+    lane.last_stored = OutboxSeq();
     for (Entry& entry : lane.entries) entry.after = Seq();
   }
 }
@@ -359,6 +361,16 @@ std::optional<OutboxSeq> Outbox::found(const ConversationId& conversation, const
     return ticket;
   }
   return std::nullopt;
+}
+
+std::vector<OutboxSeq> Outbox::drop_overtaken(const ConversationId& conversation) {
+  std::vector<OutboxSeq> tickets;
+  Lane& lane = lanes_[conversation];
+  while (!lane.entries.empty() && lane.entries.front().ticket < lane.last_stored) {
+    tickets.push_back(lane.entries.front().ticket);
+    drop(conversation, lane, tickets.back(), Seq());
+  }
+  return tickets;
 }
 
 void Outbox::number_from_1(const ConversationId& conversation) {

@@ -136,6 +136,9 @@ class Outbox {
   // An unanswered message is this event of this user's own, at `seq`: it is answered. Its ticket; nullopt: none is. One
   // that names people may have left with others than this journal knows: then all else is the same.
   [[nodiscard]] std::optional<OutboxSeq> found(const ConversationId& conversation, const Event& event, Seq seq);
+  // Once all was searched. What is not in the history, though a later message is, was refused, and the answer is lost:
+  // sent again, it would stand behind that one. Their tickets; they are gone.
+  [[nodiscard]] std::vector<OutboxSeq> drop_overtaken(const ConversationId& conversation);
   void number_from_1(const ConversationId& conversation);
 
   // Journal. A record that contradicts those before gives InvalidArgument.
@@ -171,6 +174,7 @@ class Outbox {
   struct Lane {
     std::deque<Entry> entries;        // unanswered, ascending; those in flight are at the front unless going back
     OutboxSeq last_ticket;            // the highest given; only grows
+    OutboxSeq last_stored;            // the highest ticket that is known to be in the history
     OutboxSeq next_number{1};         // above the number of every entry
     OutboxSeq renumber_from;          // once nothing is in flight; 0: no need
     std::uint64_t in_flight = 0;      // entries that were sent and wait for an answer

@@ -80,6 +80,7 @@ void Outbox::replay(const ConversationId& conversation, const JournalAnswered& r
                                [&](const Entry& entry) { return entry.ticket.value() == record.ticket(); });
   if (it == lane.entries.end()) return;
   if (record.seq() != 0) {
+    lane.last_stored = std::max(lane.last_stored, it->ticket);
     lane.refused_below = 0;
   } else if (it == lane.entries.begin()) {
     ++lane.refused_below;
