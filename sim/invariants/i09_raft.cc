@@ -23,6 +23,13 @@ void Raft::see(Time at, const Fact& fact) {
                           " of shard ", rejection->shard.value(), " and says that its log ends at ",
                           rejection->last.value(), ": it ends at ", rejection->log_last.value());
     });
+  } else if (const auto* lost = std::get_if<ReplicaLost>(&fact); lost != nullptr && lost->on) {
+    // Until it hears who it is now, it answers old questions under its old id. Who counted that would be a second
+    // leader.
+    std::erase_if(votes_, [&](const auto& one) {
+      return node_of(std::get<ReplicaId>(one.first)) == NodeId(lost->node + 1) &&
+             std::get<ShardId>(one.first) == lost->shard;
+    });
   } else if (const auto* vote = std::get_if<VoteLeft>(&fact)) {
     const auto [it, fresh] = votes_.try_emplace({vote->voter, vote->shard, vote->term}, vote->candidate);
     check(fresh || it->second == vote->candidate, at, [&, &first = it->second] {

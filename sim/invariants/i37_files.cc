@@ -12,6 +12,7 @@ void Files::see(Time at, const Fact& fact) {
       held_[moved->node].insert(moved->hash);
     } else {
       held_[moved->node].erase(moved->hash);
+      destroyed_at_[{moved->node, moved->hash}] = at;
     }
   } else if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
     for (const LoggedCommand& command : committed->entry.commands) {
@@ -38,6 +39,8 @@ void Files::stored(Time at, const EntryCommitted& fact, const LoggedBlob& blob) 
   if (!model_.blobs().contains({blob.conversation, blob.hash})) return;  // not taken: of an old level
   const std::uint32_t shard = static_cast<std::uint32_t>(fact.entry.shard.shard.value());
   const auto has_it = [&](std::uint32_t node) {
+    const auto destroyed = destroyed_at_.find({node, blob.hash});
+    if (destroyed != destroyed_at_.end() && destroyed->second + word_counts_for > at) return true;
     const auto held = held_.find(node);
     return held != held_.end() && held->second.contains(blob.hash);
   };

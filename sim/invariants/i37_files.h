@@ -23,6 +23,10 @@ class Files : public Invariant {
   [[nodiscard]] bool needed() const override { return false; }
 
  private:
+  // A leader goes by a replica's word that it has a file. A fault may destroy it before the log says so, as it may
+  // after.
+  static constexpr Time word_counts_for = 60 * second;
+
   void stored(Time at, const EntryCommitted& fact, const LoggedBlob& blob);
   void given(Time at, const FileGiven& fact);
   [[nodiscard]] bool may_have(const FileAsked& asked) const;
@@ -31,6 +35,7 @@ class Files : public Invariant {
   const ClusterShape shape_;
   const ShardCount shards_;
   std::map<std::uint32_t, std::set<std::string>> held_;  // by node
+  std::map<std::pair<std::uint32_t, std::string>, Time> destroyed_at_;
   struct Asked {
     FileAsked fact;
     bool might_have = false;  // then

@@ -124,7 +124,7 @@ void Items::tell(const Item& item, const VirtualNode& node) const {
   if (tracing()) {
     trace(absl::StrCat("fault: ", word(item.kind), " ", item.subject, " for ", item.length / millisecond, " ms"));
   }
-  const bool clock_lags = plan_.is_cluster() && item.kind == ItemKind::FrozenClock && item.length > 8 * second;
+  const bool clock_lags = item.kind == ItemKind::FrozenClock && item.length > 4 * second;
   if (is_of_node(item.kind) || clock_lags) see(OperatorStep{node.index, word(item.kind)});
 }
 

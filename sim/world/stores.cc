@@ -46,6 +46,7 @@ std::string Stores::who_is_out() const {
 }
 
 bool Stores::can_be_replaced() const {
+  if (processes_.size() < 3) return false;  // the others are no majority
   // Of each process: when its program changed last, and to which level.
   std::map<std::uint32_t, std::pair<Time, std::uint64_t>> last;
   for (const Item& item : plan_.items) {
