@@ -1,5 +1,5 @@
-// Who is in the groups of the shards here: one replica at each of a shard's nodes, with the store that the node has now
-// (node_stores.h). A leader brings its group there, one committed change after the other.
+// Who is in the Raft groups of the shards here: one replica at each of a shard's nodes, with the store that the node
+// has now (node_stores.h). A leader brings its Raft group there, one committed change after the other.
 #pragma once
 
 #include "core/io.h"

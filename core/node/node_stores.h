@@ -1,7 +1,7 @@
 // Which store each node of the cluster has, and which replica of its shards it is therefore (core/base/ids.h).
 //
 // A node whose store was lost has forgotten what it promised. It comes back with an empty one, and is another replica
-// from then on: the groups let the old one go, and take the new one in once it has their log (membership.h). The
+// from then on: the Raft groups let the old one go, and take the new one in once it has their log (membership.h). The
 // cluster map says who that concerns. Shard 0 keeps it; nodes tell it to each other, and each keeps the last one beside
 // its store, so that it starts as who it is.
 //

@@ -1,5 +1,5 @@
-// A group's configuration in its three forms: peer.Configuration (ours: in log entries, descriptors and messages), its
-// serialized bytes, and libraft's struct, whose memory is the library's.
+// A Raft group's configuration in its three forms: peer.Configuration (ours: in log entries, descriptors and messages),
+// its serialized bytes, and libraft's struct, whose memory is the library's.
 //
 // Limits: 1 to 16 servers, ids > 0 and distinct, each a voter or a standby, at least one voter. SPARE cannot be said.
 #pragma once
@@ -55,9 +55,9 @@ class EncodedConfiguration {
 [[nodiscard]] absl::Status check_change(const peer::Configuration& before, const peer::Configuration& after,
                                         ReplicaId self);
 
-// The next step from `now` to a group with just these voters. nullopt: it is there, or must wait until a new one keeps
-// up. Who stands at the same node as one that is wanted was replaced by it, since the node's store was lost: it answers
-// nobody any more, and goes first, so that a majority is counted among those who can. All others go last.
+// The next step from `now` to a Raft group with just these voters. nullopt: it is there, or must wait until a new one
+// keeps up. Who stands at the same node as one that is wanted was replaced by it, since the node's store was lost: it
+// answers nobody any more, and goes first, so that a majority is counted among those who can. All others go last.
 [[nodiscard]] std::optional<peer::Configuration> next_configuration(const peer::Configuration& now,
                                                                     const std::vector<ReplicaId>& voters,
                                                                     const std::function<bool(ReplicaId)>& keeps_up);

@@ -1,4 +1,4 @@
-// What a replica's log must look like at start, and how a new group's looks.
+// What a replica's log must look like at start, and how a new Raft group's looks.
 #pragma once
 
 #include <optional>
@@ -13,8 +13,8 @@ namespace chasqui::replica {
 
 [[nodiscard]] bool is_empty(const ReplicaImage& image);  // nothing was ever written
 
-// The log of a new group: term 1, and entry 1 is the CHANGE that makes `voters` its voters. The same bytes at each of
-// them, in whatever order they are named.
+// The log of a new Raft group: term 1, and entry 1 is the CHANGE that makes `voters` its voters. The same bytes at each
+// of them, in whatever order they are named.
 [[nodiscard]] ReplicaImage first_image(ShardId shard, std::vector<ReplicaId> voters);
 
 // The library reads configurations and indices unchecked, and a log that lost its end would elect without it. DataLoss:

@@ -2,7 +2,7 @@
 // are the payloads, for what is committed later and for followers that lag behind.
 //
 // Invariants: (1) no gap; (2) terms do not fall; (3) at or below base() only the base's own term is known; (4) payloads
-// up to released() may be gone (nobody else is in the group), those of CHANGE entries never are.
+// up to released() may be gone (nobody else is in the Raft group), those of CHANGE entries never are.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The events that go into the library, by the rules of consensus.md, and what is known of a group between them.
+// The events that go into the library, by the rules of consensus.md, and what is known of a Raft group between them.
 #include "core/replica/raft_group.h"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ RaftGroup::RaftGroup(const Settings& settings, const Rules& rules) : settings_(s
   const int rv =
       raft_init(&raft_, nullptr, nullptr, settings.self.value(), absl::StrCat(settings.self.value()).c_str());
   CHASQUI_ASSERT(rv == 0, "the library could allocate");
-  raft_.tracer = nullptr;  // the default formats every step into static buffers: groups could not run on two threads
+  raft_.tracer = nullptr;  // the default formats every step into static buffers, which two threads would share
   raft_seed(&raft_, settings.random);
   raft_set_election_timeout(&raft_, settings.election_timeout_ms);
   raft_set_heartbeat_timeout(&raft_, settings.heartbeat_ms);

@@ -8,7 +8,7 @@
 //   2. An entry is handed out as committed once, in order, and only when it is committed and stored here (rule 3).
 //   3. What the library counts as stored is stored: reports never rise above a truncation (rule 2).
 //   4. The library sees (index, term) of entries, and the content of CHANGEs only; payloads are in `tail_`.
-//   5. After start() fails, or a peer's log contradicts what is committed here, the group is stopped for good.
+//   5. After start() fails, or a peer's log contradicts what is committed here, the Raft group is stopped for good.
 //   6. While a snapshot is being installed nothing is handed out, reported or compacted: the library's log is empty,
 //      and the disk's (and `tail_`) is the old one until the write that ends the install is synced.
 #pragma once
@@ -60,7 +60,7 @@ class RaftGroup {
 
   enum class OnDisk : std::uint8_t {
     All,
-    NoEntries,  // a new group: they are written first
+    NoEntries,  // a new Raft group: they are written first
     OldLog,     // a state was ingested, and its descriptor is to take the log's place
   };
   struct Start {
@@ -90,8 +90,8 @@ class RaftGroup {
     return heard_.leader && now.mono - heard_at_ < milliseconds(settings_.election_timeout_ms);
   }
   [[nodiscard]] const Snapshot* installing() const { return installing_ ? &*installing_ : nullptr; }
-  // What this group would find on its disk, all writes synced: to start it anew when an install is given up, for which
-  // the library has no event.
+  // What this Raft group would find on its disk, all writes synced: to start it anew when an install is given up, for
+  // which the library has no event.
   [[nodiscard]] ReplicaImage image() const;
   [[nodiscard]] std::uint64_t writes_given() const { return writes_.given(); }
   [[nodiscard]] bool all_synced() const { return writes_.given() == writes_.synced(); }

@@ -1,5 +1,5 @@
-// The library's clock: whole milliseconds, unsigned, of a group's own beginning. It never goes back (rule 20), since
-// the library subtracts times without a look at their order.
+// The library's clock: whole milliseconds, unsigned, of a Raft group's own beginning. It never goes back (rule 20),
+// since the library subtracts times without a look at their order.
 #pragma once
 
 #include <algorithm>
@@ -17,9 +17,9 @@ class RaftGroupClock {
     const std::int64_t elapsed_ms = std::max<std::int64_t>(now.ms() - begin_ms_, 0);
     now_ = std::max<raft_time>(now_, static_cast<raft_time>(elapsed_ms) + 1 + skipped_ms_);
   }
-  // From here on the clock runs ahead of the owner's by so much more: what is due in that time is due now. For a group
-  // that need not wait (consensus.md, Failover); a forged time that is taken back would be a time that
-  // goes backwards.
+  // From here on the clock runs ahead of the owner's by so much more: what is due in that time is due now. For a Raft
+  // group that need not wait (consensus.md, Failover); a forged time that is taken back would be a time that goes
+  // backwards.
   void skip(raft_time ms) {
     skipped_ms_ += ms;
     now_ += ms;

@@ -76,7 +76,7 @@ void RaftGroup::gone(Now now, ReplicaId peer) {
 }
 
 // The survivors stand one after the other, a heartbeat apart, so that they do not split the votes; who is first differs
-// from shard to shard. The clock keeps its offset for the life of the group: a time that is taken back would go
+// from shard to shard. The clock keeps its offset for the life of the Raft group: a time that is taken back would go
 // backwards, and unsigned differences with it.
 void RaftGroup::stand_soon() {
   if (!gone_.to_stand || !follows_refusing_leader()) return;

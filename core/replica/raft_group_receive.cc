@@ -51,9 +51,9 @@ void RaftGroup::receive(Now now, const peer::RaftMessage& message, Outputs& out)
   if (running()) settle(out);
 }
 
-// Requests come from the group's servers, as far as we know them: one that lags may not have received the change that
-// made the sender one, which is why the cluster map adds to them. A joiner, which has no configuration yet, is named by
-// nobody and hears everybody. Answers come from servers that we asked.
+// Requests come from the Raft group's servers, as far as we know them: one that lags may not have received the change
+// that made the sender one, which is why the cluster map adds to them. A joiner, which has no configuration yet, is
+// named by nobody and hears everybody. Answers come from servers that we asked.
 bool RaftGroup::may_speak(ReplicaId from, bool answers) const {
   for (unsigned i = 0; i < raft_.configuration.n; ++i) {
     if (raft_.configuration.servers[i].id == from.value()) return true;

@@ -22,7 +22,7 @@ RaftGroup::Settings settings_of(const Config& config) {
   settings.election_timeout_ms = static_cast<unsigned>(limits.election_timeout_ms);
   settings.heartbeat_ms = static_cast<unsigned>(limits.heartbeat_ms);
   settings.entry_bytes_max = limits.raft_entry_bytes_max;
-  // Replicas of one group, and groups of one node, draw different timers.
+  // Replicas of one Raft group, and Raft groups of one node, draw different timers.
   Random random(config.seed);
   settings.random = static_cast<unsigned>(random.next_64());
   return settings;
@@ -103,7 +103,7 @@ class Replica::Impl {
     return status;
   }
 
-  // Its log stays, and so does all that it has written: the group begins anew with that.
+  // Its log stays, and so does all that it has written: the Raft group begins anew with that.
   void begin_anew(Now now, RaftIndex applied, std::optional<Ingested> ingested, Outputs& out) {
     enter(out, [&] {
       ReplicaImage image = group_->image();
@@ -116,7 +116,7 @@ class Replica::Impl {
     });
   }
 
-  // There is no event for it: the group begins anew with what its log holds (consensus.md, Catching up).
+  // There is no event for it: the Raft group begins anew with what its log holds (consensus.md, Catching up).
   void give_up_install(Now now, RaftIndex applied, std::optional<Ingested> ingested, Outputs& out) {
     if (!group_->installing() || !group_->all_synced()) return;
     CHASQUI_MARK("install_given_up");
@@ -184,7 +184,7 @@ class Replica::Impl {
   const RaftIndex applied_;
   std::optional<Ingested> ingested_;  // until start()
   std::unique_ptr<RaftGroup> group_;
-  std::uint64_t writes_before_ = 0;  // of groups given up
+  std::uint64_t writes_before_ = 0;  // of Raft groups given up
   std::set<ReplicaId> links_down_;
   std::set<ReplicaId> known_;
 };

@@ -1,4 +1,4 @@
-// One shard's replica: a libraft group, its log tail, and the queue of committed entries. I/O-free.
+// One shard's replica: a Raft group, its log tail, and the queue of committed entries. I/O-free.
 //
 // The adapter `RaftGroup` (raft_group.h) keeps the rules of consensus.md; this class adds what a shard needs around it:
 // bootstrap, the payloads of the log's tail, truncation, compaction, fresh reads. Everything it wants done comes back
@@ -26,7 +26,7 @@ namespace chasqui::replica {
 struct Config {
   ShardId shard;
   ReplicaId self;
-  std::vector<ReplicaId> voters;   // of a group that is new, `self` among them; the same everywhere. Empty: self alone
+  std::vector<ReplicaId> voters;   // of a new Raft group, `self` among them; the same everywhere. Empty: self alone
   const Limits* limits = nullptr;  // outlives the replica
   Seed seed{};                     // for election timers
 };
@@ -56,9 +56,9 @@ struct Outputs {
 
 class Replica {
  public:
-  // `image`: what the log held at start (an empty one: bootstrap a new group of config.voters). `applied`: the index up
-  // to which the store's state is already applied: entries up to it are not handed out again.
-  // `ingested`: what the state says of where it came from, if anything.
+  // `image`: what the log held at start (an empty one: bootstrap a new Raft group of config.voters). `applied`: the
+  // index up to which the store's state is already applied: entries up to it are not handed out again. `ingested`: what
+  // the state says of where it came from, if anything.
   Replica(const Config& config, ReplicaImage image, RaftIndex applied, std::optional<Ingested> ingested = std::nullopt);
   ~Replica();
   Replica(Replica&&) noexcept;
@@ -83,8 +83,8 @@ class Replica {
   [[nodiscard]] bool answers(ReplicaId peer) const;
   [[nodiscard]] bool can_transfer(ReplicaId to) const;  // a voter
 
-  // Brings the group a step nearer to these voters, if this one leads and a step can be taken now: each is committed
-  // before the next. Who is new votes once it has the log, and `may_vote` says so. True: one was proposed.
+  // Brings the Raft group a step nearer to these voters, if this one leads and a step can be taken now: each is
+  // committed before the next. Who is new votes once it has the log, and `may_vote` says so. True: one was proposed.
   bool approach(Now now, const std::vector<ReplicaId>& voters, const std::function<bool(ReplicaId)>& may_vote,
                 Outputs& out);
   // Its node has another store than this replica is named for: it goes on with the same log, as another replica. False:

@@ -1,4 +1,4 @@
-// The log writes of one group that are handed out and not yet known to be synced, and what each will prove
+// The log writes of one Raft group that are handed out and not yet known to be synced, and what each will prove
 // (consensus.md, rule 2).
 //
 // Writes are numbered from 1 in the order given, and synced in that order. An entry counts as stored only when the
