@@ -25,6 +25,10 @@ void Arrived::see(Time at, const Fact& fact) {
         std::vector<Moved>& moves = marks_[{mark->conversation, mark->user}];
         const Moved before = moves.empty() ? Moved() : moves.back();
         if (mark->delivered <= before.delivered && mark->read <= before.read) continue;
+        // What is read in private tells nobody, and so does not make up for a receipt that was lost.
+        const Model::Marks told = model_.marks_told(mark->conversation, mark->user);
+        const bool is_told = told.delivered > before.delivered || told.read > before.read;
+        if (!is_told && !moves.empty() && !mark->conversation.is_group()) continue;
         moves.push_back({at, std::max(before.delivered, mark->delivered), std::max(before.read, mark->read)});
       }
     }
