@@ -35,10 +35,15 @@ struct Child {
   int pipe = -1;
 };
 
+// An hour of nine nodes takes minutes: a second more for each minute of each node.
+unsigned cpu_seconds_max(const Plan& plan) {
+  return seed_cpu_seconds_max + plan.seconds / 60 * plan.nodes;
+}
+
 [[noreturn]] void run_as_child(const Options& options, std::uint64_t seed, int pipe) {
-  limit_cpu(seed_cpu_seconds_max);
   const auto begun = Clock::now();
   const Plan plan = draw_plan(seed, options.overrides);
+  limit_cpu(cpu_seconds_max(plan));
   const Report report = World(plan, options.world_options()).run();
   SeedTold told;
   told.outcome = report.verdict.outcome;
@@ -62,7 +67,7 @@ struct Child {
 }
 
 // Waits for one of the children, and reads what it told.
-std::pair<std::uint64_t, SeedTold> reap(std::map<pid_t, Child>& children) {
+std::pair<std::uint64_t, SeedTold> reap(const Options& options, std::map<pid_t, Child>& children) {
   for (;;) {
     int status = 0;
     const pid_t pid = ::waitpid(-1, &status, 0);
@@ -72,11 +77,13 @@ std::pair<std::uint64_t, SeedTold> reap(std::map<pid_t, Child>& children) {
     children.erase(it);
     SeedTold told;
     if (::read(child.pipe, &told, sizeof told) != static_cast<ssize_t>(sizeof told)) {
+      const Plan plan = draw_plan(child.seed, options.overrides);
       told = SeedTold();
+      told.plan_class = plan.plan_class;
       if (ended_by_cpu_limit(status)) {
         told.outcome = Outcome::Undecided;
         std::snprintf(told.verdict, sizeof told.verdict, "%s", word(told.outcome));
-        std::snprintf(told.what, sizeof told.what, "not over after %u s of CPU", seed_cpu_seconds_max);
+        std::snprintf(told.what, sizeof told.what, "not over after %u s of CPU", cpu_seconds_max(plan));
         ::close(child.pipe);
         return {child.seed, told};
       }
@@ -126,7 +133,7 @@ int run_seeds(const Options& options) {
       continue;
     }
     if (children.empty()) break;
-    const auto [seed, told] = reap(children);
+    const auto [seed, told] = reap(options, children);
     ++done;
     ++verdicts[told.verdict];
     simulated += static_cast<double>(told.simulated) / 1e9;
