@@ -57,12 +57,13 @@ void Leadership::unreachable(Now now, NodeId node) {
   peer_lost_at_ = now.mono;
 }
 
-void Leadership::told(Now now, NodeId from, const peer::Clock& clock) {
+void Leadership::told(Now now, NodeId from, const peer::Clock& clock, Outputs& out) {
   clock_ahead_ms_[from] = clock.wall_ms() - now.wall.ms;
-  unfit_.erase(from);
+  const bool was_unfit = unfit_.erase(from) != 0;
   if (clock.unfit()) unfit_.insert(from);
   reaches_[from] = clock.reaches();
   judge_clock();
+  if (draining_ && was_unfit && !clock.unfit()) balance(now, out);  // the next beat may be too late
 }
 
 // One that replays its log is given no leadership: it could not act on it.
@@ -137,7 +138,7 @@ NodeId Leadership::better_leader(Now now, const Shard& shard) const {
     const auto it = reachable_.find(node);
     return it != reachable_.end() && it->second + reachable_before_transfer <= now.mono && !unfit_.contains(node);
   };
-  // Not one that is taken in anew, and still lacks what the group has.
+  // Not one that is taken in anew, and still lacks what the others have.
   const auto votes = [&](NodeId node) { return shard.replica.is_voter(stores_.replica_of(node)); };
   const auto reaches = [&](NodeId node) {
     const auto it = reaches_.find(node);

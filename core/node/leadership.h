@@ -41,7 +41,7 @@ class Leadership {
   // Other nodes.
   void reachable(Now now, NodeId node) { reachable_[node] = now.mono; }
   void unreachable(Now now, NodeId node);
-  void told(Now now, NodeId from, const peer::Clock& clock);
+  void told(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
   void tell_clock(Now now);
   [[nodiscard]] bool is_reachable(NodeId node) const { return reachable_.contains(node); }
   [[nodiscard]] std::size_t reached() const { return reachable_.size() + 1; }  // nodes, itself too

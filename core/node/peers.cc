@@ -63,7 +63,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
       if (frame.clock().map_version() >= stores_.newest_version()) {
         for (const std::uint64_t lost : frame.clock().lost()) feature_level_.store_is_lost(NodeId(lost));
       }
-      return leadership_.told(now, in.from, frame.clock());
+      return leadership_.told(now, in.from, frame.clock(), out);
     case peer::PeerFrame::kClusterMap: return stores_.told(frame.cluster_map(), out);
     case peer::PeerFrame::kSnapshotPull:
     case peer::PeerFrame::kSnapshotChunk:
