@@ -107,7 +107,7 @@ void StateTransfer::flushed(Now now, const StoreFlushed& in, Outputs& out) {
     replica::Outputs outputs;
     const RaftIndex applied = shard.machine.applied_index();
     const bool past_flush = CHASQUI_CANARY("compact_past_flush");
-    shard.replica.flushed(now, past_flush ? applied : std::min(flushed.applied, applied), log_kept(shard, tails),
+    shard.replica.flushed(now, past_flush ? applied : std::min(flushed.applied, applied), log_kept(now, shard, tails),
                           outputs);
     proposals_.take(shard, outputs, out);
     shards_.touch(shard.id);
@@ -129,11 +129,12 @@ void StateTransfer::bound_tails(Now now, std::uint64_t tails_bytes, Outputs& out
   source_.tick(now, out);
 }
 
-replica::Replica::Keep StateTransfer::log_kept(const Shard& shard, std::uint64_t tails_bytes) const {
+replica::Replica::Keep StateTransfer::log_kept(Now now, const Shard& shard, std::uint64_t tails_bytes) const {
   replica::Replica::Keep keep;
   const std::uint64_t most = limits_.log_tails_bytes_max;
   if (tails_bytes > most) keep.bytes_max = std::min<std::uint64_t>(keep.bytes_max, most / 2 / shards_.count());
   keep.above = source_.holds(shard.id);
+  if (!keep.above && tails_bytes <= most) keep.above = source_.holds_for_served(shard.id, now.mono);
   return keep;
 }
 

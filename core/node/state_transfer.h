@@ -54,7 +54,7 @@ class StateTransfer {
  private:
   [[nodiscard]] std::uint64_t tails_bytes() const;
   void bound_tails(Now now, std::uint64_t tails_bytes, Outputs& out);
-  [[nodiscard]] replica::Replica::Keep log_kept(const Shard& shard, std::uint64_t tails_bytes) const;
+  [[nodiscard]] replica::Replica::Keep log_kept(Now now, const Shard& shard, std::uint64_t tails_bytes) const;
 
   const Limits& limits_;
   const Pressure& pressure_;

@@ -82,6 +82,22 @@ TEST(CatchUp, a_link_that_breaks_again_and_again_ends_it_no_later_than_it_must) 
   EXPECT_EQ(t.rows(3), t.rows(1));
 }
 
+TEST(CatchUp, one_slow_stream_is_enough_though_people_go_on_writing) {
+  Town t{.world = Nodes(3, {1}, one_part_a_second())};
+  const Client phone = t.world.connect(1, t.ana);
+  t.leave_behind(phone);
+  t.world.restart(3);
+  for (int after = 0, i = 0; after < 5 && i < 200; ++i) {
+    t.chat(phone, 2);
+    t.world.run_for(seconds(1));
+    for (const std::size_t node : {1U, 2U}) t.world.flush(node);
+    if (t.taken() > 0) ++after;
+  }
+  EXPECT_EQ(t.accepted(phone), t.sent);
+  EXPECT_EQ(t.taken(), 1U);
+  EXPECT_EQ(t.world.count_notes(3, NoteKind::SnapshotWanted), 1U);
+}
+
 TEST(CatchUp, a_source_that_dies_is_replaced_by_the_next_leader) {
   Limits limits = one_part_a_second();
   limits.stream_idle_ms = 3'000;

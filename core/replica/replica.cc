@@ -152,6 +152,11 @@ class Replica::Impl {
     const bool pays = index.value() - from.value() > 2 * limits_.log_trailing_entries ||
                       tail.bytes_between(from, index) > keep.bytes_max;
     if (!pays && !CHASQUI_MAYBE("compact_early")) return;
+    // With a newer descriptor the library would offer that one to who has just taken the last, and so on for ever.
+    if (keep.above && keep.above < index) {
+      CHASQUI_MARK("log_kept_for_stream");
+      return;
+    }
     CHASQUI_MARK("log_compacted");
     const std::uint64_t kept = trailing(index, keep);
     CHASQUI_ASSERT(kept <= index.value(), "no more is kept than there was");
@@ -162,10 +167,6 @@ class Replica::Impl {
   // their payloads.
   std::uint64_t trailing(RaftIndex index, const Keep& keep) const {
     if (group_->is_only_server()) return 0;
-    if (keep.above && keep.above < index) {
-      CHASQUI_MARK("log_kept_for_stream");
-      return index.value() - keep.above.value();
-    }
     if (CHASQUI_CANARY("no_tail_kept")) return 0;
     const LogTail& tail = group_->tail();
     std::uint64_t count = 0;

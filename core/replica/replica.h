@@ -125,8 +125,8 @@ class Replica {
   // yet.
   void give_up_install(Now now, RaftIndex applied, std::optional<Ingested> ingested, Outputs& out);
 
-  // How much of the log below its descriptor a replica keeps for others: what was asked for by a stream (0: nothing
-  // is), else for who was away shortly.
+  // How much of the log a replica keeps for others: all above the descriptor of a stream (0: there is none), else some
+  // for who was away shortly.
   struct Keep {
     RaftIndex above;
     std::uint64_t bytes_max = 8 * 1024 * 1024;

@@ -38,6 +38,7 @@ void SnapshotSource::pull(Now now, NodeId from, const peer::SnapshotPull& pull, 
   auto found = streams_.find({from, shard});
   if (pull.done()) {
     const bool is_it = found != streams_.end() && found->second.drawn == pull.stream();
+    if (is_it) served_[shard] = {found->second.index, now.mono + (now.mono - found->second.opened_at)};
     if (is_it && !CHASQUI_CANARY("served_keeps_its_place")) close(found, NoteKind::SnapshotServed, out);
     return read_some(now, out);
   }
@@ -53,6 +54,7 @@ void SnapshotSource::pull(Now now, NodeId from, const peer::SnapshotPull& pull, 
   }
   if (found == streams_.end()) {
     if (pull.part() != 0) return refuse(from, pull, peer::SnapshotRefusal::GONE, out);
+    if (streams_.size() >= limits_.streams_out_max) make_room(now, out);
     // A state behind its own descriptor comes forward again by itself.
     if (streams_.size() >= limits_.streams_out_max || applied.value() < pull.index()) {
       return refuse(from, pull, peer::SnapshotRefusal::BUSY, out);
@@ -62,6 +64,7 @@ void SnapshotSource::pull(Now now, NodeId from, const peer::SnapshotPull& pull, 
     stream.local = last_stream;
     stream.drawn = pull.stream();
     stream.index = RaftIndex(pull.index());
+    stream.opened_at = now.mono;
     out.push_back(StreamOpen{stream.local});
     found = streams_.emplace(std::pair(from, shard), std::move(stream)).first;
   }
@@ -72,6 +75,15 @@ void SnapshotSource::pull(Now now, NodeId from, const peer::SnapshotPull& pull, 
   stream.after = pull.after();
   stream.wanted = true;
   read_some(now, out);
+}
+
+// Who has died amid a stream says nothing, and would keep all others waiting until it is idle. Who lives asks again.
+void SnapshotSource::make_room(Now now, chasqui::Outputs& out) {
+  const Duration patience = milliseconds(static_cast<std::int64_t>(2 * limits_.stream_answer_ms));
+  const auto silent = std::ranges::find_if(streams_, [&](const auto& one) {
+    return !one.second.reading && !one.second.wanted && now.mono - one.second.pulled_at >= patience;
+  });
+  if (silent != streams_.end() && !CHASQUI_CANARY("served_keeps_its_place")) close(silent, NoteKind::SnapshotLost, out);
 }
 
 // Whoever has waited longest is next, when the bytes that were sent before have had their time.
@@ -156,6 +168,11 @@ RaftIndex SnapshotSource::holds(ShardId shard) const {
     if (where.second == shard && (!lowest || stream.index < lowest)) lowest = stream.index;
   }
   return lowest;
+}
+
+RaftIndex SnapshotSource::holds_for_served(ShardId shard, MonoTime now) const {
+  const auto served = served_.find(shard);
+  return served != served_.end() && now < served->second.second ? served->second.first : RaftIndex();
 }
 
 void SnapshotSource::lose(ShardId shard, chasqui::Outputs& out) {

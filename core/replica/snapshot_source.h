@@ -30,6 +30,8 @@ class SnapshotSource {
 
   // The lowest index above which the shard's log is wanted by who pulls; 0: by nobody.
   [[nodiscard]] RaftIndex holds(ShardId shard) const;
+  // Likewise by who has all of the state, and takes what was logged meanwhile: for as long again as the stream took.
+  [[nodiscard]] RaftIndex holds_for_served(ShardId shard, MonoTime now) const;
   void lose(ShardId shard, chasqui::Outputs& out);
   [[nodiscard]] bool empty() const { return streams_.empty(); }
   void check_invariants() const;
@@ -44,17 +46,20 @@ class SnapshotSource {
     bool wanted = false;      // a part is asked for, and waits for its turn
     bool reading = false;     // and is being read
     std::uint64_t parts = 0;  // sent so far, repeats included
-    MonoTime pulled_at;       // the last pull; closed stream_idle_ms after it
+    MonoTime opened_at;
+    MonoTime pulled_at;  // the last pull; closed stream_idle_ms after it
   };
   using Streams = absl::btree_map<std::pair<NodeId, ShardId>, Stream>;
 
+  void make_room(Now now, chasqui::Outputs& out);
   void read_some(Now now, chasqui::Outputs& out);
   Streams::iterator close(Streams::iterator stream, NoteKind why, chasqui::Outputs& out);
 
   const Limits& limits_;
   Streams streams_;
-  MonoTime free_at_;       // no read before this, to keep stream_bytes_per_s
-  bool sent_any_ = false;  // free_at_ is set
+  absl::btree_map<ShardId, std::pair<RaftIndex, MonoTime>> served_;  // the last stream's index, held until then
+  MonoTime free_at_;                                                 // no read before this, to keep stream_bytes_per_s
+  bool sent_any_ = false;                                            // free_at_ is set
 };
 
 }  // namespace chasqui::replica
