@@ -330,6 +330,7 @@ struct ReplicaInstalls {  // it takes its state from another replica from now on
   std::uint32_t node = 0;
   ShardId shard;
   bool on = false;
+  std::uint64_t parts = 0;  // of the state, once it is there
 };
 struct ReplicaStopped {  // it found that its state is not that of the others, and serves no more
   std::uint32_t node = 0;
@@ -388,6 +389,9 @@ struct AskRepeated {  // a node asks a leader again for what it has asked before
 struct SessionsRegistered {  // a node tells a shard's leader of all its sessions there
   std::uint32_t node = 0;
   ShardId shard;
+};
+struct TellsLost {  // the plan makes a node think that it has missed what a leader told its sessions
+  std::uint32_t node = 0;
 };
 struct RejectionLeft {  // a replica refuses entries behind `rejected`, and says where its log ends
   std::uint32_t node = 0;
@@ -569,19 +573,18 @@ struct NodeStarted {  // it found its disk in order
   std::string lost;  // what it had acknowledged and is gone, as the world knows; empty: nothing
 };
 
-using Fact =
-    std::variant<DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed,
-                 MarksHeard, ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed,
-                 AnswerLeft, RequestTaken, RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken,
-                 MarksLeft, JournalReplaced, DeviceGone, RequestAsked, AnswerHeard, ConnectionLost, OperatorStep,
-                 HostileJoined, HostileSent, DeviceRevoked, ToldDevice, HistoryAsked, HistoryLeft, ListSeen,
-                 EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued, ConnectTried, TrafficCounted,
-                 IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged, EntryApplied, LeaderSpoke,
-                 VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced, StateRotted,
-                 ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
-                 CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed,
-                 PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
-                 SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown>;
+using Fact = std::variant<
+    DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed, MarksHeard,
+    ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed, AnswerLeft, RequestTaken,
+    RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken, MarksLeft, JournalReplaced, DeviceGone,
+    RequestAsked, AnswerHeard, ConnectionLost, OperatorStep, HostileJoined, HostileSent, DeviceRevoked, ToldDevice,
+    HistoryAsked, HistoryLeft, ListSeen, EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued,
+    ConnectTried, TrafficCounted, IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged,
+    EntryApplied, LeaderSpoke, VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced,
+    StateRotted, ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
+    CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed, PresenceListed,
+    NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound, SessionsRegistered, AskRepeated,
+    ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost>;
 
 // T facts are those of nodes, but for what operators do to them or are told by them.
 template <class Known>

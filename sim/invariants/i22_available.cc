@@ -127,8 +127,11 @@ Time Available::together_since(std::uint32_t a, std::uint32_t b, Time at) const 
   if (a == b) return well_since(a, at);
   const Time since = std::max({well_since(a, at), well_since(b, at), open_since(a, b, at), open_since(b, a, at)});
   // Who was away and has a full disk may need more than the others' logs hold, and has no room for it.
-  const auto lacks_room = [&](const Node& node) { return node.full_until > at && since > node.full_since; };
-  return lacks_room(nodes_[a]) || lacks_room(nodes_[b]) ? never : since;
+  const auto with_room = [&](const Node& node) {
+    if (since <= node.full_since) return since;
+    return node.full_until > at ? never : std::max(since, node.full_until);
+  };
+  return std::max(with_room(nodes_[a]), with_room(nodes_[b]));
 }
 
 Time Available::still_hears(std::uint32_t replica, std::uint32_t leader, Time at) const {

@@ -99,7 +99,9 @@ void Theirs::see(Time at, const Fact& fact) {
 void Theirs::taken(const FrameTaken& fact) {
   const ClientFrame& frame = *fact.frame;
   if (frame.has_typing() && !frame.typing().is_over()) {
-    if (const auto where = ConversationId::parse(frame.typing().conversation())) ++writing_said_[{fact.user, *where}];
+    if (const auto where = ConversationId::parse(frame.typing().conversation())) {
+      writing_said_[{fact.user, *where}].emplace_back(now_, model_.head(*where));
+    }
   }
   if (frame.has_ack() || frame.has_typing() || frame.has_ping()) return;
   Asked asked{frame.body_case(),       {}, {Seq(), model_.erased()}, false, false, Seq(frame.history().after_seq()),
@@ -480,13 +482,23 @@ std::string Theirs::fault_of_writing(const Session& session, const client::Typin
   const auto conversation = ConversationId::parse(typing.conversation());
   if (typing.is_over() || !conversation) return {};
   const Writer writer{UserId(typing.user()), *conversation};
-  return ++writing_told_[{session, writer}] <= writing_said_[writer] ? "" : "they have not said so as often";
+  return ++writing_told_[{session, writer}] <= writing_said_[writer].size() ? "" : "they have not said so as often";
 }
 
 std::string Theirs::fault(const Reader& reader, const client::Typing& typing) const {
   const auto conversation = ConversationId::parse(typing.conversation());
   const UserId of(typing.user());
-  if (!conversation || !is_there(reader, *conversation, reader.user) || !is_there(reader, *conversation, of)) {
+  if (!conversation) return "it names no conversation";
+  // Between nodes it may have been under way since it was said.
+  Reader then = reader;
+  if (const auto said = writing_said_.find({of, *conversation}); cluster_ && said != writing_said_.end()) {
+    const auto first = std::ranges::lower_bound(said->second, std::pair(now_ - known_after_in_cluster, Seq()));
+    if (first != said->second.end()) {
+      then.asked.conversation = *conversation;
+      then.asked.at.head = first->second;
+    }
+  }
+  if (!is_there(then, *conversation, reader.user) || !is_there(then, *conversation, of)) {
     return "not both of them are there";
   }
   return may_see_presence(reader.user, of) ? "" : absl::StrCat("user ", of.value(), " does not let them know");

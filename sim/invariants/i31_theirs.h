@@ -85,7 +85,7 @@ class Theirs : public Invariant {
   std::map<std::pair<ConversationId, UserId>, std::vector<Read>> read_;  // in order
   // How often a user has said that they are writing there, and how often a session was told so.
   using Writer = std::pair<UserId, ConversationId>;
-  std::map<Writer, std::uint64_t> writing_said_;
+  std::map<Writer, std::vector<std::pair<Time, Seq>>> writing_said_;  // when, and the head then
   std::map<std::pair<Session, Writer>, std::uint64_t> writing_told_;
   std::map<UserId, Time> changed_at_;          // when a user changed last whom they let know that they are there
   std::map<UserId, Time> profile_changed_at_;  // likewise, what they show

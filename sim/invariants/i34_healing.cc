@@ -13,7 +13,8 @@ constexpr std::uint64_t leads_at_first = 4;
 constexpr std::uint64_t leads_by_disturbance = 4;
 // After each disturbance the shards go home one by one.
 constexpr Time homecoming = 15 * second;
-constexpr Time install_most = 8 * second;  // of the small states that are here
+constexpr Time install_most = 8 * second;      // of the small states that are here
+constexpr Time part_most = 100 * millisecond;  // more for each: there and back between far nodes
 // Replicas compare their states each ten seconds; a new leader may do so anew.
 constexpr Time checks_within = 10 * second;
 constexpr std::size_t checks_most = 8;
@@ -54,7 +55,7 @@ void Healing::see(Time at, const Fact& fact) {
     has_version_.erase({over->node, over->session});
   }
   if (const auto* registered = std::get_if<SessionsRegistered>(&fact)) registers(at, *registered);
-  if (const auto* path = std::get_if<PathChanged>(&fact); path != nullptr) broken_at_ = at;
+  if (std::holds_alternative<PathChanged>(fact) || std::holds_alternative<TellsLost>(fact)) broken_at_ = at;
   if (const auto* crashed = std::get_if<NodeCrashed>(&fact)) {
     installing_.erase(installing_.lower_bound({crashed->node, ShardId()}),
                       installing_.lower_bound({crashed->node + 1, ShardId()}));
@@ -130,7 +131,7 @@ void Healing::installed(Time at, const ReplicaInstalls& fact) {
   if (began == installing_.end()) return;
   const Time waited = quiet_.calm() - began->second;
   installing_.erase(began);
-  check(waited <= install_most, at, [&] {
+  check(waited <= install_most + static_cast<Time>(fact.parts) * part_most, at, [&] {
     return absl::StrCat("node ", fact.node, " has waited for the state of shard ", fact.shard.value(), " for ",
                         waited / millisecond, " ms in which nothing hindered anybody");
   });

@@ -50,7 +50,9 @@ bool RareBranches::maybe(std::string_view name) {
   if (it == maybes_.end()) it = maybes_.emplace(std::string(name), 0).first;
   const std::uint64_t least = name == "tells_lost" || name == "stream_lost" ? 16 : 2;
   const std::uint64_t one_in = std::max(least, log_uniform(noise(Concern::Maybe, site, 1), 2, 1'000));
-  return below(noise(Concern::Maybe, site, 1 + ++it->second), one_in) == 0;
+  const bool happens = below(noise(Concern::Maybe, site, 1 + ++it->second), one_in) == 0;
+  if (happens && name == "tells_lost") see(TellsLost{stepping_});
+  return happens;
 }
 
 }  // namespace chasqui::sim

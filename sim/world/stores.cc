@@ -52,7 +52,7 @@ bool Stores::can_be_replaced() const {
   for (const Item& item : plan_.items) {
     if (item.kind != ItemKind::Upgrade) continue;
     auto& known = last[plan_.process_of(item.subject % plan_.nodes)];
-    known = std::max(known, {item.at, item.size});
+    if (item.at < Time{plan_.seconds} * second) known = std::max(known, {item.at, item.size});  // else it never comes
   }
   return std::ranges::all_of(last, [](const auto& one) { return one.second.second >= levels::new_stores; });
 }
