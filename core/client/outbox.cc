@@ -15,16 +15,6 @@ namespace {
 // Most that is waited beyond what a server advises: what waits for it is sent soon after it is back.
 constexpr Duration advised_cap = seconds(2);
 
-constexpr std::size_t nonce_field_bytes = 2 + bounds::nonce_bytes;  // a payload begins with it
-
-// The payload without its mentions; empty: it names nobody.
-std::string but_for_mentions(const std::string& payload) {
-  Payload parsed;
-  if (payload.find('@') == std::string::npos || !parsed.ParseFromString(payload)) return {};
-  parsed.clear_mentions();
-  return parsed.SerializeAsString();
-}
-
 }  // namespace
 
 bool is_retryable(Code code) {
@@ -306,75 +296,6 @@ void Outbox::drop(const ConversationId& conversation, Lane& lane, OutboxSeq tick
   set_unfinished(*it, false);
   lane.entries.erase(it);
   --size_;
-}
-
-// ------------------------------------------------------------------------------------------------------- renewal
-
-void Outbox::on_device_changed() {
-  CHASQUI_ASSERT(in_flight_ == 0, "a device changes between sessions");
-  for (auto& [conversation, lane] : lanes_) {
-    lane.next_number = OutboxSeq(1);
-    lane.refused_below = 0;
-    lane.attempts = 0;
-    lane.retry_at = MonoTime{};
-    for (Entry& entry : lane.entries) entry.number = OutboxSeq();
-    if (!lane.entries.empty()) unnumbered_.insert(conversation);
-  }
-  retries_.clear_all();
-}
-
-void Outbox::on_history_restored() {
-  for (auto& [conversation, lane] : lanes_) {
-    lane.last_stored = OutboxSeq();
-    for (Entry& entry : lane.entries) entry.after = Seq();
-  }
-}
-
-std::optional<ConversationId> Outbox::next_unnumbered() const {
-  if (unnumbered_.empty()) return std::nullopt;
-  return *unnumbered_.begin();
-}
-
-Seq Outbox::search_after(const ConversationId& conversation) const {
-  const auto it = lanes_.find(conversation);
-  if (it == lanes_.end() || it->second.entries.empty()) return Seq();
-  Seq after = it->second.entries.front().after;
-  for (const Entry& entry : it->second.entries) after = std::min(after, entry.after);
-  return after;
-}
-
-std::optional<OutboxSeq> Outbox::found(const ConversationId& conversation, const Event& event, Seq seq) {
-  const auto it = lanes_.find(conversation);
-  if (it == lanes_.end()) return std::nullopt;
-  const std::string said = but_for_mentions(event.payload());
-  const std::string_view nonce = std::string_view(event.payload()).substr(0, nonce_field_bytes);
-  const auto is_it = [&](const Entry& entry) {
-    if (view(entry.digest) == event.digest()) return true;
-    // It may have left with files as another life of this device has brought them.
-    if (!entry.files.empty() && nonce.size() == nonce_field_bytes && entry.payload.starts_with(nonce)) return true;
-    return !said.empty() && entry.payload.starts_with(nonce) && but_for_mentions(entry.payload) == said;
-  };
-  for (const Entry& entry : it->second.entries) {
-    if (!is_it(entry)) continue;
-    const OutboxSeq ticket = entry.ticket;
-    drop(conversation, it->second, ticket, seq);
-    return ticket;
-  }
-  return std::nullopt;
-}
-
-std::vector<OutboxSeq> Outbox::drop_overtaken(const ConversationId& conversation) {
-  std::vector<OutboxSeq> tickets;
-  Lane& lane = lanes_[conversation];
-  while (!lane.entries.empty() && lane.entries.front().ticket < lane.last_stored) {
-    tickets.push_back(lane.entries.front().ticket);
-    drop(conversation, lane, tickets.back(), Seq());
-  }
-  return tickets;
-}
-
-void Outbox::number_from_1(const ConversationId& conversation) {
-  renumber(conversation, lanes_[conversation], OutboxSeq(1));
 }
 
 void Outbox::renumber(const ConversationId& conversation, Lane& lane, OutboxSeq from) {

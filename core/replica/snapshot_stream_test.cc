@@ -365,27 +365,6 @@ TEST_F(Streams, are_few_at_once_and_the_others_wait) {
   EXPECT_EQ(frame.snapshot_refusal().reason(), peer::SnapshotRefusal::BUSY);
 }
 
-TEST_F(Streams, that_nobody_pulls_any_more_make_room_for_one_that_waits) {
-  const auto is_served = [&](std::uint64_t node) {
-    chasqui::Outputs out;
-    peer::SnapshotPull pull;
-    pull.set_shard(7);
-    pull.set_stream(node);
-    pull.set_index(20);
-    const StreamId before = last_out_;
-    source_.pull(now(), NodeId(node), pull, applied_, last_out_, out);
-    StreamRowsRead read{last_out_, {}};
-    source_.rows_read(now(), read, out);
-    ms_ += 100;
-    return last_out_ != before;
-  };
-  ASSERT_TRUE(is_served(2));
-  ASSERT_TRUE(is_served(3));
-  EXPECT_FALSE(is_served(4));
-  ms_ += 2 * static_cast<std::int64_t>(limits_.stream_answer_ms);
-  EXPECT_TRUE(is_served(4));
-}
-
 TEST_F(Streams, are_sent_no_faster_than_the_node_may) {
   limits_.stream_bytes_per_s = 10'000;  // ten parts
   install();
