@@ -226,9 +226,9 @@ TEST_F(ThreeVoters, the_log_is_kept_back_for_a_stream_and_else_by_its_bytes) {
   };
   write(40);
   const RaftIndex held(5);
-  EXPECT_EQ(flush({held, 1 << 20}), held.next());  // a stream wants all from 6 on
+  EXPECT_EQ(flush({held, 1 << 20}), RaftIndex());  // a stream wants all from 6 on: nothing is compacted
   write(20);
-  EXPECT_EQ(flush({held, 1 << 20}), held.next());
+  EXPECT_EQ(flush({held, 1 << 20}), RaftIndex());
   write(20);
   const RaftIndex trailing = flush({RaftIndex(), 1 << 20});  // nobody does: the last four
   EXPECT_EQ(trailing.value(), index.value() - 1 - 4 + 1);
