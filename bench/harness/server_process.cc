@@ -17,6 +17,7 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <random>
 #include <sstream>
 #include <string_view>
 #include <thread>
@@ -35,6 +36,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr auto ready_max = std::chrono::seconds(30);
 constexpr auto poll_every = std::chrono::milliseconds(10);
+// Below those that Linux gives to connections and to whoever asks for port 0.
+constexpr std::uint16_t port_min = 20'000;
+constexpr std::uint16_t port_max = 32'767;
 
 std::string read_text(const std::string& path) {
   std::ifstream file(path);
@@ -43,12 +47,27 @@ std::string read_text(const std::string& path) {
   return text.str();
 }
 
+sockaddr_in loopback(std::uint16_t port) {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  return address;
+}
+
 class Socket {
  public:
-  explicit Socket(int family) : fd_(::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0)) {}
-  ~Socket() { ::close(fd_); }
+  explicit Socket(int family, int type = SOCK_STREAM) : fd_(::socket(family, type | SOCK_CLOEXEC, 0)) {}
+  ~Socket() {
+    if (fd_ >= 0) ::close(fd_);
+  }
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
+  void keep_open() { fd_ = -1; }  // until the process ends
+  [[nodiscard]] bool bind(std::uint16_t port) const {
+    const sockaddr_in address = loopback(port);
+    return ::bind(fd_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  }
   [[nodiscard]] bool connect(const sockaddr* address, socklen_t size) const {
     return ::connect(fd_, address, size) == 0;
   }
@@ -68,10 +87,7 @@ class Socket {
 
 bool says_ready(std::uint16_t port) {
   const Socket socket(AF_INET);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  const sockaddr_in address = loopback(port);
   if (!socket.connect(reinterpret_cast<const sockaddr*>(&address), sizeof address)) return false;
   if (!socket.send("GET /readyz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")) return false;
   return socket.receive().starts_with("HTTP/1.1 200");
@@ -80,17 +96,16 @@ bool says_ready(std::uint16_t port) {
 }  // namespace
 
 std::uint16_t free_port() {
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  void* raw = &address;
-  socklen_t size = sizeof address;
-  const bool bound =
-      ::bind(fd, static_cast<sockaddr*>(raw), size) == 0 && ::getsockname(fd, static_cast<sockaddr*>(raw), &size) == 0;
-  ::close(fd);
-  CHASQUI_ASSERT(bound, "loopback has a free port");
-  return ntohs(address.sin_port);
+  std::random_device random;
+  std::uniform_int_distribution<std::uint16_t> ports(port_min, port_max);
+  for (int attempts = 0;; ++attempts) {
+    CHASQUI_ASSERT(attempts < 1'000, "loopback has a free port");
+    const std::uint16_t port = ports(random);
+    Socket claim(AF_INET, SOCK_DGRAM);
+    if (!claim.bind(port) || !Socket(AF_INET).bind(port)) continue;
+    claim.keep_open();
+    return port;
+  }
 }
 
 std::string program_folder() {
@@ -129,7 +144,8 @@ absl::Status ServerProcess::spawn() {
   std::error_code ignored;
   std::filesystem::create_directories(data_dir_, ignored);
   std::filesystem::remove(data_dir_ + "/listen", ignored);
-  const std::string listen = absl::StrCat("127.0.0.1:", endpoint_.port.empty() ? "0" : endpoint_.port);
+  if (config_.empty() && endpoint_.port.empty()) endpoint_.port = absl::StrCat(free_port());
+  const std::string listen = absl::StrCat("127.0.0.1:", endpoint_.port);
   const std::string config_path = data_dir_ + "/../chasquid.toml";
   if (!config_.empty()) std::ofstream(config_path) << config_;
   // The address of one that has a configuration is its own.

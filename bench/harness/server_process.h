@@ -21,7 +21,8 @@ namespace chasqui::bench {
 // The folder of this very program: where its neighbours are.
 [[nodiscard]] std::string program_folder();
 
-// Of loopback, one that nobody had a moment ago: for addresses that must be known before their processes are there.
+// A TCP port of loopback, for a server that is not there yet or is started again. The system gives it to nobody, and
+// other tests leave it alone: this process holds the UDP port of the same number until it ends.
 [[nodiscard]] std::uint16_t free_port();
 
 // A folder that goes away with all that is in it.

@@ -1,5 +1,7 @@
 // Starting and ending programs in tests.
 import assert from 'node:assert/strict';
+import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,12 +14,22 @@ export async function until(what, condition) {
   assert.fail(`not within 20 s: ${what}`);
 }
 
+// A TCP port of loopback that stays ours until this process ends: see free_port in bench/harness/server_process.h.
 export async function freePort() {
-  const socket = createServer().listen(0, '127.0.0.1');
-  await once(socket, 'listening');
-  const { port } = socket.address();
-  socket.close();
-  return port;
+  for (let attempts = 0; attempts < 1000; attempts++) {
+    const port = randomInt(20_000, 32_768);
+    const claim = createSocket('udp4').unref();
+    try {
+      await once(claim.bind(port, '127.0.0.1'), 'listening');
+      const probe = createServer().listen(port, '127.0.0.1');
+      await once(probe, 'listening');
+      await once(probe.close(), 'close');
+      return port;
+    } catch {
+      claim.close();
+    }
+  }
+  throw new Error('loopback has no free port');
 }
 
 export async function end(child, signal) {

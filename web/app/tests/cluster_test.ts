@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -12,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Account } from '@chasqui/client';
 import type { Browser } from 'playwright-core';
 
+import { freePort } from '../../sdk/tests/free_port.js';
 import { password } from '../../sdk/tests/server.js';
 import { laptop, openBrowser, Visitor } from './people.js';
 
@@ -20,19 +20,6 @@ const folder = mkdtempSync(join(tmpdir(), 'chasqui-cluster-'));
 const nodes: ChildProcess[] = [];
 let addresses: string[] = [];
 let browser: Browser;
-
-async function freePorts(count: number): Promise<number[]> {
-  const holders = await Promise.all(
-    Array.from({ length: count }, async () => {
-      const holder = createServer().listen(0, '127.0.0.1');
-      await once(holder, 'listening');
-      return holder;
-    }),
-  );
-  const ports = holders.map((holder) => (holder.address() as AddressInfo).port);
-  for (const holder of holders) holder.close();
-  return ports;
-}
 
 function start(node: number, ports: number[]): ChildProcess {
   const peers = [1, 2, 3].map((peer) => `{node = ${String(peer)}, address = "127.0.0.1:${String(ports[peer + 2])}"}`);
@@ -58,7 +45,7 @@ peers = [${peers.join(', ')}]
 }
 
 before(async () => {
-  const ports = await freePorts(6);
+  const ports = await Promise.all(Array.from({ length: 6 }, freePort));
   addresses = ports.slice(0, 3).map((port) => `http://127.0.0.1:${String(port)}`);
   for (const node of [1, 2, 3]) nodes.push(start(node, ports));
   for (const address of addresses) {

@@ -8,6 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Account } from '@chasqui/client';
 
+import { freePort } from './free_port.js';
+
 const programs = process.env['CHASQUI_BIN_DIR'] ?? '';
 if (!programs) throw new Error('CHASQUI_BIN_DIR names the folder of chasquid and chasqui: run web/sdk/check');
 export const password = 'a long password';
@@ -33,7 +35,7 @@ export class Server {
   async start(origins: string[] = []): Promise<void> {
     const listen = join(this.folder, 'data', 'listen');
     rmSync(listen, { force: true });
-    const address = this.url === '' ? '127.0.0.1:0' : new URL(this.url).host;
+    const address = this.url === '' ? `127.0.0.1:${String(await freePort())}` : new URL(this.url).host;
     const config = join(this.folder, 'chasquid.toml');
     writeFileSync(config, `[http]\norigins = ${JSON.stringify(origins)}\n`);
     const options = [
