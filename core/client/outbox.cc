@@ -291,11 +291,23 @@ void Outbox::drop(const ConversationId& conversation, Lane& lane, OutboxSeq tick
   record.mutable_answered()->set_conversation(conversation.str());
   record.mutable_answered()->set_ticket(ticket.value());
   record.mutable_answered()->set_seq(seq.value());
-  journal_.write(record);
+  hold_beyond_window(conversation, lane, it->number, journal_.write(record));
   if (seq != Seq()) lane.last_stored = std::max(lane.last_stored, ticket);
   set_unfinished(*it, false);
   lane.entries.erase(it);
   --size_;
+}
+
+// Until its answer is on disk, a crash sends `answered` again. The message that would make the server forget that
+// number waits so long.
+void Outbox::hold_beyond_window(const ConversationId& conversation, Lane& lane, OutboxSeq answered,
+                                std::uint64_t record) {
+  const OutboxSeq beyond(answered.value() + CHASQUI_FEW(bounds::client_unanswered_max));
+  if (answered == OutboxSeq() || lane.next_number <= beyond) return;
+  const auto held = std::ranges::find_if(lane.entries, [&](const Entry& entry) { return entry.number >= beyond; });
+  if (held == lane.entries.end()) return;
+  held->record = record;
+  unsafe_.emplace_back(record, conversation);
 }
 
 void Outbox::renumber(const ConversationId& conversation, Lane& lane, OutboxSeq from) {

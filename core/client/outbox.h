@@ -2,7 +2,8 @@
 //
 // Invariants: (1) a message leaves only on `accepted`, on a final refusal, or when it is found in the history; (2) it
 // is resent under the same number for ever, in order within a conversation; (3) message and number are in the device's
-// journal before the first byte is sent; (4) at most 64 numbers of a conversation are unanswered.
+// journal before the first byte is sent; (4) at most 64 numbers of a conversation have left without an answer
+// in the journal.
 //
 // A message has two numbers. The ticket is what the application knows: 1, 2, 3, ... per conversation over the journal's
 // life. The number (outbox_seq on the wire) is the same, until the device is renewed or the server says that a refused
@@ -196,6 +197,7 @@ class Outbox {
   std::uint64_t record_sent(const ConversationId& conversation, const Entry& entry);
   static void describe(const ConversationId& conversation, const Entry& entry, JournalSent& sent);
   void drop(const ConversationId& conversation, Lane& lane, OutboxSeq ticket, Seq seq);
+  void hold_beyond_window(const ConversationId& conversation, Lane& lane, OutboxSeq answered, std::uint64_t record);
   void back_off(const ConversationId& conversation, Lane& lane, const Error& error, MonoTime now);
   SendVerdict out_of_range(const ConversationId& conversation, Lane& lane, const Entry& entry, const Error& error,
                            MonoTime now);

@@ -108,6 +108,7 @@ void Outbox::replay(const ConversationId& conversation, const JournalOutbox& rec
   lane.last_ticket = std::max(lane.last_ticket, OutboxSeq(record.last_ticket()));
   if (record.next_outbox_seq() != 0) lane.next_number = OutboxSeq(record.next_outbox_seq());
   lane.refused_below = record.refused_below();
+  lane.last_stored = std::max(lane.last_stored, OutboxSeq(record.last_stored()));
 }
 
 void Outbox::compact(std::vector<JournalRecord>& out) const {
@@ -120,6 +121,9 @@ void Outbox::compact(std::vector<JournalRecord>& out) const {
     numbers.set_last_ticket(lane.last_ticket.value());
     numbers.set_next_outbox_seq(lane.next_number.value());
     numbers.set_refused_below(lane.refused_below);
+    if (!lane.entries.empty() && lane.entries.front().ticket < lane.last_stored) {
+      numbers.set_last_stored(lane.last_stored.value());
+    }
   }
 }
 

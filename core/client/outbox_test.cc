@@ -60,6 +60,34 @@ TEST_F(OutboxTest, nothing_leaves_before_its_record_is_synced) {
   EXPECT_TRUE(leaving().empty());
 }
 
+TEST_F(OutboxTest, the_window_moves_on_when_an_answer_is_synced) {
+  prove();
+  for (int i = 0; i < 70; ++i) send("a");
+  sync();
+  ASSERT_THAT(leaving(), ::testing::SizeIs(64));
+  outbox.on_accepted(chat, OutboxSeq(2), Seq(2), false);
+  EXPECT_TRUE(leaving().empty()) << "after a crash 2 is sent again, and the server must still know it";
+  sync();
+  EXPECT_EQ(leaving(), (std::vector<std::uint64_t>{66}));
+}
+
+TEST_F(OutboxTest, a_compacted_journal_knows_what_was_overtaken) {
+  const OutboxSeq refused = send("a");
+  send("b");
+  outbox.on_device_changed();
+  Event stored;
+  stored.set_digest(std::string(view(blake2b_256("b"))));
+  ASSERT_TRUE(outbox.found(chat, stored, Seq(1)).has_value());
+  std::vector<JournalRecord> records;
+  outbox.compact(records);
+  ASSERT_THAT(records, ::testing::SizeIs(2));
+
+  Outbox restarted{journal, random, milliseconds(500), seconds(30)};
+  ASSERT_TRUE(restarted.replay(chat, records[0].sent()).ok());
+  restarted.replay(chat, records[1].outbox());
+  EXPECT_EQ(restarted.drop_overtaken(chat), std::vector{refused});
+}
+
 TEST_F(OutboxTest, the_first_message_of_a_connection_goes_alone) {
   send("a");
   send("b");
@@ -120,9 +148,11 @@ TEST_F(OutboxTest, at_most_64_are_unanswered) {
   sync();
   EXPECT_EQ(leaving().size(), 64U);
   outbox.on_accepted(chat, OutboxSeq(3), Seq(3), false);
+  sync();
   // The lowest is still open: its answer must stay in the window.
   EXPECT_TRUE(leaving().empty());
   outbox.on_accepted(chat, OutboxSeq(2), Seq(2), false);
+  sync();
   EXPECT_EQ(leaving(), (std::vector<std::uint64_t>{66, 67}));
 }
 
