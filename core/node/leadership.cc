@@ -68,7 +68,7 @@ void Leadership::told(Now now, NodeId from, const peer::Clock& clock, Outputs& o
 
 // One that replays its log is given no leadership: it could not act on it.
 void Leadership::tell_clock(Now now) {
-  const bool is_unfit_now = is_unfit() || !replay_.is_over_where_led(now, watched_since_);
+  const bool is_unfit_now = is_unfit() || !replay_.is_over_where_led(now, watched_since_, shards_);
   for (const auto& [node, since] : reachable_) {
     peer::Clock& clock = *peers_.to(node).others.emplace_back().mutable_clock();
     clock.set_wall_ms(now.wall.ms);

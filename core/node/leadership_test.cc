@@ -89,6 +89,25 @@ TEST(ClusterOfThree, a_node_that_is_told_to_stop_hands_its_shards_over) {
   EXPECT_TRUE(t.world.received(ana, Body::kError).empty());
 }
 
+TEST(ClusterOfThree, a_node_leads_again_though_one_shard_lost_its_leader_before_it_had_caught_up) {
+  for (std::int64_t heard_ms = 30; heard_ms <= 150; heard_ms += 40) {
+    Town t;
+    t.world.run_for(seconds(5));
+    const std::size_t leader = t.world.leader_of(t.of_both);
+    const std::size_t behind = t.other_than(leader);
+    const Client ana = t.world.connect(leader, t.ana);
+    t.world.kill(behind);
+    t.world.send_frame(ana, send(1, t.both));
+    t.world.run_for(seconds(3));
+    t.world.link_time = milliseconds(20);
+    t.world.restart(behind);
+    t.world.run_for(milliseconds(heard_ms));
+    t.world.mute(t.of_both, true);
+    t.world.run_for(seconds(15));
+    EXPECT_GE(t.world.shards_led(behind), 1U) << "after " << heard_ms << " ms with a leader";
+  }
+}
+
 TEST(ClusterOfThree, a_disk_that_stands_still_costs_its_shards_two_seconds_and_gets_them_back_when_it_is_well) {
   Town t;
   t.world.run_for(seconds(20));

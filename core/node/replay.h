@@ -31,10 +31,12 @@ class Replay {
   }
 
   [[nodiscard]] bool is_over() const { return replaying_.empty(); }
-  // Apart from shards that have had no leader for long: nobody can say what is committed of them.
-  [[nodiscard]] bool is_over_where_led(Now now, MonoTime watched_since) const {
+  // Apart from shards without a leader, once they have had time to find one: nobody can say what is committed of them,
+  // or send what is missing.
+  [[nodiscard]] bool is_over_where_led(Now now, MonoTime watched_since, const Shards& shards) const {
     return std::ranges::none_of(replaying_, [&](const auto& shard) {
-      return shard.second.committed || now.mono < watched_since + leaderless_most;
+      const bool is_led = shard.second.committed && shards.at(shard.first).replica.leader() != ReplicaId();
+      return is_led || now.mono < watched_since + leaderless_most;
     });
   }
   void check_invariants(const Shards& shards) const {
