@@ -44,7 +44,7 @@ Report run_with(const Canary& canary, std::uint64_t seed, const PlanOverrides& o
 
 // Memory that nobody has written differs between the two runs.
 [[noreturn]] void be_child(const Canary& canary, std::uint64_t seed, const PlanOverrides& overrides) {
-  limit_cpu(seed_cpu_seconds_max);
+  limit_cpu(cpu_seconds_max(draw_plan(seed, overrides)));
   const bool twice = std::find(canary.trips.begin(), canary.trips.end(), determinism) != canary.trips.end();
   if (twice) ::mallopt(M_PERTURB, 0x55);
   const Report report = run_with(canary, seed, overrides);

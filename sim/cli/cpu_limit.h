@@ -6,10 +6,17 @@
 
 #include <csignal>
 
+#include "sim/plan/plan.h"
+
 namespace chasqui::sim {
 
 // Of one seed. A step that never ends can be seen from outside only.
 constexpr unsigned seed_cpu_seconds_max = 120;
+
+// An hour of nine nodes takes minutes: a second more for each minute of each node.
+inline unsigned cpu_seconds_max(const Plan& plan) {
+  return seed_cpu_seconds_max + plan.seconds / 60 * plan.nodes;
+}
 
 // From now on, of this process.
 inline void limit_cpu(unsigned seconds) {

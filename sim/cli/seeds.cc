@@ -35,11 +35,6 @@ struct Child {
   int pipe = -1;
 };
 
-// An hour of nine nodes takes minutes: a second more for each minute of each node.
-unsigned cpu_seconds_max(const Plan& plan) {
-  return seed_cpu_seconds_max + plan.seconds / 60 * plan.nodes;
-}
-
 [[noreturn]] void run_as_child(const Options& options, std::uint64_t seed, int pipe) {
   const auto begun = Clock::now();
   const Plan plan = draw_plan(seed, options.overrides);
