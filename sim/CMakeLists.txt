@@ -77,7 +77,7 @@ if(wanted)
   # Each known answer of a node comes about: a judge shows nothing of one that is never asked for.
   add_test(NAME sim.answers COMMAND chasqui-sim answers --seeds 1..80 -j 2)
   set_tests_properties(sim.regressions PROPERTIES LABELS "release;sim" TIMEOUT 120)
-  set_tests_properties(sim.answers PROPERTIES LABELS "release;sim" TIMEOUT 300)
+  set_tests_properties(sim.answers PROPERTIES LABELS "release;sim" TIMEOUT 300 PROCESSORS 2)
 endif()
 
 # Pairs of runs that must have equal hashes (simulator.md, Determinism); the others are in `./dev nightly`.

@@ -1,20 +1,3 @@
-# What chasquid serves to browsers: `build app` makes one C++ file of it.
-if(NOT TARGET runtime)
-  return()
-endif()
-set(web_files app/none.cc)
-if(CHASQUI_WEB)
-  set(web_files ${CMAKE_BINARY_DIR}/web/web_files.cc)
-  file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS app/*.html app/*.js app/*.svg app/*.webmanifest app/src/* sdk/src/*.ts
-    core/*.cc core/*.h core/wasm/* ../core/base/*.cc ../core/base/*.h ../core/client/*.cc ../core/client/*.h)
-  list(FILTER web_sources EXCLUDE REGEX "/gen/|_test[.]cc$")
-  add_custom_command(OUTPUT ${web_files} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/build app ${web_files}
-    DEPENDS ${web_sources} build package-lock.json ../proto/client.proto core/web.proto VERBATIM
-    COMMENT "the client for browsers")
-endif()
-add_library(web_files STATIC ${web_files})
-target_link_libraries(web_files PRIVATE chasqui_options)
-
 # The client core in WebAssembly and @chasqui/client. `build` makes both, apart from this build; here are their tests, as
 # users have them: against the server that is delivered.
 chasqui_wanted(wanted release)

@@ -145,7 +145,7 @@ class Connection final : public WebSocket, public std::enable_shared_from_this<C
   Endpoint endpoint_;
   WebSocketListener* listener_;  // nullptr: nobody listens any more
   std::shared_ptr<Opening> opening_;
-  std::optional<websocket::stream<Stream>> socket_;
+  std::optional<websocket::stream<Stream, false>> socket_;  // false: without the code for deflate
   websocket::response_type upgrade_answer_;
   beast::flat_buffer buffer_;
   std::deque<std::string> waiting_;
