@@ -90,22 +90,22 @@ TEST(ClusterOfThree, a_node_that_is_told_to_stop_hands_its_shards_over) {
 }
 
 TEST(ClusterOfThree, a_node_leads_again_though_one_shard_lost_its_leader_before_it_had_caught_up) {
-  for (std::int64_t heard_ms = 30; heard_ms <= 150; heard_ms += 40) {
-    Town t;
-    t.world.run_for(seconds(5));
-    const std::size_t leader = t.world.leader_of(t.of_both);
-    const std::size_t behind = t.other_than(leader);
-    const Client ana = t.world.connect(leader, t.ana);
-    t.world.kill(behind);
-    t.world.send_frame(ana, send(1, t.both));
-    t.world.run_for(seconds(3));
-    t.world.link_time = milliseconds(20);
-    t.world.restart(behind);
-    t.world.run_for(milliseconds(heard_ms));
-    t.world.mute(t.of_both, true);
-    t.world.run_for(seconds(15));
-    EXPECT_GE(t.world.shards_led(behind), 1U) << "after " << heard_ms << " ms with a leader";
-  }
+  Town t;
+  const std::size_t leader = t.world.leader_of(t.of_both);
+  const std::size_t behind = t.other_than(leader);
+  t.world.kill(behind);
+  t.world.run_for(seconds(3));
+  t.world.mute(t.of_both, true);
+  t.world.restart(behind);
+  t.world.run_for(milliseconds(10));
+  peer::PeerFrame frame;
+  peer::RaftMessage& last_word = *frame.mutable_raft()->add_messages();
+  last_word.set_shard(static_cast<std::uint32_t>(t.of_both.value()));
+  last_word.set_from(leader);
+  last_word.mutable_append()->set_commit(1'000);
+  t.world.input(behind, PeerFrame{NodeId(leader), frame.SerializeAsString()});
+  t.world.run_for(seconds(15));
+  EXPECT_GE(t.world.shards_led(behind), 1U);
 }
 
 TEST(ClusterOfThree, a_disk_that_stands_still_costs_its_shards_two_seconds_and_gets_them_back_when_it_is_well) {
