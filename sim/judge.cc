@@ -108,7 +108,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   if (cluster) invariants_.push_back(std::make_unique<Levels>());
   invariants_.push_back(std::make_unique<Theirs>(model_, cluster));
   invariants_.push_back(std::make_unique<Arrived>(model_));
-  invariants_.push_back(std::make_unique<StopsEnd>(cluster));
+  invariants_.push_back(std::make_unique<StopsEnd>(cluster || shape.rare_branches));
   invariants_.push_back(std::make_unique<Healing>(limits, shape));
   invariants_.push_back(std::make_unique<RowsRight>(model_));
   invariants_.push_back(std::make_unique<AddedWillingly>(model_));

@@ -1,6 +1,7 @@
 // I32, I33, I34 and I38 on histories made by hand, that they must accept, and refuse.
 #include <gtest/gtest.h>
 
+#include "core/base/digest.h"
 #include "proto/state.pb.h"
 #include "sim/judge.h"
 
@@ -71,6 +72,34 @@ TEST(Arrived, presence_is_seen_both_ways) {
   EXPECT_EQ(found(32, {send(ana)}, shown(true, true)), 0U);
   EXPECT_GT(found(32, {send(ana)}, shown(true, false)), 0U);
   EXPECT_GT(found(32, {send(ana)}, shown(false, true)), 0U);
+}
+
+TEST(AddedWillingly, who_has_blocked_an_admin_is_not_added_by_them_but_may_ask_to_join) {
+  const std::string secret(16, 's');
+  client::GroupChange create, link, join, admit, add;
+  create.mutable_create();
+  link.mutable_create_link()->set_secret_hash(std::string(view(blake2b_256(secret))));
+  link.mutable_create_link()->set_asks_approval(true);
+  join.mutable_join()->set_secret(secret);
+  admit.mutable_answer()->set_user(beto.value());
+  admit.mutable_answer()->set_admit(true);
+  add.mutable_add()->add_users(beto.value());
+  const auto after = [](const std::vector<client::GroupChange>& changes) {
+    History history;
+    OutboxSeq last_of_ana;
+    for (const client::GroupChange& change : changes) {
+      LoggedSend sent = send(change.has_join() ? beto : ana);
+      sent.conversation = ConversationId::group(ana, 1);
+      if (sent.sender == ana) sent.number = last_of_ana = last_of_ana.next();
+      sent.digest = change.SerializeAsString();
+      sent.change = change;
+      const LoggedEntry entry{{0, ShardId(1)}, RaftIndex(history.size() + 2), {1}, {sent}};
+      history.emplace_back(60 * second, EntryCommitted{0, entry, 1});
+    }
+    return found(36, {LoggedGate{beto, ana, state::BLOCKED}}, history);
+  };
+  EXPECT_GT(after({create, add}), 0U);
+  EXPECT_EQ(after({create, link, join, admit, add}), 0U);
 }
 
 TEST(StopsEnd, a_node_that_stops_has_nobody_left_and_leads_nothing_unless_it_was_hindered) {
@@ -168,6 +197,17 @@ TEST(Healing, a_replica_gets_the_state_that_it_lacks_in_time) {
   EXPECT_EQ(takes(10 * second, Settled{}), 0U);
   EXPECT_GT(takes(30 * second, Settled{}), 0U);
   EXPECT_EQ(takes(30 * second, NodeHindered{1, 28 * second}), 0U);
+}
+
+TEST(Healing, a_state_of_many_parts_may_take_longer) {
+  const auto takes_30_s = [](std::uint64_t parts) {
+    return found(34, {},
+                 {{0, StateRotted{0, ShardId(1)}},
+                  {second, ReplicaInstalls{0, ShardId(1), true}},
+                  {31 * second, ReplicaInstalls{0, ShardId(1), false, parts}}});
+  };
+  EXPECT_GT(takes_30_s(100), 0U);
+  EXPECT_EQ(takes_30_s(300), 0U);
 }
 
 TEST(Healing, leaders_are_told_of_sessions_when_something_happens) {

@@ -116,6 +116,12 @@ TEST(I9, a_second_vote_in_a_term_is_noticed_and_the_same_one_again_is_not) {
   EXPECT_EQ(found(twice, {vote(0, 3, 1), vote(0, 3, 2)}), 1U);
 }
 
+TEST(I9, only_who_has_lost_its_store_may_have_forgotten_its_vote) {
+  Raft lost(true), other(true);
+  EXPECT_EQ(found(lost, {vote(0, 3, 1), ReplicaLost{0, shard, true}, vote(0, 3, 2)}), 0U);
+  EXPECT_EQ(found(other, {vote(0, 3, 1), ReplicaLost{1, shard, true}, vote(0, 3, 2)}), 1U);
+}
+
 TEST(I9, logs_that_agree_on_an_entry_and_differ_in_it_or_below_are_noticed) {
   Raft entries(true), below(true);
   EXPECT_EQ(found(entries, {logged(0, 2, 2, 1, 8), logged(1, 2, 2, 1, 9)}), 1U);
@@ -404,7 +410,8 @@ TEST(I22, who_comes_back_with_a_full_disk_is_of_no_majority_until_there_is_room)
   for (const bool was_away : {true, false}) {
     Available judge(three_nodes());
     for (const Fact& fact : all_start()) judge.see(0, fact);
-    Time at = second;
+    judge.see(0, leads(0, 1));
+    Time at = 20 * second;
     judge.see(at, NodeCrashed{0, {}});
     if (was_away) judge.see(at, NodeCrashed{1, {}});
     judge.see(at, DiskFilled{1, 60 * second});
@@ -415,6 +422,19 @@ TEST(I22, who_comes_back_with_a_full_disk_is_of_no_majority_until_there_is_room)
     pass(judge, at, 40);
     EXPECT_EQ(judge.violations().size(), 1U);
   }
+}
+
+TEST(I22, who_stops_leaves_its_shards_to_others_while_most_clocks_are_right) {
+  const auto kept = [](std::uint32_t wrong_clocks) {
+    Available judge({{0, 1, 2, 3, 4, 5}, {{0, 1, 2}}});
+    for (std::uint32_t node = 0; node < 6; ++node) judge.see(0, NodeStarted{node, ""});
+    for (std::uint32_t i = 0; i < wrong_clocks; ++i) judge.see(0, OperatorStep{3 + i, "wall_jump"});
+    judge.see(0, leads(0, 1));
+    judge.see(30 * second, NodeStopped{.node = 0});
+    return judge.violations().size();
+  };
+  EXPECT_GT(kept(2), 0U);
+  EXPECT_EQ(kept(3), 0U);
 }
 
 TEST(I22, pauses_slow_paths_and_wrong_clocks_excuse) {

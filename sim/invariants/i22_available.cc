@@ -126,9 +126,9 @@ Time Available::open_since(std::uint32_t from, std::uint32_t to, Time at) const 
 Time Available::together_since(std::uint32_t a, std::uint32_t b, Time at) const {
   if (a == b) return well_since(a, at);
   const Time since = std::max({well_since(a, at), well_since(b, at), open_since(a, b, at), open_since(b, a, at)});
-  // Who was away and has a full disk may need more than the others' logs hold, and has no room for it.
+  // Whose disk fills before it has caught up may need more than the others' logs hold, and has no room for it.
   const auto with_room = [&](const Node& node) {
-    if (since <= node.full_since) return since;
+    if (since <= node.full_since - settled) return since;
     return node.full_until > at ? never : std::max(since, node.full_until);
   };
   return std::max(with_room(nodes_[a]), with_room(nodes_[b]));

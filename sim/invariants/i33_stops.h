@@ -15,7 +15,8 @@ namespace chasqui::sim {
 
 class StopsEnd : public Invariant {
  public:
-  explicit StopsEnd(bool is_cluster) : Invariant(33, "a planned stop ends"), is_cluster_(is_cluster) {}
+  // `may_refuse`: it needs other nodes, or the plan makes it refuse by chance.
+  explicit StopsEnd(bool may_refuse) : Invariant(33, "a planned stop ends"), may_refuse_(may_refuse) {}
   void see(Time at, const Fact& fact) override {
     if (const auto* hindered = std::get_if<NodeHindered>(&fact)) {
       Time& until = hindered_until_[hindered->node];
@@ -45,7 +46,7 @@ class StopsEnd : public Invariant {
     stopping_.erase(stopped->node);
     if (hindered_until_[stopped->node] + excused >= at) return;
     const auto leads_since = leads_since_.find(stopped->node);
-    const bool takes_all = !is_cluster_ && full_until_[stopped->node] + excused < at;
+    const bool takes_all = !may_refuse_ && full_until_[stopped->node] + excused < at;
     check(!takes_all || served.refused < refused_most || served.answered > 0, at, [&] {
       return absl::StrCat("node ", stopped->node, " was to stop, and refused all ", served.refused,
                           " requests until it had");
@@ -71,7 +72,7 @@ class StopsEnd : public Invariant {
   };
   static constexpr Time excused = 4 * second;       // all of the stop
   static constexpr std::uint64_t refused_most = 3;  // where nothing is answered
-  bool is_cluster_;
+  bool may_refuse_;
   std::map<std::uint32_t, Served> stopping_;
   std::map<std::uint32_t, Time> hindered_until_;
   std::map<std::uint32_t, Time> full_until_;

@@ -27,7 +27,8 @@ void AddedWillingly::see(Time at, const Fact& fact) {
 void AddedWillingly::added(Time at, const LoggedSend& send, UserId user) {
   const GroupModel* group = model_.group(send.conversation);
   const Seq joined = group == nullptr ? Seq() : group->joined(user);
-  if (!joined || model_.event(send.conversation, joined)->sender != send.sender || user == send.sender) return;
+  // Not who is a member by another event: one who had asked, and was let in.
+  if (!joined || model_.event(send.conversation, joined)->digest != send.digest || user == send.sender) return;
   if (!judged_.insert({send.conversation, user, joined}).second || at - lead_changed_at_ < asked_before) return;
   const auto changed = changed_at_.find(user);
   if (changed != changed_at_.end() && at - changed->second < asked_before) return;

@@ -136,7 +136,7 @@ void Findings::list_absences(const Device& device) const {
   const Connection* connection = world_.connections.find(device.connection);
   const bool hears_all = connection != nullptr && !connection->cut && connection->device_reads &&
                          !connection->was_behind && connection->down.empty() && connection->node_open;
-  const bool is_in_order = world_.nodes[device.node]->frozen_until <= now() && device.is_in_use();
+  const bool is_in_order = world_.nodes[device.node]->frozen_until <= now() - known_after && device.is_in_use();
   if (plan_.is_cluster() || !hears_all || !is_in_order || device.greeted_at > now() - known_after) return;
   std::set<UserId> away(device.online);
   for (const auto& other : world_.devices) {
