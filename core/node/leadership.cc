@@ -177,6 +177,7 @@ bool Leadership::handed_over() const {
 
 void Leadership::balance(Now now, Outputs& out) {
   if (is_alone()) return;
+  if (append_overdue() <= now.mono) pass_on_elections(now, out);
   std::size_t begun = 0;
   for (Shard* shard : shards_.held()) {
     if (!shard->led() || shard->leading->handing_to) continue;
@@ -189,6 +190,23 @@ void Leadership::balance(Now now, Outputs& out) {
     shard->leading->transfer_due = now.mono + transfer_retry;
     hand_over(now, *shard, out);
     shards_.touch(shard->id);
+  }
+}
+
+// Who is elected leads once its first entry is on its disk. While that stands still, its heartbeats keep the others
+// from electing anybody else.
+void Leadership::pass_on_elections(Now now, Outputs& out) {
+  for (Shard* shard : shards_.held()) {
+    replica::Replica& own = shard->replica;
+    if (own.leads() || own.leader() != own.self()) continue;
+    for (const ReplicaId voter : own.voters()) {
+      if (!reachable_.contains(node_of(voter)) || unfit_.contains(node_of(voter))) continue;
+      replica::Outputs outputs;
+      const bool is_passed_on = own.transfer(now, voter, outputs).ok();
+      proposals_.take(*shard, outputs, out);
+      shards_.touch(shard->id);
+      if (is_passed_on) break;
+    }
   }
 }
 

@@ -66,6 +66,7 @@ class Leadership {
     return draining_ || !clock_agrees_ || now_ < disk_slow_until_ || pressure_.disk == Pressure::Disk::NoWrites;
   }
   void judge_clock();
+  void pass_on_elections(Now now, Outputs& out);
   [[nodiscard]] MonoTime append_overdue() const;  // when the oldest one has waited for too long
   [[nodiscard]] NodeId better_leader(Now now, const Shard& shard) const;
 

@@ -108,6 +108,24 @@ TEST(ClusterOfThree, a_node_leads_again_though_one_shard_lost_its_leader_before_
   EXPECT_GE(t.world.shards_led(behind), 1U);
 }
 
+TEST(ClusterOfThree, whose_disk_stands_still_just_as_it_is_elected_lets_another_lead) {
+  Town t;
+  t.world.run_for(seconds(10));
+  const std::size_t home = t.world.leader_of(t.of_both);
+  t.world.kill(home);
+  t.world.run_for(seconds(3));
+  const std::size_t deputy = t.world.leader_of(t.of_both);
+  t.world.link_time = milliseconds(20);
+  t.world.restart(home);
+  // Until the deputy has given it its vote, which is then on its way.
+  for (int i = 0; i < 1'000 && t.world.leader_of(t.of_both) == deputy; ++i) t.world.run_for(milliseconds(10));
+  t.world.hold_syncs(home, true);
+  t.world.run_for(seconds(1));
+  ASSERT_EQ(t.world.leader_of(t.of_both), 0U);
+  t.world.run_for(seconds(2));
+  EXPECT_NE(t.world.leader_of(t.of_both), 0U);
+}
+
 TEST(ClusterOfThree, a_disk_that_stands_still_costs_its_shards_two_seconds_and_gets_them_back_when_it_is_well) {
   Town t;
   t.world.run_for(seconds(20));
