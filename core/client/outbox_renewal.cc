@@ -63,6 +63,11 @@ std::optional<OutboxSeq> Outbox::found(const ConversationId& conversation, const
     if (view(entry.digest) == event.digest()) return true;
     // It may have left with files as another life of this device has brought them.
     if (!entry.files.empty() && nonce.size() == nonce_field_bytes && entry.payload.starts_with(nonce)) return true;
+    // Of what is erased only the digest is left. It may have left before anybody said whom it names.
+    if (event.payload().empty()) {
+      const std::string unnamed = but_for_mentions(entry.payload);
+      return !unnamed.empty() && view(blake2b_256(unnamed)) == event.digest();
+    }
     return !said.empty() && entry.payload.starts_with(nonce) && but_for_mentions(entry.payload) == said;
   };
   for (const Entry& entry : it->second.entries) {

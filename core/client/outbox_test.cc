@@ -71,6 +71,17 @@ TEST_F(OutboxTest, the_window_moves_on_when_an_answer_is_synced) {
   EXPECT_EQ(leaving(), (std::vector<std::uint64_t>{66}));
 }
 
+TEST_F(OutboxTest, what_left_without_its_mentions_is_found_though_it_is_erased) {
+  Payload payload;
+  payload.set_text("hola @beto");
+  Event erased;
+  erased.set_digest(std::string(view(blake2b_256(payload.SerializeAsString()))));
+  payload.add_mentions(2);
+  const OutboxSeq ticket = send(payload.SerializeAsString());
+  outbox.on_device_changed();
+  EXPECT_EQ(outbox.found(chat, erased, Seq(1)), ticket);
+}
+
 TEST_F(OutboxTest, a_compacted_journal_knows_what_was_overtaken) {
   const OutboxSeq refused = send("a");
   send("b");
