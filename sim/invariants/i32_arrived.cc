@@ -17,6 +17,7 @@ constexpr Time watched_again = 35 * second;
 }  // namespace
 
 void Arrived::see(Time at, const Fact& fact) {
+  if (std::holds_alternative<PathChanged>(fact)) path_changed_at_ = at;
   if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
     for (const LoggedCommand& command : committed->entry.commands) {
       if (const auto* privacy = std::get_if<LoggedPrivacy>(&command)) changed_at_[privacy->user] = at;
@@ -114,6 +115,8 @@ void Arrived::gate(Time at, const GateListed& fact) {
 }
 
 void Arrived::presence(Time at, const PresenceListed& fact) {
+  // What a former leader had said may come when a cut ends, and stands until the next Watch is answered.
+  if (path_changed_at_ && at <= *path_changed_at_ + watched_again) return;
   if (at <= lead_changed_at_ + watched_again)
     return;  // who watches is known to the leader alone, until it is said again
   const AccountsModel& accounts = model_.accounts();

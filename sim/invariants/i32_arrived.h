@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -38,6 +39,7 @@ class Arrived : public Invariant {
   std::map<UserId, Time> changed_at_;  // when a user changed last whom they let know what of them
   std::map<std::pair<ConversationId, UserId>, std::vector<Moved>> marks_;  // in order
   Time lead_changed_at_ = -60 * second;
+  std::optional<Time> path_changed_at_;
   Time marks_are_told_since_ = -60 * second;  // to everybody
 };
 
