@@ -79,11 +79,11 @@ void lose_a_disk(Plan& plan, bool may_aim) {
   if (may_aim && plan.plan_class == PlanClass::Swarm) aim_crashes(plan, dice, marks, dice.roll(0, 2));
 }
 
-// A cluster outlives one bad disk. With one lost and another rotten, nobody can say which of two states is right.
-void keep_to_one_disk(Plan& plan) {
-  const auto rot = std::ranges::find(plan.items, ItemKind::Rot, &Item::kind);
-  const auto wipe = std::ranges::find(plan.items, ItemKind::Wipe, &Item::kind);
-  if (rot != plan.items.end() && wipe != plan.items.end()) rot->subject = wipe->subject;
+// With one replica lost, nobody can say which of two states is right. Nor if the lost one was the rotten one: it may
+// have given its state to another.
+void keep_to_one_fault(Plan& plan) {
+  if (std::ranges::find(plan.items, ItemKind::Wipe, &Item::kind) == plan.items.end()) return;
+  std::erase_if(plan.items, [](const Item& item) { return item.kind == ItemKind::Rot; });
 }
 
 }  // namespace
@@ -92,7 +92,7 @@ void spoil_stores(Plan& plan, bool may_aim) {
   rot_one(plan);
   wipe_one(plan);
   lose_a_disk(plan, may_aim);
-  keep_to_one_disk(plan);
+  keep_to_one_fault(plan);
 }
 
 }  // namespace chasqui::sim
