@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/plan/plan_draw.h"
+#include "sim/plan/windows.h"
 
 namespace chasqui::sim {
 
