@@ -1,5 +1,5 @@
 // A hash map for look-up only. It has no begin(), since the order of a hash map is not deterministic; where order is
-// needed, absl::btree_map.
+// needed, std::map; absl::btree_map, which takes far longer to compile, for very many small entries or a hot path.
 #pragma once
 
 #include <cstddef>

@@ -7,9 +7,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
 #include "core/client/timers.h"
@@ -61,7 +61,7 @@ class Acks {
 
   Duration linger_;
   Duration group_linger_;
-  absl::btree_map<ConversationId, Lane> lanes_;
+  std::map<ConversationId, Lane> lanes_;
   Timers<ConversationId> lingering_;  // something new to say
   Timers<ConversationId> repeats_;    // said and not confirmed
 };

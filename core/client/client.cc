@@ -1,6 +1,7 @@
 #include "core/client/client.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -236,7 +237,7 @@ std::vector<Received> ClientImpl::not_shown() const {
 }
 
 std::vector<ConversationId> ClientImpl::conversations() const {
-  absl::btree_set<ConversationId> all;
+  std::set<ConversationId> all;
   for (const ConversationId& conversation : inbox_.conversations()) all.insert(conversation);
   for (const ConversationId& conversation : outbox_.conversations()) all.insert(conversation);
   return {all.begin(), all.end()};

@@ -11,11 +11,11 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "core/client/acks.h"
 #include "core/client/client.h"
 #include "core/client/gates.h"
@@ -203,13 +203,13 @@ class ClientImpl final : public Client {
   Gates gates_{journal_};
   Watching watching_;
 
-  HistoryEpoch epoch_;                           // the session's
-  std::vector<ClientFrame> frames_;              // said, not yet in an Outputs
-  std::deque<Call> calls_;                       // wait for a session
-  std::uint64_t last_call_ = 0;                  // the id of the application's last request
-  absl::btree_set<ConversationId> marks_dirty_;  // to be journaled when something else is
-  MonoTime marks_at_{};                          // Marks are not asked before
-  MonoTime marks_again_at_{};                    // when the marks of all conversations are asked for again
+  HistoryEpoch epoch_;                    // the session's
+  std::vector<ClientFrame> frames_;       // said, not yet in an Outputs
+  std::deque<Call> calls_;                // wait for a session
+  std::uint64_t last_call_ = 0;           // the id of the application's last request
+  std::set<ConversationId> marks_dirty_;  // to be journaled when something else is
+  MonoTime marks_at_{};                   // Marks are not asked before
+  MonoTime marks_again_at_{};             // when the marks of all conversations are asked for again
   MonoTime unserved_since_ = MonoTime::never();
   std::deque<std::pair<std::uint64_t, SendRefused>> given_up_;  // told once that record is safe
   MonoTime logout_at_{};                                        // Logout is not sent before

@@ -1,8 +1,8 @@
 // From a journal to a client, and back to a shorter journal.
 #include <algorithm>
+#include <set>
 #include <utility>
 
-#include "absl/container/btree_set.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/points.h"
 #include "core/client/client_impl.h"
@@ -125,7 +125,7 @@ std::vector<std::string> ClientImpl::compacted() const {
   inbox_.compact(records);
   hidden_.compact(records);
   if (!CHASQUI_CANARY("short_journal_lacks_gates")) gates_.compact(records);
-  absl::btree_set<ConversationId> marked;  // after the positions, which bound them
+  std::set<ConversationId> marked;  // after the positions, which bound them
   for (const ConversationId& conversation : acks_.conversations()) marked.insert(conversation);
   for (const ConversationId& conversation : receipts_.conversations()) marked.insert(conversation);
   for (const ConversationId& conversation : marked) records.push_back(marks_record(conversation));

@@ -2,9 +2,9 @@
 // blocked), and whether it is an invitation. Kept, since the index is told by changes alone.
 #pragma once
 
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/ids.h"
 #include "core/client/journal.h"
 #include "proto/client.pb.h"
@@ -35,8 +35,8 @@ class Gates {
   void keep(const ConversationId& conversation, const Standing& standing);
 
   Journal& journal_;
-  absl::btree_map<ConversationId, Standing> standings_;  // none that is as usual
-  absl::btree_map<ConversationId, Version> heard_;       // of the index, on the connection that stands
+  std::map<ConversationId, Standing> standings_;  // none that is as usual
+  std::map<ConversationId, Version> heard_;       // of the index, on the connection that stands
 };
 
 }  // namespace chasqui::client

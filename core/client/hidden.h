@@ -5,10 +5,10 @@
 // are merged as sets, so they may be said, lost and repeated in any order.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -62,7 +62,7 @@ class Hidden {
   [[nodiscard]] JournalRecord record(const ConversationId& conversation, const Lane& lane) const;
 
   Journal& journal_;
-  absl::btree_map<ConversationId, Lane> lanes_;
+  std::map<ConversationId, Lane> lanes_;
   void know(Lane& lane, bool lacks);
   bool is_asking_ = false;   // a request is unanswered
   std::size_t lacking_ = 0;  // lanes with `lacks`

@@ -16,12 +16,12 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -103,20 +103,20 @@ class Inbox {
 
  private:
   struct Lane {
-    Seq taken;                              // all of 1..taken is synced; shown <= taken <= journaled
-    Seq journaled;                          // all of 1..journaled was handed to the journal
-    Seq shown;                              // the application has shown all of 1..shown
-    Seq shown_elsewhere;                    // up to here the journal holds nothing of what was shown
-    bool own_in_journal = false;            // sends that were answered
-    bool has_deletion = false;              // one was taken since the journal was replaced
-    Seq head;                               // the highest seq that the server is known to have
-    Seq head_since_fetch;                   // told while a fetch is outstanding: its page may not know it yet
-    Seq expected;                           // see expect_head
-    absl::btree_map<Seq, Event> above_gap;  // came early; all above `journaled`
-    std::deque<Event> kept;                 // shown + 1 .. journaled, less what is hidden
-    std::uint32_t failures = 0;             // fetches in a row that brought nothing; doubles the delay
-    bool fetching = false;                  // a page is unanswered; never together with `queued`
-    bool queued = false;                    // it is in queue_
+    Seq taken;                       // all of 1..taken is synced; shown <= taken <= journaled
+    Seq journaled;                   // all of 1..journaled was handed to the journal
+    Seq shown;                       // the application has shown all of 1..shown
+    Seq shown_elsewhere;             // up to here the journal holds nothing of what was shown
+    bool own_in_journal = false;     // sends that were answered
+    bool has_deletion = false;       // one was taken since the journal was replaced
+    Seq head;                        // the highest seq that the server is known to have
+    Seq head_since_fetch;            // told while a fetch is outstanding: its page may not know it yet
+    Seq expected;                    // see expect_head
+    std::map<Seq, Event> above_gap;  // came early; all above `journaled`
+    std::deque<Event> kept;          // shown + 1 .. journaled, less what is hidden
+    std::uint32_t failures = 0;      // fetches in a row that brought nothing; doubles the delay
+    bool fetching = false;           // a page is unanswered; never together with `queued`
+    bool queued = false;             // it is in queue_
   };
   struct Unsynced {
     std::uint64_t record = 0;
@@ -149,10 +149,10 @@ class Inbox {
   Duration retry_base_;
   Duration retry_cap_;
   bool fetch_;
-  absl::btree_map<ConversationId, Lane> lanes_;
-  absl::btree_set<ConversationId> behind_;     // want a fetch, whether they wait for it or not
-  absl::btree_set<ConversationId> verifying_;  // their heads are in doubt after a restore (R14)
-  std::deque<ConversationId> queue_;           // whose turn it is to fetch
+  std::map<ConversationId, Lane> lanes_;
+  std::set<ConversationId> behind_;     // want a fetch, whether they wait for it or not
+  std::set<ConversationId> verifying_;  // their heads are in doubt after a restore (R14)
+  std::deque<ConversationId> queue_;    // whose turn it is to fetch
   Timers<ConversationId> retries_;
   Timers<ConversationId> expectations_;
   MonoTime paused_until_{};              // the server asked us to slow down

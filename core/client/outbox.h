@@ -29,14 +29,14 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/statusor.h"
 #include "core/base/digest.h"
 #include "core/base/ids.h"
@@ -214,20 +214,20 @@ class Outbox {
   Random& random_;
   Duration retry_base_;
   Duration retry_cap_;
-  absl::btree_map<ConversationId, Lane> lanes_;
-  absl::btree_set<ConversationId> ready_;       // may have something to send
-  absl::btree_set<ConversationId> unnumbered_;  // of a device that is no more
+  std::map<ConversationId, Lane> lanes_;
+  std::set<ConversationId> ready_;       // may have something to send
+  std::set<ConversationId> unnumbered_;  // of a device that is no more
   Timers<ConversationId> retries_;
   std::deque<std::pair<std::uint64_t, ConversationId>> unsafe_;  // record, and whose turn it is once that is safe
   ConversationId last_;                                          // served last: the next one in order is next
-  std::uint64_t size_ = 0;                        // entries of all lanes; at most bounds::outbox_messages_max
-  std::uint64_t in_flight_ = 0;                   // those of them in flight; at most in_flight_max
-  std::uint64_t in_flight_bytes_ = 0;             // of their payloads
-  bool paused_ = false;                           // the device is being renewed: nothing leaves
-  std::uint64_t unfinished_ = 0;                  // entries that wait for files
-  bool wrote_unfinished_ = false;                 // the journal has a record of such an entry
-  absl::btree_set<ConversationId> files_wanted_;  // may have a file to bring, and none under way
-  absl::btree_map<ConversationId, std::pair<OutboxSeq, std::uint32_t>> files_under_way_;  // ticket and place
+  std::uint64_t size_ = 0;                 // entries of all lanes; at most bounds::outbox_messages_max
+  std::uint64_t in_flight_ = 0;            // those of them in flight; at most in_flight_max
+  std::uint64_t in_flight_bytes_ = 0;      // of their payloads
+  bool paused_ = false;                    // the device is being renewed: nothing leaves
+  std::uint64_t unfinished_ = 0;           // entries that wait for files
+  bool wrote_unfinished_ = false;          // the journal has a record of such an entry
+  std::set<ConversationId> files_wanted_;  // may have a file to bring, and none under way
+  std::map<ConversationId, std::pair<OutboxSeq, std::uint32_t>> files_under_way_;  // ticket and place
   Timers<ConversationId> files_later_;
   ConversationId last_file_;  // served last
 };

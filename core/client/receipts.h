@@ -11,11 +11,11 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
+#include <set>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "core/base/ids.h"
 #include "core/client/client.h"
 #include "proto/client.pb.h"
@@ -55,15 +55,15 @@ class Receipts {
     Seq own;       // the last event of this user's own
     Seq own_late;  // likewise, of those that were heard of late
     Seq own_read;  // of a direct conversation: up to where the other side has read, as far as the journal knows
-    absl::btree_map<UserId, std::pair<Seq, Seq>> marks;  // delivered, read
+    std::map<UserId, std::pair<Seq, Seq>> marks;  // delivered, read
   };
   [[nodiscard]] bool is_settled(const ConversationId& conversation, const Lane& lane) const;
 
   UserId self_;
-  absl::btree_map<ConversationId, Lane> lanes_;
-  std::deque<ConversationId> to_ask_;     // their marks are asked for next, in this order
-  absl::btree_set<ConversationId> late_;  // to be asked as well
-  std::uint64_t marks_ = 0;               // entries in `marks` of all lanes; at most marks_max
+  std::map<ConversationId, Lane> lanes_;
+  std::deque<ConversationId> to_ask_;  // their marks are asked for next, in this order
+  std::set<ConversationId> late_;      // to be asked as well
+  std::uint64_t marks_ = 0;            // entries in `marks` of all lanes; at most marks_max
 };
 
 }  // namespace chasqui::client

@@ -4,11 +4,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/check.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -89,8 +89,8 @@ class Requests {
 
  private:
   Duration timeout_;
-  std::uint64_t last_id_ = 0;                     // the highest request id given
-  absl::btree_map<std::uint64_t, Request> open_;  // by id, and so by deadline
+  std::uint64_t last_id_ = 0;              // the highest request id given
+  std::map<std::uint64_t, Request> open_;  // by id, and so by deadline
   std::uint64_t count_[static_cast<std::size_t>(Asked::MarksOf) + 1] = {};
 };
 

@@ -11,10 +11,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/base/index_marks.h"
@@ -89,8 +89,8 @@ class SyncRun {
   bool outstanding_ = false;   // a page is unanswered; never together with wants_page_
   MonoTime retry_at_{};        // no page is asked for before
   std::int64_t clock_ahead_ms_ = 0;
-  std::int64_t recorded_ahead_ms_ = 0;            // in the journal
-  absl::btree_map<ConversationId, Seq> waiting_;  // announced, not yet taken: up to where
+  std::int64_t recorded_ahead_ms_ = 0;     // in the journal
+  std::map<ConversationId, Seq> waiting_;  // announced, not yet taken: up to where
 };
 
 }  // namespace chasqui::client

@@ -5,11 +5,11 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "core/base/check.h"
 #include "core/base/now.h"
 #include "core/base/random.h"
@@ -50,8 +50,8 @@ class Timers {
   void check_invariants() const { CHASQUI_ASSERT(at_.size() == order_.size(), "each key has one timer"); }
 
  private:
-  absl::btree_map<Key, MonoTime> at_;
-  absl::btree_set<std::pair<MonoTime, Key>> order_;
+  std::map<Key, MonoTime> at_;
+  std::set<std::pair<MonoTime, Key>> order_;
 };
 
 // Full jitter (architecture.md, Overload): random(1 ns, min(cap, base * 2^attempts)). Never zero, so that a repeat is

@@ -9,10 +9,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/ids.h"
 #include "core/base/index_marks.h"
 #include "core/client/client.h"
@@ -48,7 +48,7 @@ class Unread {
   };
   [[nodiscard]] static std::optional<UnreadMoved> moved(const ConversationId& conversation, const Counts& before,
                                                         const Counts& now);
-  absl::btree_map<ConversationId, Lane> lanes_;
+  std::map<ConversationId, Lane> lanes_;
 };
 
 }  // namespace chasqui::client

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -64,7 +64,7 @@ class Watching {
   std::vector<UserId> users_;                           // watched; at most bounds::watched_max
   MonoTime say_at_ = MonoTime::never();                 // when Watch is sent next
   bool is_told_ = false;                                // this session has sent a Watch that names somebody
-  absl::btree_map<ConversationId, MonoTime> typing_;    // until when it need not be said again
+  std::map<ConversationId, MonoTime> typing_;           // until when it need not be said again
 };
 
 }  // namespace chasqui::client

@@ -1,6 +1,7 @@
 #include "core/fanout/feed.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/base/check.h"
@@ -318,7 +319,7 @@ void Feed::check_invariants() const {
   CHASQUI_ASSERT(rows_.empty() || rows_.rbegin()->first <= last_, "no row is newer than the last one");
   CHASQUI_ASSERT(unread_to_ <= last_, "what is to be read has been written");
   CHASQUI_ASSERT(!reading_ || reading_to_ <= unread_to_, "a read looks for what is unread");
-  absl::btree_map<ShardId, std::uint64_t> counted;
+  std::map<ShardId, std::uint64_t> counted;
   std::uint64_t event_bytes = 0;
   for (const auto& [id, batch] : sent_) {
     CHASQUI_ASSERT(due_.contains({batch.due, id}), "a batch is sent, or sent again");

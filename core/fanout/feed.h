@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -93,7 +94,7 @@ class Feed {
     state::Feed feed;
     // For each item of a group (user 0): who of its members now was one at its head. Who has left since is owed that by
     // an item of his own.
-    absl::btree_map<std::string, std::vector<UserId>> members = {};
+    std::map<std::string, std::vector<UserId>> members = {};
   };
   void rows_read(const std::vector<StoredRow>& rows, bool more);
 
@@ -125,7 +126,7 @@ class Feed {
     bool left = false;              // it has been sent before
     std::uint64_t event_bytes = 0;  // kept, since it could not be sent
   };
-  using Batches = absl::btree_map<std::uint64_t, Batch>;
+  using Batches = std::map<std::uint64_t, Batch>;
   struct Destination {
     std::uint64_t batches = 0;  // not acknowledged
     MonoTime heard_at;          // its last ack, or when the first unacknowledged batch left
@@ -161,10 +162,10 @@ class Feed {
   RaftIndex unread_to_;
   RaftIndex reading_to_;  // how far the read under way can see: rows written since are not in it
   absl::btree_map<RaftIndex, std::uint64_t> rows_;           // row -> items outstanding; none with 0
-  absl::btree_map<ShardId, Batch> open_;                     // being filled, by destination
+  std::map<ShardId, Batch> open_;                            // being filled, by destination
   Batches sent_;                                             // by batch id
   absl::btree_set<std::pair<MonoTime, std::uint64_t>> due_;  // of sent_
-  absl::btree_map<ShardId, Destination> destinations_;       // that have not acknowledged all, or are silent
+  std::map<ShardId, Destination> destinations_;              // that have not acknowledged all, or are silent
   Parking parking_;
   Unparking unparking_;
   std::uint64_t last_batch_;            // the highest batch id given; grows across leaderships

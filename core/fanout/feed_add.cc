@@ -1,5 +1,6 @@
 // Of the feed: what an entry owes goes into batches, its events with it.
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -102,7 +103,7 @@ void Feed::add_group_item(RaftIndex index, const std::string& conversation, cons
   if (users.empty()) return;
   rows_[index] += users.size();
   outstanding_ += users.size();
-  absl::btree_map<ShardId, std::vector<UserId>> by_shard;
+  std::map<ShardId, std::vector<UserId>> by_shard;
   for (const UserId user : users) by_shard[shard_of(user, shards_)].push_back(user);
   for (const auto& [destination, there] : by_shard) {
     if (is_silent(destination)) {

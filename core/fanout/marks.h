@@ -6,9 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -46,7 +46,7 @@ class Marks {
 
  private:
   const Limits& limits_;
-  absl::btree_map<std::pair<ConversationId, UserId>, DueMark> waiting_;  // not proposed yet; at most waiting_max
+  std::map<std::pair<ConversationId, UserId>, DueMark> waiting_;  // not proposed yet; at most waiting_max
   MonoTime due_at_ = MonoTime::never();  // when the shortest linger ends; never() exactly if none waits
 };
 

@@ -1,6 +1,7 @@
 #include "core/fanout/notify.h"
 
 #include <algorithm>
+#include <map>
 
 #include "core/base/check.h"
 #include "core/base/points.h"
@@ -92,7 +93,7 @@ void Notify::is_back(const Command& command) {
   }
 }
 
-void Notify::pending(UserId user, absl::btree_map<ConversationId, Owed>& marks) const {
+void Notify::pending(UserId user, std::map<ConversationId, Owed>& marks) const {
   const auto add = [&](const Key& key, const Owed& owed) {
     // A stance is no matter of the user's own index.
     if (!owed.marks().says_nothing()) marks[key.second].merge(owed);

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -48,7 +49,7 @@ class Notify {
   [[nodiscard]] std::vector<BatchName> applied(const Command& command, Now now);
 
   // Marks of this user that are not applied yet.
-  void pending(UserId user, absl::btree_map<ConversationId, Owed>& marks) const;
+  void pending(UserId user, std::map<ConversationId, Owed>& marks) const;
   [[nodiscard]] MonoTime next_deadline() const;
   [[nodiscard]] std::size_t size() const { return waiting_.size() + proposed_.size(); }
 

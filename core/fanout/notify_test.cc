@@ -1,6 +1,7 @@
 #include "core/fanout/notify.h"
 
 #include <gtest/gtest.h>
+#include <map>
 
 namespace chasqui::fanout::notify_test {
 namespace {
@@ -42,7 +43,7 @@ TEST_F(NotifyTest, neighbours_share_one_mark_and_one_entry) {
 
 TEST_F(NotifyTest, a_hello_sees_marks_until_they_are_applied) {
   ASSERT_TRUE(notify.add(batch(1, 5), NodeId(1), now));
-  absl::btree_map<ConversationId, Owed> pending;
+  std::map<ConversationId, Owed> pending;
   notify.pending(UserId(3), pending);
   EXPECT_EQ(pending[both].head, 5U);
   const auto command = notify.take(now, true);

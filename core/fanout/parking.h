@@ -9,7 +9,7 @@
 #include <tuple>
 #include <vector>
 
-#include "absl/container/btree_map.h"
+#include <map>
 #include "core/base/ids.h"
 #include "core/base/now.h"
 #include "core/base/owed.h"
@@ -42,7 +42,7 @@ class Parking {
     std::vector<RaftIndex> rows;  // the feed row of each item that was merged into it
   };
   // The last: whether it is a stance, which goes elsewhere.
-  using Marks = absl::btree_map<std::tuple<UserId, ConversationId, bool>, Mark>;
+  using Marks = std::map<std::tuple<UserId, ConversationId, bool>, Mark>;
   static void merge(Mark& into, Mark&& from);
 
   Marks waiting_;                    // in no command yet

@@ -2,10 +2,10 @@
 // for each group, however many members read. Kept in memory alone: members ask after they have connected.
 #pragma once
 
+#include <map>
+#include <set>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -36,12 +36,12 @@ class GroupReceipts {
 
  private:
   struct Waiting {
-    absl::btree_map<UserId, Moved> moved;  // none: it was told, and rests until then
+    std::map<UserId, Moved> moved;  // none: it was told, and rests until then
     MonoTime due;
   };
   const Limits& limits_;
-  absl::btree_map<ConversationId, Waiting> waiting_;          // at most bounds::receipt_groups_max
-  absl::btree_set<std::pair<MonoTime, ConversationId>> due_;  // each of waiting_, by its time
+  std::map<ConversationId, Waiting> waiting_;          // at most bounds::receipt_groups_max
+  std::set<std::pair<MonoTime, ConversationId>> due_;  // each of waiting_, by its time
 };
 
 }  // namespace chasqui::fanout

@@ -11,10 +11,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -93,7 +93,7 @@ class Unparking {
     std::uint64_t batch = 0;                                 // Step::Sent: the id that its ack must name
     MonoTime sent_at;                                        // Step::Sent: when that batch left
   };
-  using Destinations = absl::btree_map<ShardId, Destination>;
+  using Destinations = std::map<ShardId, Destination>;
   void rest(Destination& destination);
   void go_away(Destination& destination, MonoTime retry_at);
   void finish(Destinations::iterator at);  // what was read of it has been told

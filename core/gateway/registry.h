@@ -7,11 +7,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <utility>
 #include <vector>
 
 #include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "core/base/hash_index.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -95,8 +95,8 @@ class Registry {
   void take_out(const Registered& entry);
 
   HashIndex<UserId, std::vector<Registered>> by_user_;  // no empty ones
-  absl::btree_map<NodeId, Node> nodes_;
-  absl::btree_map<std::pair<UserId, std::pair<NodeId, std::uint64_t>>, Check> checks_;
+  std::map<NodeId, Node> nodes_;
+  std::map<std::pair<UserId, std::pair<NodeId, std::uint64_t>>, Check> checks_;
   std::vector<Registered> left_;
   std::size_t size_ = 0;
 };

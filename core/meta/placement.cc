@@ -1,13 +1,12 @@
 #include "core/meta/placement.h"
 
 #include <algorithm>
-
-#include "absl/container/btree_map.h"
+#include <map>
 
 namespace chasqui::meta {
 
 std::vector<NodeId> replicas_of(ShardId shard, const std::vector<Member>& members, std::size_t wanted) {
-  absl::btree_map<std::uint64_t, std::vector<NodeId>> nodes_by_domain;
+  std::map<std::uint64_t, std::vector<NodeId>> nodes_by_domain;
   for (const Member& member : members) nodes_by_domain[member.domain].push_back(member.node);
   std::vector<std::vector<NodeId>> domains;
   domains.reserve(nodes_by_domain.size());

@@ -6,13 +6,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/hash_index.h"
 #include "core/gateway/gateway.h"
 #include "core/io.h"
@@ -60,7 +60,7 @@ class ShardAsks {
   // For a session: `request` as part_of() gives it, with its frame.
   void ask(Now now, ShardId shard, std::shared_ptr<ShardRequest> request, std::uint64_t request_id, Outputs& out);
   // The same of several shards: what they answer, marks or presences, is put together, and `known` added.
-  using Parts = absl::btree_map<ShardId, std::shared_ptr<ShardRequest>>;
+  using Parts = std::map<ShardId, std::shared_ptr<ShardRequest>>;
   void ask_parts(Now now, const gateway::Request& request, Parts parts, client::ServerFrame known, Outputs& out);
   // These sessions are told who came or went: what was answered to a part of their questions before is older.
   void told(const std::vector<SessionId>& sessions, const client::Presences& presences);
@@ -117,7 +117,7 @@ class ShardAsks {
   PeerOutbox& peers_;
   Leader& leader_;
   router::Asks<Body> asks_;
-  absl::btree_map<WholeId, Whole> wholes_;
+  std::map<WholeId, Whole> wholes_;
   std::uint64_t last_whole_ = 0;
   Latencies accepted_;
 };

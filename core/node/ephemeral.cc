@@ -1,6 +1,7 @@
 #include "core/node/ephemeral.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/base/bounds.h"
@@ -287,7 +288,7 @@ void Ephemeral::tell_presence(Now now, Shard& shard, Outputs& out) {
 
 void Ephemeral::tell_watchers(Now now, const std::vector<gateway::Watcher>& watchers, const client::ServerFrame& frame,
                               Outputs& out) {
-  absl::btree_map<NodeId, std::vector<SessionId>> at;
+  std::map<NodeId, std::vector<SessionId>> at;
   for (const gateway::Watcher& watcher : watchers) at[watcher.node].push_back(watcher.session);
   for (const auto& [node, sessions] : at) {
     if (node == config_.node) {

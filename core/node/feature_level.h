@@ -10,10 +10,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <set>
 #include <utility>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "core/base/levels.h"
 #include "core/io.h"
@@ -42,7 +42,7 @@ class FeatureLevel {
   // An operator says that its store is lost: no program starts on that any more. Else a node that is lost while its
   // cluster is upgraded could never be replaced, since that is something that all must apply.
   void store_is_lost(NodeId node);
-  [[nodiscard]] const absl::btree_set<NodeId>& lost() const { return lost_; }
+  [[nodiscard]] const std::set<NodeId>& lost() const { return lost_; }
   void stores_are_known() { lost_.clear(); }       // it has another, which counts again
   [[nodiscard]] bool is_older(NodeId peer) const;  // its program, than the level that is in force here
 
@@ -57,9 +57,9 @@ class FeatureLevel {
   Shards& shards_;
   Service& node_;
   Stop stop_;
-  absl::btree_map<NodeId, std::uint32_t> program_levels_;  // of peers, as of their last link
-  absl::btree_map<NodeId, std::uint32_t> store_levels_;    // below which their stores refuse programs, for good
-  absl::btree_set<NodeId> lost_;
+  std::map<NodeId, std::uint32_t> program_levels_;  // of peers, as of their last link
+  std::map<NodeId, std::uint32_t> store_levels_;    // below which their stores refuse programs, for good
+  std::set<NodeId> lost_;
   std::uint32_t store_level_ = levels::first;  // our own store likewise
   std::uint32_t store_level_asked_ = levels::first;
   std::uint32_t level_agreed_ = levels::first;    // no node can run below it

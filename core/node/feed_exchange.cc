@@ -1,6 +1,7 @@
 #include "core/node/feed_exchange.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/base/bounds.h"
@@ -25,7 +26,7 @@ bool tells_groups(const peer::NotifyBatch& batch) {
 // Batches for several shards of one node, which mostly tell the same events of groups.
 struct ToldTogether {
   peer::PeerFrame frame;
-  absl::btree_map<std::pair<std::string, std::uint64_t>, std::uint32_t> places;  // of events, by conversation and seq
+  std::map<std::pair<std::string, std::uint64_t>, std::uint32_t> places;  // of events, by conversation and seq
   std::size_t bytes = 0;
 
   void add(peer::NotifyBatch& batch) {
@@ -121,7 +122,7 @@ void FeedExchange::resend_to_new_leaders(Now now) {
 void FeedExchange::move(Now now, Outputs& out) {
   absl::btree_set<ShardId> sources;
   sources.swap(feeding_);
-  absl::btree_map<NodeId, ToldTogether> together;
+  std::map<NodeId, ToldTogether> together;
   for (const ShardId id : sources) {
     Shard& source = shards_.at(id);
     if (!source.led()) continue;

@@ -1,4 +1,6 @@
 // What feeds read from the store: rows that a new leader finds, or that had no room, and what is parked.
+#include <map>
+#include <set>
 #include <utility>
 
 #include "core/base/bounds.h"
@@ -27,7 +29,7 @@ std::vector<fanout::ParkedRow> parked_rows(const RangeResult& result) {
 
 // What each row owes the members of its groups: whose interval holds its head.
 void name_members(const ReadDone& done, std::vector<fanout::Feed::StoredRow>& rows) {
-  absl::btree_map<std::string, state::Group> groups;
+  std::map<std::string, state::Group> groups;
   for (const RangeResult& result : done.results) {
     if (result.rows.empty()) continue;
     const auto key = keys::parse(result.rows[0].key);
@@ -81,7 +83,7 @@ void FeedExchange::read_rows(Shard& shard, Outputs& out) {
 
 // Of rows that name groups, not people: who are their members.
 void FeedExchange::read_members(Shard& shard, std::vector<fanout::Feed::StoredRow> rows, bool more, Outputs& out) {
-  absl::btree_set<ConversationId> groups;
+  std::set<ConversationId> groups;
   for (const fanout::Feed::StoredRow& row : rows) {
     for (const state::FeedItem& item : row.feed.items()) {
       const auto conversation = ConversationId::parse(item.conversation());

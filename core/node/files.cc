@@ -249,7 +249,7 @@ void Files::end(Now now, const Key& key, const Outcome& outcome, Outputs& out) {
 }
 
 void Files::forget_old(Now now) {
-  absl::erase_if(gathered_, [now](const auto& entry) {
+  std::erase_if(gathered_, [now](const auto& entry) {
     return !entry.second.is_proposed && entry.second.asked_at + asked_again_within < now.mono;
   });
 }

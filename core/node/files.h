@@ -7,13 +7,13 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "core/base/hash_index.h"
 #include "core/gateway/bucket.h"
 #include "core/node/outcome.h"
@@ -63,7 +63,7 @@ class Files {
   struct Gathered {
     std::uint64_t size_bytes = 0;
     UserId user;  // who brought it
-    absl::btree_set<NodeId> holders;
+    std::set<NodeId> holders;
     std::vector<Asker> askers;
     MonoTime asked_at;  // last
     bool is_proposed = false;
@@ -89,9 +89,9 @@ class Files {
   HashIndex<CallId, FileCall> calls_;
   gateway::BucketTable<UserId> uploads_;                // in MiB
   gateway::BucketTable<ConversationId> conversations_;  // likewise, at the leader of their shard
-  absl::btree_map<Key, Gathered> gathered_;
-  absl::btree_map<std::string, absl::btree_set<std::pair<NodeId, ShardId>>> wanted_;  // by hash: by which leaders
-  absl::btree_map<ShardId, NodeId> all_asked_by_;  // which leader asks whether all files of a shard are here
+  std::map<Key, Gathered> gathered_;
+  std::map<std::string, std::set<std::pair<NodeId, ShardId>>> wanted_;  // by hash: by which leaders
+  std::map<ShardId, NodeId> all_asked_by_;  // which leader asks whether all files of a shard are here
 };
 
 }  // namespace chasqui

@@ -1,5 +1,6 @@
 // First messages, and who is added to groups: what waits until other shards have said what they must.
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/base/check.h"
@@ -152,7 +153,7 @@ void Sends::charge(Now now, Shard& shard, const Gated::Key& key, peer::GateQuery
 }
 
 void Sends::ask_users(Now now, Shard& shard, const Gated::Key& key, const std::vector<UserId>& users, Outputs& out) {
-  absl::btree_map<ShardId, peer::GateQuery> queries;
+  std::map<ShardId, peer::GateQuery> queries;
   for (const UserId user : users) {
     peer::GateQuery& query = queries[router_.of_user(user).shard];
     query.set_who(key.second.value());

@@ -5,9 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <set>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "core/io.h"
 #include "core/node/shard.h"
 #include "proto/peer.pb.h"
@@ -81,13 +81,13 @@ class Leadership {
   MonoTime now_;            // of the last step
   MonoTime watched_since_;  // since when steps have come as they should
   bool draining_ = false;
-  MonoTime disk_slow_until_;                              // it kept an append waiting for too long not long ago
-  bool clock_agrees_ = true;                              // with the median of the peers' (R7)
-  absl::btree_map<NodeId, MonoTime> reachable_;           // since when
-  MonoTime peer_lost_at_;                                 // the last one
-  absl::btree_map<NodeId, std::size_t> reaches_;          // how many nodes a peer reaches, as last heard
-  absl::btree_map<NodeId, std::int64_t> clock_ahead_ms_;  // of a peer's wall clock before ours, likewise
-  absl::btree_set<NodeId> unfit_;                         // peers that must not be given a leadership
+  MonoTime disk_slow_until_;                       // it kept an append waiting for too long not long ago
+  bool clock_agrees_ = true;                       // with the median of the peers' (R7)
+  std::map<NodeId, MonoTime> reachable_;           // since when
+  MonoTime peer_lost_at_;                          // the last one
+  std::map<NodeId, std::size_t> reaches_;          // how many nodes a peer reaches, as last heard
+  std::map<NodeId, std::int64_t> clock_ahead_ms_;  // of a peer's wall clock before ours, likewise
+  std::set<NodeId> unfit_;                         // peers that must not be given a leadership
 };
 
 }  // namespace chasqui

@@ -10,9 +10,9 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 
-#include "absl/container/btree_map.h"
 #include "core/io.h"
 #include "core/node/shard.h"
 #include "proto/peer.pb.h"
@@ -51,7 +51,7 @@ class NodeStores {
   PeerOutbox& peers_;
   state::ClusterMap map_;    // in force
   state::ClusterMap newer_;  // being kept; version 0: none is
-  absl::btree_map<NodeId, std::uint64_t> since_;
+  std::map<NodeId, std::uint64_t> since_;
 };
 
 }  // namespace chasqui

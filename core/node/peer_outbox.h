@@ -2,10 +2,10 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/gateway/registry.h"
 #include "core/io.h"
 #include "proto/peer.pb.h"
@@ -23,7 +23,7 @@ struct PeerOut {
   peer::Asks asks;
   peer::Answers answers;
   std::vector<peer::PeerFrame> before_tells;
-  absl::btree_map<ShardId, peer::Tells> tells;
+  std::map<ShardId, peer::Tells> tells;
   std::vector<peer::PeerFrame> others;
 };
 
@@ -38,7 +38,7 @@ class PeerOutbox {
  private:
   static void flush_tells(NodeId to, ShardId shard, peer::Tells& tells, const Stamp& stamp, Outputs& out);
 
-  absl::btree_map<NodeId, PeerOut> peers_;
+  std::map<NodeId, PeerOut> peers_;
 };
 
 }  // namespace chasqui

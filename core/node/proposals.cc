@@ -1,9 +1,9 @@
 #include "core/node/proposals.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
@@ -239,7 +239,7 @@ void Proposals::check_invariants() const {
   CHASQUI_ASSERT(std::ranges::is_sorted(appends_, by_id), "appends are synced in their order");
   CHASQUI_ASSERT(appends_.empty() || appends_.back().id <= last_append_, "ids are given in order");
   CHASQUI_ASSERT(appends_.empty() || appends_.front().at <= now_, "an append was handed out before it is waited for");
-  absl::btree_map<ShardId, RaftIndex> last;
+  std::map<ShardId, RaftIndex> last;
   for (const auto& [shard, entry] : committed_) {
     CHASQUI_ASSERT(shards_.find(shard) != nullptr, "what is committed is of a shard that is here");
     CHASQUI_ASSERT(last[shard] < entry.index, "a shard's entries are applied in their order");

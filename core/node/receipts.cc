@@ -1,6 +1,7 @@
 #include "core/node/receipts.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/base/bounds.h"
@@ -26,9 +27,9 @@ constexpr std::size_t groups_per_step = 16;
 constexpr std::size_t own_counted_max = 8;  // messages of one member, at a time
 
 // Whose messages have the marks passed? Of each such member the newest few, newest first.
-absl::btree_map<UserId, std::vector<Seq>> passed_senders(const fanout::GroupReceipts::Due& due,
-                                                         const state::Group& group, const RangeResult& events) {
-  absl::btree_map<UserId, std::vector<Seq>> senders;
+std::map<UserId, std::vector<Seq>> passed_senders(const fanout::GroupReceipts::Due& due, const state::Group& group,
+                                                  const RangeResult& events) {
+  std::map<UserId, std::vector<Seq>> senders;
   for (const Row& row : events.rows) {
     client::Event event;
     if (!event.ParseFromString(row.value)) continue;
@@ -196,7 +197,7 @@ void Receipts::take(Now now, const peer::ReceiptItem& item, Outputs& out) {
   }
   client::ServerFrame frame;
   if (!frame.ParseFromString(item.frame()) || !frame.has_group_receipts()) return;
-  absl::btree_map<ShardId, std::vector<UserId>> by_shard;
+  std::map<ShardId, std::vector<UserId>> by_shard;
   for (const std::uint64_t id : item.to_users()) by_shard[router_.of_user(UserId(id)).shard].emplace_back(id);
   for (const auto& [id, users] : by_shard) {
     if (Shard* shard = shards_.led(id)) tell_group_here(now, *shard, users, frame.group_receipts(), out);
@@ -234,7 +235,7 @@ void Receipts::tell_senders(Now now, const fanout::GroupReceipts::Due& due, cons
   const auto group = parsed_or_empty<state::Group>(done, 0);
   const auto marks = parsed_or_empty<state::GroupMarks>(done, 1);
   std::size_t counted = 0;
-  absl::btree_map<std::string, std::pair<client::GroupReceipts, std::vector<UserId>>> alike;
+  std::map<std::string, std::pair<client::GroupReceipts, std::vector<UserId>>> alike;
   for (const auto& [sender, own] : passed_senders(due, group, done.results[2])) {
     const state::Member& reader = *shard::find_member(group, sender);
     client::GroupReceipts told;
@@ -269,8 +270,8 @@ void Receipts::tell_senders(Now now, const fanout::GroupReceipts::Due& due, cons
 // One frame for each node that leads some of these users.
 void Receipts::tell_group(Now now, const std::vector<UserId>& users, const client::GroupReceipts& receipts,
                           Outputs& out) {
-  absl::btree_map<ShardId, std::vector<UserId>> here;
-  absl::btree_map<NodeId, std::vector<UserId>> elsewhere;
+  std::map<ShardId, std::vector<UserId>> here;
+  std::map<NodeId, std::vector<UserId>> elsewhere;
   for (const UserId user : users) {
     const router::Route route = router_.of_user(user);
     if (route.here) {
@@ -297,7 +298,7 @@ void Receipts::tell_group(Now now, const std::vector<UserId>& users, const clien
 
 void Receipts::tell_group_here(Now now, Shard& shard, const std::vector<UserId>& users,
                                const client::GroupReceipts& receipts, Outputs& out) {
-  absl::btree_map<NodeId, std::vector<UserId>> at;
+  std::map<NodeId, std::vector<UserId>> at;
   for (const UserId user : users) {
     for (const NodeId node : shard.leading->registry.nodes_of(user)) at[node].push_back(user);
   }

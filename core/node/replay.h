@@ -3,9 +3,9 @@
 #pragma once
 
 #include <algorithm>
+#include <map>
 #include <optional>
 
-#include "absl/container/btree_map.h"
 #include "core/base/check.h"
 #include "core/base/now.h"
 #include "core/node/shards.h"
@@ -50,7 +50,7 @@ class Replay {
     RaftIndex log_end;                   // when this node started
     std::optional<RaftIndex> committed;  // then
   };
-  absl::btree_map<ShardId, Start> replaying_;
+  std::map<ShardId, Start> replaying_;
 };
 
 }  // namespace chasqui

@@ -1,6 +1,7 @@
 #include "core/node/sessions.h"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 #include <utility>
 
@@ -52,7 +53,7 @@ void Sessions::tell_push(Now now, Shard& shard, const peer::NotifyItem& item, Ou
 void Sessions::tell_group_push(Now now, Shard& shard, const peer::NotifyItem& item, Outputs& out) {
   const auto conversation = ConversationId::parse(item.conversation());
   if (!conversation) return;
-  absl::btree_map<NodeId, std::vector<UserId>> at;
+  std::map<NodeId, std::vector<UserId>> at;
   for (const std::uint64_t user : item.users()) {
     for (const NodeId node : shard.leading->registry.nodes_of(UserId(user))) at[node].emplace_back(user);
   }

@@ -1,8 +1,8 @@
 // The node of the sessions: it registers them with the leaders of their users, and takes what those tell.
 #include <algorithm>
+#include <map>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/gateway/frames_out.h"
@@ -81,7 +81,7 @@ bool Sessions::is_in_doubt(UserId user) const {
 
 // What the leaders should know of this node. One that knows something else asks for all anew.
 void Sessions::renew(Now now, Outputs& out) {
-  absl::btree_map<NodeId, peer::Renewal> renewals;
+  std::map<NodeId, peer::Renewal> renewals;
   std::vector<ShardId> unlike;
   for (const auto& [id, sessions] : gateway_.by_shard()) {
     const router::Route route = router_.of(id);

@@ -4,14 +4,14 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "core/fanout/due_rows.h"
 #include "core/fanout/feed.h"
 #include "core/fanout/marks.h"
@@ -57,7 +57,7 @@ struct Gated {
   std::uint64_t round = 0;  // of questions
   std::size_t asked = 0;    // shards that have not answered
   bool is_charged = false;  // its sender's rate has been asked
-  absl::btree_map<UserId, peer::GateAnswer> answers;
+  std::map<UserId, peer::GateAnswer> answers;
   std::optional<log::KnownGate> known;  // of the other member: what is proposed with it
   std::size_t in_flight = 0;            // and not yet applied
 };
@@ -104,11 +104,11 @@ struct Leading {
   bool is_fresh = false;           // while they are being done
 
   // Messages that wait for what other shards say of their recipients (sends.h).
-  absl::btree_map<Gated::Key, Gated> gated;
+  std::map<Gated::Key, Gated> gated;
   std::size_t gated_waiting = 0;  // sends in them
 
   // Replicas that are to vote, and have all files of the shard (files.h).
-  absl::btree_set<NodeId> with_all_files;
+  std::set<NodeId> with_all_files;
   MonoTime files_asked;  // when one was last asked
 
   // To whom this leadership goes (leadership.h).

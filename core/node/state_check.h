@@ -7,9 +7,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <set>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/status/status.h"
 #include "core/io.h"
 #include "core/shard/apply.h"
@@ -26,9 +26,9 @@ class Shards;
 struct CheckedShard {
   MonoTime due = MonoTime::never();  // of the next check, if it is led here then
   std::uint64_t entries_unchecked = 0;
-  RaftIndex disputed;                             // where hashes differ; 0: nowhere
-  absl::btree_map<NodeId, std::uint64_t> hashes;  // what was told of it
-  bool differs = false;                           // it stands against the others, and has stopped
+  RaftIndex disputed;                      // where hashes differ; 0: nowhere
+  std::map<NodeId, std::uint64_t> hashes;  // what was told of it
+  bool differs = false;                    // it stands against the others, and has stopped
 };
 
 class StateCheck {
@@ -51,7 +51,7 @@ class StateCheck {
   Shards& shards_;
   Service& node_;
   Stop stop_;
-  absl::btree_set<std::pair<MonoTime, ShardId>> due_;
+  std::set<std::pair<MonoTime, ShardId>> due_;
 };
 
 }  // namespace chasqui

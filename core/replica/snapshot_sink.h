@@ -10,10 +10,10 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -81,7 +81,7 @@ class SnapshotSink {
     bool unreachable = false;   // the link to `from` is down
     std::uint32_t ingests = 1;  // to be answered
   };
-  using Streams = absl::btree_map<ShardId, Stream>;
+  using Streams = std::map<ShardId, Stream>;
 
   // Its source has still to give something: such a stream may be given up.
   [[nodiscard]] static bool waits(const Stream& stream) {

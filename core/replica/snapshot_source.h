@@ -7,8 +7,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 
-#include "absl/container/btree_map.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -49,7 +49,7 @@ class SnapshotSource {
     MonoTime opened_at;
     MonoTime pulled_at;  // the last pull; closed stream_idle_ms after it
   };
-  using Streams = absl::btree_map<std::pair<NodeId, ShardId>, Stream>;
+  using Streams = std::map<std::pair<NodeId, ShardId>, Stream>;
 
   void make_room(Now now, chasqui::Outputs& out);
   void read_some(Now now, chasqui::Outputs& out);
@@ -57,9 +57,9 @@ class SnapshotSource {
 
   const Limits& limits_;
   Streams streams_;
-  absl::btree_map<ShardId, std::pair<RaftIndex, MonoTime>> served_;  // the last stream's index, held until then
-  MonoTime free_at_;                                                 // no read before this, to keep stream_bytes_per_s
-  bool sent_any_ = false;                                            // free_at_ is set
+  std::map<ShardId, std::pair<RaftIndex, MonoTime>> served_;  // the last stream's index, held until then
+  MonoTime free_at_;                                          // no read before this, to keep stream_bytes_per_s
+  bool sent_any_ = false;                                     // free_at_ is set
 };
 
 }  // namespace chasqui::replica

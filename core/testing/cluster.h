@@ -10,11 +10,11 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/node.h"
 #include "core/testing/login.h"
 #include "core/testing/mem_store.h"
@@ -73,7 +73,7 @@ class Cluster {
   NodeConfig config_;
   MemStore store_;
   MemStore::Rows flushed_;
-  absl::btree_map<ShardId, ReplicaImage> log_;  // synced
+  std::map<ShardId, ReplicaImage> log_;  // synced
   std::deque<LogAppend> unsynced_;
   std::deque<Input> inputs_;
   std::vector<ReadDone> held_reads_;
@@ -82,12 +82,12 @@ class Cluster {
   std::uint8_t incarnation_ = 0;
   std::uint64_t last_session_ = 0;
   std::uint64_t last_call_ = 0;
-  absl::btree_map<SessionId, std::vector<client::ServerFrame>> received_;
-  absl::btree_map<SessionId, std::uint64_t> unwritten_;
-  absl::btree_map<SessionId, bool> paused_;
-  absl::btree_map<SessionId, bool> closed_;
-  absl::btree_map<CallId, HttpAnswer> answers_;
-  absl::btree_map<CallId, FileAnswer> file_answers_;
+  std::map<SessionId, std::vector<client::ServerFrame>> received_;
+  std::map<SessionId, std::uint64_t> unwritten_;
+  std::map<SessionId, bool> paused_;
+  std::map<SessionId, bool> closed_;
+  std::map<CallId, HttpAnswer> answers_;
+  std::map<CallId, FileAnswer> file_answers_;
   std::vector<Note> notes_;
   PasswordHashed::Result password_result_ = PasswordHashed::Result::Done;
 };

@@ -12,12 +12,12 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "core/node.h"
 #include "core/testing/login.h"
 #include "core/testing/mem_store.h"
@@ -96,15 +96,15 @@ class Nodes {
     std::uint32_t store_level = levels::first;  // it refuses programs below
     MemStore store;
     MemStore::Rows flushed;
-    absl::btree_map<ShardId, ReplicaImage> log;
+    std::map<ShardId, ReplicaImage> log;
     std::deque<Input> inputs;
     bool holds_syncs = false;
     bool is_stopped = false;
     std::deque<LogAppend> unsynced;
-    absl::btree_set<ShardId> leads;
-    absl::btree_set<std::string> blobs;                  // that it has, by hash
-    absl::btree_map<StreamId, MemStore::Rows> frozen;    // what is kept for others
-    absl::btree_map<StreamId, std::vector<Row>> staged;  // and what came of theirs
+    std::set<ShardId> leads;
+    std::set<std::string> blobs;                  // that it has, by hash
+    std::map<StreamId, MemStore::Rows> frozen;    // what is kept for others
+    std::map<StreamId, std::vector<Row>> staged;  // and what came of theirs
     std::uint64_t stores_lost = 0;
     std::string map;  // the cluster map that it has kept
     std::uint8_t incarnation = 0;
@@ -137,18 +137,18 @@ class Nodes {
   NodeConfig config_;
   std::deque<Machine> machines_;  // a store does not move
   std::deque<std::pair<MonoTime, Frame>> frames_;
-  absl::btree_set<std::pair<std::size_t, std::size_t>> cuts_;
-  absl::btree_set<ShardId> mute_;
+  std::set<std::pair<std::size_t, std::size_t>> cuts_;
+  std::set<ShardId> mute_;
   Now now_{MonoTime{1'000'000'000}, WallTime{1'700'000'000'000}};
   std::uint64_t last_session_ = 0;
   std::uint64_t last_call_ = 0;
   std::uint64_t breaks_ = 0;
-  absl::btree_map<Client, std::vector<client::ServerFrame>> received_;
-  absl::btree_set<Client> closed_;
-  absl::btree_map<CallId, HttpAnswer> answers_;
-  absl::btree_map<CallId, FileAnswer> file_answers_;
-  absl::btree_map<CallId, ReplaceStoresAnswer> replaced_;
-  absl::btree_map<std::pair<std::size_t, NoteKind>, std::size_t> notes_;
+  std::map<Client, std::vector<client::ServerFrame>> received_;
+  std::set<Client> closed_;
+  std::map<CallId, HttpAnswer> answers_;
+  std::map<CallId, FileAnswer> file_answers_;
+  std::map<CallId, ReplaceStoresAnswer> replaced_;
+  std::map<std::pair<std::size_t, NoteKind>, std::size_t> notes_;
 };
 
 }  // namespace chasqui::testing

@@ -1,10 +1,10 @@
 #include "web/core/boundary.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <utility>
 
-#include "absl/container/btree_map.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
@@ -28,7 +28,7 @@ absl::Status status_of(const Status& status) {
 
 // The core keeps these to itself: an application that starts anew wants to show them.
 std::vector<LeftOver> left_over_of(const std::vector<std::string>& journal) {
-  absl::btree_map<std::pair<std::string, std::uint64_t>, LeftOver> waiting;
+  std::map<std::pair<std::string, std::uint64_t>, LeftOver> waiting;
   for (const std::string& bytes : journal) {
     client::JournalRecord record;
     if (!record.ParseFromString(bytes)) continue;  // Client::open() has refused it

@@ -1,4 +1,5 @@
 // What a user sets for themselves, at the leader of their shard: what is hidden from them, who may see and add them.
+#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -50,7 +51,7 @@ void hide(Service& node, Now now, Shard& shard, const RequestPtr& request, Outpu
         state::Index entry;
         const bool is_there = !done.results.empty() && !done.results[0].rows.empty() &&
                               entry.ParseFromString(done.results[0].rows[0].value);
-        absl::btree_map<ConversationId, Owed> pending;
+        std::map<ConversationId, Owed> pending;
         if (shard.led()) shard.leading->notify.pending(request->user, pending);
         const auto mark = pending.find(conversation);
         const std::uint64_t head = std::max(is_there ? entry.head() : 0, mark == pending.end() ? 0 : mark->second.head);

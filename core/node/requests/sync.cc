@@ -1,4 +1,5 @@
 // What has changed in a user's index: a page of it, newest first. Its first one may be the answer to a Hello.
+#include <map>
 #include <utility>
 
 #include "core/base/keys.h"
@@ -43,7 +44,7 @@ void take_versions(const Service& node, const ReadDone& done, Page& page) {
 // Marks that are on their way into the index, told early; all come again with their version. After the others: a device
 // that is told of an older head first may take the conversation for one that it has whole.
 void put_pending(const Service& node, const Shard& shard, UserId user, client::SyncPage& page) {
-  absl::btree_map<ConversationId, Owed> pending;
+  std::map<ConversationId, Owed> pending;
   if (shard.led()) shard.leading->notify.pending(user, pending);
   if (!pending.empty()) CHASQUI_MARK("pending_mark_told");
   for (const auto& [conversation, mark] : pending) {
