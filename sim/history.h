@@ -573,7 +573,7 @@ struct NodeStarted {  // it found its disk in order
   std::string lost;  // what it had acknowledged and is gone, as the world knows; empty: nothing
 };
 
-using Fact = std::variant<
+using FactKinds = std::variant<
     DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed, MarksHeard,
     ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed, AnswerLeft, RequestTaken,
     RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken, MarksLeft, JournalReplaced, DeviceGone,
@@ -586,6 +586,23 @@ using Fact = std::variant<
     NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound, SessionsRegistered, AskRepeated,
     ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost>;
 
+template <class Known, class Variant>
+constexpr bool is_kind_of = false;
+template <class Known, class... Kinds>
+constexpr bool is_kind_of<Known, std::variant<Kinds...>> = (std::is_same_v<Known, Kinds> || ...);
+
+// What copying and moving a variant cost to compile grows with the square of its kinds: history.cc alone pays for them.
+struct Fact : FactKinds {
+  template <class Known>
+    requires is_kind_of<Known, FactKinds>
+  Fact(Known known) : FactKinds(std::in_place_type<Known>, std::move(known)) {}
+  Fact(const Fact& other);
+  Fact(Fact&& other) noexcept;
+  Fact& operator=(const Fact& other);
+  Fact& operator=(Fact&& other) noexcept;
+  ~Fact();
+};
+
 // T facts are those of nodes, but for what operators do to them or are told by them.
 template <class Known>
 constexpr bool is_tap = (requires(Known fact) { fact.node; } && !std::is_same_v<Known, OperatorStep> &&
@@ -593,8 +610,6 @@ constexpr bool is_tap = (requires(Known fact) { fact.node; } && !std::is_same_v<
                         std::is_same_v<Known, ConnectTried> || std::is_same_v<Known, TrafficCounted> ||
                         std::is_same_v<Known, PathChanged> || std::is_same_v<Known, PeersLinked> ||
                         std::is_same_v<Known, PathSlowed> || std::is_same_v<Known, ShardSilenced>;
-[[nodiscard]] inline bool is_tapped(const Fact& fact) {
-  return std::visit([]<class Known>(const Known&) { return is_tap<Known>; }, fact);
-}
+[[nodiscard]] bool is_tapped(const Fact& fact);
 
 }  // namespace chasqui::sim

@@ -8,7 +8,7 @@
 namespace chasqui::sim {
 namespace {
 
-constexpr std::uint64_t asks_most = 600;
+constexpr std::uint64_t asks_drawn_most = 600;
 constexpr std::uint64_t log_outs_most = 4;  // each takes a device id that its person may have
 
 void draw_own_devices(Plan& plan) {
@@ -35,7 +35,7 @@ void draw_asks(Plan& plan) {
   const auto end = static_cast<std::uint64_t>(plan.seconds) * 1'000;
   const std::uint64_t gap_ms = dice.log_roll(100, 4'000);
   std::uint64_t items = 0;
-  for (std::uint64_t ms = dice.roll(200, 3'000); ms < end && items < asks_most; ms += dice.roll(1, 2 * gap_ms)) {
+  for (std::uint64_t ms = dice.roll(200, 3'000); ms < end && items < asks_drawn_most; ms += dice.roll(1, 2 * gap_ms)) {
     ++items;
     Item item{.at = static_cast<Time>(ms) * millisecond, .kind = ItemKind::Ask};
     item.subject = static_cast<std::uint32_t>(dice.roll(0, devices - 1));
