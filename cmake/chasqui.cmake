@@ -35,7 +35,7 @@ cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 if(cores GREATER 4)
   set(unity_bytes 100000)
 else()
-  set(unity_bytes 250000)
+  set(unity_bytes 500000)
 endif()
 set(CHASQUI_UNITY_BYTES ${unity_bytes} CACHE STRING "of source compiled together, about")
 set(CHASQUI_TESTS dev CACHE STRING "which tests are built: dev, release, threads, all, none")
@@ -93,6 +93,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CHASQUI_SANITIZE MATCHES address)
   else()
     # So that this build's own fuzz targets see where an input leads; without what slows every comparison.
     target_compile_options(chasqui_options INTERFACE -fsanitize-coverage=inline-8bit-counters,pc-table)
+    # By the option's older name, which is the one that ccache 4.7 knows.
+    target_compile_options(chasqui_options INTERFACE -fsanitize-blacklist=${CMAKE_SOURCE_DIR}/cmake/unchecked.txt)
   endif()
 endif()
 
