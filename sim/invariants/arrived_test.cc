@@ -1,4 +1,4 @@
-// I32, I33, I34 and I38 on histories made by hand, that they must accept, and refuse.
+// I32, I33, I34 and I36 to I38 on histories made by hand, that they must accept, and refuse.
 #include <gtest/gtest.h>
 
 #include "core/base/digest.h"
@@ -74,6 +74,41 @@ TEST(Arrived, presence_is_seen_both_ways) {
   EXPECT_GT(found(32, {send(ana)}, shown(false, true)), 0U);
 }
 
+TEST(Arrived, presence_may_be_old_after_a_cut_until_the_next_watch) {
+  const auto wrong_after = [](Time time) {
+    return found(32, {send(ana)},
+                 {{60 * second, PathChanged{0, 1, true}},
+                  {60 * second + time, PresenceListed{0, anas, ana, beto, false, true}}});
+  };
+  EXPECT_EQ(wrong_after(35 * second), 0U);
+  EXPECT_GT(wrong_after(36 * second), 0U);
+}
+
+TEST(Arrived, private_reading_does_not_make_up_for_a_lost_receipt) {
+  const auto unheard = [](bool is_private) {
+    const std::vector<LoggedCommand> log{send(ana), send(beto), LoggedMark{talk, beto, Seq(2), Seq()}};
+    const LoggedMark mark{talk, beto, Seq(2), Seq(2), is_private};
+    const LoggedEntry read{{0, ShardId(1)}, RaftIndex(log.size() + 1), {1}, {mark}};
+    return found(32, log,
+                 {{second, LeadChanged{0, ShardId(1), RaftTerm(2), true}},
+                  {30 * second, EntryCommitted{0, read, 1}},
+                  {60 * second, TicksListed{0, anas, ana, talk, beto, Seq(2), Seq(), Seq()}}});
+  };
+  EXPECT_EQ(unheard(true), 0U);
+  EXPECT_GT(unheard(false), 0U);
+}
+
+TEST(Files, a_copy_that_is_destroyed_counts_for_a_minute) {
+  const auto stored_after = [](Time time) {
+    const std::string hash(32, 'h');
+    const LoggedEntry stored{{0, ShardId(1)}, RaftIndex(2), {1}, {LoggedBlob{talk, hash, 1, ana}}};
+    return found(37, {LoggedLevel{3}},
+                 {{0, BlobMoved{0, hash, true}}, {0, BlobMoved{0, hash, false}}, {time, EntryCommitted{0, stored, 1}}});
+  };
+  EXPECT_EQ(stored_after(59 * second), 0U);
+  EXPECT_GT(stored_after(60 * second), 0U);
+}
+
 TEST(AddedWillingly, who_has_blocked_an_admin_is_not_added_by_them_but_may_ask_to_join) {
   const std::string secret(16, 's');
   client::GroupChange create, link, join, admit, add;
@@ -109,6 +144,24 @@ TEST(StopsEnd, a_node_that_stops_has_nobody_left_and_leads_nothing_unless_it_was
   EXPECT_GT(found(33, {}, {{second, leads}, {30 * second, NodeStopped{0, 0, false}}}), 0U);
   EXPECT_EQ(found(33, {}, {{28 * second, leads}, {30 * second, NodeStopped{0, 0, false}}}), 0U);
   EXPECT_EQ(found(33, {}, {{20 * second, NodeHindered{0, 9 * second}}, {30 * second, NodeStopped{0, 2, true}}}), 0U);
+}
+
+TEST(StopsEnd, a_node_that_stops_refuses_all_only_if_the_plan_makes_it) {
+  const auto refusing = [](bool rare_branches, std::uint64_t sessions_left) {
+    ClusterShape shape;
+    shape.rare_branches = rare_branches;
+    Judge judge(second, {33}, Sight::All, Limits(), 1, shape);
+    client::ServerFrame refusal;
+    refusal.set_request_id(1);
+    refusal.mutable_error()->set_code(client::UNAVAILABLE);
+    judge.see(28 * second, OperatorStep{0, "stop"});
+    for (int i = 0; i < 3; ++i) judge.see(29 * second, FrameLeft{0, SessionId(1), ana, phone, &refusal});
+    judge.see(30 * second, NodeStopped{0, sessions_left, true});
+    return judge.finish(30 * second, Ending::Over).violations.size();
+  };
+  EXPECT_GT(refusing(false, 0), 0U);
+  EXPECT_EQ(refusing(true, 0), 0U);
+  EXPECT_GT(refusing(true, 1), 0U) << "it must end all the same";
 }
 
 TEST(Healing, a_device_is_renewed_if_somebody_else_may_have_used_it) {

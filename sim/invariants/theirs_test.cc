@@ -338,5 +338,30 @@ TEST_F(Theirs31, who_writes_is_told_as_often_as_he_said_so) {
   EXPECT_EQ(judge_.violations().size(), before + 1);
 }
 
+TEST_F(Theirs31, in_a_cluster_typing_may_be_under_way_while_the_writer_is_removed) {
+  Theirs of_cluster(model_, true);
+  const SessionId session(1'000);
+  client::ClientFrame hello;
+  hello.set_request_id(1);
+  hello.mutable_hello()->set_secret("ana");
+  of_cluster.see(now_, FrameTaken{0, session, ana, phone, &hello});
+  client::GroupChange change;
+  change.mutable_add()->add_users(beto.value());
+  say(ana, club, change);
+  client::ClientFrame said;
+  said.mutable_typing()->set_conversation(club.str());
+  for (int i = 0; i < 2; ++i) of_cluster.see(now_, FrameTaken{0, SessionId(1'001), beto, phone, &said});
+  change.mutable_remove()->set_user(beto.value());
+  say(ana, club, change);
+  say(ana, club);
+  client::ServerFrame told;
+  told.mutable_typing()->set_conversation(club.str());
+  told.mutable_typing()->set_user(beto.value());
+  of_cluster.see(now_ + 70 * second, FrameLeft{0, session, ana, phone, &told});
+  EXPECT_EQ(of_cluster.violations().size(), 0U);
+  of_cluster.see(now_ + 71 * second, FrameLeft{0, session, ana, phone, &told});
+  EXPECT_EQ(of_cluster.violations().size(), 1U);
+}
+
 }  // namespace
 }  // namespace chasqui::sim::theirs_test
