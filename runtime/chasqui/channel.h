@@ -39,7 +39,8 @@
 //                                           stand in place of "who"
 //   {"id", "inbox": {"follow", "read"?}} -> the same; with follow it goes on and never says done. {"id", "skip":
 //                                           {"conversation", "seq"}} stands for an event of this home's own. With read,
-//                                           what was shown before counts as read from now on
+//                                           what was shown before counts as read from now on. With "again": true
+//                                           it followed the home's last holder, and does not wait for the server
 //   {"id", "shown": {"conversation", "seq", "read"}} -> nothing; it counts as shown from now on, with read as read, too
 //   {"id", "finish": true}               -> {"id", "done": true} once the server has heard all marks so far
 //   any of them                          -> {"id", "error": {"code", "message"}}; for that id it is the last reply

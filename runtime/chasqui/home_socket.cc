@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/read_until.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -44,6 +45,8 @@ class Lines : public std::enable_shared_from_this<Lines> {
   std::function<void(const json::object&)> on_line;
   std::function<void()> on_end;
 
+  [[nodiscard]] bool has_spoken() const { return has_spoken_; }
+
   void read() {
     asio::async_read_until(socket_, incoming_, '\n',
                            [self = shared_from_this()](boost::system::error_code error, std::size_t) {
@@ -76,6 +79,7 @@ class Lines : public std::enable_shared_from_this<Lines> {
     boost::system::error_code error;
     const json::value value = json::parse(line, error);
     if (error || !value.is_object()) return false;
+    has_spoken_ = true;
     if (const auto hear = on_line) hear(value.get_object());
     return !ended_;
   }
@@ -94,6 +98,7 @@ class Lines : public std::enable_shared_from_this<Lines> {
   asio::streambuf incoming_;
   std::deque<std::string> waiting_;
   std::size_t waiting_bytes_ = 0;
+  bool has_spoken_ = false;
   bool ended_ = false;
 };
 
@@ -115,6 +120,11 @@ class Server final : public HomeServer {
       lines->on_end = nullptr;
       lines->end();
     }
+  }
+
+  [[nodiscard]] std::size_t served() const override {
+    return static_cast<std::size_t>(
+        std::count_if(connections_.begin(), connections_.end(), [](const auto& lines) { return lines->has_spoken(); }));
   }
 
   boost::system::error_code listen() {
@@ -154,7 +164,9 @@ class Server final : public HomeServer {
     });
     lines->on_line = [this, requests, weak = std::weak_ptr<Lines>(lines)](const json::object& request) {
       if (!request.contains("give_home") || !give_home_) return requests->handle(request);
-      if (const auto self = weak.lock()) self->write({{"id", id_of(request)}, {"home_given", true}});
+      // Who asks is served and will hold the home; this program is not, and will follow.
+      const json::object given{{"id", id_of(request)}, {"home_given", true}, {"followers", served()}};
+      if (const auto self = weak.lock()) self->write(given);
       give_home_();
     };
     lines->on_end = [this, weak = std::weak_ptr<Lines>(lines)] { connections_.erase(weak.lock()); };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <cstddef>
 #include <functional>
 #include <memory>
 
@@ -17,6 +18,8 @@ namespace chasqui::cli {
 class HomeServer {
  public:
   virtual ~HomeServer() = default;  // the socket is gone
+  // How many programs are connected and have asked for something.
+  [[nodiscard]] virtual std::size_t served() const = 0;
   // The home must be locked: a socket that is already there is a dead one. `give_home`: a program that needs the home
   // for itself asks for it; empty: it stays here.
   static absl::StatusOr<std::unique_ptr<HomeServer>> open(boost::asio::io_context& io, const Home& home, Device& device,

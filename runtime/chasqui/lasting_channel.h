@@ -30,7 +30,10 @@ class LastingChannel final : public Channel {
   }
   void go_on() {
     listen_again();
-    for (const boost::json::object& request : lasting_) channel_->request(request);
+    for (boost::json::object request : lasting_) {
+      request["again"] = true;
+      channel_->request(std::move(request));
+    }
   }
 
  private:

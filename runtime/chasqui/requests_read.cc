@@ -124,7 +124,7 @@ void Requests::inbox(std::uint64_t id, const json::object& request) {
   inbox_follows_ = flag_at(request, "follow");
   inbox_reads_ = flag_at(request, "read");
   inbox_told_ = false;
-  if (device_.is_synced()) inbox_from_journal();
+  if (device_.is_synced() || flag_at(request, "again")) inbox_from_journal();
 }
 
 void Requests::inbox_from_journal() {

@@ -21,6 +21,7 @@ namespace {
 
 constexpr auto lock_poll = std::chrono::milliseconds(50);
 constexpr auto goodbye_max = std::chrono::seconds(2);
+constexpr auto followers_wait_max = std::chrono::seconds(3);
 constexpr auto patience = std::chrono::milliseconds(1500);
 
 constexpr const char* beside_a_chat =
@@ -81,20 +82,20 @@ absl::Status Session::take_or_join(Holding holding) {
   auto login = read_login(home_);
   if (!login.ok()) return login.status();
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(options_.timeout_s);
-  bool is_given = false;
+  std::size_t followers = 0;
   for (;;) {
     auto locked = home_.try_lock();
     if (!locked.ok()) return locked.status();
     if (*locked) {
       login = read_login(home_);  // it may have changed before the lock was ours
-      return login.ok() ? take(*login) : login.status();
+      return login.ok() ? take(*login, followers) : login.status();
     }
     auto joined = connect_to_home(io_, home_);
-    if (joined.ok() && !is_given) {
+    if (joined.ok() && followers == 0) {
       channel_.use(*std::move(joined));
       if (holding == Holding::Any) return absl::OkStatus();
-      is_given = asks_for_home();
-      if (!is_given) {
+      followers = ask_for_home();
+      if (followers == 0) {
         return usage_error(absl::StrCat(home_.holder(), " uses ", home_.folder(),
                                         ": close it first, or say another --home",
                                         options_.command == Command::Chat ? beside_a_chat : ""));
@@ -107,17 +108,19 @@ absl::Status Session::take_or_join(Holding holding) {
   }
 }
 
-absl::Status Session::take(const Login& login) {
+absl::Status Session::take(const Login& login, std::size_t followers) {
   auto server = choose_server(options_, login.server, authority_of(home_, login));
   if (!server.ok()) return server.status();
   auto device = Device::open(io_, home_, login, *std::move(server));
   if (!device.ok()) return device.status();
   device_ = *std::move(device);
   channel_.use(std::make_unique<LocalChannel>(io_, *device_));
-  device_->start();
-  if (options_.follow) {
+  if (options_.follow || followers > 0) {
     if (absl::Status served = serve(); !served.ok()) return served;
+    const auto until = std::chrono::steady_clock::now() + followers_wait_max;
+    while (server_->served() < followers && std::chrono::steady_clock::now() < until) io_.run_one_for(lock_poll);
   }
+  device_->start();
   patience_.expires_after(patience);
   patience_.async_wait([this](boost::system::error_code error) {
     if (!error) mention_trouble();
@@ -184,12 +187,12 @@ absl::Status Session::run() {
 // ------------------------------------------------------------------------------------- a home that changes its holder
 
 // Nothing else runs here yet.
-bool Session::asks_for_home() {
-  if (options_.command != Command::Chat) return false;
-  bool is_given = false;
+std::size_t Session::ask_for_home() {
+  if (options_.command != Command::Chat) return 0;
+  std::size_t followers = 0;
   channel_.listen(
       [&](const boost::json::object& reply) {
-        is_given = reply.contains("home_given");
+        if (reply.contains("home_given")) followers = std::max<std::size_t>(1, number_at(reply, "followers"));
         io_.stop();
       },
       [&](const absl::Status&) { io_.stop(); });
@@ -197,7 +200,7 @@ bool Session::asks_for_home() {
   io_.run_for(patience);
   channel_.use(nullptr);
   io_.restart();
-  return is_given;
+  return followers;
 }
 
 // The answer to who asked leaves first.

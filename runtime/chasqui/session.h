@@ -3,6 +3,7 @@
 // If nobody holds it, this process does, with a device of its own; else the holder serves us through its socket. A
 // holder that serves nobody (a short command) is waited for. A program that follows (inbox --follow) gives the home to
 // a chat that needs it for itself, and goes on through the chat's socket; when the chat ends, it takes the home back.
+// The chat waits for its followers before it connects: what it has shown is in no inbox any more.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -62,8 +63,9 @@ class Session {
  private:
   Session(const Options& options, Home home);
   absl::Status take_or_join(Holding holding);
-  absl::Status take(const Login& login);
-  [[nodiscard]] bool asks_for_home();  // true: whoever holds it will let it go
+  absl::Status take(const Login& login, std::size_t followers);
+  // How many programs will follow through this one once the holder has let the home go; 0: it keeps it.
+  [[nodiscard]] std::size_t ask_for_home();
   void move_soon();
   absl::Status move();
   void close_device();

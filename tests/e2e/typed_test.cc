@@ -180,6 +180,24 @@ TEST_F(TypedByPeople, a_chat_takes_the_home_from_what_only_follows_and_gives_it_
   EXPECT_EQ(texts(follower.out()), (std::vector<std::string>{"before", "meanwhile", "after"}));
 }
 
+TEST_F(TypedByPeople, who_follows_misses_nothing_that_comes_while_a_chat_takes_the_home) {
+  std::vector<std::string> said;
+  Program writer(words("beto", {"send", "ana", "-"}));
+  const auto say = [&] {
+    said.push_back(absl::StrCat("line ", said.size(), "."));
+    writer.type(said.back() + "\n");
+  };
+  Program follower(words("ana", {"inbox", "--follow", "--json"}));
+  say();
+  ASSERT_TRUE(follower.sees(said.back()));
+  Program chat(words("ana", {"chat", "beto"}));
+  while (said.size() < 1000 && !chat.sees("online as @ana", 20)) say();
+  say();
+  ASSERT_TRUE(chat.sees(said.back())) << chat.out() << chat.err();
+  ASSERT_TRUE(follower.sees(said.back())) << follower.out();
+  EXPECT_EQ(texts(follower.out()), said);
+}
+
 TEST_F(TypedByPeople, a_long_pipe_says_how_long_it_takes) {
   bench::ServerProcess slow(CHASQUI_BIN_DIR "/chasquid", folder.path() + "/slow/data", "default");
   std::filesystem::create_directories(folder.path() + "/slow");
