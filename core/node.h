@@ -60,7 +60,7 @@ class Node {
   // Every shard is led by a leader that has committed an entry of its own term, so that reads and writes are served,
   // and what was committed when this node started is applied: the next leader to die need not wait for it.
   [[nodiscard]] bool ready() const;
-  // With itself it has links to more than half of the cluster's nodes: else nothing that it is asked for can be done.
+  // It and the nodes that it has links to hold more than half of all replicas: else it can do little or nothing.
   [[nodiscard]] bool reaches_majority() const;
   [[nodiscard]] std::size_t shards_led() const;
   // After Drain: nothing is led here any more that somebody else could lead.

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/points.h"
-#include "core/meta/placement.h"
 #include "core/node.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/requests/requests.h"
@@ -47,8 +46,10 @@ peer::FileQuery query_of(const FileCall& call) {
 
 }  // namespace
 
-Files::Files(const NodeConfig& config, Shards& shards, PeerOutbox& peers, Service& node)
+Files::Files(const NodeConfig& config, const meta::Placement& placement, Shards& shards, PeerOutbox& peers,
+             Service& node)
     : config_(config),
+      placement_(placement),
       shards_(shards),
       peers_(peers),
       node_(node),
@@ -57,7 +58,7 @@ Files::Files(const NodeConfig& config, Shards& shards, PeerOutbox& peers, Servic
 
 std::vector<NodeId> Files::replicas_of(ShardId shard) const {
   if (config_.members.size() <= 1) return {config_.node};
-  return meta::replicas_of(shard, config_.members);
+  return placement_.replicas_of(shard);
 }
 
 // ------------------------------------------------------------------------------------ where the HTTP request came to

@@ -16,6 +16,7 @@
 
 #include "core/base/hash_index.h"
 #include "core/gateway/bucket.h"
+#include "core/meta/placement.h"
 #include "core/node/outcome.h"
 #include "core/shard/apply.h"
 #include "proto/peer.pb.h"
@@ -30,7 +31,7 @@ class Shards;
 
 class Files {
  public:
-  Files(const NodeConfig& config, Shards& shards, PeerOutbox& peers, Service& node);
+  Files(const NodeConfig& config, const meta::Placement& placement, Shards& shards, PeerOutbox& peers, Service& node);
 
   // `has_room`: on this node's disk, for what may be put off.
   void asked(Now now, FileCall& in, bool has_room, Outputs& out);
@@ -83,6 +84,7 @@ class Files {
   [[nodiscard]] std::vector<NodeId> replicas_of(ShardId shard) const;
 
   const NodeConfig& config_;
+  const meta::Placement& placement_;
   Shards& shards_;
   PeerOutbox& peers_;
   Service& node_;

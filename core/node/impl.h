@@ -20,6 +20,7 @@
 
 #include "absl/container/btree_set.h"
 #include "core/gateway/gateway.h"
+#include "core/meta/placement.h"
 #include "core/node.h"
 #include "core/node/accounts.h"
 #include "core/node/asks.h"
@@ -54,7 +55,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void step(Now now, Input input, Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const;
   [[nodiscard]] std::size_t shards_led() const { return shards_.count_led(); }
-  [[nodiscard]] bool reaches_majority() const { return 2 * leadership_.reached() > config_.members.size(); }
+  [[nodiscard]] bool reaches_majority() const { return leadership_.reaches_majority(); }
   [[nodiscard]] bool ready() const { return started_ && replay_.is_over() && router_.all_led(); }
   [[nodiscard]] bool handed_over() const { return leadership_.handed_over(); }
   [[nodiscard]] std::uint64_t memory_bytes() const;
@@ -153,6 +154,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   [[nodiscard]] const router::Router& router() const override { return router_; }
 
   NodeConfig config_;
+  const meta::Placement placement_;
   Random random_;
   gateway::Gateway gateway_;
   router::Router router_;

@@ -6,7 +6,6 @@
 
 #include "core/base/check.h"
 #include "core/base/points.h"
-#include "core/meta/placement.h"
 #include "core/node.h"
 #include "core/node/feature_level.h"
 #include "core/node/node_stores.h"
@@ -49,6 +48,11 @@ void Leadership::step_begins(MonoTime now, bool stood_still) {
 }
 
 // ------------------------------------------------------------------------------------------------------- other nodes
+
+bool Leadership::reaches_majority() const {
+  if (reached() >= config_.members.size()) return true;
+  return placement_.is_majority([this](NodeId node) { return node == config_.node || is_reachable(node); });
+}
 
 void Leadership::unreachable(Now now, NodeId node) {
   reachable_.erase(node);
@@ -152,7 +156,7 @@ NodeId Leadership::better_leader(Now now, const Shard& shard) const {
     // Whom we do not reach may be at the far side of a cut that another replica sees both sides of: people there are
     // served by that one. If a node has just died, the others are about to say so too.
     if (reached() == config_.members.size() || peer_lost_at_ + cut_before_transfer > now.mono) return NodeId();
-    for (const NodeId node : meta::replicas_of(shard.id, config_.members)) {
+    for (const NodeId node : placement_.replicas_of(shard.id)) {
       if (node == config_.node || !stands(node) || !votes(node) || reaches(node) < reached()) continue;
       if (reaches(node) == reached() && !CHASQUI_CANARY("lead_wanders")) continue;
       if (!best || reaches(node) > reaches(best)) best = node;
@@ -160,7 +164,7 @@ NodeId Leadership::better_leader(Now now, const Shard& shard) const {
     if (best) CHASQUI_MARK("leads_from_the_middle");
     return best;
   }
-  for (const NodeId node : meta::replicas_of(shard.id, config_.members)) {
+  for (const NodeId node : placement_.replicas_of(shard.id)) {
     if (node == config_.node || !reachable_.contains(node) || unfit_.contains(node)) continue;
     const ReplicaId replica = stores_.replica_of(node);
     if (!shard.replica.is_voter(replica) || !shard.replica.answers(replica)) continue;

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "core/io.h"
+#include "core/meta/placement.h"
 #include "core/node/shard.h"
 #include "proto/peer.pb.h"
 
@@ -24,10 +25,11 @@ class Shards;
 
 class Leadership {
  public:
-  Leadership(const NodeConfig& config, const Pressure& pressure, const Replay& replay,
+  Leadership(const NodeConfig& config, const meta::Placement& placement, const Pressure& pressure, const Replay& replay,
              const FeatureLevel& feature_level, const NodeStores& stores, Shards& shards, Proposals& proposals,
              PeerOutbox& peers)
       : config_(config),
+        placement_(placement),
         pressure_(pressure),
         replay_(replay),
         feature_level_(feature_level),
@@ -45,6 +47,7 @@ class Leadership {
   void tell_clock(Now now);
   [[nodiscard]] bool is_reachable(NodeId node) const { return reachable_.contains(node); }
   [[nodiscard]] std::size_t reached() const { return reachable_.size() + 1; }  // nodes, itself too
+  [[nodiscard]] bool reaches_majority() const;
 
   // This one.
   void drains();
@@ -71,6 +74,7 @@ class Leadership {
   [[nodiscard]] NodeId better_leader(Now now, const Shard& shard) const;
 
   const NodeConfig& config_;
+  const meta::Placement& placement_;
   const Pressure& pressure_;
   const Replay& replay_;
   const FeatureLevel& feature_level_;

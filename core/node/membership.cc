@@ -4,7 +4,6 @@
 
 #include "core/base/check.h"
 #include "core/base/points.h"
-#include "core/meta/placement.h"
 #include "core/node.h"
 #include "core/node/files.h"
 #include "core/node/leadership.h"
@@ -21,7 +20,7 @@ void Membership::introduce() {
     for (const ReplicaId voter : shard->replica.voters()) {
       if (!stores_.stands(voter)) shard->replica.link(voter, false);
     }
-    for (const NodeId node : meta::replicas_of(shard->id, config_.members)) {
+    for (const NodeId node : placement_.replicas_of(shard->id)) {
       if (node == config_.node) continue;
       shard->replica.know(stores_.replica_of(node));
       shard->replica.link(stores_.replica_of(node), leadership_.is_reachable(node));
@@ -41,7 +40,7 @@ void Membership::move(Now now, Outputs& out) {
       CHASQUI_MARK("replica_of_new_store");
     } else if (shard->led() && !shard->leading->handing_to) {
       std::vector<ReplicaId> voters;
-      for (const NodeId node : meta::replicas_of(shard->id, config_.members)) {
+      for (const NodeId node : placement_.replicas_of(shard->id)) {
         voters.push_back(stores_.replica_of(node));
       }
       // Else a file that a majority had could be on one disk alone.

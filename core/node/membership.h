@@ -3,6 +3,7 @@
 #pragma once
 
 #include "core/io.h"
+#include "core/meta/placement.h"
 #include "core/node/shard.h"
 
 namespace chasqui {
@@ -16,9 +17,10 @@ class Shards;
 
 class Membership {
  public:
-  Membership(const NodeConfig& config, const NodeStores& stores, const Leadership& leadership, Files& files,
-             Shards& shards, Proposals& proposals)
+  Membership(const NodeConfig& config, const meta::Placement& placement, const NodeStores& stores,
+             const Leadership& leadership, Files& files, Shards& shards, Proposals& proposals)
       : config_(config),
+        placement_(placement),
         stores_(stores),
         leadership_(leadership),
         files_(files),
@@ -32,6 +34,7 @@ class Membership {
 
  private:
   const NodeConfig& config_;
+  const meta::Placement& placement_;
   const NodeStores& stores_;
   const Leadership& leadership_;
   Files& files_;

@@ -6,7 +6,6 @@
 #include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/points.h"
-#include "core/meta/placement.h"
 #include "core/node/impl.h"
 
 namespace chasqui {
@@ -59,6 +58,7 @@ std::uint64_t Node::memory_bytes() const {
 
 Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImage> log, const Seed& seed)
     : config_(config),
+      placement_(config.members),
       random_(seed),
       gateway_(config_.limits, config.shards),
       router_(config.node, config.shards),
@@ -71,8 +71,8 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
                  }),
       feature_level_(config_, shards_, *this,
                      [this](Shard& shard, const absl::Status& why, Outputs& out) { proposals_.stop(shard, why, out); }),
-      leadership_(config_, pressure_, replay_, feature_level_, stores_, shards_, proposals_, peers_),
-      membership_(config_, stores_, leadership_, files_, shards_, proposals_),
+      leadership_(config_, placement_, pressure_, replay_, feature_level_, stores_, shards_, proposals_, peers_),
+      membership_(config_, placement_, stores_, leadership_, files_, shards_, proposals_),
       state_transfer_(config_.limits, pressure_, store, random_, shards_, rows_, proposals_,
                       [this](Shard& shard, Outputs& out) {
                         feature_level_.see(shard, out);
@@ -90,7 +90,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       sends_(shards_, router_, *this, config.limits.rate_entries_max),
       feed_(config_, shards_, router_, sessions_, peers_, *this),
       expiry_(shards_, *this),
-      files_(config_, shards_, peers_, *this),
+      files_(config_, placement_, shards_, peers_, *this),
       accounts_(*this, random_, config.limits.rate_entries_max) {
   CHASQUI_ASSERT(config.shards.value > 0 && config.shards.value <= bounds::shards_max, "1 to 65,536 shards");
   std::vector<ReplicaImage> images(config.shards.value);
@@ -101,7 +101,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
   for (std::uint32_t i = 0; i < config.shards.value; ++i) {
     const ShardId id(i);
     std::vector<NodeId> replicas{config.node};
-    if (!is_alone()) replicas = meta::replicas_of(id, config.members);
+    if (!is_alone()) replicas = placement_.replicas_of(id);
     if (std::find(replicas.begin(), replicas.end(), config.node) == replicas.end()) continue;
     images[i].shard = id;
     replica::Config of_replica;

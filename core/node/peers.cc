@@ -16,10 +16,8 @@ constexpr std::uint64_t beats_per_renewal = 5;
 // ------------------------------------------------------------------------------------------------------- frames in
 
 void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
-  const bool is_member = std::any_of(config_.members.begin(), config_.members.end(),
-                                     [&](const Member& member) { return member.node == in.from; });
   peer::PeerFrame frame;
-  if (!is_member || in.from == config_.node || feature_level_.is_older(in.from) ||
+  if (!placement_.is_member(in.from) || in.from == config_.node || feature_level_.is_older(in.from) ||
       in.bytes.size() > bounds::peer_frame_bytes_max || !frame.ParseFromString(in.bytes)) {
     out.push_back(Note{NoteKind::PeerFrameDropped, {}, {}, in.from.value(), in.bytes.size()});
     return;

@@ -197,9 +197,7 @@ struct Plan {
   [[nodiscard]] std::uint32_t process_of(std::uint32_t node) const {
     return is_cluster() ? node / static_cast<std::uint32_t>(knobs.per_process) : node;
   }
-  [[nodiscard]] bool are_in_one_zone(std::uint32_t process, std::uint32_t other) const {
-    return zones.empty() || zones.at(process) == zones.at(other);
-  }
+  [[nodiscard]] std::uint32_t zone_of(std::uint32_t process) const { return zones.empty() ? 0 : zones.at(process); }
 };
 
 }  // namespace chasqui::sim

@@ -7,6 +7,7 @@
 #include "core/base/levels.h"
 #include "sim/draw.h"
 #include "sim/plan/plan_stores.h"
+#include "sim/plan/plan_zones.h"
 #include "sim/plan/windows.h"
 
 namespace chasqui::sim {
@@ -321,6 +322,7 @@ void draw_cluster_size(Plan& plan, const PlanOverrides& overrides) {
   if (paired && !overrides.nodes) plan.nodes = std::max(6U, plan.nodes / 2 * 2);
   if (paired && plan.nodes >= 6 && plan.nodes % 2 == 0) plan.knobs.per_process = 2;
   draw_links(plan);
+  draw_zones(plan);
 }
 
 void draw_cluster_faults(Plan& plan, const PlanOverrides& overrides) {
@@ -350,6 +352,7 @@ void draw_cluster_faults(Plan& plan, const PlanOverrides& overrides) {
   Quorums(plan).fill();
   log_out_behind_pauses(plan);
   end_devices_behind_cuts(plan);
+  lose_zones(plan);
 }
 
 bool draw_long_run(const Plan& plan, const PlanOverrides& overrides) {

@@ -44,6 +44,11 @@ TEST(OwnCluster, a_lost_zone_stops_only_those_who_have_most_of_their_servers_the
   EXPECT_GT(two_in_one.until_well(), 29 * second);
 }
 
+TEST(OwnCluster, of_three_zones_even_one_with_most_of_the_servers_may_be_lost) {
+  const OwnCluster cluster = of_zones({"a", "a", "a", "b", "c"});
+  EXPECT_LT(pauses_of(cluster, "zone a dies").longest(), 25 * second) << "it is away for 30 s";
+}
+
 TEST(OwnCluster, without_a_fault_nobody_waits) {
   const Pauses calm = pauses_of(of_zones({"a", "b", "c"}), "nothing happens");
   EXPECT_LT(calm.longest(), second);

@@ -37,7 +37,7 @@ Time Peers::frame_delay(PeerLink& link, std::size_t side) {
   std::uint64_t rare = noise(Concern::Peers, entity, 2 * sender.draws + 1);
   ++sender.draws;
   if (link.inner()) return static_cast<Time>(log_uniform(bits, 2, 10)) * microsecond;
-  const bool is_near = plan_.are_in_one_zone(link.ends[0], link.ends[1]);
+  const bool is_near = plan_.zone_of(link.ends[0]) == plan_.zone_of(link.ends[1]);
   const std::uint64_t usual = std::max<std::uint64_t>(4, is_near ? plan_.knobs.peer_us : plan_.knobs.zone_us);
   Time delay = static_cast<Time>(log_uniform(bits, usual / 4, 2 * usual)) * microsecond;
   if (chance_ppm(rare, 1'000)) delay += static_cast<Time>(below(mix(rare, bits), 100'000)) * microsecond;
