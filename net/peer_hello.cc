@@ -31,6 +31,7 @@ std::string hello_frame(const PeerIdentity& self, ProcessId to) {
   hello.set_node(self.process.value());
   hello.set_feature_level(self.feature_level);
   hello.set_shards(self.shards.value);
+  hello.set_zones(self.zones_hash);
   hello.set_to(to.value());
   for (const auto& [node, store] : self.stores) {
     peer::PeerStore& one = *hello.add_stores();
@@ -68,6 +69,10 @@ PeerChecked check_hello(const peer::PeerHello& hello, const PeerIdentity& self,
   if (hello.shards() != self.shards.value) {
     return refused("shards", absl::StrCat(who, " has ", hello.shards(), " shards, this one ", self.shards.value,
                                           ": node.shards must be the same everywhere"));
+  }
+  if (hello.zones() != self.zones_hash) {
+    return refused("zones", absl::StrCat(who, " has other zones than this one, and would look for shards elsewhere: ",
+                                         "cluster.peers must be the same everywhere"));
   }
   const std::uint32_t level = std::max(hello.feature_level(), levels::first);
   if (level < self.level_in_force) {

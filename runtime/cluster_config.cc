@@ -24,6 +24,23 @@ std::string address_of(const Config& config, std::uint64_t node) {
   return "";
 }
 
+absl::Status check_zones(const std::vector<PeerEntry>& peers) {
+  std::set<std::string> zones;
+  for (const PeerEntry& peer : peers) {
+    if (peer.zone.empty() != peers.front().zone.empty()) {
+      return wrong(absl::StrCat("cluster.peers gives node ", (peer.zone.empty() ? peer : peers.front()).node,
+                                " no zone: name one for each process, or for none"));
+    }
+    zones.insert(peer.zone);
+  }
+  if (zones.size() == 2) {
+    return wrong(
+        "cluster.peers has 2 zones: one of them would hold two of a shard's three replicas, and could not be lost. "
+        "Name three and more, or none");
+  }
+  return absl::OkStatus();
+}
+
 absl::Status check_peers(const Config& config) {
   std::set<std::uint64_t> nodes;
   std::set<std::string> addresses;
@@ -44,13 +61,14 @@ absl::Status check_peers(const Config& config) {
         "cluster.peers has 2 processes: if one is lost, the other cannot know what both had accepted, so nothing is "
         "gained by two. Take one, or three and more");
   }
-  return absl::OkStatus();
+  return check_zones(config.peers);
 }
 
 }  // namespace
 
 absl::Status read_peers(Config& config, const toml::node& node) {
-  const absl::Status shape = wrong("must be a list of {node = NUMBER, address = \"HOST:PORT\"}");
+  const absl::Status shape =
+      wrong("must be a list of {node = NUMBER, address = \"HOST:PORT\"}, each with zone = \"NAME\" or none");
   const toml::array* array = node.as_array();
   if (array == nullptr) {
     return shape;
@@ -58,7 +76,7 @@ absl::Status read_peers(Config& config, const toml::node& node) {
   std::vector<PeerEntry> peers;
   for (const toml::node& element : *array) {
     const toml::table* table = element.as_table();
-    if (table == nullptr || table->size() != 2) {
+    if (table == nullptr || table->size() != (table->contains("zone") ? 3 : 2)) {
       return shape;
     }
     const auto number = (*table)["node"].value_exact<std::int64_t>();
@@ -69,7 +87,12 @@ absl::Status read_peers(Config& config, const toml::node& node) {
     if (*number < 1 || *number > static_cast<std::int64_t>(processes_max)) {
       return wrong(absl::StrCat("has a node ", *number, ": numbers go from 1 to ", processes_max));
     }
-    peers.push_back({static_cast<std::uint64_t>(*number), *address});
+    const std::string zone = (*table)["zone"].value_exact<std::string>().value_or("");
+    if (table->contains("zone") && !is_cluster_name(zone)) {
+      return wrong(
+          absl::StrCat("gives node ", *number, " a zone that is no name: 1 to 63 of a-z, 0-9 and -, in quotes"));
+    }
+    peers.push_back({static_cast<std::uint64_t>(*number), *address, zone});
   }
   config.peers = std::move(peers);
   return absl::OkStatus();
@@ -78,7 +101,8 @@ absl::Status read_peers(Config& config, const toml::node& node) {
 std::string peers_text(const std::vector<PeerEntry>& peers) {
   std::string out = "[";
   for (const PeerEntry& peer : peers) {
-    absl::StrAppend(&out, out.size() > 1 ? ", " : "", "{node = ", peer.node, ", address = \"", peer.address, "\"}");
+    absl::StrAppend(&out, out.size() > 1 ? ", " : "", "{node = ", peer.node, ", address = \"", peer.address,
+                    peer.zone.empty() ? "" : "\", zone = \"", peer.zone, "\"}");
   }
   return absl::StrCat(out, "]");
 }

@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/cluster_plan.h"
 
 namespace chasqui::cluster_config_test {
@@ -53,6 +54,37 @@ TEST(ClusterConfig, three_processes_agree_on_their_members) {
   std::swap(other.peers[0], other.peers[2]);
   EXPECT_EQ(plan_cluster(other, 2).members, plan.members) << "in whatever order they are written";
   EXPECT_EQ(plan_cluster(other, 2).cluster, plan.cluster);
+}
+
+// Of as many processes as there are words: what each says of its zone.
+std::string in_zones(const std::vector<std::string>& zones) {
+  std::string toml = "[cluster]\nid = \"home\"\npeers = [";
+  for (std::size_t i = zones.size(); i > 0; i--) {
+    absl::StrAppend(&toml, "{node = ", i, ", address = \"127.0.0.1:740", i, "\"",
+                    zones[i - 1].empty() ? "" : ", zone = ", zones[i - 1], "},");
+  }
+  return toml + "]";
+}
+
+TEST(ClusterConfig, of_zones_counts_who_shares_one) {
+  const auto config = parsed(in_zones({"'lima'", "'cusco'", "'lima'", "'piura'"}));
+  ASSERT_TRUE(config.ok()) << config.status();
+  const ClusterPlan plan = plan_cluster(*config, 1);
+  EXPECT_EQ(plan.zones, "1,3;2;4");
+  EXPECT_EQ(plan.members,
+            (std::vector<Member>{{NodeId(1), 1, 0}, {NodeId(2), 2, 1}, {NodeId(3), 3, 0}, {NodeId(4), 4, 2}}));
+  EXPECT_EQ(plan_cluster(*parsed(in_zones({"'a'", "'b'", "'a'", "'c'"})), 1).zones, plan.zones);
+  EXPECT_EQ(plan_cluster(*parsed(in_zones({"'a'", "'a'", "'a'"})), 1).zones, "");
+  EXPECT_EQ(parse_config("cluster.peers = " + peers_text(config->peers), "chasquid.toml")->peers, config->peers);
+}
+
+TEST(ClusterConfig, zones_that_would_not_help_or_may_be_mistyped_are_refused) {
+  EXPECT_TRUE(says(refused(in_zones({"'a'", "'a'", "'b'"})), "has 2 zones"));
+  EXPECT_TRUE(says(refused(in_zones({"'a'", "", "'b'", "'c'"})), "gives node 2 no zone"));
+  EXPECT_TRUE(says(refused(in_zones({"'a'", "'b'", "'c'", ""})), "gives node 4 no zone"));
+  for (const char* odd : {"'Lima'", "'lima '", "''", "1"}) {
+    EXPECT_TRUE(says(refused(in_zones({"'lima'", odd, "'b'", "'c'"})), "node 2 a zone that is no name")) << odd;
+  }
 }
 
 TEST(ClusterConfig, without_a_cluster_one_node_stands_alone) {

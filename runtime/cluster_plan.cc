@@ -1,10 +1,12 @@
 #include "runtime/cluster_plan.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/digest.h"
 #include "net/peer_address.h"
 #include "runtime/cluster_config.h"
@@ -24,18 +26,26 @@ ClusterPlan plan_cluster(const Config& config, std::uint64_t nodes_per_process) 
     processes.push_back({config.node_id, ""});
   }
   std::sort(processes.begin(), processes.end(), [](const auto& a, const auto& b) { return a.node < b.node; });
+  std::map<std::string, std::uint32_t> zone_numbers;
+  std::vector<std::string> zones;  // by number: its processes
   for (const PeerEntry& entry : processes) {
+    const auto [zone, is_new] = zone_numbers.try_emplace(entry.zone, static_cast<std::uint32_t>(zones.size()));
+    zones.resize(zone_numbers.size());
+    absl::StrAppend(&zones[zone->second], is_new ? "" : ",", entry.node);
     const ProcessId process(entry.node);
     std::vector<NodeId> nodes;
     for (std::uint64_t i = 0; i < nodes_per_process; i++) {
       nodes.push_back(node_of(process, i));
-      plan.members.push_back({nodes.back(), process.value()});
+      plan.members.push_back({nodes.back(), process.value(), zone->second});
     }
     if (process == plan.process) {
       plan.nodes = std::move(nodes);
     } else {
       plan.others.push_back({process, *parse_peer_endpoint(entry.address), std::move(nodes)});
     }
+  }
+  if (zones.size() > 1) {
+    plan.zones = absl::StrJoin(zones, ";");
   }
   if (plan.members.size() == 1) {
     plan.members.clear();

@@ -22,6 +22,8 @@ struct ClusterPlan {
   std::vector<Member> members;      // all nodes of the cluster; empty: the one node stands alone
   std::vector<PeerProcess> others;  // empty: no peer port
   std::optional<Endpoint> listen_peers;
+  // Which processes share a zone, whatever it is called, as "1,2;3;4,5". Empty: all do.
+  std::string zones;
 };
 // Of a configuration that check_cluster() has passed. `nodes_per_process`: what was decided at the first start.
 [[nodiscard]] ClusterPlan plan_cluster(const Config& config, std::uint64_t nodes_per_process);

@@ -153,7 +153,8 @@ const std::vector<KeyRow>& rows() {
           &Config::cluster_id),
       peers_row("cluster.peers",
                 "All processes of the cluster, this one among them: their node.id, and where they listen for each "
-                "other. One, or three and more; e.g. [{node = 1, address = \"10.0.0.1:7400\"}, ...]"),
+                "other. One, or three and more; e.g. [{node = 1, address = \"10.0.0.1:7400\"}, ...]. With zone = "
+                "\"NAME\" in each, a shard's replicas lie in different zones; for good."),
       string_row("cluster.listen_peers",
                  "Address and port for the others. Empty: the one of this node in cluster.peers.",
                  &Config::listen_peers),

@@ -20,6 +20,7 @@ namespace chasqui {
 struct PeerEntry {
   std::uint64_t node = 0;
   std::string address;
+  std::string zone = {};  // empty: the cluster has none
   friend bool operator==(const PeerEntry&, const PeerEntry&) = default;
 };
 

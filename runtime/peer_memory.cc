@@ -51,7 +51,7 @@ absl::Status PeerMemory::parse(const std::string& text) {
   if (lines.size() < 3 || lines[0] != "chasqui cluster") {
     return damaged;
   }
-  if (lines[1] != "version 1" && lines[1] != "version 2") {
+  if (lines[1] != "version 1" && lines[1] != "version 2" && lines[1] != "version 3") {
     return absl::FailedPreconditionError(
         absl::StrCat(directory_, "/", file_name, " was written by a newer Chasqui: upgrade"));
   }
@@ -60,6 +60,8 @@ absl::Status PeerMemory::parse(const std::string& text) {
     std::uint64_t number = 0;
     if (words.size() == 2 && words[0] == "nodes_per_process" && absl::SimpleAtoi(words[1], &number)) {
       nodes_per_process_ = number;
+    } else if (words.size() == 2 && words[0] == "zones") {
+      zones_ = words[1];
     } else if (words.size() == 2 && words[0] == "map" && absl::SimpleAtoi(words[1], &number)) {
       map_version_ = number;
     } else if ((words.size() == 3 || words.size() == 4) && words[0] == "store" && absl::SimpleAtoi(words[1], &number) &&
@@ -77,8 +79,12 @@ absl::Status PeerMemory::parse(const std::string& text) {
 }
 
 std::string PeerMemory::to_text() const {
-  std::string text = absl::StrCat("chasqui cluster\nversion ", map_version_ == 0 ? 1 : 2, "\nnodes_per_process ",
-                                  nodes_per_process_, "\n");
+  const int version = !zones_.empty() ? 3 : map_version_ != 0 ? 2 : 1;
+  std::string text =
+      absl::StrCat("chasqui cluster\nversion ", version, "\nnodes_per_process ", nodes_per_process_, "\n");
+  if (!zones_.empty()) {
+    absl::StrAppend(&text, "zones ", zones_, "\n");
+  }
   if (map_version_ != 0) {
     absl::StrAppend(&text, "map ", map_version_, "\n");
   }
@@ -97,17 +103,25 @@ absl::Status PeerMemory::write() const {
   return storage::write_file(directory_, file_name, to_text());
 }
 
-absl::Status PeerMemory::decide_nodes_per_process(std::uint64_t nodes) {
-  if (nodes_per_process_ == nodes) {
-    return absl::OkStatus();
+absl::Status PeerMemory::decide(std::uint64_t nodes, const std::string& zones) {
+  if (nodes_per_process_ == 0) {
+    nodes_per_process_ = nodes;
+    zones_ = zones;
+    return write();
   }
-  if (nodes_per_process_ != 0) {
+  if (nodes_per_process_ != nodes) {
     return absl::FailedPreconditionError(
         absl::StrCat("this process was made with ", nodes_per_process_, " nodes, the configuration says ", nodes,
                      ": shards cannot move yet; say cluster.nodes_per_process = ", nodes_per_process_));
   }
-  nodes_per_process_ = nodes;
-  return write();
+  if (zones_ != zones) {
+    const auto words = [](const std::string& some) { return some.empty() ? "no zones" : "the zones " + some; };
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this process was made with ", words(zones_), ", cluster.peers has ", words(zones),
+        ": shards cannot move yet; write them as they were",
+        stores_.empty() ? ", or empty its data directory if it has never served: it has met no other process" : ""));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status PeerMemory::check(const PeerIdentity& peer) const {

@@ -1,11 +1,12 @@
 // What a process of a cluster must not forget of it, in the file CLUSTER of its data directory: how many nodes it has,
-// and which store each node has (R3 e): the one that it was first met with, or that the cluster map names since
-// (core/node/node_stores.h).
+// its zones, and which store each node has (R3 e): the one that it was first met with, or that the cluster map names
+// since (core/node/node_stores.h).
 //
 //   chasqui cluster
-//   version 2
+//   version 3
 //   nodes_per_process 1
-//   map 1             version of the cluster map; without this line the file is of version 1
+//   zones 1,2;3;4,5   the processes of each; without this line the file is of version 2
+//   map 1             version of the cluster map; without this line either, of version 1
 //   store 2 3f..      node, and 32 hex digits
 //   store 3 a0.. 1    and the version of the map that brought it
 //   crc32c 89abcdef   of all lines before
@@ -31,7 +32,8 @@ class PeerMemory {
 
   // 0: not decided yet.
   [[nodiscard]] std::uint64_t nodes_per_process() const { return nodes_per_process_; }
-  [[nodiscard]] absl::Status decide_nodes_per_process(std::uint64_t nodes);
+  // Where shards lie follows from both: the first start decides. FailedPrecondition: it decided otherwise.
+  [[nodiscard]] absl::Status decide(std::uint64_t nodes, const std::string& zones);
 
   // FailedPrecondition: a node of it was met with another store.
   [[nodiscard]] absl::Status check(const PeerIdentity& peer) const;
@@ -52,6 +54,7 @@ class PeerMemory {
 
   std::string directory_;
   std::uint64_t nodes_per_process_ = 0;
+  std::string zones_;  // as ClusterPlan has them
   struct Known {
     std::string store;        // 16 bytes
     std::uint64_t since = 0;  // version of the map that brought it; 0: it was first met with it

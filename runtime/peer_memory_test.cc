@@ -50,6 +50,19 @@ TEST_F(Memory, what_was_remembered_first_stays) {
   EXPECT_FALSE(memory.check(peer(2, 'b')).ok());
 }
 
+TEST_F(Memory, zones_are_for_good_and_so_is_having_none) {
+  ASSERT_TRUE(open().decide(1, "1,2;3;4").ok());
+  EXPECT_TRUE(open().decide(1, "1,2;3;4").ok());
+  ASSERT_TRUE(open().remember(peer(2, 'a')).ok());
+  EXPECT_EQ(open().decide(1, "1;2,3;4").message(),
+            "this process was made with the zones 1,2;3;4, cluster.peers has the zones 1;2,3;4: shards cannot move "
+            "yet; write them as they were");
+  EXPECT_FALSE(open().decide(1, "").ok());
+  std::filesystem::remove(directory_ + "/CLUSTER");
+  ASSERT_TRUE(open().decide(1, "").ok());
+  EXPECT_FALSE(open().decide(1, "1,2;3;4").ok());
+}
+
 std::string map_of(std::uint64_t version, std::uint64_t node, char store) {
   state::ClusterMap map;
   map.set_version(version);
@@ -85,12 +98,12 @@ TEST_F(Memory, a_map_that_names_another_store_for_this_node_is_of_the_one_that_w
 TEST_F(Memory, the_number_of_nodes_is_decided_once) {
   PeerMemory memory = open();
   EXPECT_EQ(memory.nodes_per_process(), 0U);
-  ASSERT_TRUE(memory.decide_nodes_per_process(3).ok());
+  ASSERT_TRUE(memory.decide(3, "").ok());
   ASSERT_TRUE(memory.remember(peer(2, 'a')).ok());
   PeerMemory again = open();
   EXPECT_EQ(again.nodes_per_process(), 3U);
-  EXPECT_TRUE(again.decide_nodes_per_process(3).ok());
-  EXPECT_EQ(again.decide_nodes_per_process(2).code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_TRUE(again.decide(3, "").ok());
+  EXPECT_EQ(again.decide(2, "").code(), absl::StatusCode::kFailedPrecondition);
 }
 
 TEST_F(Memory, a_damaged_file_is_no_empty_one) {

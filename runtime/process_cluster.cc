@@ -94,6 +94,10 @@ void ProcessNodes::on_cluster(std::function<void(std::string)> done) {
                            {"state", std::string(state)},
                            {"address", address},
                            {"leads", seen->leads[process]}});
+      const auto entry = std::ranges::find(config_.peers, process.value(), &PeerEntry::node);
+      if (entry != config_.peers.end() && !entry->zone.empty()) {
+        processes.back().as_object()["zone"] = entry->zone;
+      }
     };
     add(plan_.process, "here", plan_.listen_peers ? endpoint_text(*plan_.listen_peers) : "");
     for (const PeerProcess& other : plan_.others) {

@@ -7,6 +7,7 @@
 #include <boost/asio/post.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/digest.h"
 #include "core/base/text.h"
 #include "net/certificate_files.h"
 #include "net/clock.h"
@@ -46,11 +47,13 @@ absl::Status ProcessNodes::open() {
     memory_ = std::make_unique<PeerMemory>(*std::move(memory));
     const bool is_decided = config_.nodes_per_process == 0 && memory_->nodes_per_process() != 0;
     nodes = is_decided ? memory_->nodes_per_process() : nodes_for(config_, std::thread::hardware_concurrency());
-    if (absl::Status status = memory_->decide_nodes_per_process(nodes); !status.ok()) {
+  }
+  plan_ = plan_cluster(config_, nodes);
+  if (memory_) {
+    if (absl::Status status = memory_->decide(nodes, plan_.zones); !status.ok()) {
       return status;
     }
   }
-  plan_ = plan_cluster(config_, nodes);
   for (std::size_t place = 0; place < nodes; place++) {
     if (absl::Status status = open_store(place); !status.ok()) {
       return status;
@@ -91,6 +94,7 @@ absl::Status ProcessNodes::open_store(std::size_t place) {
 absl::Status ProcessNodes::listen() {
   ReactorOwner& owner = *this;
   PeerIdentity self{plan_.process, stores_[0]->format().cluster, stores_[0]->format().shards, {}};
+  self.zones_hash = plan_.zones.empty() ? 0 : xxh3_64(plan_.zones);
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     self.stores[plan_.nodes[place]] = stores_[place]->format().store;
     reactors_.push_back(std::make_unique<Reactor>(

@@ -52,7 +52,8 @@ void print_status(const json::object& status) {
     const std::string state = string_at(process, "state");
     const auto number = static_cast<unsigned long long>(number_at(process, "process"));
     const std::string leads = absl::StrCat("leads ", number_at(process, "leads"), " shards");
-    std::printf("node %llu  %s  %s\n", number, string_at(process, "address").c_str(),
+    const std::string zone = process.contains("zone") ? " in " + string_at(process, "zone") : "";
+    std::printf("node %llu  %s%s  %s\n", number, string_at(process, "address").c_str(), zone.c_str(),
                 state == "here"        ? absl::StrCat("this one, ", leads).c_str()
                 : state == "linked"    ? absl::StrCat("up, ", leads).c_str()
                 : state == "new_store" ? absl::StrCat("has a new disk: if the old one is lost for good, say chasqui "

@@ -24,13 +24,15 @@ class ClusterWorld : public ::testing::Test {
  protected:
   static constexpr const char* password = "correct horse battery";
 
-  // Nodes 1..count; `extra`: more lines of [cluster].
-  void make(std::uint64_t count, const std::string& extra = "nodes_per_process = 1\n") {
+  // Nodes 1..count; `extra`: more lines of [cluster]; `zones`: of each node, or none.
+  void make(std::uint64_t count, const std::string& extra = "nodes_per_process = 1\n",
+            const std::vector<std::string>& zones = {}) {
     std::string peers;
     for (std::uint64_t node = 1; node <= count; ++node) {
       client_ports.push_back(free_port());
       peer_ports.push_back(free_port());
-      absl::StrAppend(&peers, "{node = ", node, ", address = \"127.0.0.1:", peer_ports.back(), "\"}, ");
+      absl::StrAppend(&peers, "{node = ", node, ", address = \"127.0.0.1:", peer_ports.back(),
+                      zones.empty() ? "" : "\", zone = \"" + zones[node - 1], "\"}, ");
     }
     for (std::uint64_t node = 1; node <= count; ++node) {
       std::filesystem::create_directory(directory(node));
