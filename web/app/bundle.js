@@ -156,7 +156,6 @@ const rows = files.map(({ path, type, policy = nothing, bytes, lasts = false }) 
   const smaller = (made) => (made.length < bytes.length ? made : Buffer.alloc(0));
   const forms = [bytes, smaller(gzipSync(bytes, { level: 9 })), smaller(brotli(bytes))];
   const fields = [path, type, tagOf(bytes), policy].map((text) => JSON.stringify(text));
-  console.log(`${path} ${forms.map(({ length }) => length).join(' ')}${atOnce.includes(path) ? ' at once' : ''}`);
   return `    {${fields.join(', ')}, ${lasts}, ${forms.map(literal).join(', ')}},`;
 });
 const code = `// Written by web/app/bundle.js.
