@@ -52,7 +52,8 @@ Gateway::Gateway(const Limits& limits, ShardCount shards)
       shards_(shards),
       connections_(limits.rate_entries_max),
       look_ups_(limits.rate_entries_max),
-      group_creations_(limits.rate_entries_max) {}
+      group_creations_(limits.rate_entries_max),
+      groups_counted_(limits.rate_entries_max) {}
 
 Session* Gateway::find(SessionId session) {
   std::unique_ptr<Session>* found = sessions_.find(session);
@@ -246,13 +247,19 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
            out);
     return false;
   };
+  constexpr std::uint64_t group_counted_for_ms = 3'600'000;
   // The first thing that a device sends into a group of this user's making is its creation.
   const auto take_group_creation = [&](const client::Send& send) {
     if (send.outbox_seq() != 1) return true;
     const auto conversation = ConversationId::parse(send.conversation());
     if (!conversation || !conversation->is_group_of(session.user)) return true;
     const Rate rate = Rate::per_token_ms(limits_.group_create_user_burst, limits_.group_create_user_refill_ms);
-    return take(group_creations_.at(session.user), rate, "groups created");
+    // An id makes one group at most, however often a shard that cannot take it has it sent again.
+    const Rate once = Rate::per_token_ms(1, group_counted_for_ms);
+    Bucket& counted = groups_counted_.at(*conversation);
+    if (!counted.take(now.mono, once) || take(group_creations_.at(session.user), rate, "groups created")) return true;
+    counted.give_back(once);
+    return false;
   };
   const auto take_bytes = [&](std::uint64_t bytes) {
     const std::uint64_t per_ms = std::max<std::uint64_t>(1, limits_.send_bytes_user_per_ms);

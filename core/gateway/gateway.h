@@ -178,6 +178,7 @@ class Gateway {
   BucketTable<Address> connections_;
   BucketTable<UserId> look_ups_;
   BucketTable<UserId> group_creations_;
+  BucketTable<ConversationId> groups_counted_;  // one token each: taken when its creation is counted
   Latencies delivered_;
   std::uint64_t pushes_ = 0;      // events so far: each 16th is timed
   bool draining_ = false;         // the node is to stop; never taken back

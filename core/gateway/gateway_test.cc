@@ -273,6 +273,24 @@ TEST_F(GatewayTest, handles_can_be_guessed_and_are_rationed_and_who_is_known_is_
   EXPECT_EQ(sent(1).back().error().code(), client::RESOURCE_EXHAUSTED);
 }
 
+TEST_F(GatewayTest, a_creation_that_is_sent_again_counts_as_one_group) {
+  limits.group_create_user_burst = 2;
+  log_in(1, 7);
+  const auto is_admitted = [this](std::uint64_t drawn) {
+    client::ClientFrame creation;
+    creation.mutable_send()->set_conversation(ConversationId::group(UserId(7), drawn).str());
+    creation.mutable_send()->set_outbox_seq(1);
+    const std::size_t before = requests.size();
+    frame(1, creation);
+    return requests.size() > before;
+  };
+  for (int i = 0; i < 5; ++i) EXPECT_TRUE(is_admitted(1)) << i;
+  EXPECT_TRUE(is_admitted(2));
+  EXPECT_FALSE(is_admitted(3));
+  EXPECT_FALSE(is_admitted(3)) << "what was refused was not counted";
+  EXPECT_TRUE(is_admitted(1));
+}
+
 TEST_F(GatewayTest, pictures_count_as_bytes_sent) {
   limits.send_bytes_user_burst = 50'000;
   log_in(1, 7);
