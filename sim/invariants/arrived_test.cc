@@ -98,6 +98,29 @@ TEST(Arrived, private_reading_does_not_make_up_for_a_lost_receipt) {
   EXPECT_GT(unheard(false), 0U);
 }
 
+TEST(Arrived, a_sender_far_behind_the_marks_of_a_group_has_to_ask) {
+  const ConversationId club = ConversationId::group(ana, 1);
+  const auto unheard = [&club](std::uint64_t later_messages) {
+    std::vector<LoggedCommand> log;
+    const auto say = [&](UserId sender, std::uint64_t number) -> LoggedSend& {
+      LoggedSend sent = send(sender);
+      sent.conversation = club;
+      sent.number = OutboxSeq(number);
+      return std::get<LoggedSend>(log.emplace_back(sent));
+    };
+    client::GroupChange create;
+    create.mutable_create()->add_members(beto.value());
+    say(ana, 1).change = create;
+    say(ana, 2);
+    for (std::uint64_t number = 1; number <= later_messages; ++number) say(beto, number);
+    const Seq head(log.size());
+    log.emplace_back(LoggedMark{club, beto, head, head});
+    return found(32, log, {{60 * second, TicksListed{0, anas, ana, club, beto, head, Seq(), Seq()}}});
+  };
+  EXPECT_GT(unheard(255), 0U);
+  EXPECT_EQ(unheard(256), 0U);
+}
+
 TEST(Files, a_copy_that_is_destroyed_counts_for_a_minute) {
   const auto stored_after = [](Time time) {
     const std::string hash(32, 'h');

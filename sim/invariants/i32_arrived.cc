@@ -12,6 +12,7 @@ namespace {
 // A setting holds at once, but what was told before it stands, and what it lets through comes with the next question.
 constexpr Time setting_known_after = 70 * second;
 constexpr Time lead_settles = 5 * second;
+constexpr Time told_together = 2 * second;
 constexpr Time watched_again = 35 * second;
 
 }  // namespace
@@ -58,6 +59,18 @@ void Arrived::invitation(Time at, const InvitationListed& fact) {
   });
 }
 
+// Senders are looked for among the last events below the highest of the marks that are told together.
+bool Arrived::is_far_behind(const ConversationId& group, Seq own, Time at) const {
+  const auto is_far_ahead = [&](const Moved& moved) {
+    return moved.at + told_together >= at && moved.at <= at + told_together &&
+           std::max(moved.delivered, moved.read).value() >= own.value() + bounds::receipt_events_max;
+  };
+  for (auto it = marks_.lower_bound({group, UserId()}); it != marks_.end() && it->first.first == group; ++it) {
+    if (std::ranges::any_of(it->second, is_far_ahead)) return true;
+  }
+  return false;
+}
+
 // Members of a group hear of a mark only as it passes what they wrote; the two of a direct conversation of each move.
 bool Arrived::may_be_untold(const ConversationId& conversation, UserId user, Seq own) const {
   const auto moves = marks_.find({conversation, user});
@@ -65,7 +78,8 @@ bool Arrived::may_be_untold(const ConversationId& conversation, UserId user, Seq
   const auto passes = [&](Seq Moved::* mark) {
     const auto passing = std::find_if(moves->second.begin(), moves->second.end(),
                                       [&](const Moved& moved) { return moved.*mark >= own; });
-    return passing != moves->second.end() && passing->at <= marks_are_told_since_;
+    if (passing == moves->second.end()) return false;
+    return passing->at <= marks_are_told_since_ || is_far_behind(conversation, own, passing->at);
   };
   if (conversation.is_group()) return passes(&Moved::delivered) || passes(&Moved::read);
   return moves->second.back().at <= marks_are_told_since_;
