@@ -39,10 +39,12 @@ class DueRows {
   [[nodiscard]] bool wants_rows(Now now, LogTime log_time) const {
     return state_ == State::Waits && next_ms_ <= log_time.ms && not_before_ <= now.mono;
   }
-  void reading() { state_ = State::Reading; }
+  void reading() {
+    state_ = State::Reading;
+    next_ms_ = never_ms;  // the rows will say; what is stored from now on may not be among them
+  }
   void put_off(Now now) { not_before_ = now.mono + retry_after; }
   static constexpr std::uint64_t rows_max = bounds::expiries_per_command_max + 1;
-  // Of what was stored while they were read the earliest may be known already: next_ms_ takes both into account.
   void rows_read(const std::vector<Row>& rows, LogTime log_time) {
     if (state_ != State::Reading) return;
     CHASQUI_ASSERT(rows.size() <= rows_max, "no more was asked for");
@@ -55,8 +57,7 @@ class DueRows {
       if (due_.size() < bounds::expiries_per_command_max) due_.push_back(row);
     }
     const bool is_all = rows.size() < rows_max || next_ms != never_ms;
-    const std::int64_t stored_since = next_ms_ > log_time.ms ? next_ms_ : never_ms;
-    next_ms_ = is_all && due_.empty() ? std::min(next_ms, stored_since) : 0;  // 0: look once these are gone
+    next_ms_ = is_all && due_.empty() ? std::min(next_ms, next_ms_) : 0;  // 0: look once these are gone
     state_ = due_.empty() ? State::Waits : State::Read;
   }
 

@@ -66,6 +66,16 @@ TEST(DueRows, a_message_with_a_shorter_time_is_seen_to_first) {
   expiry.stored(6'000);  // while the rows are read, and not among them
   expiry.rows_read({row(1, 9'000)}, {4'000});
   EXPECT_FALSE(expiry.wants_rows(at(5'999), {5'999}));
+  EXPECT_TRUE(expiry.wants_rows(at(6'000), {6'000}));
+}
+
+TEST(DueRows, what_is_stored_while_no_rows_are_found_is_not_forgotten) {
+  Expiry expiry;
+  expiry.lead(1);
+  expiry.reading();
+  expiry.stored(6'000);
+  expiry.rows_read({}, {2'000});
+  EXPECT_EQ(expiry.next_deadline(at(2'000), {2'000}), at(6'000).mono);
 }
 
 TEST(DueRows, many_are_erased_in_one_command_after_the_other) {
