@@ -64,6 +64,12 @@ std::uint64_t Course::noise(Concern concern, std::uint64_t entity, std::uint64_t
 
 void Course::see(const Fact& fact) {
   if (options_.on_fact) options_.on_fact(now_, fact);
+  if (const auto* left = std::get_if<FrameLeft>(&fact)) {
+    const client::ServerFrame& frame = *left->frame;
+    const bool is_busy = frame.error().code() == client::UNAVAILABLE;
+    const Time waits = Time{is_busy ? frame.error().retry_after_ms() : frame.go_away().after_ms()} * millisecond;
+    last_turn_ = std::max(last_turn_, now_ + waits);
+  }
   if (options_.devices_judge && is_tapped(fact)) return;
   judge_.see(now_, fact);
   coverage_.see(fact);

@@ -42,6 +42,7 @@ class Course {
   // From then on nobody does harm any more.
   void heal() { healed_at_ = now_; }
   [[nodiscard]] bool healed() const { return healed_at_ >= 0; }
+  [[nodiscard]] Time last_turn() const { return last_turn_; }  // that a busy node has told anybody to wait for
   [[nodiscard]] Time healed_at() const { return healed_at_; }
 
   // A number for what is under way and will be asked for by it.
@@ -74,6 +75,7 @@ class Course {
   std::uint64_t events_ = 0;
   std::uint64_t last_token_ = 0;
   Time healed_at_ = -1;
+  Time last_turn_ = 0;
   Judge judge_;
   Coverage coverage_;
   TraceHash hash_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/turns.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -32,7 +33,9 @@ Time Settling::backlog() const {
   const std::uint64_t pages = (unsent + course_.judge().most_missing()) / limits.page_events_max + 1;
   const std::uint64_t ms =
       unsent * limits.send_device_refill_ms + pages * (limits.page_device_refill_ms + page_round_ms);
-  return 2 * static_cast<Time>(ms) * millisecond;
+  // Hostile people take turns at a busy node, too, and others wait behind them although they have left.
+  const Time turn = plan_.knobs.hostile == 0 ? 0 : std::clamp<Time>(course_.last_turn() - now(), 0, Turns::longest.ns);
+  return 2 * static_cast<Time>(ms) * millisecond + turn;
 }
 
 void Settling::heal() {
