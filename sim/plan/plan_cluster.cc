@@ -207,6 +207,20 @@ void cut_streams_small(Plan& plan) {
   if (on && plan.plan_class == PlanClass::Swarm) plan.limits.stream_part_bytes = bytes;
 }
 
+// Where states come in parts, one node misses more than the log keeps: else few runs would send any.
+void fall_behind_the_log(Plan& plan) {
+  Dice dice(plan.seed, Concern::ClusterPlan, 14);
+  const bool on = dice.chance(500'000);
+  const Time at = Time{plan.seconds} * second / 100 * static_cast<Time>(dice.roll(40, 60));
+  const auto node = static_cast<std::uint32_t>(dice.roll(0, plan.nodes - 1));
+  const auto length = static_cast<Time>(dice.roll(12, 20)) * second;
+  const std::uint64_t part_bytes = dice.log_roll(2'000, 8'000);
+  if (!on || plan.limits.stream_part_bytes == Limits().stream_part_bytes) return;
+  plan.limits.stream_part_bytes = part_bytes;
+  plan.limits.log_trailing_entries = 1;
+  plan.items.push_back({.at = at, .kind = ItemKind::Isolate, .subject = node, .length = length});
+}
+
 // Crashes amid what a stream does.
 void aim_at_streams(Plan& plan) {
   Dice dice(plan.seed, Concern::ClusterPlan, 6);
@@ -345,6 +359,7 @@ void draw_cluster_faults(Plan& plan, const PlanOverrides& overrides) {
     ClusterFaultDraw(plan, static_cast<ClusterFamily>(family)).fill();
   }
   cut_streams_small(plan);
+  fall_behind_the_log(plan);
   if (!overrides.points_off) aim_at_streams(plan);
   spoil_stores(plan, !overrides.points_off);
   upgrade(plan);
