@@ -135,8 +135,10 @@ void Sends::ask_gates(Now now, Shard& shard, const Gated::Key& key, Outputs& out
   gated.is_charged = false;
   const auto& [conversation, sender] = key;
   if (conversation.is_group()) {
+    const log::Send& send = gated.sends.front().command.send();
+    if (counted_.take_repeat(send)) return ask_users(now, shard, key, added_by(send), out);
     peer::GateQuery query;
-    query.set_adds(static_cast<std::uint32_t>(added_by(gated.sends.front().command.send()).size()));
+    query.set_adds(static_cast<std::uint32_t>(added_by(send).size()));
     return charge(now, shard, key, std::move(query), out);
   }
   CHASQUI_MARK("gate_asked");
@@ -194,6 +196,7 @@ void Sends::gates_answered(Now now, Shard& shard, const Gated::Key& key, std::ui
     CHASQUI_MARK("gate_unanswered");
     return fail_gated(now, shard, key, refusal, out);
   }
+  if (users.empty()) counted_.add(gated.sends.front().command.send());  // that was the question
   for (std::size_t i = 0; i < users.size(); ++i) gated.answers[users[i]] = told->answers(static_cast<int>(i));
   CHASQUI_ASSERT(gated.asked > 0, "each shard answers a round once");
   if (--gated.asked > 0) return;
@@ -212,7 +215,8 @@ void Sends::direct_answered(Now now, Shard& shard, const Gated::Key& key, Output
   // Whether the other has blocked the sender makes no difference: nor must it be seen by how often he may try.
   const bool is_let_in = answer.stance() == state::ACCEPTED || (recipient != nullptr && recipient->opened());
   const bool has_written = own != nullptr && own->opened();
-  if (!gated.is_charged && !has_written && (!is_let_in || answer.stance() == state::BLOCKED)) {
+  const bool counts = !gated.is_charged && !has_written && (!is_let_in || answer.stance() == state::BLOCKED);
+  if (counts && !counted_.take_repeat(gated.sends.front().command.send())) {
     peer::GateQuery query;
     query.set_first_messages(1);
     return charge(now, shard, key, std::move(query), out);

@@ -350,6 +350,22 @@ TEST(NodeGatesRates, people_added_to_groups_are_counted_one_by_one) {
   EXPECT_EQ(w.nodes.received(ana, Body::kError).back().error().code(), client::RESOURCE_EXHAUSTED);
 }
 
+TEST(NodeGatesRates, what_could_not_be_stored_is_not_counted_again) {
+  Limits limits;
+  limits.add_user_burst = 2;
+  limits.first_message_user_burst = 1;
+  World w(1, limits);
+  const Client ana = w.nodes.connect(1, w.ana);
+  const ConversationId club = ConversationId::group(w.ana.user, 1);
+  for (const Pressure::Disk disk : {Pressure::Disk::NoWrites, Pressure::Disk::NoWrites, Pressure::Disk::Ok}) {
+    EXPECT_TRUE(w.nodes.received(ana, Body::kAccepted).empty());
+    w.nodes.input(1, Pressure{disk});
+    w.say(ana, change_frame(1, club, create_group("Club", {w.beto.user, w.eva.user})));
+    w.say(ana, text_frame(1, w.both, "hola"));
+  }
+  EXPECT_EQ(w.nodes.received(ana, Body::kAccepted).size(), 2U);
+}
+
 TEST(NodeGatesRates, whose_shard_is_silent_is_written_to_for_the_first_time_later) {
   World w(3);
   const ShardId of_beto = shard_of(w.beto.user, w.nodes.shards());

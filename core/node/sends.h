@@ -13,6 +13,7 @@
 
 #include "core/gateway/bucket.h"
 #include "core/io.h"
+#include "core/node/counted_sends.h"
 #include "core/node/shard.h"
 #include "core/router/router.h"
 
@@ -63,6 +64,7 @@ class Sends {
   const router::Router& router_;
   Service& node_;
   gateway::BucketTable<ConversationId> sends_;  // into conversations of shards led here
+  CountedSends counted_;
   std::uint64_t last_gate_round_ = 0;
 };
 
