@@ -1,5 +1,7 @@
 #include "sim/virtual_node.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "core/base/keys.h"
 #include "proto/state.pb.h"
@@ -46,6 +48,10 @@ std::string VirtualNode::data_loss(std::uint32_t shards) const {
 std::vector<StoreFlushed::Shard> VirtualNode::applied(std::uint32_t shards) const {
   std::vector<StoreFlushed::Shard> list;
   for (std::uint32_t shard = 0; shard < shards; ++shard) {
+    const auto there = store.all().lower_bound(keys::shard_begin(ShardId(shard)));  // few of many are
+    if (there == store.all().end()) break;
+    if (const auto key = keys::parse(there->first))
+      shard = std::max(shard, static_cast<std::uint32_t>(key->shard.value()));
     const auto row = store.get(keys::numbers(ShardId(shard)));
     state::Shard numbers;
     if (row && numbers.ParseFromString(*row)) list.push_back({ShardId(shard), RaftIndex(numbers.applied_index())});

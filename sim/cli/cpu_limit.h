@@ -4,6 +4,7 @@
 #include <sys/time.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <csignal>
 
 #include "sim/plan/plan.h"
@@ -15,7 +16,7 @@ constexpr unsigned seed_cpu_seconds_max = 120;
 
 // An hour of nine nodes takes minutes: a second more for each minute of each node.
 inline unsigned cpu_seconds_max(const Plan& plan) {
-  return seed_cpu_seconds_max + plan.seconds / 60 * plan.nodes;
+  return seed_cpu_seconds_max + std::max(plan.seconds / 60, 1U) * plan.nodes;
 }
 
 // From now on, of this process.

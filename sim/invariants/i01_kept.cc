@@ -11,6 +11,29 @@ namespace {
 // Sequences beyond this are nonsense, whoever says them; kept out of the vectors.
 constexpr std::uint64_t seq_sane_max = 10'000'000;
 
+// The devices that a conversation may concern, with their users: of a direct one not those of all others.
+class Concerned {
+ public:
+  using Owned = std::vector<std::pair<std::uint32_t, UserId>>;
+  explicit Concerned(const std::map<std::uint32_t, UserId>& owners) : all_(owners.begin(), owners.end()) {
+    for (const auto& [device, user] : owners) by_user_[user].emplace_back(device, user);
+  }
+  [[nodiscard]] Owned by(const ConversationId& conversation) const {
+    if (conversation.is_group()) return all_;
+    Owned both;
+    const auto add = [&](UserId user) {
+      if (const Owned* own = by_user_.find(user)) both.insert(both.end(), own->begin(), own->end());
+    };
+    add(conversation.lower());
+    if (!conversation.is_with_oneself()) add(conversation.higher());
+    return both;
+  }
+
+ private:
+  Owned all_;
+  HashIndex<UserId, Owned> by_user_;
+};
+
 }  // namespace
 
 void Kept::hold(Time at, const ConversationId& conversation, Seq seq, const std::string& text, const char* how) {
@@ -84,11 +107,10 @@ Seq Kept::seen(std::uint32_t device, const ConversationId& conversation) const {
 }
 
 void Kept::each_lack(const std::function<bool(const Lack&)>& told) const {
+  const Concerned concerned(owners_);
   const auto of = [&](const ConversationId& conversation, Seq all) {
     if (conversation.is_group() && model_ == nullptr) return true;  // who is entitled to what, the model alone knows
-    const UserId lower = conversation.lower(), higher = conversation.higher();
-    for (const auto& [device, user] : owners_) {
-      if (!conversation.is_group() && user != lower && user != higher) continue;
+    for (const auto& [device, user] : concerned.by(conversation)) {
       const bool is_known = model_ != nullptr && (conversation.is_group() || model_->fed());
       if (!is_known && blocks_.by_user(user, conversation)) continue;
       const Seq head = is_known ? model_->last_for(conversation, user) : all;
@@ -133,8 +155,9 @@ void Kept::finish(Time at) {
   check(lacking.empty(), at, [&] { return lacking; });
   if (model_ == nullptr) return;
   // What was committed is kept, whether its sender heard so or not.
+  const Concerned concerned(owners_);
   for (const auto& [conversation, logged] : model_->conversations()) {
-    for (const auto& [device, user] : owners_) {
+    for (const auto& [device, user] : concerned.by(conversation)) {
       if (!model_->has_part(conversation, user)) continue;
       const Seq head = model_->last_for(conversation, user);
       const Seq up_to = seen(device, conversation);

@@ -65,8 +65,10 @@ bool EveryoneTold::lacks(std::uint64_t audit, const std::map<ConversationId, Seq
 
 void EveryoneTold::listed(Time at, const ListSeen& list) {
   const UserId user = owners_[list.device];
-  for (const auto& [conversation, all] : heads_) {
+  if (by_user_.size() != heads_.size()) by_user_ = ConversationsByUser(heads_);
+  for (const ConversationId& conversation : by_user_.of(user)) {
     if (!model_.has_part(conversation, user)) continue;
+    const Seq all = heads_.at(conversation);
     const bool is_direct = !conversation.is_group();
     const Seq head = is_direct && !model_.fed() ? all : model_.last_for(conversation, user);
     const Seq known = up_to(list.heads, conversation);

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/conversations_by_user.h"
 #include "sim/invariants/blocks_said.h"
 #include "sim/invariants/invariant.h"
 #include "sim/model/model.h"
@@ -36,6 +37,7 @@ class EveryoneTold : public Invariant {
   std::set<std::uint32_t> unserved_;  // devices whose node has refused to start
   BlocksSaid blocks_;
   std::map<ConversationId, Seq> heads_;  // that any device was told of
+  ConversationsByUser by_user_;          // those, as of the last list
   struct Asked {
     std::uint32_t node = 0;
     std::vector<std::pair<ConversationId, Seq>> index;  // committed when the node took the question

@@ -77,7 +77,7 @@ void Available::see(Time at, const Fact& fact) {
       node.full_until = std::min(node.full_until, at);
     }
   } else if (const auto* lead = std::get_if<LeadChanged>(&fact)) {
-    look(at);
+    look(lead->shard, at);
     Shard& shard = shards_[static_cast<std::size_t>(lead->shard.value())];
     if (lead->leads) {
       shard.leaders.insert(lead->node);
@@ -86,22 +86,22 @@ void Available::see(Time at, const Fact& fact) {
       shard.leaders.erase(lead->node);
     }
     shard.changed_at = at;
-    look(at);
+    look(lead->shard, at);
   } else if (const auto* stopped = std::get_if<ReplicaStopped>(&fact)) {
-    look(at);
+    look(stopped->shard, at);
     shards_[static_cast<std::size_t>(stopped->shard.value())].stopped.insert(stopped->node);
   } else if (const auto* installs = std::get_if<ReplicaInstalls>(&fact)) {
-    look(at);
+    look(installs->shard, at);
     Shard& shard = shards_[static_cast<std::size_t>(installs->shard.value())];
     if (installs->on) shard.installing.insert(installs->node);
     if (!installs->on && shard.installing.erase(installs->node) != 0) shard.heard_since = at;
   } else if (const auto* lost = std::get_if<ReplicaLost>(&fact)) {
-    look(at);
+    look(lost->shard, at);
     Shard& shard = shards_[static_cast<std::size_t>(lost->shard.value())];
     if (lost->on) shard.lost.insert(lost->node);
     if (!lost->on && shard.lost.erase(lost->node) != 0) shard.heard_since = at;
   } else if (const auto* silenced = std::get_if<ShardSilenced>(&fact)) {
-    look(at);
+    look(silenced->shard, at);
     Shard& shard = shards_[static_cast<std::size_t>(silenced->shard.value())];
     shard.silent = silenced->silent;
     shard.heard_since = at;
@@ -149,16 +149,21 @@ bool Available::serves(std::uint32_t leader, std::uint32_t replica, Time at) con
   return stands(leader) && stands(replica) && open(leader, replica) && open(replica, leader);
 }
 
+// Once for each moment: a partition is as many facts as it cuts paths.
 void Available::look(Time at) {
-  for (std::uint32_t number = 0; number < shards_.size(); ++number) {
-    Shard& shard = shards_[number];
-    if (judge(number, shard, at) || shard.told) continue;
-    shard.told = true;
-    check(false, at, [&] {
-      return absl::StrCat("shard ", number, " has had no leader for ", (at - shard.led_at) / millisecond,
-                          " ms, although a majority of its replicas has been up and connected for 10 s");
-    });
-  }
+  if (std::exchange(looked_at_, at) == at) return;
+  for (std::uint32_t number = 0; number < shards_.size(); ++number) look(ShardId(number), at);
+}
+
+void Available::look(ShardId id, Time at) {
+  const auto number = static_cast<std::uint32_t>(id.value());
+  Shard& shard = shards_[number];
+  if (judge(number, shard, at) || shard.told) return;
+  shard.told = true;
+  check(false, at, [&] {
+    return absl::StrCat("shard ", number, " has had no leader for ", (at - shard.led_at) / millisecond,
+                        " ms, although a majority of its replicas has been up and connected for 10 s");
+  });
 }
 
 void Available::look_at_succession(std::uint32_t number, std::uint32_t leader, Time at) {

@@ -64,6 +64,7 @@ class Available : public Invariant {
     bool told = false;
   };
   void look(Time at);
+  void look(ShardId id, Time at);
   void look_at_owed(Time at);
   void look_at_heirs(std::uint32_t node, Time at);  // of a node that ends, as planned
   void look_at_succession(std::uint32_t number, std::uint32_t leader, Time at);
@@ -88,7 +89,8 @@ class Available : public Invariant {
   std::vector<Shard> shards_;
   ToldInTime told_;
   Time next_look_ = 0;
-  Time pause_at_ = -1;  // those who are hindered now stand still
+  Time looked_at_ = -1;  // at all shards
+  Time pause_at_ = -1;   // those who are hindered now stand still
 };
 
 }  // namespace chasqui::sim

@@ -73,8 +73,8 @@ std::string report_text(const Plan& plan, const Report& report, std::uint64_t wa
                         word(plan.plan_class), plan.nodes, plan.shards, plan.contacts.size(), plan.owners.size());
   append_verdict(report.verdict, out);
   absl::StrAppendFormat(&out, "hash       %s\n", report.hash.hex());
-  absl::StrAppendFormat(&out, "simulated  %.1f s in %.2f s of wall time: %.0f times, %.0f events a second\n",
-                        all.simulated, all.wall, all.ratio, all.events_per_second);
+  absl::StrAppendFormat(&out, "simulated  %.1f s in %.2f s of wall time: %.*f times, %.0f events a second\n",
+                        all.simulated, all.wall, all.ratio < 10 ? 2 : 0, all.ratio, all.events_per_second);
   absl::StrAppendFormat(&out, "events     %d (%d steps of nodes, %d crashes, %d breaks)\n", report.events, report.steps,
                         report.crashes, report.breaks);
   absl::StrAppendFormat(&out, "messages   %d sent, %d accepted, %d delivered\n", report.sent, report.accepted,

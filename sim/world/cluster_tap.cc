@@ -132,9 +132,8 @@ void ClusterTap::note_out(VirtualNode& node, const Note& note) {
   const auto rots = [&](const Item& item) {
     return item.kind == ItemKind::Rot && ShardId(item.object % plan_.shards) == note.shard;
   };
-  const bool excused = std::any_of(plan_.items.begin(), plan_.items.end(), rots);
-  if (note.kind == NoteKind::ReplicaStopped && !excused && plan_.plan_class != PlanClass::Beyond &&
-      options_.lie == Lie::None) {
+  if (note.kind == NoteKind::ReplicaStopped && std::ranges::none_of(plan_.items, rots) &&
+      plan_.plan_class != PlanClass::Beyond && options_.lie == Lie::None) {
     see(ContractBroken{node.index, absl::StrCat("its replica of shard ", note.shard.value(),
                                                 " has stopped, though no disk broke what it promised")});
   }

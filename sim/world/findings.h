@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/hash_index.h"
 #include "sim/device.h"
@@ -33,6 +34,7 @@ class Findings : public Part {
   void list_presences() const;
 
   [[nodiscard]] bool is_up_to_date(const VirtualNode& node, ShardId shard) const;
+  [[nodiscard]] std::vector<const VirtualNode*> holders_of(ShardId shard) const;
   void list_rows() const;
   void list_files() const;
   void list_levels() const;

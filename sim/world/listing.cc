@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "sim/conversations_by_user.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -48,11 +49,12 @@ std::map<UserId, Time> Findings::last_readings() const {
 void Findings::list_unread(Time known_after) const {
   if (!world_.settling.has_settled()) return;
   const std::map<UserId, Time> read_at = last_readings();
+  const ConversationsByUser conversations(model().conversations());
   for (const auto& device : world_.devices) {
     if (!device->has_account || !device->up() || device->ended || !device->client->is_connected()) continue;
     const UserId user = device->credentials.user;
     if (read_at.at(user) > now() - known_after) continue;
-    for (const auto& [conversation, known] : model().conversations()) {
+    for (const ConversationId& conversation : conversations.of(user)) {
       // Of a group that one is merely invited into nothing is unread.
       if (!model().has_part(conversation, user) && !device->client->is_invitation(conversation)) continue;
       const Counts counts = device->client->unread(conversation);

@@ -8,6 +8,7 @@
 
 #include "core/base/keys.h"
 #include "proto/state.pb.h"
+#include "sim/conversations_by_user.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -29,11 +30,22 @@ bool Findings::is_up_to_date(const VirtualNode& node, ShardId shard) const {
   return numbers && RaftIndex(numbers->applied_index()) >= model().applied({cluster, shard});
 }
 
+// Those that run, and may hold the shard.
+std::vector<const VirtualNode*> Findings::holders_of(ShardId shard) const {
+  std::vector<const VirtualNode*> nodes;
+  if (plan_.is_cluster()) {
+    for (const std::uint32_t node : course_.shape().replicas[shard.value()]) nodes.push_back(world_.nodes[node].get());
+  } else {
+    for (const auto& node : world_.nodes) nodes.push_back(node.get());
+  }
+  std::erase_if(nodes, [](const VirtualNode* node) { return !node->up(); });
+  return nodes;
+}
+
 void Findings::list_rows() const {
-  for (const auto& node : world_.nodes) {
-    if (!node->up()) continue;
-    for (const auto& [id, known] : model().conversations()) {
-      const ShardId shard = shard_of(id, ShardCount{plan_.shards});
+  for (const auto& [id, known] : model().conversations()) {
+    const ShardId shard = shard_of(id, ShardCount{plan_.shards});
+    for (const VirtualNode* node : holders_of(shard)) {
       const auto header = row_of<state::Header>(*node, keys::header(shard, id));
       // Elsewhere: other nodes have it, or another cluster.
       if (!header || !is_up_to_date(*node, shard)) continue;
@@ -79,9 +91,8 @@ void Findings::list_levels() const {
     due = is_known ? std::min(due, node->level) : 0;
     if (!is_known) break;
   }
-  for (const auto& node : world_.nodes) {
-    if (!node->up()) continue;
-    for (std::uint32_t i = 0; i < plan_.shards; ++i) {
+  for (std::uint32_t i = 0; i < plan_.shards; ++i) {
+    for (const VirtualNode* node : holders_of(ShardId(i))) {
       const auto numbers = row_of<state::Shard>(*node, keys::numbers(ShardId(i)));
       if (!numbers || !is_up_to_date(*node, ShardId(i))) continue;
       see(LevelFound{node->index, ShardId(i), numbers->feature_level(), due});
@@ -92,16 +103,16 @@ void Findings::list_levels() const {
 // Of people whose reading has had its time to be known everywhere.
 void Findings::list_index(Time known_after) const {
   const std::map<UserId, Time> read_at = last_readings();
-  for (const auto& node : world_.nodes) {
-    if (!node->up()) continue;
-    for (const auto& [user, last] : read_at) {
-      const ShardId shard = shard_of(user, ShardCount{plan_.shards});
+  const ConversationsByUser conversations(model().conversations());
+  for (const auto& [user, last] : read_at) {
+    const ShardId shard = shard_of(user, ShardCount{plan_.shards});
+    for (const VirtualNode* node : holders_of(shard)) {
       if (!user || !is_up_to_date(*node, shard)) continue;
       if (const auto account = row_of<state::Account>(*node, keys::account(shard, user))) {
         see(AccountFound{node->index, user, account->gates()});
       }
       if (last > now() - known_after) continue;
-      for (const auto& [id, known] : model().conversations()) {
+      for (const ConversationId& id : conversations.of(user)) {
         if (!id.may_have_member(user) || !model().has_part(id, user)) continue;
         const auto row = row_of<state::Index>(*node, keys::index(shard, user, id));
         if (!row) continue;
