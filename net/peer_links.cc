@@ -120,6 +120,21 @@ void PeerLinks::on_link_writable(PeerLink& link) {
 
 // ---------------------------------------------------------------------------------------------------------- dialling
 
+void PeerLinks::dial_all() {
+  for (const auto& [process, peer] : peers_) {
+    if (!is_stopped_ && is_free(*peer)) {
+      dial(*peer);
+    }
+  }
+}
+
+bool PeerLinks::is_dialling() const {
+  return std::ranges::any_of(peers_, [](const auto& one) {
+    const Peer& peer = *one.second;
+    return !peer.link && (peer.dial || peer.outgoing || peer.candidate);
+  });
+}
+
 void PeerLinks::dial(Peer& peer) {
   dials_++;
   peer.dial = dial_peer(io_, peer.process.endpoint.host, peer.process.endpoint.port, config_.times.hello,
@@ -204,11 +219,15 @@ Duration PeerLinks::retry_delay(unsigned failures) {
 }
 
 void PeerLinks::tell(Peer& peer, Peer::Told what) {
-  if (std::exchange(peer.told, what) == what) {
+  // Of a link that was closed for idleness nothing was told, and another program may have come since.
+  const std::uint32_t level = what == Peer::Told::Reachable ? peer.link->level() : 0;
+  if (peer.told == what && peer.told_level == level) {
     return;
   }
+  peer.told = what;
+  peer.told_level = level;
   if (what == Peer::Told::Reachable) {
-    owner_.on_peer_reachable(peer.process.process, peer.link->level());
+    owner_.on_peer_reachable(peer.process.process, level);
   } else {
     owner_.on_peer_unreachable(peer.process.process, what == Peer::Told::Dead);
   }

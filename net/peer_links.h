@@ -88,6 +88,9 @@ class PeerLinks final : private PeerLinkOwner {
   // Takes a frame for a node of another process; it leaves at flush(), or later. To a process that is none: dropped.
   void send(PeerMail mail);
   void flush();
+  // Dials all to whom no link stands, though there is nothing to say.
+  void dial_all();
+  [[nodiscard]] bool is_dialling() const;  // anybody
   // Cuts every link and takes no new one.
   void stop();
 
@@ -123,6 +126,7 @@ class PeerLinks final : private PeerLinkOwner {
     MonoTime stood_since;
     bool probes = false;  // dials though there is nothing to say: is it gone, or was it the line?
     enum class Told : std::uint8_t { Nothing, Reachable, Unreachable, Dead } told = Told::Nothing;
+    std::uint32_t told_level = 0;  // with Reachable
   };
 
   void accept();

@@ -181,6 +181,24 @@ TEST_F(Links, an_idle_link_is_closed_without_an_alarm_and_opened_again) {
   EXPECT_EQ(one.told, Strings{"+2"});
 }
 
+TEST_F(Links, another_program_behind_a_link_that_was_idle_is_told) {
+  PeerEnd one(io_, 1, 2, 1, nullptr, [](PeerLinksConfig& config) { config.times.idle = milliseconds(150); });
+  {
+    PeerEnd two(io_, 2);
+    introduce(one, 1, two, 2);
+    one.links->dial_all();
+    EXPECT_TRUE(one.links->is_dialling());
+    ASSERT_TRUE(run_until(io_, [&] { return !one.links->is_dialling(); }));
+    ASSERT_TRUE(run_until(io_, [&] { return one.links->stats().links == 0; }));
+  }
+  PeerEnd older(io_, 2, 2, 1, nullptr, [](PeerLinksConfig& config) { config.self.feature_level = levels::first; });
+  introduce(one, 1, older, 2);
+  older.say(1, "a", 2);
+  ASSERT_TRUE(run_until(io_, [&] { return !one.heard.empty(); }));
+  EXPECT_EQ(one.told, (Strings{"+2", "+2"}));
+  EXPECT_EQ(one.levels[ProcessId(2)], levels::first);
+}
+
 TEST_F(Links, pings_keep_a_silent_link_standing) {
   PeerEnd one(io_, 1);
   PeerEnd two(io_, 2);

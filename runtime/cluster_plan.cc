@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "core/base/digest.h"
+#include "core/meta/neighbours.h"
 #include "net/peer_address.h"
 #include "runtime/cluster_config.h"
 
@@ -54,6 +56,28 @@ ClusterPlan plan_cluster(const Config& config, std::uint64_t nodes_per_process) 
     plan.listen_peers = *peer_listen_endpoint(config);
   }
   return plan;
+}
+
+bool ClusterPlan::is_neighbour(ProcessId other) const {
+  return neighbours.empty() || std::ranges::binary_search(neighbours, other);
+}
+
+std::vector<ProcessId> neighbours_of(ProcessId process, const std::vector<Member>& members, ShardCount shards) {
+  const meta::Placement placement(members);
+  if (!meta::is_large(placement.domains())) {
+    return {};
+  }
+  std::set<ProcessId> processes;
+  for (const Member& member : members) {
+    if (process_of(member.node) != process) {
+      continue;
+    }
+    for (const NodeId node : meta::neighbours_of(member.node, placement, shards)) {
+      processes.insert(process_of(node));
+    }
+  }
+  processes.erase(process);
+  return {processes.begin(), processes.end()};
 }
 
 std::uint64_t nodes_for(const Config& config, unsigned cores) {

@@ -24,9 +24,17 @@ struct ClusterPlan {
   std::optional<Endpoint> listen_peers;
   // Which processes share a zone, whatever it is called, as "1,2;3;4,5". Empty: all do.
   std::string zones;
+  // In a large cluster those that have a neighbour of a node here (core/meta/neighbours.h), sorted. Empty: all.
+  std::vector<ProcessId> neighbours;
+
+  [[nodiscard]] bool is_neighbour(ProcessId other) const;
 };
 // Of a configuration that check_cluster() has passed. `nodes_per_process`: what was decided at the first start.
 [[nodiscard]] ClusterPlan plan_cluster(const Config& config, std::uint64_t nodes_per_process);
+
+// For ClusterPlan::neighbours of that process, once its store has said how many shards there are.
+[[nodiscard]] std::vector<ProcessId> neighbours_of(ProcessId process, const std::vector<Member>& members,
+                                                   ShardCount shards);
 
 // How many nodes a new process gets: what is configured, else one per core in a cluster (of four cores, one is left to
 // compaction and reads) and one alone.

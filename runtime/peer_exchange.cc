@@ -157,6 +157,11 @@ absl::Status PeerExchange::check_stores(const PeerIdentity& peer) {
   return known;
 }
 
+// Others may be met for the first time when their disk is not mounted, and must not be refused once it is again.
+absl::Status PeerExchange::remember_stores(const PeerIdentity& peer) {
+  return plan_.is_neighbour(peer.process) ? memory_.remember(peer) : absl::OkStatus();
+}
+
 const PeerIdentity* PeerExchange::refused_with(ProcessId process) const {
   const auto found = refused_.find(process);
   return found == refused_.end() ? nullptr : &found->second;

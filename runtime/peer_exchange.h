@@ -64,7 +64,7 @@ class PeerExchange final : private PeerLinksOwner {
     tell(process, is_dead ? PeerMail::Word::Dead : PeerMail::Word::Unreachable);
   }
   [[nodiscard]] absl::Status check_stores(const PeerIdentity& peer) override;
-  [[nodiscard]] absl::Status remember_stores(const PeerIdentity& peer) override { return memory_.remember(peer); }
+  [[nodiscard]] absl::Status remember_stores(const PeerIdentity& peer) override;
   void on_peer_event(bool is_warning, std::string sentence, const std::string& address) override;
 
   const ClusterPlan plan_;

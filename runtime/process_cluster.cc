@@ -2,13 +2,17 @@
 // these.
 #include <algorithm>
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/text.h"
 #include "core/meta/placement.h"
+#include "net/clock.h"
 #include "proto/client.pb.h"
 #include "runtime/logging.h"
 #include "runtime/process_nodes.h"
@@ -20,6 +24,8 @@ using logging::Level;
 using logging::log;
 
 namespace {
+
+constexpr Duration dials_waited_for = seconds(3);  // as long as one may take (net/peer_link.h)
 
 std::string error_line(const std::string& sentence) {
   return json::serialize(json::object{{"error", sentence}});
@@ -53,8 +59,25 @@ void ProcessNodes::keep_cluster_map(std::size_t place, KeepClusterMap keep) {
   });
 }
 
-// What each node here knows: who leads every shard, and of those that it holds whether all replicas vote.
+// In a large cluster a process has links to few others, and must try the rest to say who is up.
 void ProcessNodes::on_cluster(std::function<void(std::string)> done) {
+  if (plan_.neighbours.empty()) {
+    return tell_cluster(std::move(done));
+  }
+  exchange_->links().dial_all();
+  when_dialled(mono_now() + dials_waited_for, [this, done = std::move(done)] { tell_cluster(done); });
+}
+
+void ProcessNodes::when_dialled(MonoTime until, std::function<void()> then) {
+  if (!exchange_->links().is_dialling() || mono_now() >= until) {
+    return then();
+  }
+  const auto timer = std::make_shared<boost::asio::steady_timer>(reactors_[0]->io(), std::chrono::milliseconds(20));
+  timer->async_wait([this, timer, until, then = std::move(then)](ErrorCode) { when_dialled(until, then); });
+}
+
+// What each node here knows: who leads every shard, and of those that it holds whether all replicas vote.
+void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
   struct Seen {
     std::map<ProcessId, std::uint64_t> leads;
     std::uint64_t without_leader = 0;
@@ -129,6 +152,13 @@ void ProcessNodes::on_replace(ReplaceOrder order, std::function<void(std::string
   }
   if (std::ranges::none_of(plan_.others, is_it)) {
     return done(error_line(absl::StrCat("no process of this cluster has the number ", number)));
+  }
+  if (!plan_.is_neighbour(order.process) && exchange_->refused_with(order.process) == nullptr) {
+    const auto put = [](std::string* text, ProcessId process) { absl::StrAppend(text, process.value()); };
+    const auto neighbours = neighbours_of(order.process, plan_.members, stores_[0]->format().shards);
+    return done(
+        error_line(absl::StrCat("only its neighbours know which stores process ", number,
+                                " had: say it at one of the processes ", absl::StrJoin(neighbours, ", ", put))));
   }
   if (exchange_->links().is_linked(order.process)) {
     return done(error_line(absl::StrCat("process ", number, " is up, with the stores that it had: nothing is lost")));

@@ -102,6 +102,7 @@ absl::Status ProcessNodes::listen() {
         files_, tls_, owner, failed_));
   }
   if (!plan_.members.empty()) {
+    plan_.neighbours = neighbours_of(plan_.process, plan_.members, self.shards);
     exchange_ = std::make_unique<PeerExchange>(plan_, std::move(self), peer_tls_, *memory_, reactors_[0]->io(),
                                                [this](std::size_t place) { reactors_[place]->wake(); });
     if (absl::Status status = exchange_->listen(); !status.ok()) {

@@ -64,6 +64,8 @@ class ProcessNodes final : private ReactorOwner {
   void on_signal_stop() override;
   void on_reload() override;
   void on_stats(std::function<void(std::string)> done) override;
+  void when_dialled(MonoTime until, std::function<void()> then);  // these two: process_cluster.cc
+  void tell_cluster(std::function<void(std::string)> done);
   void on_why(Why why, std::function<void(std::string)> done) override;
   void look(std::shared_ptr<Why> why, int pass, std::function<void(std::string)> done);
 

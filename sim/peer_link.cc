@@ -1,5 +1,7 @@
 #include "sim/peer_link.h"
 
+#include <utility>
+
 #include "core/base/check.h"
 
 namespace chasqui::sim {
@@ -19,7 +21,7 @@ std::size_t PeerQueue::push(Parcel parcel, std::uint64_t bytes_max) {
   // Whatever its size, a frame that finds nothing before it is taken: no bound is below the largest frame.
   if (raft && raft_bytes_ > 0 && raft_bytes_ + size > bytes_max / 4 * 3) return 1;
   std::size_t dropped = 0;
-  for (std::size_t i = left_; bytes_ + size > bytes_max && i < parcels_.size();) {
+  for (std::size_t i = gone_ + left_; bytes_ + size > bytes_max && i < parcels_.size();) {
     if (is_raft(parcels_[i].bytes)) {
       ++i;
       continue;
@@ -28,7 +30,7 @@ std::size_t PeerQueue::push(Parcel parcel, std::uint64_t bytes_max) {
     parcels_.erase(parcels_.begin() + static_cast<std::ptrdiff_t>(i));
     ++dropped;
   }
-  if (!parcels_.empty() && bytes_ + size > bytes_max) return dropped + 1;
+  if (!empty() && bytes_ + size > bytes_max) return dropped + 1;
   bytes_ += size;
   if (raft) raft_bytes_ += size;
   parcels_.push_back(std::move(parcel));
@@ -36,9 +38,11 @@ std::size_t PeerQueue::push(Parcel parcel, std::uint64_t bytes_max) {
 }
 
 Parcel PeerQueue::pop() {
-  CHASQUI_ASSERT(!parcels_.empty(), "only what was sent arrives");
-  Parcel parcel = std::move(parcels_.front());
-  parcels_.pop_front();
+  CHASQUI_ASSERT(!empty(), "only what was sent arrives");
+  Parcel parcel = std::move(parcels_[gone_++]);
+  if (2 * gone_ >= parcels_.size()) {
+    parcels_.erase(parcels_.begin(), parcels_.begin() + static_cast<std::ptrdiff_t>(std::exchange(gone_, 0)));
+  }
   if (left_ > 0) --left_;
   bytes_ -= parcel.bytes.size();
   if (is_raft(parcel.bytes)) raft_bytes_ -= parcel.bytes.size();
@@ -50,12 +54,12 @@ void PeerQueue::drop_left() {
 }
 
 void PeerQueue::keep(std::size_t count) {
-  while (parcels_.size() > count) {
+  while (size() > count) {
     bytes_ -= parcels_.back().bytes.size();
     if (is_raft(parcels_.back().bytes)) raft_bytes_ -= parcels_.back().bytes.size();
     parcels_.pop_back();
   }
-  if (left_ > parcels_.size()) left_ = parcels_.size();
+  if (left_ > size()) left_ = size();
 }
 
 }  // namespace chasqui::sim

@@ -10,8 +10,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <memory>
 #include <string>
+#include <vector>
 
 #include "sim/codec.h"
 #include "sim/event_queue.h"
@@ -36,42 +37,49 @@ class PeerQueue {
   std::size_t push(Parcel parcel, std::uint64_t bytes_max);
   // The first `count` are on the wire, and no longer to be dropped; never fewer than before.
   void leave(std::size_t count) { left_ = count > left_ ? count : left_; }
-  [[nodiscard]] bool empty() const { return parcels_.empty(); }
-  [[nodiscard]] std::size_t size() const { return parcels_.size(); }
+  [[nodiscard]] bool empty() const { return size() == 0; }
+  [[nodiscard]] std::size_t size() const { return parcels_.size() - gone_; }
   [[nodiscard]] std::size_t left() const { return left_; }
-  [[nodiscard]] const Parcel& front() const { return parcels_.front(); }
+  [[nodiscard]] const Parcel& front() const { return parcels_[gone_]; }
   [[nodiscard]] Parcel pop();
   void keep(std::size_t count);  // the others are lost
   void drop_left();              // a new connection stands: what the old one carried is gone
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
  private:
-  std::deque<Parcel> parcels_;
-  std::size_t left_ = 0;  // of them, from the front: on their way
+  std::vector<Parcel> parcels_;  // an empty deque takes 600 bytes, and there may be a million links
+  std::size_t gone_ = 0;         // of them, from the front: popped
+  std::size_t left_ = 0;         // of the others, from the front: on their way
   std::uint64_t bytes_ = 0;
   std::uint64_t raft_bytes_ = 0;
 };
 
 struct PeerLink {
   std::array<std::uint32_t, 2> ends{};  // processes; equal: the queue between the nodes of one process
+  std::uint32_t number = 0;             // among all links
   std::uint64_t epoch = 0;              // counts connections
   bool alive = false;                   // this one carries something
   std::uint64_t dials = 0;              // under way or over; a number for each
   bool dialing = false;
   std::uint64_t failures = 0;  // of dials, in a row
   Time dial_at = 0;            // not before
+  Time last_frame = 0;         // either way
 
+  enum class Told : std::uint8_t { Nothing, Reachable, Unreachable, Dead };
   struct Side {
-    bool open = false;        // this end believes in the connection
-    bool wants = false;       // it is up and has no connection
-    bool other_died = false;  // and the kernel over there has said so
-    PeerQueue out;            // what it sends
-    std::uint64_t held = 0;   // frames of it that would have arrived, were nothing cut
-    Time last_arrival = 0;    // of what it sends
-    Time stall = 0;           // what its frames take more, until
+    bool open = false;             // this end believes in the connection
+    bool wants = false;            // it is up and has no connection
+    bool other_died = false;       // and the kernel over there has said so
+    Told told = Told::Nothing;     // to the nodes of this end, last
+    std::uint32_t told_level = 0;  // with Reachable
+    std::uint32_t probes = 0;      // on demand: dials that are left though there is nothing to say
+    PeerQueue out;                 // what it sends
+    std::uint64_t held = 0;        // frames of it that would have arrived, were nothing cut
+    Time last_arrival = 0;         // of what it sends
+    Time stall = 0;                // what its frames take more, until
     Time stall_until = 0;
     std::uint64_t draws = 0;
-    StreamCheck stream;  // knob `codec`
+    std::unique_ptr<StreamCheck> stream;  // knob `codec`; none: nothing has passed
   };
   std::array<Side, 2> sides;
 

@@ -45,7 +45,7 @@ Report World::run() {
   }
   course.push(Time{plan.seconds} * second, EventKind::Heal, 0, 0);
 
-  while (!course.is_over() && course.events() < course.options().events_max) {
+  while (!course.is_over() && course.events() < course.options().events_max && course.now() < course.options().until) {
     const std::optional<Event> event = course.next();
     if (!event) break;
     world.happens(*event);

@@ -13,6 +13,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <map>
 #include <memory>
 #include <string>
@@ -57,7 +58,8 @@ struct WorldOptions {
   std::vector<int> only = {};    // numbers of the invariants that judge; empty: all
   bool devices_judge = false;    // judges hear what devices saw and nothing else, as with a history from a file
   bool stop_at_violation = true;
-  std::uint64_t events_max = 2'000'000'000;  // then: undecided
+  std::uint64_t events_max = 2'000'000'000;       // then: undecided
+  Time until = std::numeric_limits<Time>::max();  // likewise after the first event from then on
   std::function<void(Time, const std::string&)> trace =
       {};  // a line for each step, fact and fault; none: no text is made
   // For replays that explain (explain/): each event when it begins, and the event whose input or append it carries out.

@@ -27,6 +27,7 @@ Placement::Placement(const std::vector<Member>& members, std::size_t wanted) {
     members_.push_back(sorted[i].node);
   }
   std::ranges::sort(members_);
+  domains_ = domains.size();
   replicas_ = std::min(wanted, domains.size());
   keeps_zones_apart_ = replicas_ > 1 && zones.size() >= replicas_;
   if (!keeps_zones_apart_) {

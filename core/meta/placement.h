@@ -29,6 +29,8 @@ class Placement {
   // each. Empty only if there are no members.
   [[nodiscard]] std::vector<NodeId> replicas_of(ShardId shard) const;
   [[nodiscard]] bool is_member(NodeId node) const;
+  [[nodiscard]] const std::vector<NodeId>& members() const { return members_; }  // sorted
+  [[nodiscard]] std::size_t domains() const { return domains_; }                 // how many
   // Whether the members for which `counts` says so are meant to hold more than half of all replicas.
   [[nodiscard]] bool is_majority(const std::function<bool(NodeId)>& counts) const;
 
@@ -43,6 +45,7 @@ class Placement {
 
   std::vector<NodeId> members_;  // sorted
   std::vector<Ring> rings_;
+  std::size_t domains_ = 0;
   std::size_t replicas_ = 0;  // of each shard
   bool keeps_zones_apart_ = false;
 };

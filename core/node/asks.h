@@ -73,6 +73,7 @@ class ShardAsks {
 
   void leader_moved(Now now, ShardId shard, Outputs& out);  // what waited for one goes there
   void lost(NodeId node) { asks_.lost(node); }
+  [[nodiscard]] bool any_waits(ShardId shard) const { return asks_.any_waits(shard); }
   // What waits for a leader is said again: sessions that are in doubt are refused.
   void look_at_waiting(Now now, Outputs& out);
   void expire(Now now, Outputs& out);

@@ -7,28 +7,92 @@
 #include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/node.h"
+#include "core/node/neighbours.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/service.h"
 #include "core/node/shards.h"
 
 namespace chasqui {
 
-// Each few seconds, and at the start of a node that stands alone.
-void FeatureLevel::refuse_older_in_store(const IsLinked& is_linked, PeerOutbox& peers, Outputs& out) {
-  if (store_level_asked_ >= config_.level) return;
+bool FeatureLevel::counts(NodeId node) const {
+  return node != config_.node && !lost_.contains(node);
+}
+
+std::uint32_t FeatureLevel::of_all_programs(const IsLinked& is_linked) {
   std::uint32_t level = config_.level;
   for (const Member& member : config_.members) {
-    if (member.node == config_.node || lost_.contains(member.node)) continue;
+    if (!counts(member.node)) continue;
     if (is_linked(member.node)) {
       level = std::min(level, program_levels_[member.node]);
     } else {
       level = levels::first;
-      peers.to(member.node).first.emplace_back().mutable_leads();  // nothing, so that there is a link
+      peers_.knock(member.node);
     }
   }
+  return level;
+}
+
+std::uint32_t FeatureLevel::of_all_stores() const {
+  std::uint32_t level = store_level_;
+  for (const Member& member : config_.members) {
+    if (!counts(member.node)) continue;
+    const auto told = store_levels_.find(member.node);
+    level = told == store_levels_.end() ? levels::first : std::min(level, told->second);
+  }
+  return level;
+}
+
+void FeatureLevel::close_store(std::uint32_t level, Outputs& out) {
+  level = std::min(level, config_.level);
   if (level <= store_level_asked_) return;
   store_level_asked_ = level;
   out.push_back(RefuseOlder{level, RefuseOlder::At::Store});
+}
+
+void FeatureLevel::refuse_older_in_store(const IsLinked& is_linked, Outputs& out) {
+  if (store_level_asked_ < config_.level) close_store(of_all_programs(is_linked), out);
+}
+
+NodeId FeatureLevel::gatherer() const {
+  NodeId first = config_.node;
+  for (const Member& member : config_.members) {
+    if (counts(member.node)) first = std::min(first, member.node);
+  }
+  return first;
+}
+
+void FeatureLevel::gather(const IsLinked& is_linked, Outputs& out) {
+  if (level_heard_ >= config_.level || gatherer() != config_.node) return;
+  const std::uint32_t of_programs = std::max(of_all_programs(is_linked), store_level_asked_);
+  if (of_programs < levels::few_links) return;  // an older one would not answer
+  close_store(of_programs, out);
+  const std::uint32_t of_stores = of_all_stores();
+  const bool is_news = of_stores > level_heard_;
+  for (const Member& member : config_.members) {
+    if (!counts(member.node) || neighbours_.is_older(member.node)) continue;
+    if (!is_news && store_levels_[member.node] >= of_programs) continue;
+    peer::Levels& levels = *peers_.to(member.node).others.emplace_back().mutable_levels();
+    if (store_levels_[member.node] < of_programs) levels.set_of_programs(of_programs);
+    levels.set_agreed(of_stores);
+  }
+  is_agreed(of_stores, out);
+}
+
+void FeatureLevel::told(NodeId from, const peer::Levels& levels, Outputs& out) {
+  if (levels.of_store() > 0) peer_store_refuses_older(from, levels.of_store());
+  is_agreed(levels.agreed(), out);
+  if (levels.of_programs() == 0) return;
+  close_store(levels.of_programs(), out);
+  if (store_level_ < levels.of_programs()) return;  // it asks again in a second
+  peers_.to(from).others.emplace_back().mutable_levels()->set_of_store(store_level_);
+}
+
+void FeatureLevel::is_agreed(std::uint32_t level, Outputs& out) {
+  if (!neighbours_.is_large() || level <= level_heard_) return;
+  level_heard_ = level;
+  neighbours_.level_agreed(level);
+  close_store(level, out);  // a new one, or one whose level this life does not know
+  agree();
 }
 
 void FeatureLevel::store_refuses_older(std::uint32_t level) {
@@ -41,17 +105,17 @@ void FeatureLevel::peer_store_refuses_older(NodeId peer, std::uint32_t level) {
   agree();
 }
 
+void FeatureLevel::peer_runs(NodeId peer, std::uint32_t level) {
+  program_levels_[peer] = level;
+  oldest_program_ = std::min(oldest_program_, level);
+}
+
 void FeatureLevel::store_is_lost(NodeId node) {
   if (node != config_.node && lost_.insert(node).second) agree();
 }
 
 void FeatureLevel::agree() {
-  std::uint32_t agreed = store_level_;
-  for (const Member& member : config_.members) {
-    if (member.node == config_.node || lost_.contains(member.node)) continue;
-    const auto told = store_levels_.find(member.node);
-    agreed = told == store_levels_.end() ? levels::first : std::min(agreed, told->second);
-  }
+  const std::uint32_t agreed = neighbours_.is_large() ? std::min(store_level_, level_heard_) : of_all_stores();
   if (agreed <= level_agreed_) return;
   level_agreed_ = agreed;
   for (const Shard* shard : shards_.held()) {
@@ -85,9 +149,11 @@ void FeatureLevel::see(Shard& shard, Outputs& out) {
   if (level <= level_in_force_) return;
   level_in_force_ = level;
   out.push_back(RefuseOlder{level, RefuseOlder::At::Links});
+  is_agreed(level, out);
 }
 
 bool FeatureLevel::is_older(NodeId peer) const {
+  if (oldest_program_ >= level_in_force_) return false;  // it is asked for each frame
   const auto program = program_levels_.find(peer);
   return program != program_levels_.end() && program->second < level_in_force_;
 }

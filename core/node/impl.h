@@ -5,7 +5,8 @@
 //   turns.cc     what a shard does when it has something to do; what its log has committed
 //   requests.cc  what sessions ask, and of which shard
 //   serving.cc   what leaders are asked, here and from other nodes
-//   peers.cc     frames of other nodes, who leads what, the beat
+//   peers.cc     frames of other nodes, links that come and go, the beat
+//   leaders.cc   who leads what
 //
 // A part is a class in a header of its own, which says what it is for. Requests that only read, propose and answer are
 // functions in requests/.
@@ -31,8 +32,10 @@
 #include "core/node/files.h"
 #include "core/node/fresh_reads.h"
 #include "core/node/gates.h"
+#include "core/node/leader_news.h"
 #include "core/node/leadership.h"
 #include "core/node/membership.h"
+#include "core/node/neighbours.h"
 #include "core/node/node_stores.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/proposals.h"
@@ -126,10 +129,18 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
 
   // peers.cc
   void take(Now now, NodeId from, const peer::RaftFrame& frame, Outputs& out);
+  void take(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
+  void beat(Now now, Outputs& out);  // each second, with peers
+
+  // leaders.cc
   void take(Now now, NodeId from, const peer::Leads& leads, Outputs& out);
+  void take(Now now, NodeId from, const peer::LeaderNews& news, Outputs& out);
+  void take(Now now, NodeId from, const peer::LeadersSought& sought);
   void leader_known(Now now, ShardId shard, Outputs& out) override;
   void announce(ShardId shard);
-  void beat(Now now, Outputs& out);  // each second, with peers
+  void announce(ShardId shard, NodeId to);
+  void correct(NodeId from, const peer::PeerFrame& frame);  // its sender, if that is meant for a leader elsewhere
+  [[nodiscard]] bool waits_for(ShardId shard) const;
 
   // What the parts, and requests, may ask of each other.
   void respond(Now now, const Asker& asker, Outcome outcome, Outputs& out) override {
@@ -155,6 +166,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
 
   NodeConfig config_;
   const meta::Placement placement_;
+  Neighbours neighbours_;
   Random random_;
   gateway::Gateway gateway_;
   router::Router router_;
@@ -180,6 +192,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Replay replay_;
   FeatureLevel feature_level_;
   Leadership leadership_;
+  LeaderNews news_;
   Membership membership_;
   StateTransfer state_transfer_;
   StateCheck state_check_;

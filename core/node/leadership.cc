@@ -8,6 +8,8 @@
 #include "core/base/points.h"
 #include "core/node.h"
 #include "core/node/feature_level.h"
+#include "core/node/leader_news.h"
+#include "core/node/neighbours.h"
 #include "core/node/node_stores.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/proposals.h"
@@ -26,6 +28,10 @@ constexpr Duration handing_most_at_end = seconds(1);  // of a node that stops: t
 constexpr Duration reachable_before_transfer = seconds(2);
 // Peers say each second whom they reach.
 constexpr Duration cut_before_transfer = seconds(3);
+// With few links: who misses a node says so each 5 s, and may take as long and a dial to find one that has come back.
+constexpr Duration missed_for = seconds(12);
+constexpr Duration reachable_before_missed = seconds(8);
+constexpr std::size_t knocks_without_majority = 64;  // each second; else one
 constexpr std::int64_t clock_off_ms_max = 10'000;
 // architecture.md, Leaders: what a leader's disk keeps waiting, all who send to its shards wait for.
 constexpr Duration disk_slow_after = seconds(2);
@@ -49,7 +55,28 @@ void Leadership::step_begins(MonoTime now, bool stood_still) {
 
 // ------------------------------------------------------------------------------------------------------- other nodes
 
+bool Leadership::has_reached(Now now, NodeId node, Duration at_least) const {
+  const auto found = reachable_.find(node);
+  return found != reachable_.end() && found->second + at_least <= now.mono;
+}
+
+std::size_t Leadership::reached() const {
+  return neighbours_.are_few() ? config_.members.size() - neighbours_.missed() : reachable_.size() + 1;
+}
+
+// A majority of the replicas, in half of them at least. Who holds none asks its neighbours.
+bool Leadership::reaches_own_shards() const {
+  const auto is_reached = [this](NodeId node) { return node == config_.node || is_reachable(node); };
+  if (shards_.held().empty()) return std::ranges::any_of(neighbours_.near(), is_reached);
+  const auto has_majority = [&](const Shard* shard) {
+    const std::vector<NodeId> replicas = placement_.replicas_of(shard->id);
+    return 2 * std::ranges::count_if(replicas, is_reached) > std::ssize(replicas);
+  };
+  return 2 * std::ranges::count_if(shards_.held(), has_majority) >= std::ssize(shards_.held());
+}
+
 bool Leadership::reaches_majority() const {
+  if (neighbours_.are_few()) return neighbours_.misses_no_majority() && reaches_own_shards();
   if (reached() >= config_.members.size()) return true;
   return placement_.is_majority([this](NodeId node) { return node == config_.node || is_reachable(node); });
 }
@@ -58,14 +85,16 @@ void Leadership::unreachable(Now now, NodeId node) {
   reachable_.erase(node);
   clock_ahead_ms_.erase(node);
   if (!CHASQUI_CANARY("lost_peer_still_reaches")) reaches_.erase(node);
+  missed_by_.erase(node);
   peer_lost_at_ = now.mono;
 }
 
 void Leadership::told(Now now, NodeId from, const peer::Clock& clock, Outputs& out) {
+  if (!neighbours_.contains(from)) return;  // it beats with all for a while yet
   clock_ahead_ms_[from] = clock.wall_ms() - now.wall.ms;
   const bool was_unfit = unfit_.erase(from) != 0;
   if (clock.unfit()) unfit_.insert(from);
-  reaches_[from] = clock.reaches();
+  reaches_[from] = {clock.reaches(), clock.cut_off()};
   judge_clock();
   if (draining_ && was_unfit && !clock.unfit()) balance(now, out);  // the next beat may be too late
 }
@@ -73,16 +102,64 @@ void Leadership::told(Now now, NodeId from, const peer::Clock& clock, Outputs& o
 // One that replays its log is given no leadership: it could not act on it.
 void Leadership::tell_clock(Now now) {
   const bool is_unfit_now = is_unfit() || !replay_.is_over_where_led(now, watched_since_, shards_);
-  for (const auto& [node, since] : reachable_) {
+  forget_what_is_stale(now);
+  for (const NodeId node : neighbours_.all()) {
+    if (!is_reachable(node)) continue;
     peer::Clock& clock = *peers_.to(node).others.emplace_back().mutable_clock();
     clock.set_wall_ms(now.wall.ms);
     clock.set_unfit(is_unfit_now);
     clock.set_reaches(static_cast<std::uint32_t>(reached()));
     if (stores_.newest_version() > 0) clock.set_map_version(stores_.newest_version());
     for (const NodeId lost : feature_level_.lost()) clock.add_lost(lost.value());
-    const bool is_told = !CHASQUI_CANARY("level_for_newcomers") || since + seconds(5) > now.mono;
+    const bool is_told = !CHASQUI_CANARY("level_for_newcomers") || !has_reached(now, node, seconds(5));
     if (feature_level_.of_store() > levels::first && is_told) clock.set_store_level(feature_level_.of_store());
+    if (!neighbours_.is_large()) continue;
+    clock.set_news_number(news_.number());
+    clock.set_level_agreed(feature_level_.agreed());
+    clock.set_older_met(neighbours_.was_older_met());
+    clock.set_cut_off(static_cast<std::uint32_t>(missed_by(node)));
   }
+}
+
+void Leadership::knock() {
+  for (const NodeId node : neighbours_.all()) {
+    if (!is_reachable(node)) peers_.knock(node);
+  }
+  for (const NodeId node : neighbours_.next_missed(neighbours_.misses_no_majority() ? 1 : knocks_without_majority)) {
+    if (!neighbours_.contains(node)) peers_.knock(node);
+  }
+}
+
+// Whom this node has missed lately too was away for all.
+void Leadership::is_missed_by(Now now, NodeId node, NodeId by) {
+  if (neighbours_.is_near(node) && has_reached(now, node, reachable_before_missed)) missed_by_[node][by] = now.mono;
+}
+
+std::size_t Leadership::missed_by(NodeId node) const {
+  const auto found = missed_by_.find(node);
+  return found == missed_by_.end() ? 0 : found->second.size();
+}
+
+void Leadership::forget_what_is_stale(Now now) {
+  if (!neighbours_.are_few()) return;
+  const auto is_far = [this](const auto& said) { return !neighbours_.contains(said.first); };
+  std::erase_if(clock_ahead_ms_, is_far);
+  std::erase_if(reaches_, is_far);
+  for (auto& [node, by] : missed_by_) {
+    std::erase_if(by, [&](const auto& said) { return said.second + missed_for <= now.mono; });
+  }
+}
+
+// With few links two nodes have not tried the same ones, and their counts cannot be compared. Each has heard who misses
+// the other.
+std::int64_t Leadership::reaches_more(NodeId node) const {
+  const auto found = reaches_.find(node);
+  if (found == reaches_.end()) return -1;
+  const auto difference = [](std::size_t a, std::size_t b) {
+    return static_cast<std::int64_t>(a) - static_cast<std::int64_t>(b);
+  };
+  if (neighbours_.are_few()) return difference(found->second.cut_off, missed_by(node));
+  return difference(found->second.nodes, reached());
 }
 
 // ---------------------------------------------------------------------------------------------------------- this one
@@ -139,27 +216,23 @@ void Leadership::leads(Now now, Shard& shard) {
 // Who should lead this shard instead of us, if anybody can be given it now.
 NodeId Leadership::better_leader(Now now, const Shard& shard) const {
   const auto stands = [&](NodeId node) {
-    const auto it = reachable_.find(node);
-    return it != reachable_.end() && it->second + reachable_before_transfer <= now.mono && !unfit_.contains(node);
+    return has_reached(now, node, reachable_before_transfer) && !unfit_.contains(node);
   };
   // Not one that is taken in anew, and still lacks what the others have.
   const auto votes = [&](NodeId node) { return shard.replica.is_voter(stores_.replica_of(node)); };
-  const auto reaches = [&](NodeId node) {
-    const auto it = reaches_.find(node);
-    return it == reaches_.end() ? std::size_t{0} : it->second;
-  };
   NodeId best;
   if (!is_unfit()) {
     if (shard.leading->transfer_due > now.mono) return NodeId();
     const NodeId home = shard.home_leader;
-    if (home != config_.node && stands(home) && votes(home) && reaches(home) >= reached()) return home;
+    if (home != config_.node && stands(home) && votes(home) && reaches_more(home) >= 0) return home;
     // Whom we do not reach may be at the far side of a cut that another replica sees both sides of: people there are
     // served by that one. If a node has just died, the others are about to say so too.
-    if (reached() == config_.members.size() || peer_lost_at_ + cut_before_transfer > now.mono) return NodeId();
+    const bool may_be_cut = reached() < config_.members.size() && peer_lost_at_ + cut_before_transfer <= now.mono;
+    if (!may_be_cut && !neighbours_.are_few()) return NodeId();
     for (const NodeId node : placement_.replicas_of(shard.id)) {
-      if (node == config_.node || !stands(node) || !votes(node) || reaches(node) < reached()) continue;
-      if (reaches(node) == reached() && !CHASQUI_CANARY("lead_wanders")) continue;
-      if (!best || reaches(node) > reaches(best)) best = node;
+      if (node == config_.node || !stands(node) || !votes(node) || reaches_more(node) < 0) continue;
+      if (reaches_more(node) == 0 && !CHASQUI_CANARY("lead_wanders")) continue;
+      if (!best || reaches_more(node) > reaches_more(best)) best = node;
     }
     if (best) CHASQUI_MARK("leads_from_the_middle");
     return best;

@@ -1,6 +1,6 @@
 // Which of its shards a node should rather not lead, and how it hands them over: to the home leader when it stands, to
 // who reaches more nodes amid a cut (docs/decisions/0009), and to anybody who is fit when it is not: since it stops,
-// its clock is wrong, or its disk is full or slow. Nodes tell each other each second how they are.
+// its clock is wrong, or its disk is full or slow. Neighbours tell each other each second how they are.
 #pragma once
 
 #include <cstddef>
@@ -17,6 +17,8 @@ namespace chasqui {
 
 struct NodeConfig;
 class FeatureLevel;
+class LeaderNews;
+class Neighbours;
 class NodeStores;
 class PeerOutbox;
 class Proposals;
@@ -25,11 +27,13 @@ class Shards;
 
 class Leadership {
  public:
-  Leadership(const NodeConfig& config, const meta::Placement& placement, const Pressure& pressure, const Replay& replay,
-             const FeatureLevel& feature_level, const NodeStores& stores, Shards& shards, Proposals& proposals,
-             PeerOutbox& peers)
+  Leadership(const NodeConfig& config, const meta::Placement& placement, Neighbours& neighbours, const LeaderNews& news,
+             const Pressure& pressure, const Replay& replay, const FeatureLevel& feature_level,
+             const NodeStores& stores, Shards& shards, Proposals& proposals, PeerOutbox& peers)
       : config_(config),
         placement_(placement),
+        neighbours_(neighbours),
+        news_(news),
         pressure_(pressure),
         replay_(replay),
         feature_level_(feature_level),
@@ -45,8 +49,12 @@ class Leadership {
   void unreachable(Now now, NodeId node);
   void told(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
   void tell_clock(Now now);
+  // Each second, where there is no link: a replica says nothing there, so nobody might ever dial again.
+  void knock();
+  void is_missed_by(Now now, NodeId node, NodeId by);  // as that one says
   [[nodiscard]] bool is_reachable(NodeId node) const { return reachable_.contains(node); }
-  [[nodiscard]] std::size_t reached() const { return reachable_.size() + 1; }  // nodes, itself too
+  [[nodiscard]] bool has_reached(Now now, NodeId node, Duration at_least) const;
+  [[nodiscard]] std::size_t reached() const;  // nodes, itself too; with few links all that it does not miss
   [[nodiscard]] bool reaches_majority() const;
 
   // This one.
@@ -64,17 +72,28 @@ class Leadership {
   void check_invariants() const;
 
  private:
+  struct Reach {  // of a peer
+    std::size_t nodes = 0;
+    std::size_t cut_off = 0;  // nodes that reach it, and miss this one
+  };
   [[nodiscard]] bool is_alone() const;
   [[nodiscard]] bool is_unfit() const {
     return draining_ || !clock_agrees_ || now_ < disk_slow_until_ || pressure_.disk == Pressure::Disk::NoWrites;
   }
   void judge_clock();
+  void forget_what_is_stale(Now now);
+  [[nodiscard]] bool reaches_own_shards() const;
+  [[nodiscard]] std::size_t missed_by(NodeId node) const;  // how many
+  // How many nodes more than this one that one reaches, as far as is known.
+  [[nodiscard]] std::int64_t reaches_more(NodeId node) const;
   void pass_on_elections(Now now, Outputs& out);
   [[nodiscard]] MonoTime append_overdue() const;  // when the oldest one has waited for too long
   [[nodiscard]] NodeId better_leader(Now now, const Shard& shard) const;
 
   const NodeConfig& config_;
   const meta::Placement& placement_;
+  Neighbours& neighbours_;
+  const LeaderNews& news_;
   const Pressure& pressure_;
   const Replay& replay_;
   const FeatureLevel& feature_level_;
@@ -85,13 +104,14 @@ class Leadership {
   MonoTime now_;            // of the last step
   MonoTime watched_since_;  // since when steps have come as they should
   bool draining_ = false;
-  MonoTime disk_slow_until_;                       // it kept an append waiting for too long not long ago
-  bool clock_agrees_ = true;                       // with the median of the peers' (R7)
-  std::map<NodeId, MonoTime> reachable_;           // since when
-  MonoTime peer_lost_at_;                          // the last one
-  std::map<NodeId, std::size_t> reaches_;          // how many nodes a peer reaches, as last heard
-  std::map<NodeId, std::int64_t> clock_ahead_ms_;  // of a peer's wall clock before ours, likewise
-  std::set<NodeId> unfit_;                         // peers that must not be given a leadership
+  MonoTime disk_slow_until_;                                // it kept an append waiting for too long not long ago
+  bool clock_agrees_ = true;                                // with the median of the peers' (R7)
+  std::map<NodeId, MonoTime> reachable_;                    // since when
+  MonoTime peer_lost_at_;                                   // the last one
+  std::map<NodeId, Reach> reaches_;                         // as last heard
+  std::map<NodeId, std::int64_t> clock_ahead_ms_;           // of a peer's wall clock before ours, likewise
+  std::map<NodeId, std::map<NodeId, MonoTime>> missed_by_;  // a neighbour, by whom, and when that was said
+  std::set<NodeId> unfit_;                                  // peers that must not be given a leadership
 };
 
 }  // namespace chasqui

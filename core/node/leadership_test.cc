@@ -42,6 +42,17 @@ TEST(ClusterOfThree, a_leader_that_some_node_cannot_reach_gives_way_to_one_that_
   EXPECT_EQ(t.world.leader_of(t.of_both), leader) << "each leads its part again";
 }
 
+// A link is dialled by who has something to say, and a replica says nothing where there is no link.
+TEST(ClusterOfThree, nodes_that_lead_nothing_go_on_trying_each_other) {
+  Nodes world(3);
+  world.run_for(seconds(10));
+  for (std::size_t node = 1; node <= 3; ++node) world.cut(node, node % 3 + 1);
+  world.run_for(seconds(10));
+  world.frames_sent.clear();
+  world.run_for(seconds(2));
+  EXPECT_EQ(world.frames_sent.size(), 6U);
+}
+
 TEST(ClusterOfThree, who_loses_what_it_is_given_again_and_again_is_given_it_more_seldom) {
   Town t;
   t.world.run_for(seconds(20));

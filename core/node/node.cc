@@ -59,6 +59,7 @@ std::uint64_t Node::memory_bytes() const {
 Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImage> log, const Seed& seed)
     : config_(config),
       placement_(config.members),
+      neighbours_(config_, placement_, log.empty()),
       random_(seed),
       gateway_(config_.limits, config.shards),
       router_(config.node, config.shards),
@@ -69,9 +70,11 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
                  [this](Shard& shard, const replica::Install& install, Outputs& out) {
                    state_transfer_.begin(Now{now_, {}}, shard, install, out);
                  }),
-      feature_level_(config_, shards_, *this,
+      feature_level_(config_, neighbours_, shards_, peers_, *this,
                      [this](Shard& shard, const absl::Status& why, Outputs& out) { proposals_.stop(shard, why, out); }),
-      leadership_(config_, placement_, pressure_, replay_, feature_level_, stores_, shards_, proposals_, peers_),
+      leadership_(config_, placement_, neighbours_, news_, pressure_, replay_, feature_level_, stores_, shards_,
+                  proposals_, peers_),
+      news_(config.node, placement_, neighbours_, leadership_, router_, peers_),
       membership_(config_, placement_, stores_, leadership_, files_, shards_, proposals_),
       state_transfer_(config_.limits, pressure_, store, random_, shards_, rows_, proposals_,
                       [this](Shard& shard, Outputs& out) {
@@ -131,7 +134,7 @@ void Node::Impl::start(Now now, Outputs& out) {
   }
   membership_.introduce();
   if (is_alone()) {
-    feature_level_.refuse_older_in_store([](NodeId) { return false; }, peers_, out);
+    feature_level_.refuse_older_in_store([](NodeId) { return false; }, out);
   } else {
     beat_due_ = now.mono;
   }
@@ -168,6 +171,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   if (beat_due_ <= now.mono) beat(now, out);
   settle(now, out);
   rows_.write_due(now);
+  news_.send_due(now);
   const auto stamp = [&](ShardId id, NodeId to) {
     Shard* shard = shards_.led(id);
     return shard == nullptr ? std::nullopt : std::optional(shard->leading->registry.stamp(to, now));
@@ -203,7 +207,8 @@ MonoTime Node::Impl::next_deadline() const {
   if (!started_ || proposals_.committed() > 0) return now_;
   const MonoTime of_shards = timers_.empty() ? MonoTime::never() : timers_.begin()->first;
   return std::min({of_shards, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, leadership_.disk_due(),
-                   state_transfer_.next_deadline(), state_check_.next_deadline(), rows_.next_deadline()});
+                   state_transfer_.next_deadline(), state_check_.next_deadline(), rows_.next_deadline(),
+                   news_.next_deadline()});
 }
 
 std::uint64_t Node::Impl::memory_bytes() const {

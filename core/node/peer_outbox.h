@@ -30,6 +30,8 @@ struct PeerOut {
 class PeerOutbox {
  public:
   PeerOut& to(NodeId node) { return peers_[node]; }
+  // Says nothing, so that there is a link. Every program takes it.
+  void knock(NodeId node) { to(node).first.emplace_back().mutable_leads(); }
   // `stamp`: the number of the next Tells of a shard to that node; nullopt: it is not led here any more.
   using Stamp = std::function<std::optional<gateway::Registry::Stamp>(ShardId, NodeId)>;
   void flush(const Stamp& stamp, Outputs& out);

@@ -1,4 +1,4 @@
-// Frames from and to other nodes, who leads what, and what nodes do for the cluster each second.
+// Frames from other nodes, links that come and go, and what nodes do for the cluster each second.
 #include <algorithm>
 #include <utility>
 
@@ -17,11 +17,13 @@ constexpr std::uint64_t beats_per_renewal = 5;
 
 void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
   peer::PeerFrame frame;
-  if (!placement_.is_member(in.from) || in.from == config_.node || feature_level_.is_older(in.from) ||
+  const bool is_member = neighbours_.is_near(in.from) || placement_.is_member(in.from);  // the few are in the cache
+  if (!is_member || in.from == config_.node || feature_level_.is_older(in.from) ||
       in.bytes.size() > bounds::peer_frame_bytes_max || !frame.ParseFromString(in.bytes)) {
     out.push_back(Note{NoteKind::PeerFrameDropped, {}, {}, in.from.value(), in.bytes.size()});
     return;
   }
+  if (neighbours_.is_large()) correct(in.from, frame);
   switch (frame.body_case()) {
     case peer::PeerFrame::kRaft: return take(now, in.from, frame.raft(), out);
     case peer::PeerFrame::kNotify: return feed_.take(now, in.from, frame.notify(), out);
@@ -53,15 +55,16 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
       if (router_.of(id).leader == in.from) sessions_.register_all(now, id, out);
       return;
     }
-    case peer::PeerFrame::kClock:
-      if (frame.clock().store_level() > 0) {
-        feature_level_.peer_store_refuses_older(in.from, frame.clock().store_level());
-      }
-      stores_.tell(in.from, frame.clock().map_version());
-      if (frame.clock().map_version() >= stores_.newest_version()) {
-        for (const std::uint64_t lost : frame.clock().lost()) feature_level_.store_is_lost(NodeId(lost));
-      }
-      return leadership_.told(now, in.from, frame.clock(), out);
+    case peer::PeerFrame::kClock: return take(now, in.from, frame.clock(), out);
+    case peer::PeerFrame::kLeaderNews:
+      if (!neighbours_.is_large()) break;
+      return take(now, in.from, frame.leader_news(), out);
+    case peer::PeerFrame::kLeadersSought:
+      if (!neighbours_.is_large()) break;
+      return take(now, in.from, frame.leaders_sought());
+    case peer::PeerFrame::kLevels:
+      if (!neighbours_.is_large()) break;
+      return feature_level_.told(in.from, frame.levels(), out);
     case peer::PeerFrame::kClusterMap: return stores_.told(frame.cluster_map(), out);
     case peer::PeerFrame::kSnapshotPull:
     case peer::PeerFrame::kSnapshotChunk:
@@ -102,40 +105,19 @@ void Node::Impl::take(Now now, NodeId from, const peer::RaftFrame& frame, Output
   }
 }
 
-// ------------------------------------------------------------------------------------------------- who leads what
-
-void Node::Impl::announce(ShardId shard) {
-  for (const Member& member : config_.members) {
-    if (member.node == config_.node) continue;
-    peer::Lead& lead = *peers_.to(member.node).leads.add_shards();
-    lead.set_shard(static_cast<std::uint32_t>(shard.value()));
-    lead.set_term(router_.term(shard).value());
+void Node::Impl::take(Now now, NodeId from, const peer::Clock& clock, Outputs& out) {
+  if (clock.store_level() > 0) feature_level_.peer_store_refuses_older(from, clock.store_level());
+  feature_level_.is_agreed(clock.level_agreed(), out);
+  if (clock.older_met()) neighbours_.older_met();
+  stores_.tell(from, clock.map_version());
+  if (clock.map_version() >= stores_.newest_version()) {
+    for (const std::uint64_t lost : clock.lost()) feature_level_.store_is_lost(NodeId(lost));
   }
+  news_.clock_says(from, clock.news_number());
+  leadership_.told(now, from, clock, out);
 }
 
-void Node::Impl::take(Now now, NodeId from, const peer::Leads& leads, Outputs& out) {
-  for (const peer::Lead& lead : leads.shards()) {
-    if (lead.shard() >= shards_.count()) continue;
-    const ShardId shard(lead.shard());
-    if (RaftTerm(lead.term()) < router_.term(shard)) continue;
-    if (Shard* ours = shards_.led(shard)) {
-      CHASQUI_MARK("deposed_by_announcement");
-      ours->announced = {from, RaftTerm(lead.term())};
-      continue;
-    }
-    const bool is_known = router_.of(shard).leader == from && router_.term(shard) == RaftTerm(lead.term());
-    if (is_known && !CHASQUI_CANARY("leader_said_again")) continue;  // said each few seconds, in case it was lost
-    router_.leads(shard, from, RaftTerm(lead.term()));
-    leader_known(now, shard, out);
-  }
-}
-
-// In this order: a session that is registered by an ask must not be forgotten by a list from before.
-void Node::Impl::leader_known(Now now, ShardId shard, Outputs& out) {
-  sessions_.register_all(now, shard, out);
-  asks_.leader_moved(now, shard, out);
-  feed_.leader_known(shard);
-}
+// ------------------------------------------------------------------------------------------------------------ links
 
 void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
   feature_level_.peer_runs(in.node, in.level);
@@ -150,18 +132,18 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
   }
   state_transfer_.reachable(now, in.node, out);
   leadership_.reachable(now, in.node);
+  neighbours_.reachable(in.node, in.level);
+  news_.linked(in.node);
   for (Shard* shard : shards_.held()) {
     shard->replica.link(stores_.replica_of(in.node), true);
-    if (!shard->led()) continue;
-    peer::Lead& lead = *peers_.to(in.node).leads.add_shards();
-    lead.set_shard(static_cast<std::uint32_t>(shard->id.value()));
-    lead.set_term(shard->replica.term().value());
+    if (shard->led()) announce(shard->id, in.node);
   }
 }
 
 void Node::Impl::input(Now now, PeerUnreachable& in, Outputs& out) {
   state_transfer_.unreachable(now, in.node, in.is_dead, out);
   leadership_.unreachable(now, in.node);
+  neighbours_.unreachable(now, in.node);
   router_.lost(in.node);
   asks_.lost(in.node);
   for (Shard* shard : shards_.held()) {
@@ -180,8 +162,12 @@ void Node::Impl::beat(Now now, Outputs& out) {
   ++beats_;
   leadership_.judge_disk(now, out);
   leadership_.tell_clock(now);
+  leadership_.knock();
+  news_.seek(now, [this](ShardId shard) { return waits_for(shard); });
+  const auto is_linked = [this](NodeId node) { return leadership_.is_reachable(node); };
+  if (neighbours_.is_large()) feature_level_.gather(is_linked, out);
   if (beats_ % beats_per_renewal == 0) {
-    feature_level_.refuse_older_in_store([this](NodeId node) { return leadership_.is_reachable(node); }, peers_, out);
+    if (!neighbours_.is_large()) feature_level_.refuse_older_in_store(is_linked, out);
     sessions_.renew(now, out);
     for (Shard* shard : shards_.held()) {
       if (!shard->led()) continue;

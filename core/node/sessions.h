@@ -109,6 +109,7 @@ class Sessions {
   void tell_lacking(Shard& shard, const CatchUpPtr& list, std::vector<Lacking> lacking, Outputs& out);
   void all_told(Shard& shard, const CatchUpPtr& list);
 
+  Told& told_by(ShardId shard);
   void leave_list(Now now, const peer::Registration& list, Outputs& out);
   void take(Now now, ShardId shard, const peer::Tell& tell, Outputs& out);
   void list_done(ShardId shard, std::uint64_t round);

@@ -36,10 +36,19 @@ gateway::Standing standing_of(const peer::HeadMoved& head) {
 
 }  // namespace
 
+// Made when it is first needed: a node has sessions of few of a large cluster's shards.
+Sessions::Told& Sessions::told_by(ShardId shard) {
+  if (Told* told = told_.find(shard)) return *told;
+  Told& told = told_[shard];
+  told.leader = router_.last_leader(shard);
+  return told;
+}
+
 void Sessions::register_all(Now now, ShardId id, Outputs& out) {
   const router::Route route = router_.of(id);
   const std::vector<gateway::Gateway::OfShard> sessions = gateway_.of_shard(id);
-  Told& told = told_[id];
+  if (sessions.empty() && !told_.contains(id)) return;
+  Told& told = told_by(id);
   const bool is_in_doubt = told.is_in_doubt && !sessions.empty();
   told = {};
   told.leader = route.leader;
@@ -69,7 +78,7 @@ void Sessions::doubt(Now now, Outputs& out) {
   std::vector<ShardId> shards;
   for (const auto& [id, sessions] : gateway_.by_shard()) shards.push_back(id);
   for (const ShardId id : shards) {
-    told_[id].is_in_doubt = true;
+    told_by(id).is_in_doubt = true;
     register_all(now, id, out);
   }
 }
@@ -86,7 +95,7 @@ void Sessions::renew(Now now, Outputs& out) {
   for (const auto& [id, sessions] : gateway_.by_shard()) {
     const router::Route route = router_.of(id);
     if (!route.leader) continue;
-    Told& told = told_[id];
+    Told& told = told_by(id);
     const bool is_stuck = std::exchange(told.was_catching_up, told.catching_up > 0) && told.catching_up > 0;
     const Shard* here = route.here ? shards_.led(id) : nullptr;
     const std::size_t known = here == nullptr ? 0 : here->leading->registry.count(config_.node);
@@ -111,7 +120,7 @@ void Sessions::register_again(Now now, const gateway::Gateway::OfShard& session,
   if (round(route.shard) == 0) return register_all(now, route.shard, out);
   peer::Registration registration;
   registration.set_shard(static_cast<std::uint32_t>(route.shard.value()));
-  registration.set_round(told_[route.shard].round);
+  registration.set_round(told_by(route.shard).round);
   put(session, registration);
   leave_list(now, registration, out);
 }
@@ -125,7 +134,7 @@ void Sessions::leave_list(Now now, const peer::Registration& list, Outputs& out)
   const router::Route route = router_.of(ShardId(list.shard()));
   CHASQUI_ASSERT(route.leader, "a list of sessions goes to a leader");
   CHASQUI_ASSERT(!list.sessions().empty(), "a node without sessions sends none");
-  ++told_[route.shard].catching_up;
+  ++told_by(route.shard).catching_up;
   if (route.here) return take(now, config_.node, list, out);
   *peers_.to(route.leader).first.emplace_back().mutable_registration() = list;
 }
@@ -152,13 +161,13 @@ void Sessions::tell_gone(ShardId shard, SessionId session) {
 void Sessions::take(Now now, NodeId from, const peer::Tells& tells, Outputs& out) {
   if (tells.shard() >= shards_.count()) return;
   const ShardId id(tells.shard());
-  Told* told = told_.find(id);
-  if (told == nullptr || told->leader != from) return;
+  Told& told = told_by(id);
+  if (told.leader != from) return;
   // What was lost before these is asked for, by a new round. These are true all the same, as those of a round that is
   // being replaced are.
-  if (tells.round() == told->round) {
-    const bool is_next = tells.number() == told->number + 1;
-    told->number = tells.number();
+  if (tells.round() == told.round) {
+    const bool is_next = tells.number() == told.number + 1;
+    told.number = tells.number();
     if ((!is_next && !CHASQUI_CANARY("lost_tells_unnoticed")) || CHASQUI_MAYBE("tells_lost")) {
       CHASQUI_MARK("tells_lost");
       register_all(now, id, out);

@@ -19,14 +19,17 @@ struct Route {
 
 class Router {
  public:
-  Router(NodeId self, ShardCount shards) : self_(self), count_(shards), leaders_(shards.value) {}
+  Router(NodeId self, ShardCount shards)
+      : self_(self), count_(shards), leaders_(shards.value), is_there_(shards.value) {}
+
+  [[nodiscard]] ShardCount shards() const { return count_; }
 
   [[nodiscard]] Route of_user(UserId user) const { return of(shard_of(user, count_)); }
   [[nodiscard]] Route of_conversation(const ConversationId& c) const { return of(shard_of(c, count_)); }
   [[nodiscard]] Route of_handle(std::string_view handle) const { return of(shard_of_handle(handle, count_)); }
   [[nodiscard]] Route of(ShardId shard) const {
     CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1");
-    const NodeId leader = leaders_[shard.value()].node;
+    const NodeId leader = is_there_[shard.value()] ? leaders_[shard.value()].node : NodeId();
     return {shard, leader, leader == self_};
   }
 
@@ -35,17 +38,23 @@ class Router {
     CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1");
     Leader& leader = leaders_[shard.value()];
     if (term < leader.term) return;
-    if (leader.node) --known_;
+    if (is_there_[shard.value()]) --known_;
     if (node) ++known_;
-    leader = {node, term};
+    is_there_[shard.value()] = static_cast<bool>(node);
+    if (node || term > leader.term) leader = {node, term};
   }
   // Says nothing about terms: it may lead on, but cannot be asked.
   void lost(NodeId node) {
-    for (Leader& leader : leaders_) {
-      if (leader.node != node) continue;
-      leader.node = NodeId();
+    for (std::size_t shard = 0; shard < leaders_.size(); ++shard) {
+      if (leaders_[shard].node != node || !is_there_[shard]) continue;
+      is_there_[shard] = false;
       --known_;
     }
+  }
+  // Who led in term(), though it may be gone or lost; 0: not known.
+  [[nodiscard]] NodeId last_leader(ShardId shard) const {
+    CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1");
+    return leaders_[shard.value()].node;
   }
   [[nodiscard]] RaftTerm term(ShardId shard) const {
     CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1");
@@ -54,9 +63,10 @@ class Router {
   [[nodiscard]] bool all_led() const { return known_ == leaders_.size(); }
   void check_invariants() const {
     std::size_t known = 0;
-    for (const Leader& leader : leaders_) {
-      if (leader.node) ++known;
-      CHASQUI_ASSERT(!leader.node || leader.term, "who leads does so in a term");
+    for (std::size_t shard = 0; shard < leaders_.size(); ++shard) {
+      if (!is_there_[shard]) continue;
+      ++known;
+      CHASQUI_ASSERT(leaders_[shard].node && leaders_[shard].term, "who leads does so in a term");
     }
     CHASQUI_ASSERT(known == known_, "shards with a leader are counted");
   }
@@ -69,6 +79,7 @@ class Router {
   NodeId self_;
   ShardCount count_;
   std::vector<Leader> leaders_;  // by shard
+  std::vector<bool> is_there_;   // by shard: that leader can be asked
   std::size_t known_ = 0;        // shards with a leader
 };
 

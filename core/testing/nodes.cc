@@ -149,7 +149,8 @@ void Nodes::carry_out(std::size_t node, Outputs& outputs) {
     } else if (auto* peer = std::get_if<PeerSend>(&output)) {
       const std::size_t to = peer->to.value();
       CHASQUI_ASSERT(to >= 1 && to <= machines_.size() && to != node, "frames go to other members");
-      if (!linked(node, to)) continue;
+      ++frames_sent[{node, to}];
+      if (!linked(node, to) || (is_dropped && is_dropped(node, to, peer->bytes))) continue;
       frames_.push_back({now_.mono + link_time,
                          {NodeId(node), peer->to, without_mute(std::move(peer->bytes)), incarnations(node, to)}});
     } else if (auto* note = std::get_if<Note>(&output)) {

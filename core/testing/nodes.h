@@ -12,6 +12,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -85,6 +86,10 @@ class Nodes {
     return found == notes_.end() ? 0 : found->second;
   }
   [[nodiscard]] const MemStore& store_of(std::size_t node) const { return machines_.at(node - 1).store; }
+
+  // How many frames each node has sent to each other, by the two; to be cleared.
+  std::map<std::pair<std::size_t, std::size_t>, std::size_t> frames_sent;
+  std::function<bool(std::size_t from, std::size_t to, const std::string& frame)> is_dropped;  // as by a full queue
 
   Duration link_time = milliseconds(1);
   bool files_travel = true;  // from node to node

@@ -30,7 +30,7 @@ bool parse_nodes(const std::string& range, PlanOverrides& overrides) {
   if (dots != std::string::npos && !absl::SimpleAtoi(range.substr(dots + 2), &most)) return false;
   overrides.nodes = least;
   if (dots != std::string::npos) overrides.nodes_most = most;
-  return least >= 1 && least <= most && most <= 1'000;
+  return least >= 1 && least <= most && most <= 4'000;
 }
 
 // Up to a thousand million: nobody wants to type more.
@@ -49,6 +49,7 @@ std::string Options::plan_words(std::uint64_t seed) const {
   if (overrides.nodes) absl::StrAppend(&line, " --nodes ", *overrides.nodes);
   if (overrides.nodes_most) absl::StrAppend(&line, "..", *overrides.nodes_most);
   if (overrides.unconnected) absl::StrAppend(&line, " --unconnected");
+  if (overrides.shards) absl::StrAppend(&line, " --shards ", *overrides.shards);
   if (overrides.devices) absl::StrAppend(&line, " --devices ", *overrides.devices);
   if (overrides.seconds) absl::StrAppend(&line, " --seconds ", *overrides.seconds);
   if (overrides.points_off) absl::StrAppend(&line, " --points-off");
@@ -78,13 +79,15 @@ WorldOptions Options::world_options() const {
 std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   Options options;
   std::string seeds, plan_class, lie, nodes;
-  std::uint32_t devices = 0, seconds = 0, count = 300, shrink_jobs = 0;
+  std::uint32_t shards = 0, devices = 0, seconds = 0, count = 300, shrink_jobs = 0;
   CLI::App app("chasqui-sim: the production core in a simulated world. One seed gives one run, byte for byte.");
   app.require_subcommand(1);
   const auto drawn = [&](CLI::App* sub, const char* seed = "--seed") {
     sub->add_option(seed, options.first_seed, "the seed (default 0)");
     sub->add_option("--nodes", nodes, "of one cluster: N, or A..B of which each seed draws; default: drawn");
     sub->add_flag("--unconnected", options.overrides.unconnected, "each node stands alone, a cluster of its own");
+    sub->add_option("--shards", shards, "default: drawn, 1 to 16, or one for each node of a large cluster")
+        ->check(CLI::Range(1, 65'536));
     sub->add_option("--devices", devices, "default: drawn, 2 to 100")->check(CLI::Range(2, 100'000));
     sub->add_option("--seconds", seconds, "of workload and faults, before all heals; default: drawn, 60 to 200")
         ->check(CLI::Range(1, 86'400));
@@ -210,7 +213,8 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
     return refuse("--canary: there is no canary '" + options.canary + "'");
   }
   if (!nodes.empty() && !parse_nodes(nodes, options.overrides))
-    return refuse("--nodes: N, or A..B with A <= B, from 1 to 1,000");
+    return refuse("--nodes: N, or A..B with A <= B, from 1 to 4,000");
+  if (shards > 0) options.overrides.shards = shards;
   if (devices > 0) options.overrides.devices = devices;
   if (seconds > 0) options.overrides.seconds = seconds;
   if (plan_class == "calm") options.overrides.plan_class = PlanClass::Calm;
@@ -221,7 +225,7 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   for (const CLI::App* sub : {run, plan}) {
     if (sub->count("--fault") > 0) options.fault = fault;
     if (options.config.empty() || !*sub) continue;
-    for (const char* drawn_by_seed : {"--seed", "--nodes", "--devices", "--seconds", "--class"}) {
+    for (const char* drawn_by_seed : {"--seed", "--nodes", "--shards", "--devices", "--seconds", "--class"}) {
       if (sub->count(drawn_by_seed) > 0) return refuse(std::string(drawn_by_seed) + ": --config says what is played");
     }
   }

@@ -98,6 +98,19 @@ void draw_long_absence(Plan& plan) {
   std::erase_if(plan.items, [&](const Item& item) { return item.at >= end; });
 }
 
+// A thousand devices of a crowd lose their network together, and come back in one moment.
+void return_at_once(Plan& plan) {
+  constexpr std::uint32_t devices = 1'000;
+  if (plan.owners.size() <= devices || plan.plan_class != PlanClass::Swarm) return;
+  Dice dice(plan.seed, Concern::Items, item_draw + 2);
+  const Time at = Time{plan.seconds} * second / 100 * static_cast<Time>(dice.roll(20, 50));
+  const auto first = static_cast<std::uint32_t>(dice.roll(0, plan.owners.size() - devices));
+  const auto length = static_cast<Time>(dice.roll(2, 20)) * second;
+  for (std::uint32_t device = first; device < first + devices; ++device) {
+    plan.items.push_back({.at = at, .kind = ItemKind::Offline, .subject = device, .length = length, .size = 1});
+  }
+}
+
 // Few people whose phones begin anew all the time say nothing that could be judged: each device does once in 40 s.
 void thin_out(Plan& plan) {
   const auto begins_anew = [](const Item& item) {
@@ -116,6 +129,7 @@ bool phones_alone(const Plan& plan) {
 }
 
 void draw_phones(Plan& plan) {
+  return_at_once(plan);
   const bool in_swarm =
       plan.plan_class == PlanClass::Swarm && chance_ppm(draw(plan.seed, Concern::Plan, family_draw, 1), 500'000);
   if (!in_swarm && !phones_alone(plan)) return;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/bounds.h"
+#include "core/meta/neighbours.h"
 #include "sim/event_queue.h"
 
 namespace chasqui::sim {
@@ -119,6 +120,9 @@ enum class ItemKind : std::uint8_t {
 [[nodiscard]] bool is_deed(ItemKind kind);
 [[nodiscard]] const char* word(PlanClass plan_class);
 
+// A Split's sides repeat after so many processes.
+inline constexpr std::uint32_t split_bits = 63;
+
 struct Item {
   Time at = 0;            // with `mark`: at the so-manieth time that it is reached
   std::string mark = {};  // of the core; empty: it starts at its time. A crash is of the node that reaches it
@@ -191,6 +195,7 @@ struct Plan {
   std::vector<Item> items;  // by time
 
   [[nodiscard]] bool is_cluster() const { return knobs.cluster != 0; }
+  [[nodiscard]] bool is_large_cluster() const { return is_cluster() && meta::is_large(process_of(nodes - 1) + 1); }
   // How many clusters there are; and person p lives at cluster p % clusters().
   [[nodiscard]] std::uint32_t clusters() const { return is_cluster() ? 1 : nodes; }
   [[nodiscard]] std::uint32_t cluster_of(std::uint32_t person) const { return person % clusters(); }

@@ -18,6 +18,9 @@ constexpr std::uint64_t clusters_ppm = 100'000;
 // Of the clusters' seeds: an hour, most of which one shard has no quorum.
 constexpr std::uint64_t long_runs_ppm = 10'000;
 
+// Above so many nodes none runs an old program, with which all talk to all; each has a shard; and no run takes an hour.
+constexpr std::uint32_t dozens_most = 48;
+
 bool is_long_run(const Plan& plan) {
   return plan.seconds >= long_run_seconds;
 }
@@ -77,7 +80,7 @@ class ClusterFaultDraw {
       case Shape::Bridge:
         item.kind = ItemKind::Split;
         item.object = shape == Shape::Bridge ? 1 : 0;
-        item.size = bits % ((std::uint64_t{1} << plan_.nodes) - 1) + 1;
+        item.size = bits % ((std::uint64_t{1} << std::min(plan_.nodes, split_bits)) - 1) + 1;
         break;
       case Shape::Alone: break;
       case Shape::Deaf: item.size = 1; break;
@@ -164,7 +167,7 @@ void upgrade(Plan& plan) {
   const std::uint64_t old = dice.roll(1, plan.nodes);
   const bool goes_back = dice.chance(300'000);
   const bool one_stays = dice.chance(200'000);
-  if (!on || !make_room(plan)) return;
+  if (!on || plan.nodes > dozens_most || !make_room(plan)) return;
   Time at = Time{plan.seconds} * second / 100 * static_cast<Time>(percent);
   const auto restart = [&](std::uint64_t node, std::uint32_t level) {
     const auto subject = static_cast<std::uint32_t>((first + node) % plan.nodes);
@@ -370,10 +373,17 @@ void draw_cluster_faults(Plan& plan, const PlanOverrides& overrides) {
   lose_zones(plan);
 }
 
+std::uint32_t draw_shards(const Plan& plan, std::uint32_t few) {
+  if (!plan.is_large_cluster()) return few;
+  if (plan.nodes > dozens_most) return plan.nodes;
+  return Dice(plan.seed, Concern::ClusterPlan, 15).chance(500'000) ? few : plan.nodes;
+}
+
 bool draw_long_run(const Plan& plan, const PlanOverrides& overrides) {
   Dice dice(plan.seed, Concern::ClusterPlan, 5);
   const bool drawn = dice.chance(long_runs_ppm);
-  return drawn && plan.is_cluster() && plan.plan_class == PlanClass::Swarm && !overrides.seconds;
+  return drawn && plan.is_cluster() && plan.nodes <= dozens_most && plan.plan_class == PlanClass::Swarm &&
+         !overrides.seconds;
 }
 
 }  // namespace chasqui::sim

@@ -13,5 +13,7 @@ void draw_cluster_size(Plan& plan, const PlanOverrides& overrides);
 constexpr std::uint32_t long_run_seconds = 3'600;
 // After all other families.
 void draw_cluster_faults(Plan& plan, const PlanOverrides& overrides);
+// `few`: as many as were drawn for any plan.
+[[nodiscard]] std::uint32_t draw_shards(const Plan& plan, std::uint32_t few);
 
 }  // namespace chasqui::sim

@@ -271,12 +271,15 @@ void draw_sends(Plan& plan) {
   // times the least. Twice as many of two or three phones: most of theirs are lost if they are often restored.
   const Time busiest = std::max<Time>(50 * millisecond, end / (devices < 4 ? 2'000 : 1'000) * devices);
   const Time drawn = static_cast<Time>(dice.log_roll(200, 4'000)) * millisecond;
-  const Time least = std::min(drawn, busiest);
+  // A crowd sends about 100 a second in all, and not all at its start: 20,000 people send 10 on the average of a day.
+  const bool is_crowd = devices > 1'000;
+  const Time least = is_crowd ? devices * 2 * millisecond : std::min(drawn, busiest);
   for (std::uint32_t device = 0; device < plan.owners.size(); ++device) {
     Dice person(plan.seed, Concern::Items, device);
     const auto contacts = plan.contacts[plan.owners[device]].size();
     const Time own = least * static_cast<Time>(person.log_roll(256, 1'024)) / 512;
-    Time at = 200 * millisecond + static_cast<Time>(person.roll(0, static_cast<std::uint64_t>(own)));
+    Time at =
+        200 * millisecond + static_cast<Time>(person.roll(0, static_cast<std::uint64_t>(is_crowd ? 5 * own : own)));
     while (at < end) {
       Item item{.at = at, .kind = ItemKind::Send, .subject = device};
       item.object = static_cast<std::uint32_t>(person.roll(0, contacts - 1));
@@ -360,7 +363,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   plan.nodes = std::max(1U, overrides.nodes.value_or(nodes));
   draw_cluster_size(plan, overrides);
   const bool is_long = draw_long_run(plan, overrides);
-  plan.shards = is_long ? std::max(4U, shards) : shards;
+  plan.shards = overrides.shards.value_or(draw_shards(plan, is_long ? std::max(4U, shards) : shards));
   plan.seconds = is_long ? long_run_seconds : std::max(1U, overrides.seconds.value_or(length));
   const bool few = is_long || plan.plan_class == PlanClass::Single;
   const std::uint32_t drawn = few ? std::min(devices, 10U) : devices;

@@ -16,6 +16,10 @@ void draw_zones(Plan& plan) {
   const std::uint64_t zones = dice.roll(meta::replicas_wanted, std::min<std::uint64_t>(5, processes - 1));
   // None is empty, and one may have most of the processes.
   for (std::uint32_t process = 0; process < processes; ++process) {
+    if (process >= split_bits) {
+      plan.zones.push_back(plan.zones[process % split_bits]);
+      continue;
+    }
     plan.zones.push_back(process < zones ? process : static_cast<std::uint32_t>(dice.log_roll(1, zones) - 1));
   }
   plan.knobs.zone_us = std::max(plan.knobs.peer_us, dice.log_roll(500, 10'000));
@@ -34,7 +38,7 @@ void lose_zones(Plan& plan) {
     for (std::uint32_t node = 0; node < plan.nodes; ++node) {
       if (plan.zone_of(plan.process_of(node)) != zone) continue;
       if (item.kind == ItemKind::Split) {
-        item.size |= std::uint64_t{1} << node;
+        item.size |= std::uint64_t{1} << (plan.is_large_cluster() ? plan.process_of(node) % split_bits : node);
       } else {
         item.subject = node;
         plan.items.push_back(item);

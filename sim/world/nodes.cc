@@ -34,6 +34,11 @@ Nodes::Nodes(Course& course, Parts& world) : Part(course, world) {
   }
 }
 
+std::span<const std::unique_ptr<VirtualNode>> Nodes::of_process(std::uint32_t process) const {
+  const std::size_t each = plan_.is_cluster() ? plan_.knobs.per_process : 1;
+  return std::span(all_).subspan(process * each, std::min(each, all_.size() - process * each));
+}
+
 void Nodes::rises(VirtualNode& node) {
   if (!world_.hardware.may_start(node)) return;
   ++node.incarnation;

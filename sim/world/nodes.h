@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,7 @@ class Nodes : public Part, public Many<std::unique_ptr<VirtualNode>> {
   void flush_done(VirtualNode& node);
   void read_served(VirtualNode& node, std::uint64_t token);
 
+  [[nodiscard]] std::span<const std::unique_ptr<VirtualNode>> of_process(std::uint32_t process) const;
   [[nodiscard]] std::vector<Tap>& taps() { return taps_; }  // by node
   [[nodiscard]] std::uint64_t steps() const { return steps_; }
   [[nodiscard]] std::uint64_t killed() const { return killed_; }

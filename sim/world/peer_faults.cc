@@ -8,24 +8,24 @@ namespace chasqui::sim {
 
 void Peers::cut_path(std::uint32_t from, std::uint32_t to, bool unnoticed, bool on) {
   if (from == to) return;
-  PeerLink& link = net_.between(from, to);
+  PeerLink* link = net_.find(from, to);
   const bool was = net_.is_cut(from, to);
   if (on) {
     net_.cut(from, to, unnoticed);
-    if (!unnoticed) watch(link);
+    if (!unnoticed && link != nullptr) watch(*link);
   } else {
     net_.mend(from, to, unnoticed);
   }
   const bool is = net_.is_cut(from, to);
   if (was == is) return;
   see(PathChanged{from, to, !is});
-  if (!is) release(link, link.side_of(from));
+  if (!is && link != nullptr) release(*link, link->side_of(from));
 }
 
 // What was held is resent once its sender's timer has run out.
 void Peers::release(PeerLink& link, std::size_t side) {
   PeerLink::Side& sender = link.sides[side];
-  const std::uint64_t entity = direction_of(net_.number_of(link), side);
+  const std::uint64_t entity = direction_of(link.number, side);
   const std::uint64_t bits = noise(Concern::Peers, ~entity, sender.draws++);
   const Time at = now() + static_cast<Time>(below(bits, 200)) * millisecond;
   for (; sender.held > 0; --sender.held) {
@@ -54,7 +54,8 @@ void Peers::partition(const Item& item, bool on) {
     }
     for (std::uint32_t b = 0; b < processes; ++b) {
       const bool sees_both = item.object == 1 && (a == one || b == one);
-      if ((item.size >> a & 1) != (item.size >> b & 1) && !sees_both) cut_path(a, b, false, on);
+      if ((item.size >> a % split_bits & 1) != (item.size >> b % split_bits & 1) && !sees_both)
+        cut_path(a, b, false, on);
     }
   }
 }
@@ -83,6 +84,7 @@ void Peers::break_link(const Item& item) {
   if (link == nullptr) return;
   const std::size_t mine = link->side_of(plan_.process_of(item.subject % plan_.nodes));
   const bool late = item.size == 1;
+  close_if_idle(*link);
   if (late) see(OperatorStep{item.subject % plan_.nodes, word(item.kind)});
   break_off(*link, mine != 0 || !late, mine != 1 || !late);
 }
@@ -109,7 +111,7 @@ void Peers::heal() {
   // Shards whose replicas cannot agree on the time serve nobody (R7): so clocks are set right as well.
   for (const auto& node : world_.nodes) node->set_clock_right(now());
   for (PeerLink& link : net_.links()) {
-    const std::uint32_t number = net_.number_of(link);
+    const std::uint32_t number = link.number;
     for (std::size_t side = 0; side < 2; ++side) {
       link.sides[side].stall_until = std::min(link.sides[side].stall_until, now());
       release(link, side);

@@ -12,27 +12,37 @@ namespace {
 // A frame that is lost so often keeps back all behind it, heartbeats too, until a follower misses its leader.
 constexpr Time missed_after = 400 * millisecond;
 constexpr std::uint64_t healthy_queue_kb = 65'536;  // as net/peer_queue.h has it
+constexpr std::uint32_t probes_most = 6;            // likewise net/peer_links.cc
+
+using Told = PeerLink::Told;
 
 }  // namespace
 
 Peers::Peers(Course& course, Parts& world)
-    : Part(course, world), net_(plan_.is_cluster() ? plan_.process_of(plan_.nodes - 1) + 1 : 0) {}
+    : Part(course, world),
+      is_on_demand_(plan_.is_large_cluster()),
+      net_(plan_.is_cluster() ? plan_.process_of(plan_.nodes - 1) + 1 : 0, is_on_demand_),
+      is_machine_gone_(net_.processes()) {}
 
-// Those of one process are told about those of the other.
-void Peers::tell_reachable(std::uint32_t process, std::uint32_t other, bool reachable, bool is_dead) {
-  for (const auto& node : world_.nodes) {
-    if (plan_.process_of(node->index) != process || !node->up()) continue;
-    for (const auto& peer : world_.nodes) {
-      if (plan_.process_of(peer->index) != other || peer == node) continue;
-      if (reachable) world_.nodes.feed(*node, PeerReachable{NodeId(peer->index + 1), peer->level});
-      if (!reachable) world_.nodes.feed(*node, PeerUnreachable{NodeId(peer->index + 1), is_dead});
+// The nodes at that side are told about those at the other.
+void Peers::tell(PeerLink& link, std::size_t side, Told what) {
+  link.sides[side].told = what;
+  for (const auto& node : world_.nodes.of_process(link.ends[side])) {
+    for (const auto& peer : world_.nodes.of_process(link.ends[1 - side])) {
+      if (peer == node) continue;
+      link.sides[side].told_level = peer->level;
+      if (what == Told::Reachable) {
+        world_.nodes.feed(*node, PeerReachable{NodeId(peer->index + 1), peer->level});
+      } else {
+        world_.nodes.feed(*node, PeerUnreachable{NodeId(peer->index + 1), what == Told::Dead});
+      }
     }
   }
 }
 
 Time Peers::frame_delay(PeerLink& link, std::size_t side) {
   PeerLink::Side& sender = link.sides[side];
-  const std::uint64_t entity = direction_of(net_.number_of(link), side);
+  const std::uint64_t entity = direction_of(link.number, side);
   const std::uint64_t bits = noise(Concern::Peers, entity, 2 * sender.draws);
   std::uint64_t rare = noise(Concern::Peers, entity, 2 * sender.draws + 1);
   ++sender.draws;
@@ -56,17 +66,21 @@ Time Peers::frame_delay(PeerLink& link, std::size_t side) {
 
 void Peers::process_rises(std::uint32_t process) {
   if (!plan_.is_cluster() || !world_.processes.is_up(process)) return;
-  for (PeerLink& link : net_.links()) {
-    if (link.ends[0] != process && link.ends[1] != process) continue;
+  is_machine_gone_[process] = false;
+  (void)net_.between(process, process);
+  for (const std::uint32_t number : net_.links_of(process)) {
+    PeerLink& link = net_.links()[number];
     if (link.inner()) {
       ++link.epoch;
       link.alive = link.sides[0].open = true;
       link.sides[0].out = PeerQueue();
-      link.sides[0].stream = StreamCheck();
-      tell_reachable(process, process, true);
+      link.sides[0].stream.reset();
+      tell(link, 0, Told::Reachable);
       continue;
     }
-    link.sides[link.side_of(process)].wants = true;
+    bool& wants = link.sides[link.side_of(process)].wants;
+    if (is_on_demand_ && !wants) continue;
+    wants = true;
     link.failures = 0;
     dial_soon(link, 0);
   }
@@ -74,7 +88,7 @@ void Peers::process_rises(std::uint32_t process) {
 
 void Peers::dial_soon(PeerLink& link, Time wait) {
   link.dial_at = now() + wait;
-  push(link.dial_at, EventKind::PeerDials, net_.number_of(link), link.dials);
+  push(link.dial_at, EventKind::PeerDials, link.number, link.dials);
 }
 
 void Peers::dials(PeerLink& link, std::uint64_t last) {
@@ -94,10 +108,11 @@ void Peers::dials(PeerLink& link, std::uint64_t last) {
   const std::size_t side = can(0) ? 0 : 1;
   Time takes = 2 * frame_delay(link, side);
   // Who gets no answer tries for a while.
-  const std::uint64_t bits = noise(Concern::Connect, ~direction_of(net_.number_of(link), 0), link.dials);
+  const std::uint64_t bits = noise(Concern::Connect, ~direction_of(link.number, 0), link.dials);
   const bool silent = net_.is_cut(link.ends[0], link.ends[1]) || net_.is_cut(link.ends[1], link.ends[0]);
-  if (silent) takes += static_cast<Time>(between(bits, 500, 3'000)) * millisecond;
-  push(now() + takes, EventKind::PeerDialed, net_.number_of(link), link.dials);
+  if (silent || (is_on_demand_ && !answers_dials(link.ends[1 - side])))
+    takes += static_cast<Time>(between(bits, 500, 3'000)) * millisecond;
+  push(now() + takes, EventKind::PeerDialed, link.number, link.dials);
 }
 
 void Peers::dialed(PeerLink& link, std::uint64_t dial) {
@@ -112,11 +127,13 @@ void Peers::dialed(PeerLink& link, std::uint64_t dial) {
              !net_.is_cut(process, link.ends[1 - side]);
   }
   if (stands) return connect(link);
-  const std::uint64_t bits = noise(Concern::Connect, ~direction_of(net_.number_of(link), 1), link.dials);
+  const std::uint64_t bits = noise(Concern::Connect, ~direction_of(link.number, 1), link.dials);
   const std::uint64_t cap =
       std::min<std::uint64_t>(2'000, std::uint64_t{50} << std::min<std::uint64_t>(link.failures, 10));
   ++link.failures;
   dial_soon(link, static_cast<Time>(1 + below(bits, cap)) * millisecond);
+  if (!is_on_demand_) return;
+  for (std::size_t side = 0; side < 2; ++side) dial_failed(link, side);
 }
 
 void Peers::connect(PeerLink& link) {
@@ -124,22 +141,30 @@ void Peers::connect(PeerLink& link) {
   ++link.epoch;
   link.alive = true;
   link.failures = 0;
-  see(PeersLinked{});
+  link.last_frame = now();
+  const auto has_lost = [](const PeerLink::Side& side) {
+    return side.open || side.told == Told::Unreachable || side.told == Told::Dead;
+  };
+  if (!is_on_demand_ || std::ranges::any_of(link.sides, has_lost)) see(PeersLinked{});
   for (std::size_t i = 0; i < 2; ++i) {
     PeerLink::Side& side = link.sides[i];
     // Who did not know that the old one was over may be told so now, or only of the new one.
-    const std::uint64_t bits = noise(Concern::Learn, direction_of(net_.number_of(link), i), link.epoch);
-    if (side.open && chance_ppm(bits, 500'000)) tell_reachable(link.ends[i], link.ends[1 - i], false);
+    const std::uint64_t bits = noise(Concern::Learn, direction_of(link.number, i), link.epoch);
+    if (side.open && chance_ppm(bits, 500'000)) tell(link, i, Told::Unreachable);
+    if (side.open) side.told = Told::Unreachable;
     side.open = true;
     side.wants = false;
     side.other_died = false;
     side.out.drop_left();
     side.held = 0;
     side.last_arrival = now();
-    side.stream = StreamCheck();
+    side.stream.reset();
   }
   for (std::size_t i = 0; i < 2; ++i) {
-    tell_reachable(link.ends[i], link.ends[1 - i], true);
+    // Of one that was closed for idleness its nodes know nothing.
+    const std::uint32_t level = world_.nodes.of_process(link.ends[1 - i]).front()->level;
+    const bool is_known = link.sides[i].told == Told::Reachable && link.sides[i].told_level == level;
+    if (!is_known) tell(link, i, Told::Reachable);
     put_on_wire(link, i, now());
   }
 }
@@ -150,7 +175,7 @@ void Peers::break_off(PeerLink& link, bool told_first, bool told_second) {
   if (tracing()) trace(absl::StrCat("link of processes ", link.ends[0], " and ", link.ends[1], " breaks"));
   link.alive = false;
   ++breaks_;
-  const std::uint32_t number = net_.number_of(link);
+  const std::uint32_t number = link.number;
   Dice dice(plan_.seed, Concern::Break, (std::uint64_t{1} << 63) | (std::uint64_t{number} << 40) | link.epoch);
   for (std::size_t i = 0; i < 2; ++i) {
     PeerLink::Side& side = link.sides[i];
@@ -170,16 +195,19 @@ void Peers::learns(PeerLink& link, std::size_t side, std::uint64_t epoch) {
   if (link.epoch != epoch || link.alive || !link.sides[side].open) return;
   link.sides[side].open = false;
   link.sides[side].wants = true;
-  tell_reachable(link.ends[side], link.ends[1 - side], false, link.sides[side].other_died);
-  const std::uint64_t bits = noise(Concern::Learn, direction_of(net_.number_of(link), side), link.epoch << 1 | 1);
+  link.sides[side].probes = probes_most;
+  tell(link, side, link.sides[side].other_died ? Told::Dead : Told::Unreachable);
+  const std::uint64_t bits = noise(Concern::Learn, direction_of(link.number, side), link.epoch << 1 | 1);
   if (!link.dialing) dial_soon(link, static_cast<Time>(below(bits, 50)) * millisecond);
 }
 
 // A kill is seen at once by whoever can be reached, since the kernel says so; a machine that is gone says nothing.
 void Peers::process_dies(std::uint32_t process, bool silently) {
   if (!plan_.is_cluster()) return;
-  for (PeerLink& link : net_.links()) {
-    if (link.ends[0] != process && link.ends[1] != process) continue;
+  is_machine_gone_[process] = silently;
+  for (const std::uint32_t number : net_.links_of(process)) {
+    PeerLink& link = net_.links()[number];
+    close_if_idle(link);
     if (link.inner()) {
       link.alive = false;
       link.sides[0].out = PeerQueue();
@@ -192,15 +220,15 @@ void Peers::process_dies(std::uint32_t process, bool silently) {
     link.sides[1 - mine].other_died = told;
     PeerLink::Side& side = link.sides[mine];
     side.open = side.wants = false;
+    side.told = Told::Nothing;
     side.out.keep(side.out.left());    // what is on its way may still arrive
     link.sides[1 - mine].out.keep(0);  // what was for it is nobody's
   }
 }
 
 void Peers::process_pauses(std::uint32_t process) {
-  for (PeerLink& link : net_.links()) {
-    if (link.ends[0] == process || link.ends[1] == process) watch(link);
-  }
+  if (!plan_.is_cluster()) return;
+  for (const std::uint32_t number : net_.links_of(process)) watch(net_.links()[number]);
 }
 
 void Peers::times_out(PeerLink& link, std::uint64_t epoch) {
@@ -208,7 +236,7 @@ void Peers::times_out(PeerLink& link, std::uint64_t epoch) {
   const bool stuck = net_.is_noticed(link.ends[0], link.ends[1]) || net_.is_noticed(link.ends[1], link.ends[0]) ||
                      world_.processes.is_frozen(link.ends[0]) || world_.processes.is_frozen(link.ends[1]);
   if (!stuck) return;
-  Dice dice(plan_.seed, Concern::Learn, (std::uint64_t{1} << 62) | (std::uint64_t{net_.number_of(link)} << 40) | epoch);
+  Dice dice(plan_.seed, Concern::Learn, (std::uint64_t{1} << 62) | (std::uint64_t{link.number} << 40) | epoch);
   const bool first = dice.chance(700'000);
   const bool second_side = dice.chance(700'000);
   break_off(link, first, second_side);
@@ -216,11 +244,11 @@ void Peers::times_out(PeerLink& link, std::uint64_t epoch) {
 
 // A connection over which nothing passes is given up after 5 to 15 s.
 void Peers::watch(PeerLink& link) {
+  close_if_idle(link);
   if (!link.alive || link.inner()) return;
-  const std::uint64_t bits =
-      noise(Concern::Learn, std::uint64_t{net_.number_of(link)} | std::uint64_t{1} << 61, link.epoch);
+  const std::uint64_t bits = noise(Concern::Learn, std::uint64_t{link.number} | std::uint64_t{1} << 61, link.epoch);
   const Time patience = static_cast<Time>(between(bits, 5'000, 15'000)) * millisecond;
-  push(now() + patience, EventKind::PeerTimesOut, net_.number_of(link), link.epoch);
+  push(now() + patience, EventKind::PeerTimesOut, link.number, link.epoch);
 }
 
 // -------------------------------------------------------------------------------------------------------------- frames
@@ -235,8 +263,11 @@ void Peers::send(VirtualNode& node, Time at, PeerSend& send) {
   PeerLink& link = net_.between(plan_.process_of(node.index), plan_.process_of(other));
   const std::size_t side = link.side_of(plan_.process_of(node.index));
   PeerLink::Side& sender = link.sides[side];
-  if (sender.open && !link.alive) return;                   // into the void
-  if (!sender.open && plan_.knobs.peer_keeps == 0) return;  // nobody carries it
+  close_if_idle(link);
+  link.last_frame = now();
+  if (sender.open && !link.alive) return;  // into the void
+  if (!sender.open && is_on_demand_) want(link, side);
+  if (!sender.open && !is_on_demand_ && plan_.knobs.peer_keeps == 0) return;  // nobody carries it
   // Small queues are a fault too: one below a single answer would never let that answer through. Nor, where something
   // is always on its way, one below a piece of a stream, so each frame has room beside as much again.
   const std::uint64_t queue_kb = healed() ? healthy_queue_kb : plan_.knobs.peer_queue_kb;
@@ -247,7 +278,7 @@ void Peers::send(VirtualNode& node, Time at, PeerSend& send) {
 
 void Peers::put_on_wire(PeerLink& link, std::size_t side, Time at) {
   PeerLink::Side& sender = link.sides[side];
-  const auto direction = static_cast<std::uint32_t>(direction_of(net_.number_of(link), side));
+  const auto direction = static_cast<std::uint32_t>(direction_of(link.number, side));
   if (!link.inner() && net_.is_cut(link.ends[side], link.ends[1 - side])) return;
   while (sender.out.left() < sender.out.size()) {
     sender.out.leave(sender.out.left() + 1);
@@ -268,10 +299,11 @@ void Peers::arrives(PeerLink& link, std::size_t side, std::uint64_t epoch) {
   Parcel parcel = sender.out.pop();
   if (!link.inner() && !link.sides[1 - side].open) return;
   if (plan_.knobs.codec != 0) {
-    sender.stream.write(parcel.bytes);
+    if (sender.stream == nullptr) sender.stream = std::make_unique<StreamCheck>();
+    sender.stream->write(parcel.bytes);
     Dice dice(plan_.seed, Concern::Codec,
-              (std::uint64_t{1} << 62) | (direction_of(net_.number_of(link), side) << 40) | ++sender.draws);
-    const std::string wrong = sender.stream.read(parcel.bytes, dice);
+              (std::uint64_t{1} << 62) | (direction_of(link.number, side) << 40) | ++sender.draws);
+    const std::string wrong = sender.stream->read(parcel.bytes, dice);
     if (!wrong.empty()) see(ContractBroken{parcel.from, wrong});
   }
   if (!world_.silences.leave_out_silent(parcel.bytes)) return;

@@ -1,4 +1,7 @@
 // Links between the processes of a cluster: dialing, frames, stalls, breaks, cuts; and what each end knows of them.
+//
+// In a small cluster all dial all, until a link stands. In a large one links are made on demand, as net/peer_links.h
+// makes them (peer_demand.cc).
 #pragma once
 
 #include <cstddef>
@@ -46,7 +49,6 @@ class Peers : public Part {
   static constexpr std::uint64_t direction_of(std::uint32_t link, std::size_t side) {
     return std::uint64_t{link} * 2 + side;
   }
-  void tell_reachable(std::uint32_t process, std::uint32_t other, bool reachable, bool is_dead = false);
   [[nodiscard]] Time frame_delay(PeerLink& link, std::size_t side);
   void dial_soon(PeerLink& link, Time wait);
   void connect(PeerLink& link);
@@ -56,8 +58,17 @@ class Peers : public Part {
   void release(PeerLink& link, std::size_t side);
   void partition(const Item& item, bool on);
   [[nodiscard]] PeerLink* link_of(const Item& item);
+  void tell(PeerLink& link, std::size_t side, PeerLink::Told what);
 
+  // On demand.
+  void want(PeerLink& link, std::size_t side);
+  void dial_failed(PeerLink& link, std::size_t side);
+  void close_if_idle(PeerLink& link);
+  [[nodiscard]] bool answers_dials(std::uint32_t process) const;  // its machine, be it with a refusal
+
+  const bool is_on_demand_;
   PeerNet net_;
+  std::vector<bool> is_machine_gone_;  // by process
   std::uint64_t breaks_ = 0;
 };
 

@@ -25,22 +25,18 @@ Processes::Processes(Course& course, Parts& world) : Part(course, world) {
 }
 
 bool Processes::is_up(std::uint32_t process) const {
-  return std::all_of(world_.nodes.begin(), world_.nodes.end(),
-                     [&](const auto& node) { return plan_.process_of(node->index) != process || node->up(); });
+  return std::ranges::all_of(world_.nodes.of_process(process), [](const auto& node) { return node->up(); });
 }
 
 bool Processes::is_frozen(std::uint32_t process) const {
-  return std::any_of(world_.nodes.begin(), world_.nodes.end(), [&](const auto& node) {
-    return plan_.process_of(node->index) == process && node->frozen_until > now();
-  });
+  return std::ranges::any_of(world_.nodes.of_process(process),
+                             [this](const auto& node) { return node->frozen_until > now(); });
 }
 
 // All nodes of its process go with it.
 void Processes::crash(VirtualNode& node, Time down, bool silently) {
   const std::uint32_t process = plan_.process_of(node.index);
-  for (const auto& each : world_.nodes) {
-    if (plan_.process_of(each->index) == process) world_.nodes.crashes(*each, down);
-  }
+  for (const auto& each : world_.nodes.of_process(process)) world_.nodes.crashes(*each, down);
   world_.peers.process_dies(process, silently);
 }
 

@@ -112,7 +112,24 @@ bool Stores::knows(std::uint32_t process, std::uint32_t other) const {
 }
 
 bool Stores::know_each_other(std::uint32_t process, std::uint32_t other) const {
-  return knows(process, other) && knows(other, process);
+  if (knows(process, other) && knows(other, process)) return true;
+  return !minds_store(process, other) && !minds_store(other, process);
+}
+
+// In a large cluster a process remembers the stores of its neighbours alone, and those that the map names.
+bool Stores::minds_store(std::uint32_t process, std::uint32_t other) const {
+  if (knows(process, other)) return false;
+  if (!plan_.is_large_cluster()) return true;
+  const auto is_of_other = [&](std::uint64_t node) {
+    return plan_.process_of(static_cast<std::uint32_t>(node - 1)) == other;
+  };
+  const state::ClusterMap map = parsed(processes_[process].map);
+  if (std::ranges::any_of(map.stores(), is_of_other, &state::ReplacedStore::node)) return true;
+  const meta::Placement placement(members_of(plan_));
+  return std::ranges::any_of(world_.nodes.of_process(process), [&](const auto& node) {
+    const std::vector<NodeId> near = meta::neighbours_of(NodeId(node->index + 1), placement, {plan_.shards});
+    return node->level < levels::few_links || std::ranges::any_of(near, is_of_other, &NodeId::value);
+  });
 }
 
 bool Stores::stands(ReplicaId replica) const {

@@ -45,6 +45,7 @@ class Stores : public Part {
     std::map<std::uint32_t, std::uint64_t> asked;  // by node: the version that it wants kept
   };
   [[nodiscard]] std::string store_of(std::uint32_t node) const;
+  [[nodiscard]] bool minds_store(std::uint32_t process, std::uint32_t other) const;  // that the other has now
   [[nodiscard]] bool knows(std::uint32_t process, std::uint32_t other) const;
 
   std::vector<Process> processes_;

@@ -183,6 +183,21 @@ TEST_F(OwnNetwork, people_of_a_node_that_is_cut_off_from_the_others_go_on_at_ano
   expect_cut();
 }
 
+// For longer than a link that has ended is dialled unasked (net/peer_links.h), and nobody leads anything meanwhile.
+TEST_F(OwnNetwork, nodes_find_each_other_again_after_all_were_cut_off_for_long) {
+  phones_->run_for(std::chrono::seconds(10));
+  for (std::size_t deaf = 0; deaf < nodes_; ++deaf) {
+    for (std::size_t from = 0; from < nodes_; ++from) {
+      if (from != deaf) network_->cut(deaf, from);
+    }
+    phones_->note(static_cast<std::uint32_t>(deaf), "isolated from all nodes");
+  }
+  phones_->run_for(std::chrono::seconds(45));
+  expect_cut();
+  phones_->note(0, "healed");
+  finish();
+}
+
 TEST_F(OwnNetwork, people_at_both_sides_of_a_cut_that_another_node_sees_both_of_go_on) {
   phones_->run_for(std::chrono::seconds(2));
   network_->cut(0, 1);
