@@ -1,0 +1,112 @@
+// What one node costs, by the size of its cluster (docs/simulator.md, Thousands of nodes).
+//
+// At rest: frames that a node takes, and CPU of the whole simulation by node, in ten seconds after all have settled.
+// At its start: one node alone is made, takes its first step, and hears from a neighbour who leads every shard.
+#include <malloc.h>
+
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <ctime>
+#include <vector>
+
+#include "core/node.h"
+#include "proto/peer.pb.h"
+#include "sim/cluster_shape.h"
+#include "sim/disk/sim_store.h"
+#include "sim/plan/plan_draw.h"
+#include "sim/world.h"
+
+namespace chasqui::sim {
+namespace {
+
+constexpr Time settled_at = 15 * second;
+constexpr Time measured_for = 10 * second;
+
+double cpu_seconds() {
+  return static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
+}
+
+struct Each {  // node and second
+  double frames = 0;
+  double cpu_us = 0;
+};
+
+Each measure_run(const Plan& plan) {
+  std::uint64_t frames = 0;
+  double begun = 0;
+  double ended = 0;
+  WorldOptions options;
+  options.until = settled_at + measured_for;
+  options.on_event = [&](const Event& event) {
+    if (event.at < settled_at) return;
+    if (begun == 0) begun = cpu_seconds();
+    if (event.at >= options.until) ended = cpu_seconds();
+    if (event.kind == EventKind::PeerArrives) ++frames;
+  };
+  (void)World(plan, options).run();
+  const double node_seconds = plan.nodes * static_cast<double>(measured_for) / second;
+  return {static_cast<double>(frames) / node_seconds, (ended - begun) * 1e6 / node_seconds};
+}
+
+void print_start(const Plan& plan) {
+  NodeConfig config;
+  config.members = members_of(plan);
+  config.shards = {plan.shards};
+  peer::PeerFrame frame;
+  for (std::uint32_t shard = 0; shard < plan.shards; ++shard) {
+    frame.mutable_leader_news()->add_shards(shard);
+    frame.mutable_leader_news()->add_terms(2);
+    frame.mutable_leader_news()->add_nodes(2 + shard % (plan.nodes - 1));
+  }
+  const std::string news = frame.SerializeAsString();
+  const auto heap_bytes = [] { return static_cast<double>(::mallinfo2().uordblks + ::mallinfo2().hblkhd); };
+  SimStore store;
+  const double bytes = heap_bytes();
+  const double cpu = cpu_seconds();
+  Node node(config, store, {}, Seed{});
+  for (Input& input :
+       std::vector<Input>{Tick{}, PeerReachable{NodeId(2), levels::newest}, PeerFrame{NodeId(2), news}}) {
+    Outputs outputs;
+    node.step({}, std::move(input), outputs);
+  }
+  std::printf(" %12.1f %10.0f\n", (cpu_seconds() - cpu) * 1e3, (heap_bytes() - bytes) / 1e3);
+}
+
+int run(int argc, char** argv) {
+  std::vector<std::uint32_t> sizes{10, 100, 1'000};
+  std::uint32_t shards_each = 1;
+  std::uint32_t devices = 0;
+  CLI::App app("What one node costs, by the size of its cluster.");
+  app.add_option("--nodes", sizes, "of each cluster")->check(CLI::Range(10, 4'000));
+  app.add_option("--shards-each", shards_each, "shards for each node")->check(CLI::Range(1, 16));
+  app.add_option("--devices", devices, "that chat; default: nobody")->check(CLI::Range(2, 100'000));
+  CLI11_PARSE(app, argc, argv);
+  std::printf(" nodes  shards  frames/s  CPU us/s  start CPU ms  memory kB\n");
+  for (const std::uint32_t nodes : sizes) {
+    Plan plan = draw_plan(1, {.nodes = nodes,
+                              .shards = nodes * shards_each,
+                              .devices = devices,
+                              .seconds = 30,
+                              .plan_class = PlanClass::Calm});
+    plan.knobs = {.cluster = 1};
+    plan.zones.clear();
+    if (devices == 0) {  // two people, who say nothing
+      plan.items.clear();
+      plan.people = 2;
+      plan.owners = {0, 1};
+      plan.contacts = {{1}, {0}};
+    }
+    const Each each = measure_run(plan);
+    std::printf("%6u %7u %9.1f %9.0f", nodes, plan.shards, each.frames, each.cpu_us);
+    print_start(plan);
+    std::fflush(stdout);
+  }
+  return 0;
+}
+
+}  // namespace
+}  // namespace chasqui::sim
+
+int main(int argc, char** argv) {
+  return chasqui::sim::run(argc, argv);
+}
