@@ -85,7 +85,7 @@ TEST(PeerQueue, a_break_keeps_a_prefix_and_a_new_connection_none_of_the_old_one)
 }
 
 TEST(PeerNet, every_pair_of_processes_has_one_link) {
-  PeerNet net(4);
+  PeerNet net(4, false);
   EXPECT_EQ(net.links().size(), 10U);
   for (std::uint32_t a = 0; a < 4; ++a) {
     for (std::uint32_t b = 0; b < 4; ++b) {
@@ -98,8 +98,17 @@ TEST(PeerNet, every_pair_of_processes_has_one_link) {
   }
 }
 
+TEST(PeerNet, on_demand_a_link_is_there_once_it_is_wanted) {
+  PeerNet net(4, true);
+  EXPECT_EQ(net.find(1, 3), nullptr);
+  const PeerLink& link = net.between(3, 1);
+  EXPECT_EQ(net.find(1, 3), &link);
+  EXPECT_EQ(net.links_of(3), std::vector{link.number});
+  EXPECT_TRUE(net.links_of(2).empty());
+}
+
 TEST(PeerNet, cuts_are_directed_and_counted) {
-  PeerNet net(3);
+  PeerNet net(3, false);
   net.cut(0, 1, false);
   net.cut(0, 1, true);
   EXPECT_TRUE(net.is_cut(0, 1));
