@@ -75,7 +75,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   auto kept = std::make_unique<Kept>(&model_);
   kept_ = kept.get();
   invariants_.push_back(std::move(kept));
-  invariants_.push_back(std::make_unique<OnceInOrder>());
+  invariants_.push_back(std::make_unique<OnceInOrder>(&model_));
   invariants_.push_back(std::make_unique<NothingInvented>(&model_));
   invariants_.push_back(std::make_unique<Gapless>(&model_));
   invariants_.push_back(std::make_unique<OneAnswer>(&model_));

@@ -35,6 +35,17 @@ bool OnceInOrder::is_of_an_earlier_life(const Sender& sender, const EventSeen& s
   return top != begun->second.end() && seen.seq <= top->second;
 }
 
+// It stands there already, erased, and comes again under a renewed id.
+bool OnceInOrder::could_not_be_found(const EventSeen& seen, const Placed& placed, std::uint64_t order) const {
+  if (model_ == nullptr || seen.text.find('@') == std::string::npos) return false;
+  const Model::Event* again = model_->event(seen.conversation, seen.seq);
+  return again != nullptr && std::ranges::any_of(placed, [&](const auto& place) {
+           const Model::Event* first =
+               place.second == order ? model_->event(seen.conversation, Seq(place.first)) : nullptr;
+           return first != nullptr && first->erased && first->device != again->device;
+         });
+}
+
 void OnceInOrder::see(Time at, const Fact& fact) {
   if (const auto* sent = std::get_if<MessageSent>(&fact)) {
     put_in_order(*sent);
@@ -62,6 +73,7 @@ void OnceInOrder::see(Time at, const Fact& fact) {
     for (const auto& [sender, order] : *known) {
       if (is_of_an_earlier_life(sender, *seen)) continue;
       auto& placed = placed_[{seen->conversation, sender}];
+      if (could_not_be_found(*seen, placed, order)) continue;
       const auto [place, fresh] = placed.try_emplace(seen->seq.value(), order);
       if (!fresh) continue;
       const bool above = place == placed.begin() || std::prev(place)->second < order;

@@ -5,6 +5,9 @@
 // one life of the journal, which begins with what waits in it. (A phone that is reinstalled, sends, and is restored
 // from a backup that holds an older message sends that one later. What had been seen by then stands where an earlier
 // life put it: one that was refused there, and waits in the backup, may come behind what was sent after it.)
+//
+// One double is a stated limit (what_survives_what.md): a text with an @ that a restored phone finds erased, since only
+// its digest is left, which depends on whom it named.
 #pragma once
 
 #include <map>
@@ -15,19 +18,24 @@
 #include "absl/container/btree_map.h"
 #include "core/base/hash_index.h"
 #include "sim/invariants/invariant.h"
+#include "sim/model/model.h"
 
 namespace chasqui::sim {
 
 class OnceInOrder : public Invariant {
  public:
-  OnceInOrder() : Invariant(2, "once, in order") {}
+  // Without a model nothing is known to be erased.
+  explicit OnceInOrder(const Model* model = nullptr) : Invariant(2, "once, in order"), model_(model) {}
   void see(Time at, const Fact& fact) override;
 
  private:
   void put_in_order(const MessageSent& sent);
   void forget_place(const RefusalHeard& refusal);
   void know_as_shown(std::uint32_t device, const std::vector<std::pair<ConversationId, Seq>>& shown);
+  using Placed = absl::btree_map<std::uint64_t, std::uint64_t>;
+  [[nodiscard]] bool could_not_be_found(const EventSeen& seen, const Placed& placed, std::uint64_t order) const;
 
+  const Model* model_;
   HashIndex<std::uint32_t, HashIndex<ConversationId, Seq>> last_;  // by device: seen by the application that runs now
   using Sender = std::pair<std::uint32_t, std::uint32_t>;          // a device, and which life of its journal
   HashIndex<std::uint32_t, std::uint32_t> life_;
@@ -38,7 +46,7 @@ class OnceInOrder : public Invariant {
   HashIndex<std::pair<ConversationId, std::uint64_t>, std::vector<std::pair<Sender, std::uint64_t>>> order_;
   HashIndex<std::pair<ConversationId, Sender>, std::uint64_t> sent_count_;
   // What anyone has seen of a sender's in a conversation: number in the order of sending by seq.
-  HashIndex<std::pair<ConversationId, Sender>, absl::btree_map<std::uint64_t, std::uint64_t>> placed_;
+  HashIndex<std::pair<ConversationId, Sender>, Placed> placed_;
   HashIndex<std::tuple<std::uint32_t, ConversationId, OutboxSeq>, std::uint64_t> texts_;  // their hashes
 };
 

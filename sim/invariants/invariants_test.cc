@@ -512,6 +512,33 @@ TEST(ReplacedJournal, i2_a_backup_may_send_what_is_older_than_what_a_new_life_se
   twice.push_back(seen(1, 3, "old"));
   refuses<OnceInOrder>(twice);
 }
+TEST(ReplacedJournal, i2_only_an_erased_text_with_a_name_may_come_again_under_a_renewed_id) {
+  const auto violations = [](const std::string& text, bool is_deleted, DeviceId again_by) {
+    const auto logged = [](DeviceId device, std::uint64_t number, client::About::Kind kind) {
+      LoggedSend send;
+      send.conversation = talk;
+      send.sender = ana;
+      send.device = device;
+      send.number = OutboxSeq(number);
+      send.about_kind = static_cast<std::uint32_t>(kind);
+      if (kind != client::About::NOTHING) send.about = Seq(1);
+      return send;
+    };
+    Model model;
+    EXPECT_TRUE(model.apply({{0, ShardId(0)},
+                             RaftIndex(1),
+                             {1},
+                             {logged(phone, 1, client::About::NOTHING),
+                              logged(phone, 2, is_deleted ? client::About::DELETION : client::About::NOTHING),
+                              logged(again_by, again_by == phone ? 3 : 1, client::About::NOTHING)}}));
+    OnceInOrder judge(&model);
+    return found(judge, {sent(1, text), seen(1, 1, text), seen(1, 3, text)});
+  };
+  EXPECT_EQ(violations("hi @beto", true, DeviceId(2)), 0U);
+  EXPECT_GT(violations("hi beto", true, DeviceId(2)), 0U);
+  EXPECT_GT(violations("hi @beto", false, DeviceId(2)), 0U);
+  EXPECT_GT(violations("hi @beto", true, phone), 0U);
+}
 TEST(ReplacedJournal, i2_what_it_knows_as_shown_is_not_shown_again) {
   const History before{sent(1, "a"), sent(2, "b"), seen(1, 1, "a"), seen(1, 2, "b"), replaced(1, {}, 1)};
   History again = before;
