@@ -62,7 +62,7 @@ void LeaderNews::clock_says(NodeId from, std::uint64_t number) {
 }
 
 void LeaderNews::tell(NodeId to, const std::vector<ShardId>& shards) {
-  if (!neighbours_.is_large() || neighbours_.is_older(to)) return;
+  if (neighbours_.is_older(to)) return;
   peer::LeaderNews news;
   for (const ShardId shard : shards) put(shard, news);
   if (!news.shards().empty()) peers_.to(to).others.emplace_back().mutable_leader_news()->Swap(&news);

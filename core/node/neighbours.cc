@@ -12,25 +12,23 @@ Neighbours::Neighbours(const NodeConfig& config, const meta::Placement& placemen
     : config_(config),
       placement_(placement),
       is_large_(meta::is_large(placement.domains()) && config.level >= levels::few_links),
-      are_few_(is_large_ && is_new) {
+      is_new_(is_new) {
   if (is_large_) near_ = meta::neighbours_of(config.node, placement, config.shards);
 }
 
 void Neighbours::level_agreed(std::uint32_t level) {
   if (!is_large_ || level < levels::few_links) return;
-  is_agreed_ = are_few_ = true;
+  is_agreed_ = true;
   was_older_met_ = false;
   older_.clear();
 }
 
 void Neighbours::older_met() {
-  if (!is_large_ || is_agreed_) return;
-  was_older_met_ = true;
-  are_few_ = false;
+  if (is_large_ && !is_agreed_) was_older_met_ = true;
 }
 
 std::vector<NodeId> Neighbours::all() const {
-  if (are_few_) return near_;
+  if (are_few()) return near_;
   std::vector<NodeId> nodes;
   for (const Member& member : config_.members) {
     if (member.node != config_.node) nodes.push_back(member.node);

@@ -26,12 +26,12 @@ class Neighbours {
   Neighbours(const NodeConfig& config, const meta::Placement& placement, bool is_new);
 
   [[nodiscard]] bool is_large() const { return is_large_; }  // the cluster; and this program knows what that means
-  [[nodiscard]] bool are_few() const { return are_few_; }
+  [[nodiscard]] bool are_few() const { return is_large_ && (is_agreed_ || (is_new_ && !was_older_met_)); }
   void level_agreed(std::uint32_t level);
   void older_met();  // by this node or another
   [[nodiscard]] bool was_older_met() const { return was_older_met_; }
 
-  [[nodiscard]] bool contains(NodeId node) const { return !are_few_ || is_near(node); }
+  [[nodiscard]] bool contains(NodeId node) const { return !are_few() || is_near(node); }
   [[nodiscard]] std::vector<NodeId> all() const;
   // Those that remain when they are few. None in a small cluster.
   [[nodiscard]] const std::vector<NodeId>& near() const { return near_; }
@@ -53,7 +53,7 @@ class Neighbours {
   const NodeConfig& config_;
   const meta::Placement& placement_;
   bool is_large_;
-  bool are_few_;
+  bool is_new_;
   bool was_older_met_ = false;
   bool is_agreed_ = false;    // that no older program can run
   std::vector<NodeId> near_;  // sorted
