@@ -18,9 +18,8 @@ constexpr Time look_before = second;    // who could take over since then only, 
 Processes::Processes(Course& course, Parts& world) : Part(course, world) {
   for (const Item& item : plan_.items) {
     if (item.kind != ItemKind::Upgrade) continue;
-    for (const auto& node : world_.nodes) {
-      if (plan_.process_of(node->index) == plan_.process_of(item.subject % plan_.nodes)) node->level = levels::first;
-    }
+    const std::uint32_t process = plan_.process_of(item.subject % plan_.nodes);
+    for (const auto& node : world_.nodes.of_process(process)) node->level = levels::first;
   }
 }
 
@@ -47,8 +46,8 @@ void Processes::cut_power(Time down) {
 // A frozen machine's nodes stand still together.
 void Processes::pause(VirtualNode& node, Time length) {
   const std::uint32_t process = plan_.process_of(node.index);
-  for (const auto& each : world_.nodes) {
-    if (plan_.process_of(each->index) != process || !each->up()) continue;
+  for (const auto& each : world_.nodes.of_process(process)) {
+    if (!each->up()) continue;
     each->frozen_until = std::max(each->frozen_until, now() + length);
     see(NodeHindered{each->index, length});
   }
@@ -57,24 +56,18 @@ void Processes::pause(VirtualNode& node, Time length) {
 
 // Another version of the program, if the store lets it run. Whoever goes back is told so by its start.
 void Processes::change_program(VirtualNode& node, const Item& item) {
-  const std::uint32_t process = plan_.process_of(node.index);
+  const auto nodes = world_.nodes.of_process(plan_.process_of(node.index));
   const auto level = static_cast<std::uint32_t>(item.size);
-  const auto is_of_it = [&](const auto& each) { return plan_.process_of(each->index) == process; };
-  if (std::any_of(world_.nodes.begin(), world_.nodes.end(),
-                  [&](const auto& each) { return is_of_it(each) && each->store_level > level; })) {
-    return;
-  }
+  if (std::ranges::any_of(nodes, [level](const auto& each) { return each->store_level > level; })) return;
   crash(node, item.length, false);
-  for (const auto& each : world_.nodes) {
-    if (is_of_it(each)) each->level = level;
-  }
+  for (const auto& each : nodes) each->level = level;
 }
 
 void Processes::stop(VirtualNode& node, const Item& item) {
   const std::uint32_t process = plan_.process_of(node.index);
   bool has_begun = false;
-  for (const auto& each : world_.nodes) {
-    if (plan_.process_of(each->index) != process || !each->up() || each->is_stopping) continue;
+  for (const auto& each : world_.nodes.of_process(process)) {
+    if (!each->up() || each->is_stopping) continue;
     see(OperatorStep{each->index, "stop"});
     each->is_stopping = true;
     each->stopping_since = now();
@@ -90,8 +83,8 @@ void Processes::stop(VirtualNode& node, const Item& item) {
 void Processes::go_on_stopping(VirtualNode& node, Time down) {
   const std::uint32_t process = plan_.process_of(node.index);
   bool has_stopped = false;
-  for (const auto& each : world_.nodes) {
-    if (plan_.process_of(each->index) != process || !each->is_stopping) continue;
+  for (const auto& each : world_.nodes.of_process(process)) {
+    if (!each->is_stopping) continue;
     if (!std::exchange(each->is_near_its_end, true)) {
       each->had_handed_over = each->up() && each->node->handed_over();
       continue;

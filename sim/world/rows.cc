@@ -64,14 +64,9 @@ void Findings::list_rows() const {
 // Once all is over, of each replica that has all that its shard has committed.
 void Findings::list_files() const {
   if (!world_.settling.has_settled()) return;
-  for (const auto& node : world_.nodes) {
-    if (!node->up()) continue;
-    for (const auto& [named, blob] : model().blobs()) {
-      const ShardId shard = shard_of(named.first, {plan_.shards});
-      if (plan_.is_cluster() && std::ranges::find(course_.shape().replicas[shard.value()], node->index) ==
-                                    course_.shape().replicas[shard.value()].end()) {
-        continue;
-      }
+  for (const auto& [named, blob] : model().blobs()) {
+    const ShardId shard = shard_of(named.first, {plan_.shards});
+    for (const VirtualNode* node : holders_of(shard)) {
       const auto row = node->store.get(keys::blob(shard, named.second, named.first));
       state::Blob kept;
       if (row && kept.ParseFromString(*row) && is_up_to_date(*node, shard)) {
@@ -113,7 +108,7 @@ void Findings::list_index(Time known_after) const {
       }
       if (last > now() - known_after) continue;
       for (const ConversationId& id : conversations.of(user)) {
-        if (!id.may_have_member(user) || !model().has_part(id, user)) continue;
+        if (!model().has_part(id, user)) continue;
         const auto row = row_of<state::Index>(*node, keys::index(shard, user, id));
         if (!row) continue;
         see(IndexFound{node->index, user, id, Seq(row->head()), Seq(row->read()),

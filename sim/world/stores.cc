@@ -27,8 +27,7 @@ void Stores::empty(VirtualNode& node) {
   Process& process = processes_[plan_.process_of(node.index)];
   ++process.lost;
   process.map.clear();
-  for (const auto& each : world_.nodes) {
-    if (plan_.process_of(each->index) != plan_.process_of(node.index)) continue;
+  for (const auto& each : world_.nodes.of_process(plan_.process_of(node.index))) {
     each->wiped = true;
     for (std::uint32_t shard = 0; shard < plan_.shards; ++shard) {
       const std::vector<std::uint32_t>& replicas = course_.shape().replicas[shard];
@@ -84,14 +83,11 @@ void Stores::keep(VirtualNode& node, const KeepClusterMap& keep) {
   const std::uint32_t number = plan_.process_of(node.index);
   Process& process = processes_[number];
   process.asked[node.index] = keep.version;
-  std::vector<VirtualNode*> nodes;
-  for (const auto& each : world_.nodes) {
-    if (plan_.process_of(each->index) == number) nodes.push_back(each.get());
-  }
-  const auto asks = [&](const VirtualNode* each) { return process.asked[each->index] == keep.version; };
+  const auto nodes = world_.nodes.of_process(number);
+  const auto asks = [&](const auto& each) { return process.asked[each->index] == keep.version; };
   if (!std::ranges::all_of(nodes, asks)) return;
   process.map = keep.map;
-  for (VirtualNode* each : nodes) world_.nodes.feed(*each, ClusterMapKept{keep.version});
+  for (const auto& each : nodes) world_.nodes.feed(*each, ClusterMapKept{keep.version});
 }
 
 std::string Stores::store_of(std::uint32_t node) const {
@@ -112,7 +108,6 @@ bool Stores::knows(std::uint32_t process, std::uint32_t other) const {
 }
 
 bool Stores::know_each_other(std::uint32_t process, std::uint32_t other) const {
-  if (knows(process, other) && knows(other, process)) return true;
   return !minds_store(process, other) && !minds_store(other, process);
 }
 
