@@ -93,6 +93,7 @@ struct InputLine {
     for (const NodeStore& one : in.stores) absl::StrAppend(&line, " node=", one.node.value());
     return line;
   }
+  std::string operator()(const ChangeMapCall& in) const { return absl::StrCat("change_map call=", in.call.value()); }
   std::string operator()(const ClusterMapKept& in) const { return absl::StrCat("map_kept version=", in.version); }
 };
 
@@ -131,6 +132,7 @@ struct OutputLine {
   }
   std::string operator()(const LogAppend& out) const {
     std::string line = absl::StrCat("append id=", out.id.value(), " shard=", out.shard.value());
+    if (out.erase) absl::StrAppend(&line, " erase");
     if (out.reset) absl::StrAppend(&line, " reset");
     if (out.hard_state) {
       absl::StrAppend(&line, " term=", out.hard_state->term.value(), " vote=", out.hard_state->vote.value());
@@ -156,9 +158,10 @@ struct OutputLine {
   }
   std::string operator()(const StreamClose& out) const { return absl::StrCat("stream_close id=", out.stream.value()); }
   std::string operator()(const KeepClusterMap& out) const { return absl::StrCat("keep_map version=", out.version); }
-  std::string operator()(const ReplaceStoresAnswer& out) const {
-    return absl::StrCat("stores_answer call=", out.call.value(), " ", text(name(static_cast<client::Code>(out.code))));
+  std::string operator()(const MapAnswer& out) const {
+    return absl::StrCat("map_answer call=", out.call.value(), " ", text(name(static_cast<client::Code>(out.code))));
   }
+  std::string operator()(const FlushStore& /*out*/) const { return "flush_store"; }
   std::string operator()(const RefuseOlder& out) const {
     return absl::StrCat("refuse_older level=", out.level, out.at == RefuseOlder::At::Store ? " store" : " links");
   }
@@ -330,6 +333,9 @@ std::string_view name(NoteKind kind) {
     case NoteKind::DeviceAdded: return "device_added";
     case NoteKind::PasswordChanged: return "password_changed";
     case NoteKind::AccountDeleted: return "account_deleted";
+    case NoteKind::ReplicaMade: return "replica_made";
+    case NoteKind::ReplicaErased: return "replica_erased";
+    case NoteKind::HealingHeldBack: return "healing_held_back";
     case NoteKind::LoginRefused: return "login_refused";
     case NoteKind::PeerFrameDropped: return "peer_frame_dropped";
     case NoteKind::PressureChanged: return "pressure_changed";

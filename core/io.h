@@ -118,6 +118,10 @@ struct ReplaceStoresCall {
   CallId call;
   std::vector<NodeStore> stores;
 };
+struct ChangeMapCall {
+  CallId call;
+  std::string wish;  // a peer.MapWish
+};
 // Answer to KeepClusterMap. It survives a crash, and from now on links stand with the stores that it names alone.
 struct ClusterMapKept {
   std::uint64_t version = 0;
@@ -176,10 +180,11 @@ struct OlderRefused {  // no program that applies less opens this node's store f
   std::uint32_t level = 0;
 };
 
-using Input = std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, SessionClosed, HttpCall, PasswordHashed,
-                           CallAbandoned, PeerFrame, PeerReachable, PeerUnreachable, LogAppended, ReadDone,
-                           StoreFlushed, Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested,
-                           OlderRefused, FileCall, BlobHere, BlobsHere, ReplaceStoresCall, ClusterMapKept>;
+using Input =
+    std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, SessionClosed, HttpCall, PasswordHashed,
+                 CallAbandoned, PeerFrame, PeerReachable, PeerUnreachable, LogAppended, ReadDone, StoreFlushed,
+                 Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested, OlderRefused, FileCall, BlobHere,
+                 BlobsHere, ReplaceStoresCall, ClusterMapKept, ChangeMapCall>;
 
 // --------------------------------------------------------------------------------------------------------- outputs
 
@@ -289,11 +294,12 @@ struct KeepClusterMap {
   std::uint64_t version = 0;
   std::string map;  // a state.ClusterMap
 };
-struct ReplaceStoresAnswer {
+struct MapAnswer {  // to ReplaceStoresCall and ChangeMapCall
   CallId call;
   std::uint32_t code = 0;  // a client.Code; 0: it is so
   std::string message;     // of a refusal
 };
+struct FlushStore {};  // all that was written to it so far, soon: answered with StoreFlushed
 
 enum class NoteKind : std::uint8_t {
   ShardLeads,        // shard; a: term
@@ -329,6 +335,9 @@ enum class NoteKind : std::uint8_t {
   ReplicaDiffers,    // shard; a: index: its state is not what the log makes of it elsewhere, it serves no more
   PasswordChanged,   // a: user
   AccountDeleted,    // a: user
+  ReplicaMade,       // shard: the cluster map has put it here
+  ReplicaErased,     // shard: it lies elsewhere now
+  HealingHeldBack,   // a: processes that cannot be reached: too many for their shards to move without an operator
 };
 
 struct Note {
@@ -341,7 +350,7 @@ struct Note {
 
 using Output = std::variant<SessionSend, SessionClose, SessionRead, PasswordWork, HttpAnswer, PeerSend, LogAppend, Read,
                             Note, StreamOpen, StreamRead, StreamWrite, StreamIngest, StreamClose, RefuseOlder,
-                            FileAnswer, BlobWanted, CompareBlobs, BlobFrame, KeepClusterMap, ReplaceStoresAnswer>;
+                            FileAnswer, BlobWanted, CompareBlobs, BlobFrame, KeepClusterMap, MapAnswer, FlushStore>;
 using Outputs = std::vector<Output>;
 
 }  // namespace chasqui

@@ -56,6 +56,7 @@ struct ReplicaImage {
 struct LogAppend {
   AppendId id;  // counts up by one over all shards of the node
   ShardId shard;
+  bool erase = false;  // all that the log holds of the shard goes; nothing else is said then
   bool reset = false;  // drop all entries first (a snapshot was installed)
   std::optional<HardState> hard_state;
   std::optional<Snapshot> snapshot;

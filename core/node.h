@@ -28,7 +28,8 @@ namespace chasqui {
 
 struct NodeConfig {
   NodeId node{1};
-  // All nodes of the cluster, fixed when it is created, `node` among them; empty: it stands alone. The same everywhere.
+  // All nodes with which the cluster was made, `node` among them; empty: it stood alone. The same everywhere. Once
+  // `cluster_map` names processes, it says who there is.
   std::vector<Member> members;
   ShardCount shards;
   std::string cluster = std::string(16, '\0');  // 16 bytes

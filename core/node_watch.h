@@ -21,6 +21,7 @@ struct ShardStanding {
   struct Replica {
     NodeId node;
     bool has_everything = false;  // the whole log is synced there; only the leader knows of others
+    bool keeps_up = false;        // but for what is just on its way; likewise
   };
   std::vector<Replica> replicas;  // empty: this node has none
 };

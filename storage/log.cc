@@ -81,6 +81,7 @@ absl::Status Log::write(std::span<const LogAppend> appends) {
 void Log::append(const LogAppend& a, Batch& batch) {
   CHASQUI_ASSERT(a.id > last_append_, "appends are written in the order of their ids");
   last_append_ = a.id;
+  if (a.erase) return erase(a.shard, batch);
   const auto [at, is_new] = tails_.try_emplace(a.shard);
   LogTail& tail = at->second;
   if (is_new) batch.bounds_moved.insert(a.shard);
@@ -118,6 +119,13 @@ void Log::append(const LogAppend& a, Batch& batch) {
   if (a.drop_below) drop(a.shard, tail, a.drop_below, batch);
 }
 
+void Log::erase(ShardId shard, Batch& batch) {
+  const std::string prefix = log_rows::shard_prefix(shard);
+  Batch::check(batch.rows.DeleteRange(batch.family, prefix, prefix + '\xff'));  // a row's tag is a letter
+  batch.bounds_moved.erase(shard);
+  tails_.erase(shard);
+}
+
 void Log::truncate(ShardId shard, LogTail& tail, RaftIndex from, Batch& batch) {
   CHASQUI_ASSERT(from >= tail.first && from <= tail.last(), "only what is there is cut");
   batch.remove_entries(shard, from, tail.last().next());
@@ -143,7 +151,8 @@ void Log::drop(ShardId shard, LogTail& tail, RaftIndex below, Batch& batch) {
 }
 
 // Where the log goes back behind what the guard promises, the promise is taken back first: a crash between the two must
-// not look like a loss. Rare: a new leader cut our tail and has not yet sent an entry of its own term.
+// not look like a loss. Rare: a new leader cut our tail and has not yet sent an entry of its own term, or a
+// shard has moved away.
 absl::Status Log::lower_guard(std::span<const LogAppend> appends) {
   std::map<ShardId, std::pair<RaftTerm, RaftIndex>> ends;
   for (const LogAppend& a : appends) {
@@ -154,6 +163,9 @@ absl::Status Log::lower_guard(std::span<const LogAppend> appends) {
   }
   LogEnds lowered = guard_.last();
   bool any = false;
+  for (const LogAppend& a : appends) {
+    if (a.erase && lowered.shards.erase(a.shard) > 0) any = true;
+  }
   for (const auto& [shard, end] : ends) {
     const auto found = lowered.shards.find(shard);
     if (found == lowered.shards.end()) continue;

@@ -64,6 +64,7 @@ class Log {
   struct Batch;
   void append(const LogAppend& append, Batch& batch);
   void truncate(ShardId shard, LogTail& tail, RaftIndex from, Batch& batch);
+  void erase(ShardId shard, Batch& batch);
   void drop(ShardId shard, LogTail& tail, RaftIndex below, Batch& batch);
   absl::Status lower_guard(std::span<const LogAppend> appends);
   [[nodiscard]] LogEnds ends() const;

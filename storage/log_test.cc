@@ -57,6 +57,34 @@ TEST(Log, what_was_written_is_there_after_a_restart) {
   EXPECT_EQ(log[1].entries[0].term, RaftTerm(2));
 }
 
+TEST(Log, a_shard_that_is_erased_is_not_missed_and_may_begin_anew_in_an_earlier_term) {
+  const TempDir directory;
+  Appends appends;
+  {
+    const auto node = open_store(directory.path());
+    for (const std::uint64_t shard : {0U, 1U, 2U}) {
+      LogAppend append = numbered(appends, shard, 1, 9, 5);
+      append.hard_state = HardState{RaftTerm(5), ReplicaId(7)};
+      ASSERT_TRUE(write_one(node->log(), append).ok());
+    }
+    ASSERT_TRUE(node->log().close_gap().ok());
+    for (const std::uint64_t shard : {0U, 1U}) {
+      LogAppend erase = appends.next(shard);
+      erase.erase = true;
+      ASSERT_TRUE(write_one(node->log(), erase).ok());
+    }
+    LogAppend anew = numbered(appends, 1, 1, 1, 1);
+    anew.hard_state = HardState{RaftTerm(1), ReplicaId()};
+    ASSERT_TRUE(write_one(node->log(), anew).ok());
+  }
+  const auto log = open_store(directory.path())->take_log();
+  ASSERT_EQ(log.size(), 2U);
+  EXPECT_EQ(log[0].shard, ShardId(1));
+  EXPECT_EQ(log[0].hard_state.term, RaftTerm(1));
+  EXPECT_EQ(payloads(log[0]), Payloads{"1"});
+  EXPECT_EQ(log[1].entries.size(), 9U);
+}
+
 TEST(Log, a_new_leader_cuts_the_tail) {
   const TempDir directory;
   Appends appends;

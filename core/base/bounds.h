@@ -149,6 +149,8 @@
     "of rows in one part of a stream; the row that reaches it is the last")                                          \
   X(stream_idle_ms, 30000, 30000, "ms", "that a stream stands still; then: it is closed, and begun anew")            \
   X(stream_answer_ms, 2000, 2000, "ms", "that a part of a stream is waited for; then: it is asked for again")        \
+  X(moves_node_max, 2, 2, "shards", "that move to one node at a time, and away from it; more: they wait")            \
+  X(gone_after_ms, 300000, 300000, "ms", "that a node cannot be reached; then: its shards are copied to others")     \
   X(log_tails_bytes_max, 268435456, 268435456, "bytes",                                                              \
     "of log kept in memory by one node for followers; above: each shard keeps its share, and streams lose")          \
   X(overlay_write_ms, 1000, 1000, "ms", "that changed rows stay in memory before the store is given them")           \

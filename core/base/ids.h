@@ -55,9 +55,13 @@ using AppendId = Number<struct AppendIdTag>;  // counts a node's LogAppends
 using StreamId = Number<struct StreamIdTag>;  // a shard's state on its way out or in; counted by a running node
 
 // A node is one replica of each of its shards, and another one for each store that it gets: who has lost a disk has
-// forgotten what it promised. `since`: the version of the cluster map that brought the store; 0: it is the first.
+// forgotten what it promised. `since`: the version of the cluster map that brought the store, or the shard; 0: none
+// did.
 [[nodiscard]] constexpr ReplicaId replica_at(NodeId node, std::uint64_t since) {
   return ReplicaId(node.value() | since << 32);
+}
+[[nodiscard]] constexpr std::uint64_t since_of(ReplicaId replica) {
+  return replica.value() >> 32;
 }
 [[nodiscard]] constexpr NodeId node_of(ReplicaId replica) {
   return NodeId(replica.value() & 0xffff'ffff);

@@ -14,6 +14,7 @@
 //   4  a device can be renamed, a password changed, an account deleted
 //   5  a node whose disk was lost comes back with another one; a device keeps the network that it came from last
 //   6  apply is as before; the nodes of a large cluster beat with few others (core/node/neighbours.h)
+//   7  the cluster map says which processes there are, and where shards lie
 #pragma once
 
 #include <cstdint>
@@ -30,6 +31,7 @@ constexpr std::uint32_t accounts = 4;
 constexpr std::uint32_t new_stores = 5;
 constexpr std::uint32_t device_networks = 5;
 constexpr std::uint32_t few_links = 6;
-constexpr std::uint32_t newest = few_links;  // that this program applies
+constexpr std::uint32_t moves = 7;
+constexpr std::uint32_t newest = moves;  // that this program applies
 
 }  // namespace chasqui::levels

@@ -7,8 +7,76 @@
 #include "core/base/check.h"
 
 namespace chasqui::meta {
+namespace {
 
-Placement::Placement(const std::vector<Member>& members, std::size_t wanted) {
+std::vector<Member> nodes_where(const state::ClusterMap& map, bool (*counts)(const state::Process&)) {
+  std::vector<Member> members;
+  for (const state::Process& process : map.processes()) {
+    if (!counts(process)) continue;
+    for (const std::uint64_t node : process.nodes())
+      members.push_back({NodeId(node), process.number(), process.zone()});
+  }
+  std::ranges::sort(members, {}, &Member::node);
+  return members;
+}
+
+std::vector<Member> founders_of(const state::ClusterMap& map) {
+  return nodes_where(map, [](const state::Process& process) { return process.is_founder(); });
+}
+
+std::vector<Member> members_of(const state::ClusterMap& map) {
+  return nodes_where(map, [](const state::Process& process) { return process.standing() != state::Process::REMOVED; });
+}
+
+}  // namespace
+
+bool is_whole(const state::ClusterMap& map, ShardCount shards) {
+  if (map.processes().empty()) return map.places().empty();
+  const std::vector<Member> all = nodes_where(map, [](const state::Process& /*process*/) { return true; });
+  if (founders_of(map).empty() || std::ranges::adjacent_find(all, {}, &Member::node) != all.end()) return false;
+  const Placement placement(map, {}, shards);
+  for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
+    const std::vector<NodeId> nodes = placement.nodes_of(ShardId(shard));
+    const auto is_once = [&](NodeId node) { return placement.is_member(node) && std::ranges::count(nodes, node) == 1; };
+    if (!std::ranges::all_of(nodes, is_once)) return false;
+  }
+  return true;
+}
+
+Placement::Placement(const state::ClusterMap& map, const std::vector<Member>& configured, ShardCount shards)
+    : Placement(map.processes().empty() ? configured : founders_of(map)) {
+  if (map.processes().empty()) return;
+  described_ = members_of(map);
+  members_.clear();
+  for (const Member& member : described_) {
+    members_.push_back(member.node);
+    held_[member.node] = 0;
+  }
+  domains_ = 0;
+  for (const state::Process& process : map.processes()) {
+    if (process.standing() != state::Process::REMOVED) ++domains_;
+    if (process.standing() != state::Process::DRAINS) continue;
+    for (const std::uint64_t node : process.nodes()) draining_.emplace(node);
+  }
+  for (const state::ShardPlace& place : map.places()) {
+    Moved& moved = moved_[ShardId(place.shard())];
+    const auto add = [&](const state::PlacedReplica& replica, bool goes) {
+      moved.holders.push_back(
+          {NodeId(replica.node()), replica.since(), replica.is_coming(), goes, replica.is_pinned()});
+      if (goes || replica.is_coming()) moved.moves_since = place.changed();
+    };
+    for (const state::PlacedReplica& replica : place.replicas()) add(replica, false);
+    for (const state::PlacedReplica& replica : place.leaving()) add(replica, true);
+  }
+  for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
+    for (const Holder& holder : holders_of(ShardId(shard))) {
+      if (!holder.comes) ++held_[holder.node];
+    }
+  }
+}
+
+Placement::Placement(const std::vector<Member>& members, std::size_t wanted) : described_(members) {
+  std::ranges::sort(described_, {}, &Member::node);
   std::vector<Member> sorted = members;
   std::ranges::sort(sorted, {}, [](const Member& member) { return std::pair(member.domain, member.node); });
   std::vector<Domain> domains;
@@ -63,6 +131,47 @@ void Placement::add_ring(std::vector<Domain> domains, std::size_t replicas) {
 }
 
 std::vector<NodeId> Placement::replicas_of(ShardId shard) const {
+  const auto moved = moved_.find(shard);
+  if (moved == moved_.end()) return first_replicas_of(shard);
+  std::vector<NodeId> replicas;
+  for (const Holder& holder : moved->second.holders) {
+    if (!holder.goes) replicas.push_back(holder.node);
+  }
+  return replicas;
+}
+
+std::vector<Holder> Placement::holders_of(ShardId shard) const {
+  if (const auto moved = moved_.find(shard); moved != moved_.end()) return moved->second.holders;
+  std::vector<Holder> holders;
+  for (const NodeId node : first_replicas_of(shard)) holders.push_back({.node = node});
+  return holders;
+}
+
+std::vector<NodeId> Placement::nodes_of(ShardId shard) const {
+  const auto moved = moved_.find(shard);
+  if (moved == moved_.end()) return first_replicas_of(shard);
+  std::vector<NodeId> nodes;
+  for (const Holder& holder : moved->second.holders) nodes.push_back(holder.node);
+  return nodes;
+}
+
+bool Placement::holds(NodeId node, ShardId shard) const {
+  return std::ranges::count(nodes_of(shard), node) > 0;
+}
+
+std::optional<std::uint64_t> Placement::since_at(NodeId node, ShardId shard) const {
+  const auto moved = moved_.find(shard);
+  if (moved == moved_.end()) return 0;
+  const auto holder = std::ranges::find(moved->second.holders, node, &Holder::node);
+  return holder == moved->second.holders.end() ? std::nullopt : std::optional(holder->since);
+}
+
+std::uint64_t Placement::moves_since(ShardId shard) const {
+  const auto moved = moved_.find(shard);
+  return moved == moved_.end() ? 0 : moved->second.moves_since;
+}
+
+std::vector<NodeId> Placement::first_replicas_of(ShardId shard) const {
   // With zones the replicas lead in turn. A round whose length is a multiple of theirs would bring the same ones to
   // lead each time: it begins one further on.
   const auto turn = [this](std::size_t count, std::size_t round) {
@@ -89,6 +198,12 @@ bool Placement::is_member(NodeId node) const {
 }
 
 bool Placement::is_majority(const std::function<bool(NodeId)>& counts) const {
+  if (is_mapped()) {
+    std::size_t theirs = 0;
+    std::size_t others = 0;
+    for (const auto& [node, held] : held_) (counts(node) ? theirs : others) += held;
+    return theirs > others;
+  }
   // Of each shard they hold `share / whole` replicas on average.
   std::uint64_t share = 0;
   std::uint64_t whole = 1;

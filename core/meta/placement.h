@@ -1,5 +1,5 @@
-// Which nodes hold a shard, in a cluster whose nodes are fixed: a pure function of the list of members. Stores depend
-// on it: what it says of a list must never change.
+// Which nodes hold a shard: where the cluster map has put it, and else where the founders did. The latter is a pure
+// function of their list, and stores depend on it: what it says of a list must never change.
 //
 // Replicas of a shard lie in different failure domains (processes) and, where there are as many zones as replicas, in
 // different zones. The first one named is its home leader: it leads the shard when nothing speaks against it.
@@ -11,26 +11,53 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
+#include <optional>
+#include <set>
 #include <vector>
 
 #include "core/base/ids.h"
 #include "core/base/member.h"
+#include "proto/state.pb.h"
 
 namespace chasqui::meta {
 
 inline constexpr std::size_t replicas_wanted = 3;
 
+// A node that keeps a replica of a shard.
+struct Holder {
+  NodeId node;
+  std::uint64_t since = 0;  // version of the map that put it there
+  bool comes = false;       // by the move under way: it may not vote yet
+  bool goes = false;        // once the others vote
+  bool is_pinned = false;   // by an operator
+};
+
 class Placement {
  public:
   // `members`: in any order, no node twice. Which of them share a zone counts, its number does not.
   explicit Placement(const std::vector<Member>& members, std::size_t wanted = replicas_wanted);
+  // As the map says; `configured` counts only where it names no process.
+  Placement(const state::ClusterMap& map, const std::vector<Member>& configured, ShardCount shards);
 
-  // At most `wanted` nodes, each of another domain; an even number of domains below `wanted` still gives one replica
-  // each. Empty only if there are no members.
+  // Who shall vote. At most `wanted` nodes, each of another domain; an even number of domains below `wanted` still
+  // gives one replica each. Empty only if there are no members.
   [[nodiscard]] std::vector<NodeId> replicas_of(ShardId shard) const;
+  [[nodiscard]] std::vector<NodeId> first_replicas_of(ShardId shard) const;  // when the cluster was made
+  [[nodiscard]] std::vector<Holder> holders_of(ShardId shard) const;         // replicas_of(), then those that go
+  [[nodiscard]] std::vector<NodeId> nodes_of(ShardId shard) const;           // likewise
+  [[nodiscard]] bool holds(NodeId node, ShardId shard) const;
+  // Holder::since, in constant time for a shard that has never moved; nullopt: it has, and that node holds none.
+  [[nodiscard]] std::optional<std::uint64_t> since_at(NodeId node, ShardId shard) const;
+  // The version of the map with which its move began; 0: none is under way.
+  [[nodiscard]] std::uint64_t moves_since(ShardId shard) const;
+
+  [[nodiscard]] bool is_mapped() const { return !held_.empty(); }  // the map names the processes
   [[nodiscard]] bool is_member(NodeId node) const;
-  [[nodiscard]] const std::vector<NodeId>& members() const { return members_; }  // sorted
-  [[nodiscard]] std::size_t domains() const { return domains_; }                 // how many
+  [[nodiscard]] bool drains(NodeId node) const { return draining_.contains(node); }
+  [[nodiscard]] const std::vector<Member>& described() const { return described_; }  // members(), with what they are
+  [[nodiscard]] const std::vector<NodeId>& members() const { return members_; }      // sorted
+  [[nodiscard]] std::size_t domains() const { return domains_; }                     // how many
   // Whether the members for which `counts` says so are meant to hold more than half of all replicas.
   [[nodiscard]] bool is_majority(const std::function<bool(NodeId)>& counts) const;
 
@@ -41,14 +68,25 @@ class Placement {
     std::size_t replicas = 0;  // of each shard
     std::size_t nodes = 0;
   };
+  struct Moved {
+    std::vector<Holder> holders;
+    std::uint64_t moves_since = 0;
+  };
   void add_ring(std::vector<Domain> domains, std::size_t replicas);
 
   std::vector<NodeId> members_;  // sorted
-  std::vector<Ring> rings_;
+  std::vector<Member> described_;
+  std::set<NodeId> draining_;
+  std::map<ShardId, Moved> moved_;
+  std::map<NodeId, std::size_t> held_;  // replicas of each member, but for those that come; empty: it is not mapped
+  std::vector<Ring> rings_;             // of the founders
   std::size_t domains_ = 0;
   std::size_t replicas_ = 0;  // of each shard
   bool keeps_zones_apart_ = false;
 };
+
+// Whether a Placement can be made of it: no node is of two processes, and each shard lies at members, at none twice.
+[[nodiscard]] bool is_whole(const state::ClusterMap& map, ShardCount shards);
 
 // For who asks once.
 std::vector<NodeId> replicas_of(ShardId shard, const std::vector<Member>& members,

@@ -31,8 +31,7 @@ client::Error error_of(const gateway::Refusal& refusal) {
 }
 
 std::uint32_t left_ms(Now now, MonoTime deadline) {
-  if (deadline <= now.mono) return 1;
-  return static_cast<std::uint32_t>((deadline - now.mono).ns / 1'000'000 + 1);
+  return deadline <= now.mono ? 1 : static_cast<std::uint32_t>((deadline - now.mono).ns / 1'000'000 + 1);
 }
 
 void put(const ShardRequest& request, peer::Ask& ask) {
@@ -59,6 +58,8 @@ void put(const AskedOfShard& wants, peer::Ask& ask) {
   } else if (const auto* file = std::get_if<FileAsk>(&wants)) {
     ask.set_user(file->user.value());
     *ask.mutable_file() = file->query;
+  } else if (const auto* wish = std::get_if<peer::MapWish>(&wants)) {
+    *ask.mutable_map_wish() = *wish;
   } else {
     ask.set_command(std::get<log::Command>(wants).SerializeAsString());
   }

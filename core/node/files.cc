@@ -19,7 +19,9 @@ constexpr std::uint64_t mib = 1024 * 1024;
 constexpr Duration asked_again_within = seconds(60);  // by who waits for a blob to be stored; then it is given up
 constexpr std::size_t askers_max = 16;                // the last ones: the others have given up
 constexpr std::size_t wanted_max = 4'096;
-constexpr Duration all_asked_every = seconds(5);  // of a replica that is to vote: it compares all that it has
+// Of a replica that is to vote: it compares all that it has, so it is asked more and more seldom.
+constexpr Duration all_asked_first = milliseconds(250);
+constexpr Duration all_asked_most = seconds(5);
 
 const ConversationId& conversation_of(const FileCall& call) {
   return std::visit([](const auto& body) -> const ConversationId& { return body.conversation; }, call.body);
@@ -56,9 +58,16 @@ Files::Files(const NodeConfig& config, const meta::Placement& placement, Shards&
       uploads_(config.limits.rate_entries_max),
       conversations_(config.limits.rate_entries_max) {}
 
-std::vector<NodeId> Files::replicas_of(ShardId shard) const {
-  if (config_.members.size() <= 1) return {config_.node};
-  return placement_.replicas_of(shard);
+// Of a shard that moves: both of those who voted before, and of those who will.
+bool Files::is_majority(ShardId shard, const std::set<NodeId>& holders) const {
+  int before = 0;  // how many more have it than lack it
+  int after = 0;
+  for (const meta::Holder& holder : placement_.holders_of(shard)) {
+    const int has = holders.contains(holder.node) ? 1 : -1;
+    if (!holder.comes) before += has;
+    if (!holder.goes) after += has;
+  }
+  return before > 0 && after > 0;
 }
 
 // ------------------------------------------------------------------------------------ where the HTTP request came to
@@ -110,7 +119,7 @@ void Files::answered(Now now, CallId id, Outcome& what, Outputs& out) {
     const router::Route route = CHASQUI_CANARY("file_sought_at_the_askers")
                                     ? node_.router().of_user(call->proof.user)
                                     : node_.router().of_conversation(conversation_of(*call));
-    yes.at = replicas_of(route.shard);
+    yes.at = placement_.nodes_of(route.shard);
   }
   answer(std::move(yes), out);
 }
@@ -189,7 +198,7 @@ void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask
   if (shard.machine.blob(std::get<ConversationId>(key), ask.query.hash()) != nullptr) {
     return propose(now, shard, key, out);  // said again, it is kept for another day
   }
-  for (const NodeId node : replicas_of(shard.id)) {
+  for (const NodeId node : placement_.nodes_of(shard.id)) {
     if (!blob.holders.contains(node)) offer(key, blob, node, out);
   }
 }
@@ -210,14 +219,14 @@ void Files::offer(const Key& key, const Gathered& blob, NodeId at, Outputs& out)
 void Files::held(Now now, NodeId by, const peer::BlobHeld& blob, Outputs& out) {
   Shard* shard = shards_.led(ShardId(blob.shard()));
   if (shard == nullptr) return;
-  const std::vector<NodeId> replicas = replicas_of(shard->id);
+  const std::vector<NodeId> replicas = placement_.nodes_of(shard->id);
   if (std::ranges::find(replicas, by) == replicas.end()) return;
   std::vector<Key> ready;
   for (auto it = gathered_.lower_bound({shard->id, blob.hash(), ConversationId()}); it != gathered_.end(); ++it) {
     if (std::get<ShardId>(it->first) != shard->id || std::get<std::string>(it->first) != blob.hash()) break;
     it->second.holders.insert(by);
-    const bool is_majority = 2 * it->second.holders.size() > replicas.size() || CHASQUI_CANARY("blob_at_one_replica");
-    if (is_majority && !it->second.is_proposed) ready.push_back(it->first);
+    const bool is_stored = is_majority(shard->id, it->second.holders) || CHASQUI_CANARY("blob_at_one_replica");
+    if (is_stored && !it->second.is_proposed) ready.push_back(it->first);
   }
   for (const Key& key : ready) propose(now, *shard, key, out);
 }
@@ -298,7 +307,7 @@ void Files::applied(const Shard& shard, const shard::Applied& applied, Outputs& 
   for (const shard::Consequence& consequence : applied.consequences) {
     const auto* stored = std::get_if<shard::BlobStored>(&consequence);
     if (stored == nullptr || CHASQUI_CANARY("replica_left_without")) continue;
-    BlobWanted wanted{stored->hash, stored->size_bytes, replicas_of(shard.id)};
+    BlobWanted wanted{stored->hash, stored->size_bytes, placement_.nodes_of(shard.id)};
     std::erase(wanted.at, config_.node);
     if (!wanted.at.empty()) out.push_back(std::move(wanted));
   }
@@ -306,11 +315,13 @@ void Files::applied(const Shard& shard, const shard::Applied& applied, Outputs& 
 
 // ------------------------------------------------------------------------------------------- a replica that is to vote
 
-bool Files::are_all_at(Now now, Shard& shard, NodeId node) {
-  Leading& leading = *shard.leading;
-  if (leading.with_all_files.contains(node)) return true;
-  if (leading.files_asked != MonoTime() && now.mono < leading.files_asked + all_asked_every) return false;
-  leading.files_asked = now.mono;
+bool Files::are_all_at(Now now, Shard& shard, ReplicaId replica) {
+  const NodeId node = node_of(replica);
+  Leading::FilesAt& files = shard.leading->files_at[node];
+  if (files.replica != replica) files = {replica, false, now.mono, {}};  // what the last one had is gone with it
+  if (files.are_all || now.mono < files.asked_at + files.wait) return files.are_all;
+  files.asked_at = now.mono;
+  files.wait = std::clamp(Duration{2 * files.wait.ns}, all_asked_first, all_asked_most);
   peers_.to(node).others.emplace_back().mutable_shard_files()->set_shard(static_cast<std::uint32_t>(shard.id.value()));
   return false;
 }
@@ -318,7 +329,8 @@ bool Files::are_all_at(Now now, Shard& shard, NodeId node) {
 void Files::told(NodeId from, const peer::ShardFiles& told, Outputs& out) {
   const ShardId id(told.shard());
   if (told.are_here()) {
-    if (Shard* shard = shards_.led(id)) shard->leading->with_all_files.insert(from);
+    Shard* shard = shards_.led(id);
+    if (shard != nullptr && shard->leading->files_at.contains(from)) shard->leading->files_at[from].are_all = true;
   } else if (shards_.find(id) != nullptr) {
     all_asked_by_[id] = from;
     out.push_back(CompareBlobs{id, true});

@@ -50,9 +50,10 @@ class Files {
   [[nodiscard]] std::size_t calls() const { return calls_.size(); }
   [[nodiscard]] std::size_t gathered() const { return gathered_.size(); }
   // At the leader: whether that replica has all files that the shard's rows name. If it has not said so, it is asked.
-  [[nodiscard]] bool are_all_at(Now now, Shard& shard, NodeId node);
+  [[nodiscard]] bool are_all_at(Now now, Shard& shard, ReplicaId replica);
   void told(NodeId from, const peer::ShardFiles& told, Outputs& out);  // at either of them
   void all_here(ShardId shard);
+  void forget(ShardId shard) { all_asked_by_.erase(shard); }  // its replica here is to be erased
   void check_invariants() const;
   [[nodiscard]] std::uint64_t memory_bytes() const {
     return calls_.size() * sizeof(FileCall) + (gathered_.size() + wanted_.size()) * 200;
@@ -81,7 +82,7 @@ class Files {
   void forget_old(Now now);
   void propose(Now now, Shard& shard, const Key& key, Outputs& out);
   void end(Now now, const Key& key, const Outcome& outcome, Outputs& out);
-  [[nodiscard]] std::vector<NodeId> replicas_of(ShardId shard) const;
+  [[nodiscard]] bool is_majority(ShardId shard, const std::set<NodeId>& holders) const;
 
   const NodeConfig& config_;
   const meta::Placement& placement_;

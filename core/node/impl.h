@@ -7,6 +7,7 @@
 //   serving.cc   what leaders are asked, here and from other nodes
 //   peers.cc     frames of other nodes, links that come and go, the beat
 //   leaders.cc   who leads what
+//   map_in_force.cc  nodes and replicas that come and go
 //
 // A part is a class in a header of its own, which says what it is for. Requests that only read, propose and answer are
 // functions in requests/.
@@ -14,6 +15,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -32,8 +34,10 @@
 #include "core/node/files.h"
 #include "core/node/fresh_reads.h"
 #include "core/node/gates.h"
+#include "core/node/holdings.h"
 #include "core/node/leader_news.h"
 #include "core/node/leadership.h"
+#include "core/node/map_changes.h"
 #include "core/node/membership.h"
 #include "core/node/neighbours.h"
 #include "core/node/node_stores.h"
@@ -83,7 +87,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void input(Now now, BlobHere& in, Outputs& out);
   void input(Now now, BlobsHere& in, Outputs& out);
   void input(Now now, ReplaceStoresCall& in, Outputs& out);
-  void input(Now now, ClusterMapKept& in, Outputs& out);
+  void input(Now now, ChangeMapCall& in, Outputs& out);
   void input(Now now, PeerFrame& in, Outputs& out);  // these three: peers.cc
   void input(Now now, PeerReachable& in, Outputs& out);
   void input(Now now, PeerUnreachable& in, Outputs& out);
@@ -99,6 +103,13 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void start(Now now, Outputs& out);
   void set_timer(Shard& shard, Now now);
   [[nodiscard]] bool is_alone() const { return config_.members.size() <= 1; }
+
+  // map_in_force.cc
+  void input(Now now, ClusterMapKept& in, Outputs& out);
+  void take_processes(Now now, Outputs& out);
+  void move_replicas(Now now, Outputs& out);
+  void start_replica(Shard& shard, Now now, Outputs& out);
+  void forget_replica(Shard& shard, Outputs& out);
 
   // turns.cc
   void settle(Now now, Outputs& out);
@@ -128,6 +139,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void take(Now now, NodeId from, const peer::Ask& ask, Outputs& out);
 
   // peers.cc
+  [[nodiscard]] bool is_peer(NodeId node) const;
   void take(Now now, NodeId from, const peer::RaftFrame& frame, Outputs& out);
   void take(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
   void beat(Now now, Outputs& out);  // each second, with peers
@@ -164,8 +176,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   [[nodiscard]] const Limits& limits() const override { return config_.limits; }
   [[nodiscard]] const router::Router& router() const override { return router_; }
 
-  NodeConfig config_;
-  const meta::Placement placement_;
+  meta::Placement placement_;  // as the map in force says
+  NodeConfig config_;          // its members likewise
   Neighbours neighbours_;
   Random random_;
   gateway::Gateway gateway_;
@@ -182,8 +194,11 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   std::size_t applied_then_ = 0;                          // and how many commands at that moment
   absl::btree_set<std::pair<MonoTime, ShardId>> timers_;  // each Shard::timer that is not never()
   MonoTime beat_due_ = MonoTime::never();                 // never: this node stands alone
-  std::uint64_t beats_ = 0;                               // since the start
-  std::uint64_t steps_ = 0;                               // since the start
+  MonoTime moves_due_ = MonoTime::never();                // never: no replica here moves
+  MonoTime flush_asked_at_;
+  std::map<NodeId, std::uint32_t> strangers_;  // linked by a map that is not in force here yet; their feature levels
+  std::uint64_t beats_ = 0;                    // since the start
+  std::uint64_t steps_ = 0;                    // since the start
 
   // In an order in which each is made of earlier ones, but for references.
   NodeStores stores_;
@@ -195,6 +210,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   LeaderNews news_;
   Membership membership_;
   StateTransfer state_transfer_;
+  Holdings holdings_;
+  MapChanges map_changes_;
   StateCheck state_check_;
   FreshReads fresh_reads_;
   ShardAsks asks_;

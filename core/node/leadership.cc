@@ -55,6 +55,10 @@ void Leadership::step_begins(MonoTime now, bool stood_still) {
 
 // ------------------------------------------------------------------------------------------------------- other nodes
 
+bool Leadership::is_unfit(NodeId node) const {
+  return node == config_.node ? is_unfit() : unfit_.contains(node);
+}
+
 bool Leadership::has_reached(Now now, NodeId node, Duration at_least) const {
   const auto found = reachable_.find(node);
   return found != reachable_.end() && found->second + at_least <= now.mono;
@@ -76,6 +80,7 @@ bool Leadership::reaches_own_shards() const {
 }
 
 bool Leadership::reaches_majority() const {
+  if (placement_.is_mapped() && !placement_.is_member(config_.node)) return false;
   if (neighbours_.are_few()) return neighbours_.misses_no_majority() && reaches_own_shards();
   if (reached() >= config_.members.size()) return true;
   return placement_.is_majority([this](NodeId node) { return node == config_.node || is_reachable(node); });
@@ -121,9 +126,11 @@ void Leadership::tell_clock(Now now) {
   }
 }
 
-void Leadership::knock() {
+void Leadership::knock(Now now) {
   for (const NodeId node : neighbours_.all()) {
-    if (!is_reachable(node)) peers_.knock(node);
+    if (is_reachable(node)) continue;
+    peers_.knock(node);
+    if (!neighbours_.is_large()) neighbours_.unreachable(now, node);  // of one that never was there nothing may be said
   }
   for (const NodeId node : neighbours_.next_missed(neighbours_.misses_no_majority() ? 1 : knocks_without_majority)) {
     if (!neighbours_.contains(node)) peers_.knock(node);
@@ -145,6 +152,7 @@ void Leadership::forget_what_is_stale(Now now) {
   const auto is_far = [this](const auto& said) { return !neighbours_.contains(said.first); };
   std::erase_if(clock_ahead_ms_, is_far);
   std::erase_if(reaches_, is_far);
+  std::erase_if(unfit_, [this](NodeId node) { return !neighbours_.contains(node); });
   for (auto& [node, by] : missed_by_) {
     std::erase_if(by, [&](const auto& said) { return said.second + missed_for <= now.mono; });
   }
@@ -219,29 +227,36 @@ NodeId Leadership::better_leader(Now now, const Shard& shard) const {
     return has_reached(now, node, reachable_before_transfer) && !unfit_.contains(node);
   };
   // Not one that is taken in anew, and still lacks what the others have.
-  const auto votes = [&](NodeId node) { return shard.replica.is_voter(stores_.replica_of(node)); };
+  const auto votes = [&](NodeId node) { return shard.replica.is_voter(stores_.replica_of(shard.id, node)); };
+  if (is_unfit()) return heir(shard, placement_.nodes_of(shard.id));
+  if (shard.leading->transfer_due > now.mono) return NodeId();
+  const std::vector<NodeId> replicas = placement_.replicas_of(shard.id);
+  // The shard moves away, and no leader leaves its Raft group. Early, so that four vote only for a moment.
+  if (std::ranges::count(replicas, config_.node) == 0) return heir(shard, replicas);
   NodeId best;
-  if (!is_unfit()) {
-    if (shard.leading->transfer_due > now.mono) return NodeId();
-    const NodeId home = shard.home_leader;
-    if (home != config_.node && stands(home) && votes(home) && reaches_more(home) >= 0) return home;
-    // Whom we do not reach may be at the far side of a cut that another replica sees both sides of: people there are
-    // served by that one. If a node has just died, the others are about to say so too.
-    const bool may_be_cut = reached() < config_.members.size() && peer_lost_at_ + cut_before_transfer <= now.mono;
-    if (!may_be_cut && !neighbours_.are_few()) return NodeId();
-    for (const NodeId node : placement_.replicas_of(shard.id)) {
-      if (node == config_.node || !stands(node) || !votes(node) || reaches_more(node) < 0) continue;
-      if (reaches_more(node) == 0 && !CHASQUI_CANARY("lead_wanders")) continue;
-      if (!best || reaches_more(node) > reaches_more(best)) best = node;
-    }
-    if (best) CHASQUI_MARK("leads_from_the_middle");
-    return best;
+  const NodeId home = shard.home_leader;
+  if (home != config_.node && stands(home) && votes(home) && reaches_more(home) >= 0) return home;
+  // Whom we do not reach may be at the far side of a cut that another replica sees both sides of: people there are
+  // served by that one. If a node has just died, the others are about to say so too.
+  const bool may_be_cut = reached() < config_.members.size() && peer_lost_at_ + cut_before_transfer <= now.mono;
+  if (!may_be_cut && !neighbours_.are_few()) return NodeId();
+  for (const NodeId node : replicas) {
+    if (node == config_.node || !stands(node) || !votes(node) || reaches_more(node) < 0) continue;
+    if (reaches_more(node) == 0 && !CHASQUI_CANARY("lead_wanders")) continue;
+    if (!best || reaches_more(node) > reaches_more(best)) best = node;
   }
-  for (const NodeId node : placement_.replicas_of(shard.id)) {
+  if (best) CHASQUI_MARK("leads_from_the_middle");
+  return best;
+}
+
+// The first that has everything, else the first that may have it soon.
+NodeId Leadership::heir(const Shard& shard, const std::vector<NodeId>& among) const {
+  NodeId best;
+  for (const NodeId node : among) {
     if (node == config_.node || !reachable_.contains(node) || unfit_.contains(node)) continue;
-    const ReplicaId replica = stores_.replica_of(node);
-    if (!shard.replica.is_voter(replica) || !shard.replica.answers(replica)) continue;
-    if (!best || shard.replica.can_transfer(replica)) best = node;
+    const ReplicaId replica = stores_.replica_of(shard.id, node);
+    if (shard.replica.can_transfer(replica)) return node;
+    if (!best && shard.replica.is_voter(replica) && shard.replica.answers(replica)) best = node;
   }
   return best;
 }
@@ -298,7 +313,7 @@ void Leadership::hand_over(Now now, Shard& shard, Outputs& out) {
     if (!CHASQUI_CANARY("handover_never_given_up")) leading.handing_to = NodeId();
     return;
   }
-  const ReplicaId to = stores_.replica_of(leading.handing_to);
+  const ReplicaId to = stores_.replica_of(shard.id, leading.handing_to);
   if (!shard.replica.can_transfer(to) || (!leading.in_flight.empty() && now.mono >= disk_slow_until_)) return;
   CHASQUI_MARK("leadership_handed_over");
   replica::Outputs outputs;

@@ -50,9 +50,10 @@ class Leadership {
   void told(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
   void tell_clock(Now now);
   // Each second, where there is no link: a replica says nothing there, so nobody might ever dial again.
-  void knock();
+  void knock(Now now);
   void is_missed_by(Now now, NodeId node, NodeId by);  // as that one says
   [[nodiscard]] bool is_reachable(NodeId node) const { return reachable_.contains(node); }
+  [[nodiscard]] bool is_unfit(NodeId node) const;  // this one, or as that one has said
   [[nodiscard]] bool has_reached(Now now, NodeId node, Duration at_least) const;
   [[nodiscard]] std::size_t reached() const;  // nodes, itself too; with few links all that it does not miss
   [[nodiscard]] bool reaches_majority() const;
@@ -88,6 +89,7 @@ class Leadership {
   [[nodiscard]] std::int64_t reaches_more(NodeId node) const;
   void pass_on_elections(Now now, Outputs& out);
   [[nodiscard]] MonoTime append_overdue() const;  // when the oldest one has waited for too long
+  [[nodiscard]] NodeId heir(const Shard& shard, const std::vector<NodeId>& among) const;
   [[nodiscard]] NodeId better_leader(Now now, const Shard& shard) const;
 
   const NodeConfig& config_;

@@ -1,5 +1,6 @@
-// Who is in the Raft groups of the shards here: one replica at each of a shard's nodes, with the store that the node
-// has now (node_stores.h). A leader brings its Raft group there, one committed change after the other.
+// Who is in the Raft groups of the shards here: one replica at each node that the map wants, with the store that the
+// node has now (node_stores.h). A leader brings its Raft group there, one committed change after the other, and tells
+// the map when a move is over.
 #pragma once
 
 #include "core/io.h"
@@ -13,26 +14,34 @@ class Files;
 class Leadership;
 class NodeStores;
 class Proposals;
+class Service;
 class Shards;
+class StateTransfer;
 
 class Membership {
  public:
   Membership(const NodeConfig& config, const meta::Placement& placement, const NodeStores& stores,
-             const Leadership& leadership, Files& files, Shards& shards, Proposals& proposals)
+             const Leadership& leadership, Files& files, Shards& shards, Proposals& proposals,
+             const StateTransfer& state_transfer, Service& node)
       : config_(config),
         placement_(placement),
         stores_(stores),
         leadership_(leadership),
         files_(files),
         shards_(shards),
-        proposals_(proposals) {}
+        proposals_(proposals),
+        state_transfer_(state_transfer),
+        node_(node) {}
 
-  // At the start, and whenever a node has another store: who may speak to these replicas, and whom they need not try.
+  // At the start, and with each map: who may speak to these replicas, and whom they need not try.
   void introduce();
-  void move(Now now, Outputs& out);                 // each second
+  // Each second. True: a shard that is led here moves, and goes on sooner if this is called sooner.
+  bool move(Now now, Outputs& out);
   void check_invariants(const Shard& shard) const;  // one that is led here
 
  private:
+  void lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs& out);
+
   const NodeConfig& config_;
   const meta::Placement& placement_;
   const NodeStores& stores_;
@@ -40,6 +49,8 @@ class Membership {
   Files& files_;
   Shards& shards_;
   Proposals& proposals_;
+  const StateTransfer& state_transfer_;
+  Service& node_;
 };
 
 }  // namespace chasqui

@@ -9,11 +9,21 @@
 namespace chasqui {
 
 Neighbours::Neighbours(const NodeConfig& config, const meta::Placement& placement, bool is_new)
-    : config_(config),
-      placement_(placement),
-      is_large_(meta::is_large(placement.domains()) && config.level >= levels::few_links),
-      is_new_(is_new) {
-  if (is_large_) near_ = meta::neighbours_of(config.node, placement, config.shards);
+    : config_(config), placement_(placement), is_new_(is_new) {
+  follow_map();
+}
+
+void Neighbours::follow_map() {
+  is_large_ = meta::is_large(placement_.domains()) && config_.level >= levels::few_links;
+  if (placement_.is_mapped()) is_agreed_ = true;
+  near_.clear();
+  if (is_large_ && placement_.is_member(config_.node))
+    near_ = meta::neighbours_of(config_.node, placement_, config_.shards);
+  misses_no_majority_.reset();
+}
+
+void Neighbours::forget(NodeId node) {
+  missed_.erase(node);
 }
 
 void Neighbours::level_agreed(std::uint32_t level) {
@@ -28,7 +38,7 @@ void Neighbours::older_met() {
 }
 
 std::vector<NodeId> Neighbours::all() const {
-  if (are_few()) return near_;
+  if (are_few() || !placement_.is_member(config_.node)) return near_;
   std::vector<NodeId> nodes;
   for (const Member& member : config_.members) {
     if (member.node != config_.node) nodes.push_back(member.node);
@@ -41,8 +51,7 @@ bool Neighbours::is_near(NodeId node) const {
 }
 
 void Neighbours::reachable(NodeId node, std::uint32_t level) {
-  if (!is_large_) return;
-  if (level < levels::few_links) {
+  if (is_large_ && level < levels::few_links) {
     older_.insert(node);
     older_met();
   } else {
@@ -52,7 +61,7 @@ void Neighbours::reachable(NodeId node, std::uint32_t level) {
 }
 
 void Neighbours::unreachable(Now now, NodeId node) {
-  if (is_large_ && missed_.try_emplace(node, now.mono).second) misses_no_majority_.reset();
+  if (missed_.try_emplace(node, now.mono).second) misses_no_majority_.reset();
 }
 
 MonoTime Neighbours::missed_since(NodeId node) const {

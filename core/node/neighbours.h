@@ -27,6 +27,8 @@ class Neighbours {
 
   [[nodiscard]] bool is_large() const { return is_large_; }  // the cluster; and this program knows what that means
   [[nodiscard]] bool are_few() const { return is_large_ && (is_agreed_ || (is_new_ && !was_older_met_)); }
+  void follow_map();         // the placement is another one
+  void forget(NodeId node);  // it is no member any more
   void level_agreed(std::uint32_t level);
   void older_met();  // by this node or another
   [[nodiscard]] bool was_older_met() const { return was_older_met_; }
@@ -38,7 +40,7 @@ class Neighbours {
   [[nodiscard]] bool is_near(NodeId node) const;
   [[nodiscard]] bool is_older(NodeId node) const { return older_.contains(node); }
 
-  // Of a large cluster alone. Missed: its link has ended or could not be made, and none has stood since.
+  // Missed: its link has ended or could not be made, and none has stood since.
   void reachable(NodeId node, std::uint32_t level);
   void unreachable(Now now, NodeId node);
   [[nodiscard]] bool is_missed(NodeId node) const { return missed_.contains(node); }
@@ -52,7 +54,7 @@ class Neighbours {
  private:
   const NodeConfig& config_;
   const meta::Placement& placement_;
-  bool is_large_;
+  bool is_large_ = false;
   bool is_new_;
   bool was_older_met_ = false;
   bool is_agreed_ = false;    // that no older program can run

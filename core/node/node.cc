@@ -25,6 +25,22 @@ MonoTime with_others(MonoTime due, const Limits& limits) {
 // Who has peers makes a step each second. If not, this process stood still, and not what it waited for.
 constexpr Duration frozen_after = milliseconds(1'500);
 
+state::ClusterMap map_of(const NodeConfig& config) {
+  state::ClusterMap map;
+  CHASQUI_ASSERT(map.ParseFromString(config.cluster_map), "what is kept is what this node gave out to be kept");
+  return map;
+}
+
+meta::Placement placement_of(const NodeConfig& config) {
+  const std::vector<Member> alone{{config.node, config.node.value()}};
+  return {map_of(config), config.members.size() > 1 ? config.members : alone, config.shards};
+}
+
+NodeConfig with_members(NodeConfig config, const meta::Placement& placement) {
+  config.members = placement.described();
+  return config;
+}
+
 }  // namespace
 
 Node::Node(const NodeConfig& config, Store& store, std::vector<ReplicaImage> log, const Seed& seed)
@@ -57,14 +73,14 @@ std::uint64_t Node::memory_bytes() const {
 }
 
 Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImage> log, const Seed& seed)
-    : config_(config),
-      placement_(config.members),
+    : placement_(placement_of(config)),
+      config_(with_members(config, placement_)),
       neighbours_(config_, placement_, log.empty()),
       random_(seed),
       gateway_(config_.limits, config.shards),
       router_(config.node, config.shards),
       shards_(config.shards),
-      stores_(config.cluster_map, peers_),
+      stores_(map_of(config), placement_, config.shards, peers_),
       rows_(config_.limits, store, shards_),
       proposals_(config_.limits, pressure_, shards_, router_, stores_, peers_,
                  [this](Shard& shard, const replica::Install& install, Outputs& out) {
@@ -75,13 +91,20 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       leadership_(config_, placement_, neighbours_, news_, pressure_, replay_, feature_level_, stores_, shards_,
                   proposals_, peers_),
       news_(config.node, placement_, neighbours_, leadership_, router_, peers_),
-      membership_(config_, placement_, stores_, leadership_, files_, shards_, proposals_),
+      membership_(config_, placement_, stores_, leadership_, files_, shards_, proposals_, state_transfer_, *this),
       state_transfer_(config_.limits, pressure_, store, random_, shards_, rows_, proposals_,
                       [this](Shard& shard, Outputs& out) {
                         feature_level_.see(shard, out);
                         stores_.see(shard, out);
                         out.emplace_back(CompareBlobs{shard.id, false});
                       }),
+      holdings_(config_, placement_, stores_, store, random_, shards_, proposals_, state_transfer_,
+                {[this](Shard& shard, Now now, Outputs& out) {
+                   start_replica(shard, now, out);
+                   membership_.introduce();
+                 },
+                 [this](Shard& shard, Outputs& out) { forget_replica(shard, out); }}),
+      map_changes_(config_, placement_, neighbours_, leadership_, shards_, peers_, *this),
       state_check_(config_, shards_, *this,
                    [this](Shard& shard, const absl::Status& why, Outputs& out) { proposals_.stop(shard, why, out); }),
       fresh_reads_(shards_, proposals_, *this),
@@ -96,43 +119,21 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       files_(config_, placement_, shards_, peers_, *this),
       accounts_(*this, random_, config.limits.rate_entries_max) {
   CHASQUI_ASSERT(config.shards.value > 0 && config.shards.value <= bounds::shards_max, "1 to 65,536 shards");
-  std::vector<ReplicaImage> images(config.shards.value);
-  for (ReplicaImage& image : log) {
-    CHASQUI_ASSERT(image.shard.value() < images.size(), "the log is of this cluster: its owner has checked");
-    images[image.shard.value()] = std::move(image);
-  }
-  for (std::uint32_t i = 0; i < config.shards.value; ++i) {
-    const ShardId id(i);
-    std::vector<NodeId> replicas{config.node};
-    if (!is_alone()) replicas = placement_.replicas_of(id);
-    if (std::find(replicas.begin(), replicas.end(), config.node) == replicas.end()) continue;
-    images[i].shard = id;
-    replica::Config of_replica;
-    of_replica.shard = id;
-    of_replica.self = stores_.replica_of(config.node);
-    for (const NodeId node : replicas) of_replica.voters.push_back(replica_at(node, 0));
-    of_replica.limits = &config_.limits;
-    of_replica.seed = random_.seed();
-    shard::Machine machine(id, config.shards, store, config.level);
-    replica::Replica replica(of_replica, std::move(images[i]), machine.applied_index(), state_transfer_.origin_of(id));
-    auto shard = std::make_unique<Shard>(id, std::move(replica), std::move(machine));
-    shard->home_leader = replicas.front();
-    shards_.add(std::move(shard));
-  }
+  holdings_.open(std::move(log));
 }
 
 void Node::Impl::start(Now now, Outputs& out) {
   started_ = true;
   for (Shard* shard : shards_.held()) {
-    replica::Outputs outputs;
-    shard->replica.start(now, outputs);
-    proposals_.take(*shard, outputs, out);
-    shards_.touch(shard->id);
-    replay_.begins(*shard);
+    start_replica(*shard, now, out);
+    // One that comes or goes may be told nothing for long.
+    if (placement_.moves_since(shard->id) == 0) replay_.begins(*shard);
     feature_level_.see(*shard, out);
     stores_.see(*shard, out);
   }
   membership_.introduce();
+  if (placement_.is_mapped()) feature_level_.is_agreed(levels::moves, out);
+  if (holdings_.is_busy()) moves_due_ = now.mono;
   if (is_alone()) {
     feature_level_.refuse_older_in_store([](NodeId) { return false; }, out);
   } else {
@@ -169,6 +170,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   if (asks_.next_deadline() <= now.mono) asks_.expire(now, out);
   if (leadership_.disk_due() <= now.mono) leadership_.judge_disk(now, out);
   if (beat_due_ <= now.mono) beat(now, out);
+  if (moves_due_ <= now.mono) move_replicas(now, out);
   settle(now, out);
   rows_.write_due(now);
   news_.send_due(now);
@@ -206,9 +208,9 @@ void Node::Impl::set_timer(Shard& shard, Now now) {
 MonoTime Node::Impl::next_deadline() const {
   if (!started_ || proposals_.committed() > 0) return now_;
   const MonoTime of_shards = timers_.empty() ? MonoTime::never() : timers_.begin()->first;
-  return std::min({of_shards, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, leadership_.disk_due(),
-                   state_transfer_.next_deadline(), state_check_.next_deadline(), rows_.next_deadline(),
-                   news_.next_deadline()});
+  return std::min({of_shards, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, moves_due_,
+                   leadership_.disk_due(), state_transfer_.next_deadline(), state_check_.next_deadline(),
+                   rows_.next_deadline(), news_.next_deadline()});
 }
 
 std::uint64_t Node::Impl::memory_bytes() const {
@@ -267,22 +269,11 @@ void Node::Impl::input(Now now, ReplaceStoresCall& in, Outputs& out) {
     named.set_node(one.node.value());
     named.set_store(one.store);
   }
-  const auto then = [call = in.call](Now, Outcome& outcome, Outputs& more) {
-    ReplaceStoresAnswer answer{call, 0, ""};
-    if (const auto* refusal = std::get_if<gateway::Refusal>(&outcome)) {
-      answer.code = static_cast<std::uint32_t>(refusal->code);
-      answer.message = refusal->message;
-    }
-    more.push_back(std::move(answer));
-  };
   const MonoTime deadline = now.mono + milliseconds(static_cast<std::int64_t>(config_.limits.deadline_ms_max));
-  asks_.ask(now, ShardId(0), deadline, ShardAsk{std::move(command), then}, out);
+  asks_.ask(now, ShardId(0), deadline, for_operator(in.call, std::move(command)), out);
 }
-void Node::Impl::input(Now now, ClusterMapKept& in, Outputs& out) {
-  if (!stores_.kept(in.version)) return;
-  feature_level_.stores_are_known();
-  membership_.introduce();
-  membership_.move(now, out);
+void Node::Impl::input(Now now, ChangeMapCall& in, Outputs& out) {
+  map_changes_.asked(now, in, out);
 }
 void Node::Impl::input(Now now, OlderRefused& in, Outputs&) {
   feature_level_.store_refuses_older(in.level);
@@ -311,7 +302,7 @@ void Node::Impl::input(Now now, StreamRowsWritten& in, Outputs& out) {
   state_transfer_.rows_written(now, in, out);
 }
 void Node::Impl::input(Now now, StreamIngested& in, Outputs& out) {
-  state_transfer_.ingested(now, in, out);
+  if (!holdings_.ingested(now, in.stream, out)) state_transfer_.ingested(now, in, out);
 }
 
 void Node::Impl::input(Now, Pressure& in, Outputs& out) {

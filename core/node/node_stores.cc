@@ -1,23 +1,26 @@
 #include "core/node/node_stores.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/node/peer_outbox.h"
 #include "core/shard/overlay.h"
+#include "core/wire/map_delta.h"
 
 namespace chasqui {
 
-NodeStores::NodeStores(const std::string& kept, PeerOutbox& peers) : peers_(peers) {
-  state::ClusterMap map;
-  CHASQUI_ASSERT(map.ParseFromString(kept), "what is kept is what this node gave out to be kept");
-  put_in_force(std::move(map));
+NodeStores::NodeStores(state::ClusterMap kept, const meta::Placement& placement, ShardCount shards, PeerOutbox& peers)
+    : placement_(placement), shards_(shards), peers_(peers) {
+  put_in_force(std::move(kept));
 }
 
-ReplicaId NodeStores::replica_of(NodeId node) const {
-  const auto it = since_.find(node);
-  return replica_at(node, it == since_.end() ? 0 : it->second);
+ReplicaId NodeStores::replica_of(ShardId shard, NodeId node) const {
+  const auto placed = placement_.since_at(node, shard);
+  if (!placed) return {};
+  const auto stored = since_.find(node);
+  return replica_at(node, std::max(*placed, stored == since_.end() ? 0 : stored->second));
 }
 
 void NodeStores::put_in_force(state::ClusterMap map) {
@@ -32,13 +35,27 @@ void NodeStores::see(Shard& shard, Outputs& out) {
 }
 
 void NodeStores::told(const peer::ClusterMapTold& told, Outputs& out) {
-  state::ClusterMap map;
-  if (map.ParseFromString(told.map())) learn(map, out);
+  state::ClusterMap delta;
+  if (!delta.ParseFromString(told.map()) || !wire::is_well_formed(delta, shards_.value)) return;
+  if (delta.version() <= newest_version() || told.since() > newest_version()) return;  // it hears of that with a clock
+  state::ClusterMap map = newest();
+  wire::merge(delta, map);
+  if (meta::is_whole(map, shards_)) learn(map, out);
 }
 
 void NodeStores::tell(NodeId node, std::uint64_t version) {
+  if (newest_version() == 0) return;
+  versions_[node] = std::max(version, newest_version());
   if (version >= newest_version()) return;
-  peers_.to(node).others.emplace_back().mutable_cluster_map()->set_map(shard::serialize(newest()));
+  const std::uint64_t since = newest().processes().empty() ? 0 : version;  // an older program takes it whole
+  peer::ClusterMapTold& told = *peers_.to(node).others.emplace_back().mutable_cluster_map();
+  told.set_map(shard::serialize(wire::delta_since(newest(), since)));
+  told.set_since(since);
+}
+
+void NodeStores::pass_on(NodeId node) {
+  const auto known = versions_.find(node);
+  tell(node, known == versions_.end() ? version() - 1 : known->second);
 }
 
 void NodeStores::learn(const state::ClusterMap& map, Outputs& out) {

@@ -5,15 +5,17 @@
 // cluster map says who that concerns. Shard 0 keeps it; nodes tell it to each other, and each keeps the last one beside
 // its store, so that it starts as who it is.
 //
+// Likewise a node to which a shard moves is a replica that never was before (holdings.h).
+//
 // Between two nodes passes only what both know under the same replica ids: whoever has not heard of a new store yet
 // neither speaks to it as to the old one nor listens to it.
 #pragma once
 
 #include <cstdint>
 #include <map>
-#include <string>
 
 #include "core/io.h"
+#include "core/meta/placement.h"
 #include "core/node/shard.h"
 #include "proto/peer.pb.h"
 #include "proto/state.pb.h"
@@ -24,13 +26,16 @@ class PeerOutbox;
 
 class NodeStores {
  public:
-  // `kept`: the last KeepClusterMap that was answered; empty: none was.
-  NodeStores(const std::string& kept, PeerOutbox& peers);
+  // `placement`: its owner keeps it as map() says.
+  NodeStores(state::ClusterMap kept, const meta::Placement& placement, ShardCount shards, PeerOutbox& peers);
 
-  [[nodiscard]] ReplicaId replica_of(NodeId node) const;
-  // False: its store was lost.
-  [[nodiscard]] bool stands(ReplicaId replica) const { return replica_of(node_of(replica)) == replica; }
-  [[nodiscard]] std::uint64_t version() const { return map_.version(); }  // 0: no store was ever lost
+  [[nodiscard]] const state::ClusterMap& map() const { return map_; }    // in force
+  [[nodiscard]] ReplicaId replica_of(ShardId shard, NodeId node) const;  // 0: the shard has left that node
+  // False: its store was lost, or its shard has left it.
+  [[nodiscard]] bool stands(ShardId shard, ReplicaId replica) const {
+    return replica_of(shard, node_of(replica)) == replica;
+  }
+  [[nodiscard]] std::uint64_t version() const { return map_.version(); }  // 0: nothing has ever changed
   // Of the newest map that was heard of. Other nodes of the process must hear of it before it is kept.
   [[nodiscard]] std::uint64_t newest_version() const { return newest().version(); }
 
@@ -39,6 +44,7 @@ class NodeStores {
   void told(const peer::ClusterMapTold& told, Outputs& out);
   // That node has this version.
   void tell(NodeId node, std::uint64_t version);
+  void pass_on(NodeId node);  // what it lacked when it spoke last, and has not been told since
   // It survives a crash, and is in force from now on. False: it was already.
   [[nodiscard]] bool kept(std::uint64_t version);
   void check_invariants() const;
@@ -48,10 +54,13 @@ class NodeStores {
   void learn(const state::ClusterMap& map, Outputs& out);
   void put_in_force(state::ClusterMap map);
 
+  const meta::Placement& placement_;
+  ShardCount shards_;
   PeerOutbox& peers_;
   state::ClusterMap map_;    // in force
   state::ClusterMap newer_;  // being kept; version 0: none is
   std::map<NodeId, std::uint64_t> since_;
+  std::map<NodeId, std::uint64_t> versions_;  // that peers have, or were told
 };
 
 }  // namespace chasqui

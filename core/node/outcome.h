@@ -83,7 +83,8 @@ struct FileAsk {
   UserId user;
   peer::FileQuery query;
 };
-using AskedOfShard = std::variant<peer::GateQuery, log::Command, OwnerOf, CredentialOf, DeviceProof, FileAsk>;
+using AskedOfShard =
+    std::variant<peer::GateQuery, log::Command, OwnerOf, CredentialOf, DeviceProof, FileAsk, peer::MapWish>;
 struct ShardAsk {
   AskedOfShard wants;
   std::function<void(Now, Outcome&, Outputs&)> then;

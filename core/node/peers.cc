@@ -10,16 +10,21 @@ namespace {
 
 constexpr Duration beat_every = seconds(1);
 constexpr std::uint64_t beats_per_renewal = 5;
+constexpr std::size_t strangers_max = 65'536;
 
 }  // namespace
+
+bool Node::Impl::is_peer(NodeId node) const {
+  if (neighbours_.is_near(node)) return true;  // the few are in the cache
+  return node != config_.node && placement_.is_member(node) && placement_.is_member(config_.node);
+}
 
 // ------------------------------------------------------------------------------------------------------- frames in
 
 void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
   peer::PeerFrame frame;
-  const bool is_member = neighbours_.is_near(in.from) || placement_.is_member(in.from);  // the few are in the cache
-  if (!is_member || in.from == config_.node || feature_level_.is_older(in.from) ||
-      in.bytes.size() > bounds::peer_frame_bytes_max || !frame.ParseFromString(in.bytes)) {
+  if (!is_peer(in.from) || feature_level_.is_older(in.from) || in.bytes.size() > bounds::peer_frame_bytes_max ||
+      !frame.ParseFromString(in.bytes)) {
     out.push_back(Note{NoteKind::PeerFrameDropped, {}, {}, in.from.value(), in.bytes.size()});
     return;
   }
@@ -82,6 +87,8 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     case peer::PeerFrame::kBlobPiece: out.push_back(BlobFrame{in.from, std::move(in.bytes)}); return;
     case peer::PeerFrame::kHello:  // the link's own
     case peer::PeerFrame::kPing:
+    case peer::PeerFrame::kJoin:
+    case peer::PeerFrame::kWelcome:
     case peer::PeerFrame::kClosing:
     case peer::PeerFrame::BODY_NOT_SET: break;
   }
@@ -91,7 +98,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
 void Node::Impl::take(Now now, NodeId from, const peer::RaftFrame& frame, Outputs& out) {
   for (const peer::RaftMessage& message : frame.messages()) {
     Shard* shard = shards_.find(ShardId(message.shard()));
-    if (shard == nullptr || message.from() != stores_.replica_of(from).value()) continue;
+    if (shard == nullptr || message.from() != stores_.replica_of(shard->id, from).value()) continue;
     if (message.has_append()) replay_.leader_says(shard->id, RaftIndex(message.append().commit()));
     // The library gives no vote while a state comes. Where its source is silent that would be for nothing, and the vote
     // may be the one that is needed: the candidate asks again.
@@ -120,6 +127,10 @@ void Node::Impl::take(Now now, NodeId from, const peer::Clock& clock, Outputs& o
 // ------------------------------------------------------------------------------------------------------------ links
 
 void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
+  if (!is_peer(in.node)) {
+    if (strangers_.size() < strangers_max) strangers_[in.node] = in.level;
+    return;
+  }
   feature_level_.peer_runs(in.node, in.level);
   if (feature_level_.is_older(in.node)) {  // its links refuse it too: it is as good as not there
     PeerUnreachable refused{in.node};
@@ -135,19 +146,21 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
   neighbours_.reachable(in.node, in.level);
   news_.linked(in.node);
   for (Shard* shard : shards_.held()) {
-    shard->replica.link(stores_.replica_of(in.node), true);
+    shard->replica.link(stores_.replica_of(shard->id, in.node), true);
     if (shard->led()) announce(shard->id, in.node);
   }
 }
 
 void Node::Impl::input(Now now, PeerUnreachable& in, Outputs& out) {
+  strangers_.erase(in.node);
+  if (!is_peer(in.node)) return;
   state_transfer_.unreachable(now, in.node, in.is_dead, out);
   leadership_.unreachable(now, in.node);
   neighbours_.unreachable(now, in.node);
   router_.lost(in.node);
   asks_.lost(in.node);
   for (Shard* shard : shards_.held()) {
-    const ReplicaId peer = stores_.replica_of(in.node);
+    const ReplicaId peer = stores_.replica_of(shard->id, in.node);
     shard->replica.link(peer, false);
     if (in.is_dead || CHASQUI_CANARY("cut_taken_for_death")) shard->replica.peer_gone(now, peer);
     if (shard->led()) shard->leading->registry.drop_node(in.node);
@@ -162,7 +175,7 @@ void Node::Impl::beat(Now now, Outputs& out) {
   ++beats_;
   leadership_.judge_disk(now, out);
   leadership_.tell_clock(now);
-  leadership_.knock();
+  leadership_.knock(now);
   news_.seek(now, [this](ShardId shard) { return waits_for(shard); });
   const auto is_linked = [this](NodeId node) { return leadership_.is_reachable(node); };
   if (neighbours_.is_large()) feature_level_.gather(is_linked, out);
@@ -175,7 +188,8 @@ void Node::Impl::beat(Now now, Outputs& out) {
       announce(shard->id);
     }
   }
-  membership_.move(now, out);
+  map_changes_.beat(now, out);
+  move_replicas(now, out);
   leadership_.balance(now, out);
 }
 

@@ -147,7 +147,8 @@ void Proposals::take(Shard& shard, replica::Outputs& outputs, Outputs& out) {
     begin_install_(shard, *outputs.install, out);
   }
   for (peer::RaftMessage& message : outputs.messages) {
-    if (!stores_.stands(ReplicaId(message.to()))) continue;  // another has its number now, and must not be taken for it
+    // Another may have its node now, and must not be taken for it.
+    if (!stores_.stands(shard.id, ReplicaId(message.to()))) continue;
     *peers_.to(node_of(ReplicaId(message.to()))).raft.add_messages() = std::move(message);
   }
   if (!outputs.stopped.ok() && !std::exchange(shard.has_stopped, true)) {

@@ -70,6 +70,7 @@ class Proposals {
 
   [[nodiscard]] std::optional<MonoTime> oldest_append() const;  // that is not synced: when it was handed out
   [[nodiscard]] AppendId last_append() const { return last_append_; }
+  [[nodiscard]] bool is_synced(AppendId id) const { return appends_.empty() || appends_.front().id > id; }
   [[nodiscard]] std::uint64_t bytes_in_flight() const { return bytes_in_flight_; }
   void check_invariants() const;
   void check_invariants(const Shard& shard) const;  // one that is led here

@@ -30,6 +30,8 @@ class Replay {
     if (shard.led() || is_there) replaying_.erase(it);
   }
 
+  void forget(ShardId shard) { replaying_.erase(shard); }
+
   [[nodiscard]] bool is_over() const { return replaying_.empty(); }
   // Apart from shards without a leader, once they have had time to find one: nobody can say what is committed of them,
   // or send what is missing.

@@ -40,6 +40,7 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
     return requests::prove_device(*this, now, shard, asker, *proof, out);
   }
   if (const auto* file = std::get_if<FileAsk>(&what)) return files_.serve(now, shard, asker, *file, out);
+  if (const auto* wish = std::get_if<peer::MapWish>(&what)) return map_changes_.serve(now, shard, asker, *wish, out);
   const auto& command = std::get<log::Command>(what);
   const bool gives_device = command.has_create_account() || command.has_add_device();
   const auto answer = [gives_device](const shard::Reply& reply) -> Outcome {
@@ -100,6 +101,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::Ask& ask, Outputs& out) 
     case peer::Ask::kGates: return served(ask.gates());
     case peer::Ask::kSecretHash: return served(DeviceProof{user, device, ask.secret_hash(), ask.signed_text()});
     case peer::Ask::kFile: return served(FileAsk{user, ask.file()});
+    case peer::Ask::kMapWish: return served(ask.map_wish());
     case peer::Ask::kTyping: return ephemeral_.tell_group_typing(now, *shard, user, ask.typing(), out);
     case peer::Ask::WHAT_NOT_SET: break;
   }

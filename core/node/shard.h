@@ -107,9 +107,15 @@ struct Leading {
   std::map<Gated::Key, Gated> gated;
   std::size_t gated_waiting = 0;  // sends in them
 
-  // Replicas that are to vote, and have all files of the shard (files.h).
-  std::set<NodeId> with_all_files;
-  MonoTime files_asked;  // when one was last asked
+  // Replicas that are to vote, and whether they have all files of the shard (files.h).
+  struct FilesAt {
+    ReplicaId replica;
+    bool are_all = false;
+    MonoTime asked_at;
+    Duration wait{};  // until it is asked again
+  };
+  std::map<NodeId, FilesAt> files_at;
+  MonoTime settle_due;  // then the map may be told (again) that the shard's move is over (membership.h)
 
   // To whom this leadership goes (leadership.h).
   MonoTime transfer_due;  // then, if another should have it
@@ -128,6 +134,8 @@ struct Shard {
   shard::Machine machine;
   std::unique_ptr<Leading> leading;  // nullptr: another node leads it, or nobody
   CheckedShard check;
+  bool is_held = false;                // its replica counts: else it is being erased, or was (holdings.h)
+  bool doubts_next_flush = false;      // which may be of the state that was erased
   bool has_stopped = false;            // its replica, and that was noted
   std::uint64_t appends_synced = 0;    // of its replica's
   MonoTime timer = MonoTime::never();  // as it stands in the node's

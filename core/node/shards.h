@@ -16,15 +16,28 @@ namespace chasqui {
 class Shards {
  public:
   explicit Shards(ShardCount count) : by_id_(count.value) {}
+  // A Shard stays where it is for the life of the node, held or not: what was begun for it may end at any time.
   void add(std::unique_ptr<Shard> shard) {
-    CHASQUI_ASSERT(held_.empty() || held_.back()->id < shard->id, "shards come in the order of their ids");
-    held_.push_back(shard.get());
+    CHASQUI_ASSERT(!was_made(shard->id), "a shard is made once");
     by_id_[shard->id.value()] = std::move(shard);
+  }
+  [[nodiscard]] bool was_made(ShardId id) const { return by_id_[id.value()] != nullptr; }
+  void hold(ShardId id) {
+    CHASQUI_ASSERT(!at(id).is_held, "a node has one replica of a shard");
+    at(id).is_held = true;
+    held_.insert(std::ranges::lower_bound(held_, id, {}, &Shard::id), &at(id));
+  }
+  void let_go(ShardId id) {
+    at(id).is_held = false;
+    std::erase(held_, &at(id));
   }
   [[nodiscard]] std::size_t count() const { return by_id_.size(); }     // of the cluster
   [[nodiscard]] std::span<Shard* const> held() const { return held_; }  // by id
   // nullptr: there is none, or no replica of it here.
-  [[nodiscard]] Shard* find(ShardId id) const { return id.value() < count() ? by_id_[id.value()].get() : nullptr; }
+  [[nodiscard]] Shard* find(ShardId id) const {
+    Shard* shard = id.value() < count() ? by_id_[id.value()].get() : nullptr;
+    return shard != nullptr && shard->is_held ? shard : nullptr;
+  }
   [[nodiscard]] Shard* led(ShardId id) const {
     Shard* shard = find(id);
     return shard != nullptr && shard->led() ? shard : nullptr;
@@ -33,7 +46,7 @@ class Shards {
     return static_cast<std::size_t>(std::ranges::count_if(held_, [](const Shard* shard) { return shard->led(); }));
   }
   [[nodiscard]] Shard& at(ShardId id) const {
-    CHASQUI_ASSERT(id.value() < count() && by_id_[id.value()] != nullptr, "a replica of it is here");
+    CHASQUI_ASSERT(id.value() < count() && by_id_[id.value()] != nullptr, "a replica of it is here, or was");
     return *by_id_[id.value()];
   }
 

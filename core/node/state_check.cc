@@ -61,6 +61,11 @@ void StateCheck::propose(Now now) {
   }
 }
 
+void StateCheck::forget(Shard& shard) {
+  due_.erase({shard.check.due, shard.id});
+  shard.check = {};
+}
+
 void StateCheck::tell(Shard& shard, RaftIndex index, std::uint64_t hash, Outputs& out) {
   if (shard.check.disputed >= index && shard.check.hashes.contains(config_.node)) return;  // said already
   if (shard.check.disputed < index) {

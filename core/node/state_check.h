@@ -39,6 +39,7 @@ class StateCheck {
 
   void applied(Shard& shard, const shard::Applied& applied, Now now, Outputs& out);
   void propose(Now now);  // what is due, in each step
+  void forget(Shard& shard);
   void told(NodeId from, const peer::ShardHash& told, Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const { return due_.empty() ? MonoTime::never() : due_.begin()->first; }
   void check_invariants() const;

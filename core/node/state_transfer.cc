@@ -102,7 +102,7 @@ void StateTransfer::flushed(Now now, const StoreFlushed& in, Outputs& out) {
   bound_tails(now, tails, out);
   for (const StoreFlushed::Shard& flushed : in.shards) {
     Shard* found = shards_.find(flushed.shard);
-    if (found == nullptr) continue;
+    if (found == nullptr || std::exchange(found->doubts_next_flush, false)) continue;
     Shard& shard = *found;
     replica::Outputs outputs;
     const RaftIndex applied = shard.machine.applied_index();

@@ -40,6 +40,8 @@ class StateTransfer {
   [[nodiscard]] bool may_begin(const Shard& shard) const;
   void begin(Now now, Shard& shard, const replica::Install& install, Outputs& out);
   void vote_wanted(Now now, ShardId shard, NodeId by, Outputs& out) { sink_.vote_wanted(now, shard, by, out); }
+  void forget(ShardId shard, Outputs& out) { source_.lose(shard, out); }  // its replica here is to be erased
+  [[nodiscard]] StreamId next_stream() { return last_stream_ = last_stream_.next(); }
   // Where the state that the store holds came from, if from another node.
   [[nodiscard]] std::optional<Ingested> origin_of(ShardId shard) const;
 

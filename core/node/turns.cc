@@ -76,6 +76,7 @@ void Node::Impl::pump(Shard& shard, Now now, Outputs& out) {
   proposals_.tell_late(shard, now, out);
   fresh_reads_.serve(now, shard, out);
   gather(shard, now);
+  map_changes_.propose(now, shard, out);
   leadership_.hand_over(now, shard, out);
   if (leadership_.may_propose(shard)) proposals_.propose(shard, now, out);
   feed_.read_due(shard, now, out);
@@ -131,6 +132,7 @@ void Node::Impl::follows(Shard& shard, Now now, Outputs& out) {
   if (router_.of(shard.id).here) router_.leads(shard.id, NodeId(), router_.term(shard.id));
   // Whoever waits is sent elsewhere.
   files_.follows(now, shard.id, out);
+  if (shard.id == ShardId(0)) map_changes_.follows(now, out);
   sends_.follows(shard.id, *former, now, out);
   for (const Unfresh& read : former->unfresh) respond(now, read.asker, moved_from(router_, shard.id), out);
   proposals_.follows(shard.id, *former, now, out);

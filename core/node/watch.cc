@@ -36,9 +36,11 @@ ShardStanding Node::Impl::standing(ShardId id) const {
   const Shard* shard = shards_.find(id);
   if (shard == nullptr) return standing;
   for (const ReplicaId replica : shard->replica.voters()) {
-    if (!stores_.stands(replica)) continue;  // lost with its store
+    if (!stores_.stands(id, replica)) continue;  // lost with its store
     const NodeId node = node_of(replica);
-    standing.replicas.push_back({node, node == config_.node || shard->replica.can_transfer(replica)});
+    const bool is_here = node == config_.node;
+    standing.replicas.push_back(
+        {node, is_here || shard->replica.can_transfer(replica), is_here || shard->replica.keeps_up(replica)});
   }
   return standing;
 }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/points.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "google/protobuf/io/zero_copy_stream_impl_lite.h"
 
@@ -162,23 +163,29 @@ std::optional<peer::Configuration> next_configuration(const peer::Configuration&
     servers.erase(replaced);
     return next;
   }
-  bool are_all_voters = true;
-  for (const ReplicaId replica : wanted) {
-    const auto server = std::ranges::find(servers, replica.value(), &peer::Server::replica);
-    if (server == servers.end()) {
-      next.add_servers()->set_replica(replica.value());
-      servers.rbegin()->set_role(peer::Server::STANDBY);
-      return next;
+  const auto missing = std::ranges::find_if(wanted, [&](ReplicaId one) { return find(now, one.value()) == nullptr; });
+  if (missing != wanted.end()) {
+    next.add_servers()->set_replica(missing->value());
+    servers.rbegin()->set_role(peer::Server::STANDBY);
+    return next;
+  }
+  peer::Server* ready = nullptr;
+  bool does_any_lag = false;
+  for (peer::Server& server : servers) {
+    if (server.role() == peer::Server::VOTER || !is_wanted(server)) continue;
+    if (!keeps_up(ReplicaId(server.replica()))) {
+      does_any_lag = true;
+    } else if (ready == nullptr) {
+      ready = &server;
     }
-    if (server->role() == peer::Server::VOTER) continue;
-    if (keeps_up(replica)) {
-      server->set_role(peer::Server::VOTER);
-      return next;
-    }
-    are_all_voters = false;
+  }
+  // Of two voters each is needed: that lasts only until the third votes too.
+  if (ready != nullptr && !(does_any_lag && voters(now) == 1)) {
+    ready->set_role(peer::Server::VOTER);
+    return next;
   }
   const auto surplus = std::ranges::find_if_not(servers, is_wanted);
-  if (!are_all_voters || surplus == servers.end()) return std::nullopt;
+  if ((does_any_lag && !CHASQUI_CANARY("shrink_first")) || surplus == servers.end()) return std::nullopt;
   if (surplus->role() == peer::Server::VOTER) {
     surplus->set_role(peer::Server::STANDBY);
   } else {

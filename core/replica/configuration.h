@@ -58,6 +58,7 @@ class EncodedConfiguration {
 // The next step from `now` to a Raft group with just these voters. nullopt: it is there, or must wait until a new one
 // keeps up. Who stands at the same node as one that is wanted was replaced by it, since the node's store was lost: it
 // answers nobody any more, and goes first, so that a majority is counted among those who can. All others go last.
+// An only voter gets no second one before all that are wanted keep up.
 [[nodiscard]] std::optional<peer::Configuration> next_configuration(const peer::Configuration& now,
                                                                     const std::vector<ReplicaId>& voters,
                                                                     const std::function<bool(ReplicaId)>& keeps_up);

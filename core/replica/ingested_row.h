@@ -20,6 +20,15 @@ namespace chasqui::replica {
   return row.SerializeAsString();
 }
 
+// In the place of the state of a replica that is being erased. As of an install that never ends: whatever its log still
+// holds is no contradiction.
+inline constexpr RaftIndex erasing_index{std::uint64_t{1} << 63};
+[[nodiscard]] inline std::string erasing_row() {
+  Ingested never;
+  never.descriptor.index = erasing_index;
+  return ingested_row(never);
+}
+
 // nullopt: it does not decode.
 [[nodiscard]] inline std::optional<Ingested> parse_ingested(std::string_view bytes) {
   state::Ingested row;

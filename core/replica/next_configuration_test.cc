@@ -46,6 +46,15 @@ TEST(NextConfiguration, one_that_moves_votes_until_the_next_does) {
   EXPECT_EQ(serialize(*next), serialize(servers({1, 2, 4})));
 }
 
+TEST(NextConfiguration, an_only_voter_gets_no_second_before_the_third_keeps_up) {
+  const auto wanted = ids({1, 2, 3});
+  auto next = next_configuration(servers({1}), wanted, always);
+  next = next_configuration(*next, wanted, always);
+  EXPECT_EQ(serialize(*next), serialize(servers({1}, {2, 3})));
+  EXPECT_EQ(next_configuration(*next, wanted, [](ReplicaId one) { return one == ReplicaId(2); }), std::nullopt);
+  EXPECT_EQ(serialize(*next_configuration(*next, wanted, always)), serialize(servers({1, 2}, {3})));
+}
+
 // From any three to any three, each node with a store of any age.
 TEST(NextConfiguration, each_step_may_be_taken_by_a_leader_that_stays_and_a_few_lead_there) {
   std::vector<std::vector<std::uint64_t>> groups;

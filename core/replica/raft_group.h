@@ -117,6 +117,11 @@ class RaftGroup {
   // Replicas that may speak though they are in no configuration this one has received (the cluster map knows them).
   void know(ReplicaId replica) { known_.insert(replica); }
 
+  // An only server lets go of the payloads that it has handed out, unless others may come to want them.
+  void expect_others() { expects_others_ = true; }
+  // It has let go of some: nobody can be added until the log is compacted past them.
+  [[nodiscard]] bool lacks_payloads() const { return expects_others_ && tail_.released() > tail_.base(); }
+
   [[nodiscard]] MonoTime deadline() const;
   [[nodiscard]] bool running() const { return phase_ == Phase::Running; }
   [[nodiscard]] const absl::Status& stopped() const { return stopped_; }  // OK: it is not
@@ -125,11 +130,13 @@ class RaftGroup {
   [[nodiscard]] bool leads() const { return is_leader() && term_begin_ && delivered_ >= term_begin_; }
   [[nodiscard]] bool reads_fresh(Now now) const;
   [[nodiscard]] bool has_everything(ReplicaId peer) const;  // we lead, and it has stored our whole log
-  // We lead, and it lacks no more than one message brings: as a voter it would hold up nobody.
+  // We lead, and it has the last configuration and lacks no more than one message brings: as a voter it would hold up
+  // nobody.
   [[nodiscard]] bool keeps_up(ReplicaId peer) const;
   [[nodiscard]] bool has_answered_lately(ReplicaId peer) const;  // to what we said as the leader
   [[nodiscard]] bool is_voter(ReplicaId replica) const;
   [[nodiscard]] bool is_only_server() const;
+  [[nodiscard]] bool is_changing() const { return raft_.configuration_uncommitted_index != 0; }
   // The leadership is being given away: nothing can be proposed.
   [[nodiscard]] bool is_transferring() const { return raft_transferee(&raft_) != 0; }
   [[nodiscard]] RaftTerm term() const { return RaftTerm(raft_.current_term); }
@@ -209,9 +216,10 @@ class RaftGroup {
   std::unique_ptr<ReplicaImage> starting_;  // while the new term of rule 13 is not synced
   std::uint64_t start_write_ = 0;           // the write that must be synced before the library starts
   RaftIndex applied_;                       // at start, or by the snapshot that was installed
-  RaftIndex delivered_;           // all up to here is committed, stored and was handed out (or was applied at start)
-  RaftIndex term_begin_;          // of a leader: its first entry; 0: none yet
-  bool barrier_due_ = false;      // a new leader must still add its first entry; false between steps
+  RaftIndex delivered_;       // all up to here is committed, stored and was handed out (or was applied at start)
+  RaftIndex term_begin_;      // of a leader: its first entry; 0: none yet
+  bool barrier_due_ = false;  // a new leader must still add its first entry; false between steps
+  bool expects_others_ = false;
   RaftTerm own_term_;             // a term that this sole voter gave itself (rule 13)
   MonoTime started_;              // no vote is given for one election timeout from here (R5)
   raft_time submitted_ = 0;       // last SUBMIT

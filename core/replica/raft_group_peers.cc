@@ -28,7 +28,8 @@ bool RaftGroup::is_voter(ReplicaId replica) const {
 bool RaftGroup::keeps_up(ReplicaId peer) const {
   raft_index match = 0;
   return is_leader() && raft_match_index(&raft_, peer.value(), &match) == 0 &&
-         match + settings_.window_entries >= tail_.last().value() && match > 0 && has_answered_lately(peer);
+         match + settings_.window_entries >= tail_.last().value() && match >= raft_.configuration_committed_index &&
+         match > 0 && has_answered_lately(peer);
 }
 
 bool RaftGroup::has_answered_lately(ReplicaId peer) const {

@@ -144,7 +144,8 @@ void RaftGroup::receive_append(const peer::RaftMessage& message, Outputs& out) {
   std::span<LogEntry> left(incoming.entries);
   do {
     std::size_t size = std::min<std::size_t>(left.size(), 1);
-    while (size < left.size() && !(rules_->split_at_changes && left[size].type == EntryType::Change)) ++size;
+    const bool splits = rules_->split_at_changes && !CHASQUI_CANARY("change_not_split");
+    while (size < left.size() && !(splits && left[size].type == EntryType::Change)) ++size;
     const std::span<LogEntry> part = left.first(size);
     left = left.subspan(size);
     const RaftTerm part_term = part.empty() ? RaftTerm() : part.back().term;

@@ -149,7 +149,7 @@ void RaftGroup::settle(Outputs& out) {
     term_begin_ = index;
   }
   // Nobody is there to be sent what was handed out: only what may still be needed stays in memory.
-  if (is_only_server()) tail_.release_to(std::max(delivered_, tail_.released()));
+  if (is_only_server() && !expects_others_) tail_.release_to(std::max(delivered_, tail_.released()));
 }
 
 // Rule 4: for every committed CHANGE of this incarnation, also when the state is ahead of it. Without it no further

@@ -70,11 +70,7 @@ class Replica::Impl {
 
   std::vector<ReplicaId> voters() const {
     if (config_.voters.empty()) return {config_.self};
-    // Named for a store that came later, it begins with entry 1 as if it had been sent that.
-    CHASQUI_ASSERT(std::any_of(config_.voters.begin(), config_.voters.end(),
-                               [&](ReplicaId voter) { return node_of(voter) == node_of(config_.self); }),
-                   "who bootstraps a group is at one of its first nodes");
-    return config_.voters;
+    return config_.voters;  // who comes later begins with entry 1 as if it had been sent that
   }
 
   absl::Status may_propose() const {
@@ -112,6 +108,7 @@ class Replica::Impl {
       writes_before_ += writes;
       for (const ReplicaId peer : links_down_) group_->link(peer, false);
       for (const ReplicaId peer : known_) group_->know(peer);
+      if (expects_others_) group_->expect_others();
       (void)group_->start(now, {std::move(image), applied, std::move(ingested), RaftGroup::OnDisk::All}, out);
     });
   }
@@ -123,10 +120,10 @@ class Replica::Impl {
     begin_anew(now, applied, std::move(ingested), out);
   }
 
-  bool become(Now now, ReplicaId self, RaftIndex applied, Outputs& out) {
+  bool become(Now now, ReplicaId self, RaftIndex applied, std::optional<Ingested> ingested, Outputs& out) {
     if (!group_->running() || group_->installing() || !group_->all_synced()) return false;
     config_.self = self;
-    begin_anew(now, applied, std::nullopt, out);
+    begin_anew(now, applied, std::move(ingested), out);
     return true;
   }
 
@@ -151,7 +148,7 @@ class Replica::Impl {
     // A descriptor is worth its write when so much of log lies above the last one.
     const bool pays = index.value() - from.value() > 2 * limits_.log_trailing_entries ||
                       tail.bytes_between(from, index) > keep.bytes_max;
-    if (!pays && !CHASQUI_MAYBE("compact_early")) return;
+    if (!pays && !group_->lacks_payloads() && !CHASQUI_MAYBE("compact_early")) return;
     // With a newer descriptor the library would offer that one to who has just taken the last, and so on for ever.
     if (keep.above && keep.above < index) {
       CHASQUI_MARK("log_kept_for_stream");
@@ -188,6 +185,7 @@ class Replica::Impl {
   std::uint64_t writes_before_ = 0;  // of Raft groups given up
   std::set<ReplicaId> links_down_;
   std::set<ReplicaId> known_;
+  bool expects_others_ = false;
 };
 
 Replica::Replica(const Config& config, ReplicaImage image, RaftIndex applied, std::optional<Ingested> ingested)
@@ -222,6 +220,10 @@ absl::Status Replica::transfer(Now now, ReplicaId to, Outputs& out) {
   return status;
 }
 
+bool Replica::keeps_up(ReplicaId peer) const {
+  return impl_->group_->keeps_up(peer);
+}
+
 bool Replica::can_transfer(ReplicaId to) const {
   return is_voter(to) && answers(to) && impl_->group_->has_everything(to);
 }
@@ -231,8 +233,29 @@ bool Replica::approach(Now now, const std::vector<ReplicaId>& voters, const std:
   return impl_->approach(now, voters, may_vote, out);
 }
 
-bool Replica::become(Now now, ReplicaId self, RaftIndex applied, Outputs& out) {
-  return impl_->become(now, self, applied, out);
+bool Replica::is_at(const std::vector<ReplicaId>& wanted) const {
+  return leads() && !impl_->group_->is_changing() && std::ranges::is_permutation(voters(), wanted) &&
+         servers().size() == wanted.size();
+}
+
+std::vector<ReplicaId> Replica::servers() const {
+  std::vector<ReplicaId> servers;
+  const peer::Configuration configuration = impl_->group_->configuration();
+  for (const auto& server : configuration.servers()) servers.emplace_back(server.replica());
+  return servers;
+}
+
+void Replica::expect_others() {
+  impl_->expects_others_ = true;
+  impl_->group_->expect_others();
+}
+
+bool Replica::lacks_payloads() const {
+  return impl_->group_->lacks_payloads();
+}
+
+bool Replica::become(Now now, ReplicaId self, RaftIndex applied, std::optional<Ingested> ingested, Outputs& out) {
+  return impl_->become(now, self, applied, std::move(ingested), out);
 }
 
 bool Replica::is_voter(ReplicaId replica) const {

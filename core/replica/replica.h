@@ -26,7 +26,7 @@ namespace chasqui::replica {
 struct Config {
   ShardId shard;
   ReplicaId self;
-  std::vector<ReplicaId> voters;   // of a new Raft group, `self` among them; the same everywhere. Empty: self alone
+  std::vector<ReplicaId> voters;   // with which the Raft group began; the same everywhere. Empty: self alone
   const Limits* limits = nullptr;  // outlives the replica
   Seed seed{};                     // for election timers
 };
@@ -81,15 +81,23 @@ class Replica {
   absl::Status transfer(Now now, ReplicaId to, Outputs& out);
   // We lead, and that one has answered within an election timeout: no link notices a cut as soon.
   [[nodiscard]] bool answers(ReplicaId peer) const;
+  [[nodiscard]] bool keeps_up(ReplicaId peer) const;    // and it lacks little of the log
   [[nodiscard]] bool can_transfer(ReplicaId to) const;  // a voter
 
   // Brings the Raft group a step nearer to these voters, if this one leads and a step can be taken now: each is
   // committed before the next. Who is new votes once it has the log, and `may_vote` says so. True: one was proposed.
   bool approach(Now now, const std::vector<ReplicaId>& voters, const std::function<bool(ReplicaId)>& may_vote,
                 Outputs& out);
+  // We lead, and just these are its servers, all voters, for good.
+  [[nodiscard]] bool is_at(const std::vector<ReplicaId>& voters) const;
+  [[nodiscard]] std::vector<ReplicaId> servers() const;  // voters or not, as far as it knows
+  // Others may be added to it: from now on an only server keeps what they would be sent. While it lacks some of that,
+  // none is: until flushed() has come for all that it had handed out.
+  void expect_others();
+  [[nodiscard]] bool lacks_payloads() const;
   // Its node has another store than this replica is named for: it goes on with the same log, as another replica. False:
   // not now, try again. What is committed and not applied is handed out again.
-  bool become(Now now, ReplicaId self, RaftIndex applied, Outputs& out);
+  bool become(Now now, ReplicaId self, RaftIndex applied, std::optional<Ingested> ingested, Outputs& out);
   [[nodiscard]] ReplicaId self() const;
   [[nodiscard]] bool is_voter(ReplicaId replica) const;  // as far as it knows
   // It may speak to this one, though no configuration here names it yet.

@@ -109,7 +109,7 @@ TEST_F(ThreeVoters, bootstrap_one_group_and_elect) {
 
 // A state that came as a stream may be ahead of the log. A replica that gives up the next install must not take that
 // for a lost log.
-TEST(Replica, gives_up_an_install_while_its_log_is_behind_the_state_that_came_with_the_last) {
+TEST(Replica, gives_up_an_install_and_becomes_another_while_its_log_is_behind_the_state_that_came_with_the_last) {
   peer::Configuration three;
   for (const std::uint64_t id : {1U, 2U, 3U}) {
     peer::Server& server = *three.add_servers();
@@ -154,6 +154,9 @@ TEST(Replica, gives_up_an_install_while_its_log_is_behind_the_state_that_came_wi
   out = Outputs();
   replica.receive(now, offer, out);
   EXPECT_TRUE(replica.installing()) << "it lives, and may be offered it again";
+  replica.give_up_install(now, RaftIndex(38), ingested, out);
+  EXPECT_TRUE(replica.become(now, replica_at(NodeId(2), 5), RaftIndex(38), ingested, out));
+  EXPECT_TRUE(out.stopped.ok()) << out.stopped;
 }
 
 TEST_F(ThreeVoters, a_barrier_is_handed_out_once_a_majority_has_it) {

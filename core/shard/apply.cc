@@ -59,6 +59,7 @@ Effects run(const ShardView& view, const log::Command& command) {
     case log::Command::kForgetBlobs: return forget_blobs(view, command.forget_blobs());
     case log::Command::kRaiseLevel: return raise_level(view, command.raise_level());
     case log::Command::kReplaceStores: return replace_stores(view, command.replace_stores());
+    case log::Command::kChangeMap: return change_map(view, command.change_map());
     case log::Command::BODY_NOT_SET: break;
   }
   return unknown_command();
@@ -140,6 +141,7 @@ void Machine::reload() {
     hashes_.push_back(numbers_.rolling_hash());
     return;
   }
+  numbers_.Clear();
   numbers_.set_history_epoch(1);
   numbers_.set_feature_level(levels::first);
 }

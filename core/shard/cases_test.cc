@@ -542,6 +542,15 @@ class World {
         one.set_node(node);
         one.set_store(parts[1].size() == 1 ? std::string(16, parts[1][0]) : parts[1]);
       }
+    } else if (what == "map") {  // map VERSION NODE ...: shard 0 shall lie at these
+      state::ClusterMap delta;
+      state::ShardPlace& place = *delta.add_places();
+      for (std::size_t i = 1; i < line.words.size(); ++i) {
+        std::uint64_t number = 0;
+        EXPECT_TRUE(absl::SimpleAtoi(line.word(i), &number)) << line.word(i);
+        i == 1 ? delta.set_version(number) : place.add_replicas()->set_node(number);
+      }
+      command.mutable_change_map()->set_delta(delta.SerializeAsString());
     } else if (what == "store") {
       auto& body = *command.mutable_store_blob();
       body.set_conversation(conversation_bytes(line.word(1)));
@@ -874,6 +883,10 @@ class World {
         std::string line = absl::StrCat("map ", map.version(), ":");
         for (const state::ReplacedStore& store : map.stores()) {
           absl::StrAppend(&line, " node ", store.node(), " has ", store.store().substr(0, 1), " since ", store.since());
+        }
+        for (const state::ShardPlace& place : map.places()) {
+          absl::StrAppend(&line, " shard ", place.shard(), " at");
+          for (const state::PlacedReplica& replica : place.replicas()) absl::StrAppend(&line, " ", replica.node());
         }
         return line;
       }

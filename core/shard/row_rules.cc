@@ -207,7 +207,7 @@ void check(const state::Blob& blob) {
 }
 
 void check(const state::ClusterMap& map) {
-  CHASQUI_ASSERT(map.version() > 0 && !map.stores().empty(), "a cluster that has not changed has no map");
+  CHASQUI_ASSERT(map.version() > 0, "a cluster that has not changed has no map");
   std::uint64_t node = 0;
   for (const state::ReplacedStore& store : map.stores()) {
     CHASQUI_ASSERT(store.node() > std::exchange(node, store.node()), "nodes stand in their order");

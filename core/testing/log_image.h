@@ -7,6 +7,7 @@
 namespace chasqui::testing {
 
 inline void apply_append(const LogAppend& append, ReplicaImage& image) {
+  CHASQUI_ASSERT(!append.erase, "a log that is erased has no image");
   image.shard = append.shard;
   if (append.reset) {
     image.entries.clear();

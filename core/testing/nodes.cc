@@ -161,8 +161,10 @@ void Nodes::carry_out(std::size_t node, Outputs& outputs) {
       compare_blobs(node, *compare);
     } else if (const auto* keep = std::get_if<KeepClusterMap>(&output)) {
       keep_map(node, *keep);
-    } else if (auto* replaced = std::get_if<ReplaceStoresAnswer>(&output)) {
+    } else if (auto* replaced = std::get_if<MapAnswer>(&output)) {
       replaced_[replaced->call] = std::move(*replaced);
+    } else if (std::holds_alternative<FlushStore>(output)) {
+      flush(node);
     } else if (const auto* refuse = std::get_if<RefuseOlder>(&output)) {
       if (refuse->at != RefuseOlder::At::Store) continue;
       machine.store_level = std::max(machine.store_level, refuse->level);

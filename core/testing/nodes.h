@@ -19,10 +19,12 @@
 #include <string>
 #include <vector>
 
+#include "core/meta/placement.h"
 #include "core/node.h"
 #include "core/testing/login.h"
 #include "core/testing/mem_store.h"
 #include "proto/client.pb.h"
+#include "proto/peer.pb.h"
 
 namespace chasqui::testing {
 
@@ -60,10 +62,14 @@ class Nodes {
   [[nodiscard]] bool restart_as(std::size_t node, std::uint32_t level);
   // Its process dies, and its disk with it. restart() gives it an empty one, with which the others know it only once an
   // operator has said so.
-  void lose_store(std::size_t node);
+  void lose_store(std::size_t node, bool keeps_map = false);
   [[nodiscard]] std::string store_id(std::size_t node) const;
   // An operator, at the node `at`: `node` has lost its store for good, and has the one that it has now.
-  ReplaceStoresAnswer say_replaced(std::size_t at, std::size_t node);
+  MapAnswer say_replaced(std::size_t at, std::size_t node);
+  MapAnswer wish(std::size_t at, const peer::MapWish& wish);
+  std::size_t join(std::size_t at = 1);  // one more node is invited there, admitted and started: its number
+  [[nodiscard]] meta::Placement placement(std::size_t node) const;  // by the map that it has kept
+  [[nodiscard]] bool has_log(std::size_t node, ShardId shard) const { return machines_[node - 1].log.contains(shard); }
   void flush(std::size_t node);            // its state survives a crash from now on
   void cut(std::size_t a, std::size_t b);  // both ways; both are told
   void mend(std::size_t a, std::size_t b);
@@ -136,6 +142,7 @@ class Nodes {
   [[nodiscard]] bool linked(std::size_t a, std::size_t b) const;
   [[nodiscard]] bool knows_store(std::size_t node, std::size_t other) const;
   void keep_map(std::size_t node, const KeepClusterMap& keep);
+  MapAnswer answer_to(CallId call);
   [[nodiscard]] MonoTime next() const;
   [[nodiscard]] std::uint64_t incarnations(std::size_t a, std::size_t b) const;
 
@@ -152,7 +159,7 @@ class Nodes {
   std::set<Client> closed_;
   std::map<CallId, HttpAnswer> answers_;
   std::map<CallId, FileAnswer> file_answers_;
-  std::map<CallId, ReplaceStoresAnswer> replaced_;
+  std::map<CallId, MapAnswer> replaced_;
   std::map<std::pair<std::size_t, NoteKind>, std::size_t> notes_;
 };
 

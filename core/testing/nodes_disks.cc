@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/testing/log_image.h"
 #include "core/testing/nodes.h"
@@ -48,14 +49,14 @@ void Nodes::keep_map(std::size_t node, const KeepClusterMap& keep) {
   }
 }
 
-void Nodes::lose_store(std::size_t node) {
+void Nodes::lose_store(std::size_t node, bool keeps_map) {
   kill(node);
   Machine& machine = at(node);
   ++machine.stores_lost;
   machine.store.set_rows({});
   machine.flushed.clear();
   machine.log.clear();
-  machine.map.clear();
+  if (!keeps_map) machine.map.clear();
   machine.blobs.clear();
   machine.store_level = levels::first;
 }
@@ -87,7 +88,11 @@ void Nodes::compare_blobs(std::size_t node, const CompareBlobs& compare) {
 
 void Nodes::sync(Machine& machine) {
   for (LogAppend& append : machine.unsynced) {
-    apply_append(append, machine.log[append.shard]);
+    if (append.erase) {
+      machine.log.erase(append.shard);
+    } else {
+      apply_append(append, machine.log[append.shard]);
+    }
     machine.inputs.push_back(LogAppended{append.id});
   }
   machine.unsynced.clear();
@@ -133,9 +138,47 @@ void Nodes::flush(std::size_t node) {
   machine.inputs.push_back(std::move(flushed));
 }
 
-ReplaceStoresAnswer Nodes::say_replaced(std::size_t at, std::size_t node) {
+MapAnswer Nodes::say_replaced(std::size_t at, std::size_t node) {
   const CallId call(++last_call_);
   input(at, ReplaceStoresCall{call, {{NodeId(node), store_id(node)}}});
+  return answer_to(call);
+}
+
+MapAnswer Nodes::wish(std::size_t at, const peer::MapWish& wish) {
+  const CallId call(++last_call_);
+  input(at, ChangeMapCall{call, wish.SerializeAsString()});
+  return answer_to(call);
+}
+
+std::size_t Nodes::join(std::size_t inviter) {
+  const std::size_t node = machines_.size() + 1;
+  const std::string secret(view(blake2b_256(absl::StrCat(node))));
+  peer::MapWish invite;
+  invite.mutable_invite()->set_word_hash(secret);
+  peer::MapWish admit;
+  admit.mutable_admit()->set_word_hash(secret);
+  peer::MapWish::Process& process = *admit.mutable_admit()->mutable_process();
+  process.set_number(node);
+  process.add_nodes(node);
+  process.set_address(absl::StrCat("node-", node));
+  process.set_key(secret);
+  machines_.emplace_back();
+  const bool is_in = wish(inviter, invite).code == 0 && wish(inviter, admit).code == 0;
+  CHASQUI_ASSERT(is_in, "a cluster at this level takes one more in");
+  run_for(milliseconds(20));
+  at(node).map = at(inviter).map;
+  restart(node);
+  return node;
+}
+
+meta::Placement Nodes::placement(std::size_t node) const {
+  state::ClusterMap map;
+  const bool is_map = map.ParseFromString(machines_[node - 1].map);
+  CHASQUI_ASSERT(is_map, "a node's own");
+  return {map, config_.members, config_.shards};
+}
+
+MapAnswer Nodes::answer_to(CallId call) {
   for (int i = 0; i < 500 && !replaced_.contains(call); ++i) run_for(milliseconds(10));
   CHASQUI_ASSERT(replaced_.contains(call), "an operator is answered");
   return replaced_[call];

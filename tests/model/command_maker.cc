@@ -365,6 +365,12 @@ std::vector<log::Command> CommandMaker::make(const Draw& drawn) {
   } else if (what < 252) {
     const std::uint64_t index = shard_.index().value();
     command.mutable_move_cursor()->set_index(draw[1] % 4 == 3 ? index + draw[2] % 4 : index - index * draw[2] / 512);
+  } else if (what < 253 && draw[5] % 2 == 0) {
+    state::ClusterMap delta;
+    delta.set_version(shard_.stores().version + (draw[1] % 4 == 0 ? 0 : 1));
+    state::ShardPlace& place = *delta.add_places();
+    for (std::uint32_t node = 1; node <= draw[2] % 4; ++node) place.add_replicas()->set_node(node);
+    command.mutable_change_map()->set_delta(delta.SerializeAsString());
   } else if (what < 253) {
     for (std::uint32_t i = 0; i < draw[1] % 4; ++i) {
       log::NodeStore& one = *command.mutable_replace_stores()->add_stores();

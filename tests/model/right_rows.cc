@@ -185,7 +185,7 @@ class Writer {
   }
 
   void write_stores() {
-    if (shard_.stores().by_node.empty()) return;
+    if (shard_.stores().version == 0) return;
     state::ClusterMap row;
     row.set_version(shard_.stores().version);
     for (const auto& [node, store] : shard_.stores().by_node) {
@@ -194,6 +194,7 @@ class Writer {
       one.set_store(store.first);
       one.set_since(store.second);
     }
+    for (const auto& [number, place] : shard_.stores().places) *row.add_places() = place;
     put(keys::cluster_map(here), row);
   }
 

@@ -114,6 +114,7 @@ shard::Reply RightShard::answer(const log::Command& command) {
       if (!has_account(command.delete_account().user())) return refused(client::NOT_FOUND);
       break;
     case log::Command::kReplaceStores: return replace_stores(command.replace_stores());
+    case log::Command::kChangeMap: return change_map(command.change_map());
     case log::Command::kTouchDevice:
     case log::Command::kCheckHash:
     case log::Command::kUnpark:
@@ -139,6 +140,20 @@ shard::Reply RightShard::replace_stores(const log::ReplaceStores& replaced) {
     store = one.store();
     since = stores_.version = next;
   }
+  return shard::Done{};
+}
+
+// Only the next version is taken, and what it does not name stays.
+shard::Reply RightShard::change_map(const log::ChangeMap& change) {
+  if (level() < levels::moves) return refused(client::FAILED_PRECONDITION);
+  state::ClusterMap delta;
+  const auto lies_nowhere = [](const state::ShardPlace& one) { return one.replicas().empty(); };
+  if (!delta.ParseFromString(change.delta()) || std::ranges::any_of(delta.places(), lies_nowhere)) {
+    return refused(client::INVALID_ARGUMENT);
+  }
+  if (delta.version() != stores_.version + 1) return refused(client::ABORTED);
+  ++stores_.version;
+  for (const state::ShardPlace& one : delta.places()) stores_.places[one.shard()] = one;
   return shard::Done{};
 }
 

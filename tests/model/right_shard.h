@@ -45,6 +45,7 @@ class RightShard {
   struct Stores {
     std::uint64_t version = 0;
     std::map<std::uint64_t, std::pair<std::string, std::uint64_t>> by_node;
+    std::map<std::uint32_t, state::ShardPlace> places;  // by shard; nothing else of a change is modelled
   };
   [[nodiscard]] const Stores& stores() const { return stores_; }
   // What somebody was told of marks may have been forgotten: at level 1 that was so when an acceptance was taken back.
@@ -63,6 +64,7 @@ class RightShard {
   shard::Reply add_device(const log::Command& command);
   shard::Reply renew_device(const log::Command& command);
   shard::Reply replace_stores(const log::ReplaceStores& replaced);
+  shard::Reply change_map(const log::ChangeMap& change);
   shard::Reply send(const log::Command& command);
   [[nodiscard]] std::optional<shard::Refused> turned_away(const sim::LoggedSend& send) const;
   void owe_event(const ConversationId& conversation, Seq seq);

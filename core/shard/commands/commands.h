@@ -33,6 +33,7 @@ inline constexpr int marks_max = 1'024;  // in one command, so that an entry of 
 [[nodiscard]] Effects set_gate(const ShardView& view, const log::SetGate& command);
 [[nodiscard]] Effects store_blob(const ShardView& view, const log::StoreBlob& command);
 [[nodiscard]] Effects forget_blobs(const ShardView& view, const log::ForgetBlobs& command);
+[[nodiscard]] Effects change_map(const ShardView& view, const log::ChangeMap& command);
 [[nodiscard]] Effects replace_stores(const ShardView& view, const log::ReplaceStores& command);
 [[nodiscard]] Effects raise_level(const ShardView& view, const log::RaiseLevel& command);
 

@@ -1,0 +1,325 @@
+#include "core/meta/moves.h"
+
+#include <algorithm>
+#include <map>
+#include <queue>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/points.h"
+#include "core/wire/map_delta.h"
+
+namespace chasqui::meta {
+namespace {
+
+constexpr std::size_t homes_at_once = 64;  // each pauses its shard for a round trip
+
+class Planner {
+ public:
+  Planner(const Placement& placement, ShardCount shards, const std::function<Life(NodeId)>& life_of, std::size_t most);
+  Moves plan();
+
+ private:
+  struct Load {
+    Member member;
+    Life life = Life::Fit;
+    bool drains = false;
+    std::vector<ShardId> shards;  // that it was to hold before these moves, and is not pinned to
+    std::size_t held = 0;         // all that it is to hold
+    std::size_t homes = 0;
+    std::size_t coming = 0;
+    std::size_t going = 0;
+    [[nodiscard]] bool is_up() const { return life == Life::Fit || life == Life::Unfit; }
+    [[nodiscard]] bool takes() const { return life == Life::Fit && !drains; }
+  };
+  struct Lying {
+    std::vector<Holder> holders;
+    std::vector<NodeId> replicas;
+    bool moves = false;
+    bool is_planned = false;
+  };
+  using Rank = std::tuple<std::size_t, std::size_t, NodeId>;  // held, coming: the least takes the next replica
+
+  void survey();
+  void grow(ShardId shard);
+  void repair(ShardId shard);
+  [[nodiscard]] std::pair<ShardId, NodeId> best_to_give(const Load& giver) const;
+  void even_out_replicas();
+  void even_out_homes();
+  [[nodiscard]] bool must_leave(NodeId node) const;
+  [[nodiscard]] NodeId misplaced(const Lying& lying) const;
+  [[nodiscard]] bool is_majority_up(const Lying& lying) const;
+  [[nodiscard]] bool is_at_rest(const Lying& lying) const;
+  // For a replica of that shard, beside these others; 0: nobody could take one.
+  [[nodiscard]] NodeId best_for(const Lying& lying, const std::vector<NodeId>& others) const;
+  [[nodiscard]] bool has_room(NodeId from, NodeId to) const;
+  void move(ShardId shard, std::vector<NodeId> replicas);
+  void count(NodeId node, bool comes, bool is_new);
+
+  std::size_t most_;
+  std::map<NodeId, Load> loads_;
+  std::vector<Lying> shards_;
+  std::map<std::uint32_t, std::set<Rank>> takers_;  // by zone
+  bool keeps_zones_apart_ = false;
+  bool are_too_many_away_ = false;
+  Moves moves_;
+};
+
+std::vector<NodeId> without(std::vector<NodeId> nodes, NodeId node) {
+  std::erase(nodes, node);
+  return nodes;
+}
+
+std::vector<NodeId> with(std::vector<NodeId> nodes, NodeId node) {
+  nodes.push_back(node);
+  return nodes;
+}
+
+Planner::Planner(const Placement& placement, ShardCount shards, const std::function<Life(NodeId)>& life_of,
+                 std::size_t most)
+    : most_(most) {
+  for (const Member& member : placement.described()) {
+    Load& load = loads_[member.node];
+    load.member = member;
+    load.life = life_of(member.node);
+    load.drains = placement.drains(member.node);
+  }
+  for (std::uint32_t number = 0; number < shards.value; ++number) {
+    const ShardId shard(number);
+    const Lying& lying = shards_.emplace_back(
+        Lying{placement.holders_of(shard), placement.replicas_of(shard), placement.moves_since(shard) != 0, false});
+    ++loads_.at(lying.replicas.front()).homes;
+    for (const Holder& holder : lying.holders) {
+      Load& load = loads_.at(holder.node);
+      ++(holder.goes ? load.going : load.held);
+      if (holder.comes && !holder.goes) ++load.coming;
+      if (!holder.goes && !holder.is_pinned) load.shards.push_back(shard);
+    }
+  }
+  survey();
+}
+
+void Planner::survey() {
+  std::set<std::uint32_t> zones;
+  std::set<std::uint64_t> processes;
+  std::set<std::uint64_t> away;
+  bool is_any_gone = false;
+  for (const auto& [node, load] : loads_) {
+    if (load.takes()) takers_[load.member.zone].insert({load.held, load.coming, node});
+    if (load.drains) continue;  // an operator has spoken
+    zones.insert(load.member.zone);
+    if (load.held == load.coming) continue;  // nothing is lost with it
+    processes.insert(load.member.domain);
+    if (!load.is_up()) away.insert(load.member.domain);
+    is_any_gone = is_any_gone || load.life == Life::Gone;
+  }
+  keeps_zones_apart_ = zones.size() >= replicas_wanted;
+  are_too_many_away_ = away.size() > 1 && 10 * away.size() > processes.size();
+  if (are_too_many_away_ && is_any_gone) moves_.held_back = away.size();
+}
+
+Moves Planner::plan() {
+  for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
+    shards_[shard].replicas.size() == 1 ? grow(ShardId(shard)) : repair(ShardId(shard));
+  }
+  if (are_too_many_away_) return std::move(moves_);
+  even_out_replicas();
+  if (moves_.next.empty() && std::ranges::none_of(shards_, &Lying::moves)) even_out_homes();
+  return std::move(moves_);
+}
+
+// Both at once: two replicas are worse than one, since each is needed.
+void Planner::grow(ShardId shard) {
+  const Lying& lying = shards_[shard.value()];
+  const NodeId first = lying.replicas.front();
+  const NodeId second = best_for(lying, {first});
+  const NodeId third = second ? best_for(lying, {first, second}) : NodeId();
+  if (!third || !loads_.at(first).is_up() || !has_room({}, second) || !has_room({}, third)) return;
+  move(shard, {first, second, third});
+}
+
+bool Planner::must_leave(NodeId node) const {
+  const Load& load = loads_.at(node);
+  return load.drains || (load.life == Life::Gone && !are_too_many_away_);
+}
+
+// One change of a shard at a time; only a move that may never end is turned elsewhere.
+NodeId Planner::misplaced(const Lying& lying) const {
+  NodeId found;
+  for (const Holder& holder : lying.holders) {
+    if (holder.goes || (lying.moves && !holder.comes) || !must_leave(holder.node)) continue;
+    if (!found || !loads_.at(holder.node).is_up()) found = holder.node;
+  }
+  if (found || !keeps_zones_apart_ || are_too_many_away_ || !is_at_rest(lying)) return found;
+  std::set<std::uint32_t> zones;
+  for (const NodeId node : lying.replicas) {
+    if (!zones.insert(loads_.at(node).member.zone).second) found = node;
+  }
+  return found;
+}
+
+void Planner::repair(ShardId shard) {
+  const Lying& lying = shards_[shard.value()];
+  const NodeId from = misplaced(lying);
+  if (!from || !is_majority_up(lying)) return;
+  const std::vector<NodeId> others = without(lying.replicas, from);
+  for (const Holder& holder : lying.holders) {
+    const bool can_stay = holder.goes && !holder.comes && !must_leave(holder.node) && loads_.at(holder.node).is_up();
+    if (can_stay) return move(shard, with(others, holder.node));
+  }
+  const NodeId to = best_for(lying, others);
+  if (to && has_room(from, to)) move(shard, with(others, to));
+}
+
+// Of its shards the one that the emptiest node could take; no node: none would be the better for it.
+std::pair<ShardId, NodeId> Planner::best_to_give(const Load& giver) const {
+  std::pair<ShardId, NodeId> best;
+  std::size_t least = giver.held - 1;
+  for (const ShardId shard : giver.shards) {
+    const Lying& lying = shards_[shard.value()];
+    if (!is_at_rest(lying) || lying.replicas.size() == 1) continue;
+    const NodeId to = best_for(lying, without(lying.replicas, giver.member.node));
+    if (!to || loads_.at(to).held >= least) continue;
+    least = loads_.at(to).held;
+    best = {shard, to};
+  }
+  return best;
+}
+
+void Planner::even_out_replicas() {
+  std::priority_queue<std::pair<std::size_t, NodeId>> givers;
+  for (const auto& [node, load] : loads_) givers.emplace(load.held, node);
+  std::size_t least = 2;  // that a giver holds: as many as one that would give if there were room
+  while (!givers.empty() && givers.top().first >= least) {
+    const Load& giver = loads_.at(givers.top().second);
+    const NodeId from = giver.member.node;
+    givers.pop();
+    const auto [shard, to] = best_to_give(giver);
+    if (!to) continue;
+    if (has_room(from, to)) {
+      move(shard, with(without(shards_[shard.value()].replicas, from), to));
+      givers.emplace(giver.held, from);
+    } else {
+      least = giver.held;
+    }
+  }
+}
+
+void Planner::even_out_homes() {
+  for (std::size_t shard = 0; shard < shards_.size() && moves_.next.size() < homes_at_once; ++shard) {
+    const Lying& lying = shards_[shard];
+    const std::size_t homes = loads_.at(lying.replicas.front()).homes;
+    const auto leads_less = [&](NodeId node) { return loads_.at(node).takes() && loads_.at(node).homes + 2 <= homes; };
+    if (is_at_rest(lying) && std::ranges::any_of(lying.replicas, leads_less)) move(ShardId(shard), lying.replicas);
+  }
+}
+
+bool Planner::is_majority_up(const Lying& lying) const {
+  std::size_t up = 0;
+  std::size_t down = 0;
+  for (const Holder& holder : lying.holders) {
+    if (!holder.comes) ++(loads_.at(holder.node).is_up() ? up : down);
+  }
+  return up > down;
+}
+
+bool Planner::is_at_rest(const Lying& lying) const {
+  return !lying.moves && !lying.is_planned &&
+         std::ranges::all_of(lying.replicas, [this](NodeId node) { return loads_.at(node).is_up(); });
+}
+
+// Whether it has room just now or not: to take the second best would cost another move later. Not in the process
+// of who leaves either: for a moment both vote, and they would be half of four.
+NodeId Planner::best_for(const Lying& lying, const std::vector<NodeId>& others) const {
+  const auto any_other = [&](auto is_so) {
+    return std::ranges::any_of(others, [&](NodeId other) { return is_so(loads_.at(other).member); });
+  };
+  const Rank* best = nullptr;
+  for (const auto& of_zone : takers_) {
+    const bool is_taken = any_other([&](const Member& other) { return other.zone == of_zone.first; });
+    if (keeps_zones_apart_ && is_taken && !CHASQUI_CANARY("moves_ignore_zones")) continue;
+    const auto first = std::ranges::find_if(of_zone.second, [&](const Rank& rank) {
+      const Member& taker = loads_.at(std::get<NodeId>(rank)).member;
+      const auto is_beside = [&](const Holder& holder) {
+        return holder.node != taker.node && loads_.at(holder.node).member.domain == taker.domain;
+      };
+      return std::ranges::none_of(lying.holders, is_beside) &&
+             !any_other([&](const Member& other) { return other.domain == taker.domain; });
+    });
+    if (first != of_zone.second.end() && (best == nullptr || *first < *best)) best = &*first;
+  }
+  return best == nullptr ? NodeId() : std::get<NodeId>(*best);
+}
+
+// Who is not up has no work with a shard that leaves it.
+bool Planner::has_room(NodeId from, NodeId to) const {
+  return loads_.at(to).coming < most_ && (!from || !loads_.at(from).is_up() || loads_.at(from).going < most_);
+}
+
+void Planner::move(ShardId shard, std::vector<NodeId> replicas) {
+  Lying& lying = shards_[shard.value()];
+  CHASQUI_ASSERT(!lying.is_planned, "a shard moves in one way at a time");
+  for (const NodeId node : lying.replicas) {
+    if (std::ranges::count(replicas, node) == 0) count(node, false, false);
+  }
+  for (const NodeId node : replicas) {
+    const auto holder = std::ranges::find(lying.holders, node, &Holder::node);
+    const bool is_new = holder == lying.holders.end() || holder->comes;
+    if (std::ranges::count(lying.replicas, node) == 0) count(node, true, is_new);
+  }
+  --loads_.at(lying.replicas.front()).homes;
+  // Of equals the first, so that who leads goes on with it.
+  const auto home = std::ranges::min_element(
+      replicas, {}, [this](NodeId node) { return std::pair(!loads_.at(node).takes(), loads_.at(node).homes); });
+  std::rotate(replicas.begin(), home, home + 1);
+  ++loads_.at(replicas.front()).homes;
+  lying.is_planned = true;
+  lying.replicas = replicas;
+  moves_.next.push_back({shard, std::move(replicas)});
+}
+
+void Planner::count(NodeId node, bool comes, bool is_new) {
+  Load& load = loads_.at(node);
+  if (load.takes()) takers_[load.member.zone].erase({load.held, load.coming, node});
+  load.held = comes ? load.held + 1 : load.held - 1;
+  if (is_new) ++load.coming;
+  if (!comes) ++load.going;
+  if (load.takes()) takers_[load.member.zone].insert({load.held, load.coming, node});
+}
+
+void put(const Holder& holder, state::PlacedReplica& replica) {
+  replica.set_node(holder.node.value());
+  replica.set_since(holder.since);
+  replica.set_is_coming(holder.comes);
+  replica.set_is_pinned(holder.is_pinned);
+}
+
+}  // namespace
+
+Moves next_moves(const Placement& placement, ShardCount shards, const std::function<Life(NodeId)>& life_of,
+                 std::size_t moves_node_max) {
+  return Planner(placement, shards, life_of, moves_node_max).plan();
+}
+
+void begin_move(const Move& move, const Placement& placement, state::ClusterMap& map, NodeId pinned) {
+  state::ClusterMap delta;
+  delta.set_version(map.version());
+  *delta.mutable_invitations() = map.invitations();
+  state::ShardPlace& place = *delta.add_places();
+  place.set_shard(static_cast<std::uint32_t>(move.shard.value()));
+  place.set_changed(map.version());
+  const std::vector<Holder> holders = placement.holders_of(move.shard);
+  for (const NodeId node : move.replicas) {
+    const auto known = std::ranges::find(holders, node, &Holder::node);
+    put(known != holders.end() ? *known : Holder{node, map.version(), true, false, node == pinned},
+        *place.add_replicas());
+  }
+  for (const Holder& holder : holders) {
+    if (std::ranges::count(move.replicas, holder.node) == 0) put(holder, *place.add_leaving());
+  }
+  wire::merge(delta, map);
+}
+
+}  // namespace chasqui::meta

@@ -1,0 +1,286 @@
+#include "core/meta/wishes.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/bounds.h"
+#include "core/meta/moves.h"
+#include "core/meta/placement.h"
+#include "core/wire/map_delta.h"
+
+namespace chasqui::meta {
+namespace {
+
+using Wish = peer::MapWish;
+
+bool is_in(const state::Process& process) {
+  return process.standing() != state::Process::REMOVED;
+}
+
+bool has_node(const state::Process& process, NodeId node) {
+  return std::ranges::count(process.nodes(), node.value()) > 0;
+}
+
+absl::Status no_such(std::uint64_t number) {
+  return absl::NotFoundError(absl::StrCat("no node of this cluster has the number ", number));
+}
+
+class Granting {
+ public:
+  Granting(state::ClusterMap& map, ShardCount shards, WallTime now) : map_(map), shards_(shards), now_(now) {}
+
+  absl::Status invite(const Wish::Invite& invite);
+  absl::Status admit(const Wish::Admit& admit);
+  absl::Status stand(std::uint64_t number, state::Process::Standing standing);
+  absl::Status move(const Wish::Move& move);
+  void settle(const Wish::Settle& settle);
+
+ private:
+  [[nodiscard]] absl::Status check_newcomer(const Wish::Process& newcomer) const;
+  [[nodiscard]] std::uint32_t zone_named(const std::string& name) const;
+  [[nodiscard]] absl::Status check_leaving(const state::Process& process, bool is_for_good) const;
+  [[nodiscard]] std::set<std::uint32_t> zones_without(std::uint64_t number) const;
+  [[nodiscard]] NodeId emptiest_node(const state::Process& process, const Placement& placement) const;
+  void put(state::Process process);
+
+  state::ClusterMap& map_;
+  ShardCount shards_;
+  WallTime now_;
+};
+
+void Granting::put(state::Process process) {
+  state::ClusterMap delta;
+  delta.set_version(map_.version());
+  *delta.mutable_invitations() = map_.invitations();
+  process.set_changed(map_.version());
+  *delta.add_processes() = std::move(process);
+  wire::merge(delta, map_);
+}
+
+absl::Status Granting::invite(const Wish::Invite& invite) {
+  if (invite.word_hash().size() != bounds::digest_bytes) return absl::InvalidArgumentError("an invitation has a word");
+  for (const Wish::Process& said : invite.known()) {
+    const state::Process* known = find_process(map_, said.number());
+    if (known == nullptr || !is_in(*known)) continue;
+    state::Process process = *known;
+    if (!said.address().empty()) process.set_address(said.address());
+    if (!said.zone_name().empty()) process.set_zone_name(said.zone_name());
+    if (process.key().empty()) process.set_key(said.key());
+    if (process.SerializeAsString() != known->SerializeAsString()) put(std::move(process));
+  }
+  auto& open = *map_.mutable_invitations();
+  if (std::ranges::count(open, invite.word_hash(), &state::Invitation::word_hash) > 0) return absl::OkStatus();
+  while (!open.empty() && (open.size() >= invitations_max || open[0].until_ms() <= now_.ms)) open.erase(open.begin());
+  state::Invitation& invitation = *open.Add();
+  invitation.set_word_hash(invite.word_hash());
+  invitation.set_until_ms(now_.ms + invitation_lasts_ms);
+  return absl::OkStatus();
+}
+
+absl::Status Granting::check_newcomer(const Wish::Process& newcomer) const {
+  const std::set<std::uint64_t> nodes(newcomer.nodes().begin(), newcomer.nodes().end());
+  if (nodes.empty() || *nodes.begin() == 0 || *nodes.rbegin() > UINT32_MAX ||
+      std::ssize(nodes) != newcomer.nodes_size() || newcomer.number() == 0 || newcomer.address().empty()) {
+    return absl::InvalidArgumentError("who joins has a number, nodes and an address");
+  }
+  for (const state::Process& process : map_.processes()) {
+    const bool shares_node =
+        std::ranges::any_of(process.nodes(), [&](std::uint64_t one) { return nodes.contains(one); });
+    if (process.number() == newcomer.number() || shares_node) {
+      return absl::AbortedError("another node has joined meanwhile: try again");
+    }
+    if (!is_in(process)) continue;
+    if (process.address() == newcomer.address()) {
+      return absl::AlreadyExistsError(absl::StrCat("node ", process.number(), " has the address ", process.address(),
+                                                   ": take another one, or drain and remove that node first"));
+    }
+    if (process.zone_name().empty() != newcomer.zone_name().empty()) {
+      return absl::InvalidArgumentError(
+          process.zone_name().empty()
+              ? "the nodes of this cluster have no zones: join without --zone"
+              : absl::StrCat("the nodes of this cluster have zones, such as ", process.zone_name(), ": say --zone"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::uint32_t Granting::zone_named(const std::string& name) const {
+  std::uint32_t unused = 0;
+  for (const state::Process& process : map_.processes()) {
+    if (is_in(process) && process.zone_name() == name) return process.zone();
+    unused = std::max(unused, process.zone() + 1);
+  }
+  return unused;
+}
+
+absl::Status Granting::admit(const Wish::Admit& admit) {
+  const Wish::Process& newcomer = admit.process();
+  if (newcomer.key().size() != bounds::digest_bytes) return absl::InvalidArgumentError("who joins has a key");
+  const auto same = std::ranges::find(map_.processes(), newcomer.key(), &state::Process::key);
+  if (same != map_.processes().end()) {
+    if (is_in(*same)) return absl::OkStatus();  // its answer was lost
+    return absl::PermissionDeniedError("this is the key of a node that was removed: join with an empty data directory");
+  }
+  auto& open = *map_.mutable_invitations();
+  const auto invitation = std::ranges::find(open, admit.word_hash(), &state::Invitation::word_hash);
+  if (invitation == open.end() || invitation->until_ms() <= now_.ms) {
+    return absl::PermissionDeniedError(
+        "this word was used, or is older than 10 minutes: get another one with chasqui cluster invite");
+  }
+  if (absl::Status status = check_newcomer(newcomer); !status.ok()) return status;
+  open.erase(invitation);
+  state::Process process;
+  process.set_number(newcomer.number());
+  *process.mutable_nodes() = newcomer.nodes();
+  process.set_zone(zone_named(newcomer.zone_name()));
+  process.set_zone_name(newcomer.zone_name());
+  process.set_address(newcomer.address());
+  process.set_key(newcomer.key());
+  put(std::move(process));
+  return absl::OkStatus();
+}
+
+// Of those that serve.
+std::set<std::uint32_t> Granting::zones_without(std::uint64_t number) const {
+  std::set<std::uint32_t> zones;
+  for (const state::Process& process : map_.processes()) {
+    if (process.standing() == state::Process::SERVES && process.number() != number) zones.insert(process.zone());
+  }
+  return zones;
+}
+
+absl::Status Granting::check_leaving(const state::Process& process, bool is_for_good) const {
+  const Placement placement(map_, {}, shards_);
+  std::size_t held = 0;
+  bool are_three_needed = false;
+  for (std::uint32_t shard = 0; shard < shards_.value; ++shard) {
+    const std::vector<NodeId> nodes = placement.nodes_of(ShardId(shard));
+    are_three_needed = are_three_needed || nodes.size() > 1 || placement.drains(nodes.front());
+    if (std::ranges::any_of(nodes, [&](NodeId node) { return has_node(process, node); })) ++held;
+  }
+  const std::uint64_t number = process.number();
+  if (is_for_good && held > 0) {
+    return absl::OutOfRangeError(absl::StrCat(
+        "node ", number, " holds ", held, held == 1 ? " shard" : " shards", ", which would lose a replica: ",
+        process.standing() == state::Process::DRAINS ? "wait until it is drained (chasqui cluster status)"
+                                                     : absl::StrCat("first say chasqui cluster drain ", number)));
+  }
+  if (process.standing() != state::Process::SERVES || (held == 0 && !are_three_needed)) return absl::OkStatus();
+  const auto others = std::ranges::count(map_.processes(), state::Process::SERVES, &state::Process::standing) - 1;
+  if (others < static_cast<std::ptrdiff_t>(replicas_wanted)) {
+    return absl::OutOfRangeError(absl::StrCat("without node ", number, " the shards would have ", others,
+                                              " nodes to lie on, and they need three: let another one join first"));
+  }
+  if (zones_without(0).size() >= replicas_wanted && zones_without(number).size() < replicas_wanted) {
+    return absl::OutOfRangeError(absl::StrCat("node ", number, " is the last of its zone, and the shards need three ",
+                                              "zones: let another one join there first"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Granting::stand(std::uint64_t number, state::Process::Standing standing) {
+  const state::Process* known = find_process(map_, number);
+  if (known != nullptr && known->standing() == standing) return absl::OkStatus();
+  if (known == nullptr || !is_in(*known)) return no_such(number);
+  if (standing != state::Process::SERVES) {
+    if (absl::Status status = check_leaving(*known, standing == state::Process::REMOVED); !status.ok()) return status;
+  }
+  state::Process process = *known;
+  process.set_standing(standing);
+  put(std::move(process));
+  return absl::OkStatus();
+}
+
+NodeId Granting::emptiest_node(const state::Process& process, const Placement& placement) const {
+  std::map<NodeId, std::size_t> held;
+  for (std::uint32_t shard = 0; shard < shards_.value; ++shard) {
+    for (const NodeId node : placement.replicas_of(ShardId(shard))) ++held[node];
+  }
+  return NodeId(std::ranges::min(process.nodes(), {}, [&](std::uint64_t node) { return held[NodeId(node)]; }));
+}
+
+absl::Status Granting::move(const Wish::Move& move) {
+  const state::Process* from = find_process(map_, move.from());
+  const state::Process* to = find_process(map_, move.to());
+  if (from == nullptr || !is_in(*from)) return no_such(move.from());
+  if (to == nullptr || !is_in(*to)) return no_such(move.to());
+  if (move.shard() >= shards_.value) {
+    return absl::NotFoundError(absl::StrCat("the shards of this cluster are 0 to ", shards_.value - 1));
+  }
+  const ShardId shard(move.shard());
+  const Placement placement(map_, {}, shards_);
+  const auto refuse = [&](const auto&... why) {
+    return absl::OutOfRangeError(absl::StrCat("shard ", move.shard(), why...));
+  };
+  std::vector<NodeId> replicas = placement.replicas_of(shard);
+  const auto leaving = std::ranges::find_if(replicas, [&](NodeId node) { return has_node(*from, node); });
+  if (std::ranges::any_of(replicas, [&](NodeId node) { return has_node(*to, node); })) {
+    return leaving == replicas.end() ? absl::OkStatus() : refuse(" has a replica at node ", move.to(), " already");
+  }
+  if (leaving == replicas.end()) return refuse(" has no replica at node ", move.from());
+  if (placement.moves_since(shard) != 0) return refuse(" is moving: wait until it has arrived");
+  if (replicas.size() == 1) return refuse(" has one replica, which moves once the cluster has three nodes");
+  if (to->standing() == state::Process::DRAINS) return refuse(" cannot go to node ", move.to(), ", which is drained");
+  for (const Member& member : placement.described()) {
+    const bool stays = member.node != *leaving && std::ranges::count(replicas, member.node) > 0;
+    if (stays && member.zone == to->zone() && zones_without(0).size() >= replicas_wanted) {
+      return refuse(" has a replica in the zone of node ", move.to(), " already, at node ", member.domain);
+    }
+  }
+  const NodeId pinned = *leaving = emptiest_node(*to, placement);
+  begin_move({shard, replicas}, placement, map_, pinned);
+  return absl::OkStatus();
+}
+
+void Granting::settle(const Wish::Settle& settle) {
+  auto& places = *map_.mutable_places();
+  const auto place = std::ranges::lower_bound(places, settle.shard(), {}, &state::ShardPlace::shard);
+  if (place == places.end() || place->shard() != settle.shard() || place->changed() != settle.changed()) return;
+  place->clear_leaving();
+  for (state::PlacedReplica& replica : *place->mutable_replicas()) replica.set_is_coming(false);
+  place->set_changed(map_.version());
+}
+
+}  // namespace
+
+const state::Process* find_process(const state::ClusterMap& map, std::uint64_t number) {
+  const auto found = std::ranges::lower_bound(map.processes(), number, {}, &state::Process::number);
+  return found != map.processes().end() && found->number() == number ? &*found : nullptr;
+}
+
+state::ClusterMap next_version(state::ClusterMap map, const std::vector<Member>& configured) {
+  map.set_version(map.version() + 1);
+  if (!map.processes().empty()) return map;
+  std::map<std::uint64_t, state::Process> founders;
+  for (const Member& member : configured) {
+    state::Process& process = founders[member.domain];
+    process.set_number(member.domain);
+    process.set_changed(map.version());
+    process.add_nodes(member.node.value());
+    process.set_is_founder(true);
+    process.set_zone(member.zone);
+  }
+  for (auto& [number, process] : founders) *map.add_processes() = std::move(process);
+  return map;
+}
+
+absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, state::ClusterMap& map) {
+  Granting granting(map, shards, now);
+  switch (wish.what_case()) {
+    case Wish::kInvite: return granting.invite(wish.invite());
+    case Wish::kAdmit: return granting.admit(wish.admit());
+    case Wish::kDrain: return granting.stand(wish.drain(), state::Process::DRAINS);
+    case Wish::kUndrain: return granting.stand(wish.undrain(), state::Process::SERVES);
+    case Wish::kRemove: return granting.stand(wish.remove(), state::Process::REMOVED);
+    case Wish::kMove: return granting.move(wish.move());
+    case Wish::kSettle: granting.settle(wish.settle()); return absl::OkStatus();
+    case Wish::kLook: return absl::OkStatus();  // nothing of the map
+    case Wish::WHAT_NOT_SET: break;
+  }
+  return absl::UnimplementedError("the leader of shard 0 does not know that wish: upgrade it");
+}
+
+}  // namespace chasqui::meta

@@ -1,0 +1,34 @@
+// What operators and nodes may want of the cluster map, and why it is refused. Pure: the leader of shard 0 proposes
+// what comes of it, and anybody may try it on a copy.
+//
+//   state::ClusterMap next = next_version(map, configured);
+//   absl::Status status = grant(wish, shards, now, next);
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/base/ids.h"
+#include "core/base/member.h"
+#include "core/base/now.h"
+#include "proto/peer.pb.h"
+#include "proto/state.pb.h"
+
+namespace chasqui::meta {
+
+inline constexpr std::int64_t invitation_lasts_ms = 600'000;
+inline constexpr int invitations_max = 256;  // one more ends the oldest
+
+// As it is, under the next number. If it names no process, those of the configuration become its founders.
+[[nodiscard]] state::ClusterMap next_version(state::ClusterMap map, const std::vector<Member>& configured);
+
+// OK: it is so, now or already. Else the map is as before, and the status has a sentence for an operator. Aborted: the
+// number of who is to be admitted was taken meanwhile.
+[[nodiscard]] absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, state::ClusterMap& map);
+
+// nullptr: there never was one of that number.
+[[nodiscard]] const state::Process* find_process(const state::ClusterMap& map, std::uint64_t number);
+
+}  // namespace chasqui::meta

@@ -1,0 +1,86 @@
+// What a node does when another cluster map is in force: nodes come and go, replicas are made, moved and erased.
+#include <algorithm>
+#include <utility>
+
+#include "core/node/impl.h"
+
+namespace chasqui {
+namespace {
+
+// A move is five or six entries of its shard's log, one after the other.
+constexpr Duration move_step = milliseconds(50);
+
+}  // namespace
+
+void Node::Impl::input(Now now, ClusterMapKept& in, Outputs& out) {
+  if (!stores_.kept(in.version)) return;
+  feature_level_.stores_are_known();
+  if (!stores_.map().processes().empty()) take_processes(now, out);
+  holdings_.follow_map(now, out);
+  membership_.introduce();
+  move_replicas(now, out);
+  map_changes_.map_moved();
+}
+
+void Node::Impl::take_processes(Now now, Outputs& out) {
+  meta::Placement next(stores_.map(), {}, config_.shards);
+  const bool is_removed = !next.is_member(config_.node);
+  for (const NodeId node : placement_.members()) {
+    if (node == config_.node || (next.is_member(node) && !is_removed)) continue;
+    PeerUnreachable removed{node, true};
+    input(now, removed, out);
+    neighbours_.forget(node);
+  }
+  const bool was_large = neighbours_.is_large();
+  placement_ = std::move(next);
+  config_.members = placement_.described();
+  neighbours_.follow_map();
+  feature_level_.is_agreed(levels::moves, out);
+  if (neighbours_.is_large() && !was_large) {  // so far nobody has told any news
+    for (std::uint32_t shard = 0; shard < config_.shards.value; ++shard) news_.add(ShardId(shard));
+  }
+  beat_due_ = is_alone() ? MonoTime::never() : earlier(beat_due_, now.mono + seconds(1));
+  for (const auto& [node, level] : std::exchange(strangers_, {})) {
+    PeerReachable linked{node, level};
+    input(now, linked, out);
+  }
+  for (const NodeId node : neighbours_.all()) {
+    if (leadership_.is_reachable(node)) {
+      stores_.pass_on(node);
+    } else if (!neighbours_.is_missed(node)) {
+      peers_.knock(node);
+    }
+  }
+}
+
+void Node::Impl::move_replicas(Now now, Outputs& out) {
+  holdings_.move(out);
+  const bool is_moving = membership_.move(now, out);
+  moves_due_ = is_moving || holdings_.is_busy() ? now.mono + move_step : MonoTime::never();
+  if (!is_moving) return;
+  leadership_.balance(now, out);
+  const auto lacks_payloads = [](const Shard* shard) { return shard->replica.lacks_payloads(); };
+  if (now.mono < flush_asked_at_ + seconds(1) || std::ranges::none_of(shards_.held(), lacks_payloads)) return;
+  flush_asked_at_ = now.mono;
+  rows_.write_all();
+  out.push_back(FlushStore{});
+}
+
+void Node::Impl::start_replica(Shard& shard, Now now, Outputs& out) {
+  if (placement_.domains() > 1) shard.replica.expect_others();
+  shard.home_leader = placement_.replicas_of(shard.id).front();
+  replica::Outputs outputs;
+  shard.replica.start(now, outputs);
+  proposals_.take(shard, outputs, out);
+  shards_.touch(shard.id);
+}
+
+void Node::Impl::forget_replica(Shard& shard, Outputs& out) {
+  rows_.write(shard);
+  replay_.forget(shard.id);
+  state_check_.forget(shard);
+  state_transfer_.forget(shard.id, out);
+  files_.forget(shard.id);
+}
+
+}  // namespace chasqui

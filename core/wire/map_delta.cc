@@ -1,0 +1,75 @@
+#include "core/wire/map_delta.h"
+
+#include <algorithm>
+#include <functional>
+
+namespace chasqui::wire {
+namespace {
+
+template <class Entry>
+using Entries = google::protobuf::RepeatedPtrField<Entry>;
+
+template <class Entry, class Changed>
+void copy_newer(const Entries<Entry>& all, Changed changed, std::uint64_t version, Entries<Entry>& newer) {
+  for (const Entry& entry : all) {
+    if (std::invoke(changed, entry) > version) *newer.Add() = entry;
+  }
+}
+
+template <class Entry, class Key>
+void merge_by(Key key, const Entries<Entry>& newer, Entries<Entry>& all) {
+  const int known = all.size();
+  for (const Entry& entry : newer) {
+    const auto end = all.begin() + known;
+    const auto place = std::ranges::lower_bound(all.begin(), end, std::invoke(key, entry), {}, key);
+    const bool is_known = place != end && std::invoke(key, *place) == std::invoke(key, entry);
+    (is_known ? *place : *all.Add()) = entry;
+  }
+  std::inplace_merge(all.pointer_begin(), all.pointer_begin() + known, all.pointer_end(),
+                     [key](const Entry* a, const Entry* b) { return std::invoke(key, *a) < std::invoke(key, *b); });
+}
+
+template <class Entry, class Key>
+bool ascends(const Entries<Entry>& entries, Key key) {
+  return std::ranges::adjacent_find(entries, std::greater_equal(), key) == entries.end();
+}
+
+bool is_node(std::uint64_t node) {
+  return node != 0 && node <= UINT32_MAX;
+}
+
+}  // namespace
+
+state::ClusterMap delta_since(const state::ClusterMap& map, std::uint64_t version) {
+  state::ClusterMap delta;
+  delta.set_version(map.version());
+  copy_newer(map.stores(), &state::ReplacedStore::since, version, *delta.mutable_stores());
+  copy_newer(map.processes(), &state::Process::changed, version, *delta.mutable_processes());
+  copy_newer(map.places(), &state::ShardPlace::changed, version, *delta.mutable_places());
+  *delta.mutable_invitations() = map.invitations();
+  return delta;
+}
+
+void merge(const state::ClusterMap& delta, state::ClusterMap& map) {
+  map.set_version(delta.version());
+  merge_by(&state::ReplacedStore::node, delta.stores(), *map.mutable_stores());
+  merge_by(&state::Process::number, delta.processes(), *map.mutable_processes());
+  merge_by(&state::ShardPlace::shard, delta.places(), *map.mutable_places());
+  *map.mutable_invitations() = delta.invitations();
+}
+
+bool is_well_formed(const state::ClusterMap& delta, std::uint32_t shards) {
+  const auto has_nodes = [](const state::Process& process) {
+    return !process.nodes().empty() && std::ranges::all_of(process.nodes(), is_node);
+  };
+  const auto has_replicas = [shards](const state::ShardPlace& place) {
+    return place.shard() < shards && !place.replicas().empty() &&
+           std::ranges::all_of(place.replicas(), is_node, &state::PlacedReplica::node) &&
+           std::ranges::all_of(place.leaving(), is_node, &state::PlacedReplica::node);
+  };
+  return ascends(delta.stores(), &state::ReplacedStore::node) && ascends(delta.processes(), &state::Process::number) &&
+         ascends(delta.places(), &state::ShardPlace::shard) && std::ranges::all_of(delta.processes(), has_nodes) &&
+         std::ranges::all_of(delta.places(), has_replicas);
+}
+
+}  // namespace chasqui::wire

@@ -1,0 +1,20 @@
+// What has changed in the cluster map since some version: itself a map, with those entries alone. So a change goes into
+// the log and from node to node at a cost that does not grow with the cluster.
+#pragma once
+
+#include <cstdint>
+
+#include "proto/state.pb.h"
+
+namespace chasqui::wire {
+
+// Invitations are few, and are all in it.
+[[nodiscard]] state::ClusterMap delta_since(const state::ClusterMap& map, std::uint64_t version);
+
+// `map` is of the version that `delta` begins after, or of a later one.
+void merge(const state::ClusterMap& delta, state::ClusterMap& map);
+
+// Whether it may be merged into a map of so many shards: entries in their order, and none that names nothing.
+[[nodiscard]] bool is_well_formed(const state::ClusterMap& delta, std::uint32_t shards);
+
+}  // namespace chasqui::wire
