@@ -16,7 +16,7 @@ endif()
 # Seeds and canaries drawn from the commit's hash: each commit tries others, and each is repeatable.
 chasqui_wanted(wanted release)
 if(wanted AND TARGET chasqui-sim)
-  foreach(share canaries seeds large)
+  foreach(share canaries seeds large changing)
     add_test(NAME sim.${share} COMMAND ${CMAKE_SOURCE_DIR}/ci/sim_seeds $<TARGET_FILE:chasqui-sim> ${share}
       WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
     set_tests_properties(sim.${share} PROPERTIES LABELS "release;sim" TIMEOUT 300 PROCESSORS 2)

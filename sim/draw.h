@@ -56,6 +56,7 @@ enum class Concern : std::uint32_t {
   Stops = 91,
   Files = 100,
   Narrow = 101,
+  Operators = 102,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -568,23 +568,46 @@ struct ReplicaLost {
   bool on = false;  // else it is over
 };
 
+// The cluster map says where a shard shall lie.
+struct ShardPlaced {
+  ShardId shard;
+  std::vector<std::uint32_t> wanted;  // nodes; the first one shall lead
+  std::vector<std::uint32_t> leaving;
+  std::vector<std::uint32_t> newcomers;  // of `wanted`, by this very change
+  bool has_three_zones = false;          // the cluster, of nodes that take shards
+};
+
+// Of a shard that the map has placed: an entry that says who votes is in some log for the first time, or committed.
+struct GroupChanged {
+  ShardId shard;
+  std::vector<std::uint32_t> voters;  // nodes
+  bool is_committed = false;
+};
+
+struct ReplicaErased {
+  std::uint32_t node = 0;
+  ShardId shard;
+};
+
 struct NodeStarted {  // it found its disk in order
   std::uint32_t node = 0;
   std::string lost;  // what it had acknowledged and is gone, as the world knows; empty: nothing
 };
 
-using FactKinds = std::variant<
-    DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed, MarksHeard,
-    ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed, AnswerLeft, RequestTaken,
-    RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken, MarksLeft, JournalReplaced, DeviceGone,
-    RequestAsked, AnswerHeard, ConnectionLost, OperatorStep, HostileJoined, HostileSent, DeviceRevoked, ToldDevice,
-    HistoryAsked, HistoryLeft, ListSeen, EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued,
-    ConnectTried, TrafficCounted, IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged,
-    EntryApplied, LeaderSpoke, VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced,
-    StateRotted, ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
-    CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed, PresenceListed,
-    NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound, SessionsRegistered, AskRepeated,
-    ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost>;
+using FactKinds =
+    std::variant<DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed,
+                 MarksHeard, ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed,
+                 AnswerLeft, RequestTaken, RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken,
+                 MarksLeft, JournalReplaced, DeviceGone, RequestAsked, AnswerHeard, ConnectionLost, OperatorStep,
+                 HostileJoined, HostileSent, DeviceRevoked, ToldDevice, HistoryAsked, HistoryLeft, ListSeen,
+                 EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued, ConnectTried, TrafficCounted,
+                 IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged, EntryApplied, LeaderSpoke,
+                 VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced, StateRotted,
+                 ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
+                 CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed,
+                 PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
+                 SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown,
+                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;
@@ -605,11 +628,12 @@ struct Fact : FactKinds {
 
 // T facts are those of nodes, but for what operators do to them or are told by them.
 template <class Known>
-constexpr bool is_tap = (requires(Known fact) { fact.node; } && !std::is_same_v<Known, OperatorStep> &&
-                         !std::is_same_v<Known, NodeRefused>) ||
-                        std::is_same_v<Known, ConnectTried> || std::is_same_v<Known, TrafficCounted> ||
-                        std::is_same_v<Known, PathChanged> || std::is_same_v<Known, PeersLinked> ||
-                        std::is_same_v<Known, PathSlowed> || std::is_same_v<Known, ShardSilenced>;
+constexpr bool is_tap =
+    (requires(Known fact) { fact.node; } && !std::is_same_v<Known, OperatorStep> &&
+     !std::is_same_v<Known, NodeRefused>) ||
+    std::is_same_v<Known, ConnectTried> || std::is_same_v<Known, TrafficCounted> ||
+    std::is_same_v<Known, PathChanged> || std::is_same_v<Known, PeersLinked> || std::is_same_v<Known, PathSlowed> ||
+    std::is_same_v<Known, ShardSilenced> || std::is_same_v<Known, ShardPlaced> || std::is_same_v<Known, GroupChanged>;
 [[nodiscard]] bool is_tapped(const Fact& fact);
 
 }  // namespace chasqui::sim

@@ -22,6 +22,7 @@
 #include "sim/invariants/i18_devices_converge.h"
 #include "sim/invariants/i19_revoked.h"
 #include "sim/invariants/i20_deleted_is_gone.h"
+#include "sim/invariants/i21_placed.h"
 #include "sim/invariants/i22_available.h"
 #include "sim/invariants/i23_settles.h"
 #include "sim/invariants/i24_answers.h"
@@ -72,6 +73,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
              const ClusterShape& shape, std::uint64_t few)
     : model_(few), only_(only), sight_(sight) {
   const bool cluster = shape.is_cluster();
+  const bool is_replicated = cluster && shape.replicas.front().size() > 1;  // from the beginning
   auto kept = std::make_unique<Kept>(&model_);
   kept_ = kept.get();
   invariants_.push_back(std::move(kept));
@@ -84,8 +86,8 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   told_ = told.get();
   invariants_.push_back(std::move(told));
   if (cluster) {
-    invariants_.push_back(std::make_unique<ReplicasAgree>(cluster));
-    invariants_.push_back(std::make_unique<Raft>(cluster));
+    invariants_.push_back(std::make_unique<ReplicasAgree>(is_replicated));
+    invariants_.push_back(std::make_unique<Raft>(is_replicated));
   }
   invariants_.push_back(std::make_unique<DurableBeforeSaid>(cluster ? &model_ : nullptr));
   invariants_.push_back(std::make_unique<MarksGrow>(cluster));
@@ -98,6 +100,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<DevicesConverge>(model_));
   invariants_.push_back(std::make_unique<Revoked>(cluster));
   invariants_.push_back(std::make_unique<DeletedIsGone>());
+  if (cluster) invariants_.push_back(std::make_unique<Placed>(shape));
   if (cluster) invariants_.push_back(std::make_unique<Available>(shape, &model_));
   invariants_.push_back(std::make_unique<Settles>(settle_bound));
   invariants_.push_back(std::make_unique<Answers>());
@@ -114,7 +117,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<AddedWillingly>(model_));
   invariants_.push_back(std::make_unique<Files>(model_, shape, shards));
   invariants_.push_back(std::make_unique<Guesses>(limits));
-  if (cluster) invariants_.push_back(std::make_unique<CutOff>(limits, shape.process_of));
+  if (is_replicated) invariants_.push_back(std::make_unique<CutOff>(limits, shape.process_of));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

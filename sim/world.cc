@@ -7,7 +7,10 @@
 namespace chasqui::sim {
 
 Time settle_bound_of(const Plan& plan) {
-  return 35 * second + static_cast<Time>(plan.knobs.retry_cap_ms) * millisecond +
+  // Shards go on moving: a machine that has vanished is waited for, then each may have to move twice.
+  const Time moves =
+      static_cast<Time>(plan.limits.gone_after_ms) * millisecond * 5 / 4 + Time{plan.shards} * 4 * second;
+  return 35 * second + (plan.changes() ? moves : 0) + static_cast<Time>(plan.knobs.retry_cap_ms) * millisecond +
          (plan.knobs.thin_ppm > 0 ? 60 * second : 0);
 }
 

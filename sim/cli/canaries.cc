@@ -31,6 +31,7 @@ PlanOverrides where_it_shows(const Canary& canary, PlanOverrides overrides) {
     overrides.nodes = 3;
     overrides.nodes_most = 5;
   }
+  if (canary.plans == "changing") overrides.changing = true;
   return overrides;
 }
 
@@ -97,7 +98,10 @@ int run_seed(const Canary& canary, std::uint64_t seed, const PlanOverrides& over
   std::printf("%2d %-22s %-9s %5llu seeds %8.1f s of CPU  chasqui-sim run --seed %llu%s --canary %s\n", canary.number,
               std::string(canary.name).c_str(), what.c_str(), static_cast<unsigned long long>(runs), cpu,
               static_cast<unsigned long long>(found == nobody ? options.first_seed : seed),
-              canary.plans == "cluster" ? " --nodes 3..5" : "", std::string(canary.name).c_str());
+              canary.plans == "cluster"    ? " --nodes 3..5"
+              : canary.plans == "changing" ? " --changing"
+                                           : "",
+              std::string(canary.name).c_str());
   std::fflush(stdout);
   ::_exit(found == nobody ? 1 : 0);
 }

@@ -97,7 +97,8 @@ int run(const Options& options, const Wanted& wanted) {
 }  // namespace
 
 int run_marks(const Options& options) {
-  return run(options, {"mark", known_marks(), &Report::marks, why_unreached});
+  return run(options, {"mark", options.overrides.changing ? marks_of_moves() : marks_without_moves(), &Report::marks,
+                       why_unreached});
 }
 
 int run_answers(const Options& options) {

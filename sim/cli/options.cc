@@ -49,6 +49,7 @@ std::string Options::plan_words(std::uint64_t seed) const {
   if (overrides.nodes) absl::StrAppend(&line, " --nodes ", *overrides.nodes);
   if (overrides.nodes_most) absl::StrAppend(&line, "..", *overrides.nodes_most);
   if (overrides.unconnected) absl::StrAppend(&line, " --unconnected");
+  if (overrides.changing) absl::StrAppend(&line, " --changing");
   if (overrides.shards) absl::StrAppend(&line, " --shards ", *overrides.shards);
   if (overrides.devices) absl::StrAppend(&line, " --devices ", *overrides.devices);
   if (overrides.seconds) absl::StrAppend(&line, " --seconds ", *overrides.seconds);
@@ -86,6 +87,8 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
     sub->add_option(seed, options.first_seed, "the seed (default 0)");
     sub->add_option("--nodes", nodes, "of one cluster: N, or A..B of which each seed draws; default: drawn");
     sub->add_flag("--unconnected", options.overrides.unconnected, "each node stands alone, a cluster of its own");
+    sub->add_flag("--changing", options.overrides.changing,
+                  "a cluster whose nodes join, are drained and removed, or vanish, and whose shards move");
     sub->add_option("--shards", shards, "default: drawn, 1 to 16, or one for each node of a large cluster")
         ->check(CLI::Range(1, 65'536));
     sub->add_option("--devices", devices, "default: drawn, 2 to 100")->check(CLI::Range(2, 100'000));
@@ -225,7 +228,8 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   for (const CLI::App* sub : {run, plan}) {
     if (sub->count("--fault") > 0) options.fault = fault;
     if (options.config.empty() || !*sub) continue;
-    for (const char* drawn_by_seed : {"--seed", "--nodes", "--shards", "--devices", "--seconds", "--class"}) {
+    for (const char* drawn_by_seed :
+         {"--seed", "--nodes", "--shards", "--devices", "--seconds", "--class", "--changing"}) {
       if (sub->count(drawn_by_seed) > 0) return refuse(std::string(drawn_by_seed) + ": --config says what is played");
     }
   }

@@ -18,6 +18,7 @@ std::string SimLog::append(LogAppend append) {
   }
   last_id_ = append.id;
   const std::uint64_t shard = append.shard.value();
+  if (append.erase) last_.erase(shard);
   if (append.reset && append.snapshot) last_[shard] = append.snapshot->index;
   if (!append.entries.empty()) {
     const std::uint64_t last = last_[shard].value();
@@ -42,7 +43,7 @@ AppendId SimLog::end_sync() {
   syncing_ = false;
   for (; in_sync_ > 0; --in_sync_) {
     acknowledged_ = pending_.front().id;
-    apply(pending_.front(), durable_[pending_.front().shard.value()]);
+    make_durable(pending_.front());
     pending_.pop_front();
   }
   return acknowledged_;
@@ -52,7 +53,7 @@ AppendId SimLog::crash(std::size_t survivors) {
   AppendId last = acknowledged_;
   for (std::size_t i = 0; i < survivors && i < pending_.size(); ++i) {
     last = pending_[i].id;
-    apply(pending_[i], durable_[pending_[i].shard.value()]);
+    make_durable(pending_[i]);
   }
   pending_.clear();
   in_sync_ = 0;
@@ -123,7 +124,7 @@ const LogEntry* SimLog::entry(ShardId shard, RaftIndex index) const {
       const std::uint64_t place = index.value() - it->first_index.value();
       return place < it->entries.size() ? &it->entries[static_cast<std::size_t>(place)] : nullptr;
     }
-    if (it->reset) return nullptr;
+    if (it->reset || it->erase) return nullptr;
   }
   const ReplicaImage* image = durable(shard);
   if (image == nullptr || index < image->first_index) return nullptr;
@@ -139,7 +140,13 @@ RaftTerm SimLog::term(ShardId shard) const {
   return image == nullptr ? RaftTerm() : image->hard_state.term;
 }
 
+void SimLog::make_durable(const LogAppend& append) {
+  apply(append, durable_[append.shard.value()]);
+  if (append.erase) durable_.erase(append.shard.value());
+}
+
 void SimLog::apply(const LogAppend& append, ReplicaImage& image) {
+  if (append.erase) image = {};
   image.shard = append.shard;
   if (append.reset) {
     image.entries.clear();

@@ -61,6 +61,7 @@ class SimLog {
   [[nodiscard]] RaftTerm term(ShardId shard) const;
 
  private:
+  void make_durable(const LogAppend& append);
   static void apply(const LogAppend& append, ReplicaImage& image);
 
   // What is on disk, and what will be once all that is pending is.

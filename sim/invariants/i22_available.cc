@@ -100,6 +100,12 @@ void Available::see(Time at, const Fact& fact) {
     Shard& shard = shards_[static_cast<std::size_t>(lost->shard.value())];
     if (lost->on) shard.lost.insert(lost->node);
     if (!lost->on && shard.lost.erase(lost->node) != 0) shard.heard_since = at;
+  } else if (std::holds_alternative<ShardPlaced>(fact)) {
+    shape_.see(fact);
+  } else if (const auto* changed = std::get_if<GroupChanged>(&fact)) {
+    look(changed->shard, at);
+    shape_.see(fact);
+    shards_[static_cast<std::size_t>(changed->shard.value())].heard_since = at;
   } else if (const auto* silenced = std::get_if<ShardSilenced>(&fact)) {
     look(silenced->shard, at);
     Shard& shard = shards_[static_cast<std::size_t>(silenced->shard.value())];
@@ -183,7 +189,7 @@ void Available::look_at_succession(std::uint32_t number, std::uint32_t leader, T
 
 // Those that have not stopped for good, and have the store that they began with or were taken in with.
 std::vector<std::uint32_t> Available::replicas_of(std::uint32_t number) const {
-  std::vector<std::uint32_t> replicas = shape_.replicas[number];
+  std::vector<std::uint32_t> replicas = shape_.sure_voters(number);
   std::erase_if(replicas, [&](std::uint32_t node) {
     return shards_[number].stopped.contains(node) || shards_[number].lost.contains(node);
   });

@@ -26,6 +26,7 @@ constexpr Time registration_more_each = 30 * second;
 
 void Healing::see(Time at, const Fact& fact) {
   quiet_.see(at, fact);
+  shape_.see(fact);
   if (const auto* taken_frame = std::get_if<FrameTaken>(&fact)) {
     taken(at, *taken_frame);
   } else if (const auto* left_frame = std::get_if<FrameLeft>(&fact)) {
@@ -65,7 +66,8 @@ void Healing::see(Time at, const Fact& fact) {
   const bool disturbs = std::holds_alternative<NodeCrashed>(fact) || std::holds_alternative<NodeHindered>(fact) ||
                         std::holds_alternative<PathChanged>(fact) || std::holds_alternative<PathSlowed>(fact) ||
                         std::holds_alternative<ShardSilenced>(fact) || std::holds_alternative<OperatorStep>(fact) ||
-                        std::holds_alternative<ReplicaStopped>(fact) || std::holds_alternative<NodeStarted>(fact);
+                        std::holds_alternative<ReplicaStopped>(fact) || std::holds_alternative<NodeStarted>(fact) ||
+                        std::holds_alternative<ShardPlaced>(fact);
   if (disturbs) ++disturbances_;
 }
 
@@ -140,7 +142,7 @@ void Healing::installed(Time at, const ReplicaInstalls& fact) {
 void Healing::installs(Time at, const ReplicaInstalls& fact) {
   installing_.try_emplace({fact.node, fact.shard}, quiet_.calm());
   const RaftIndex committed = committed_[fact.shard];
-  const bool is_held = committed.value() <= limits_.log_trailing_entries;
+  const bool is_held = committed.value() <= limits_.log_trailing_entries && !began_alone_;
   check(!is_held || rotten_.contains({fact.node, fact.shard}), at, [&] {
     return absl::StrCat("node ", fact.node, " takes the whole state of shard ", fact.shard.value(),
                         ", and the log holds all of its ", committed.value(), " entries");
@@ -149,7 +151,7 @@ void Healing::installs(Time at, const ReplicaInstalls& fact) {
 
 // Who leads it, if he can: the first of its replicas.
 bool Healing::is_home(std::uint32_t node, ShardId shard) const {
-  return shape_.is_cluster() && shape_.replicas[shard.value()].front() == node;
+  return shape_.is_cluster() && shape_.wanted(static_cast<std::uint32_t>(shard.value())).front() == node;
 }
 
 void Healing::leads(Time at, const LeadChanged& fact) {

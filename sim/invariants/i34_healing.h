@@ -40,7 +40,8 @@ class Healing : public Invariant {
 
   Limits limits_;
   ClusterShape shape_;
-  std::map<std::uint32_t, std::set<Id>> ids_;  // of each device of the world
+  bool began_alone_ = shape_.is_cluster() && shape_.replicas.front().size() == 1;  // and kept no log for others
+  std::map<std::uint32_t, std::set<Id>> ids_;                                      // of each device of the world
   std::set<Id> honest_;
   std::set<Id> doubtful_;  // somebody else may have used them
   std::map<std::pair<std::uint32_t, SessionId>, std::pair<std::uint64_t, std::uint64_t>> has_version_;  // and its epoch

@@ -7,6 +7,7 @@
 namespace chasqui::sim {
 
 void Files::see(Time at, const Fact& fact) {
+  shape_.see(fact);
   if (const auto* moved = std::get_if<BlobMoved>(&fact)) {
     if (moved->is_here) {
       held_[moved->node].insert(moved->hash);
@@ -47,7 +48,8 @@ void Files::stored(Time at, const EntryCommitted& fact, const LoggedBlob& blob) 
   const std::vector<std::uint32_t> replicas =
       shape_.is_cluster() ? shape_.replicas[shard] : std::vector<std::uint32_t>{fact.node};
   const auto holders = static_cast<std::size_t>(std::ranges::count_if(replicas, has_it));
-  check(2 * holders > replicas.size(), at, [&] {
+  // Amid a move there are four voters, or two: half of them are a majority both before and after it.
+  check(2 * holders + (shape_.moved.contains(shard) ? 1 : 0) > replicas.size(), at, [&] {
     return absl::StrCat("shard ", shard, " calls a file stored that ", holders, " of its ", replicas.size(),
                         " replicas hold");
   });
@@ -68,7 +70,9 @@ void Files::given(Time at, const FileGiven& fact) {
   const std::string who = absl::StrCat("user ", asked.fact.user.value());
   if (fact.code == client::OK) {
     const ShardId shard = shard_of(asked.fact.conversation, shards_);
-    check(!shape_.is_cluster() || std::ranges::is_permutation(fact.at, shape_.replicas[shard.value()]), at, [&] {
+    // Of a shard that has moved a node may know an older place: whoever is sent there in vain asks again.
+    const bool is_known = shape_.is_cluster() && !shape_.moved.contains(static_cast<std::uint32_t>(shard.value()));
+    check(!is_known || std::ranges::is_permutation(fact.at, shape_.replicas[shard.value()]), at, [&] {
       return absl::StrCat("a file of shard ", shard.value(), " is to be looked for where that shard is not");
     });
     return check(may || asked.might_have, at, [&] { return who + " is given a file of a message that is not theirs"; });

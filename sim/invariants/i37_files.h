@@ -32,7 +32,7 @@ class Files : public Invariant {
   [[nodiscard]] bool may_have(const FileAsked& asked) const;
 
   const Model& model_;
-  const ClusterShape shape_;
+  ClusterShape shape_;
   const ShardCount shards_;
   std::map<std::uint32_t, std::set<std::string>> held_;  // by node
   std::map<std::pair<std::uint32_t, std::string>, Time> destroyed_at_;

@@ -36,7 +36,8 @@ class Quiet {
       closed_.erase(closed);
     } else if (std::holds_alternative<NodeCrashed>(fact) || std::holds_alternative<OperatorStep>(fact) ||
                std::holds_alternative<NodeStarted>(fact) || std::holds_alternative<NodeRefused>(fact) ||
-               std::holds_alternative<ReplicaStopped>(fact) || std::holds_alternative<StateRotted>(fact)) {
+               std::holds_alternative<ReplicaStopped>(fact) || std::holds_alternative<StateRotted>(fact) ||
+               std::holds_alternative<ShardPlaced>(fact) || std::holds_alternative<GroupChanged>(fact)) {
       disturbed(at + recovery);
     }
   }

@@ -167,7 +167,7 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
       entry.commands.emplace_back(LoggedCursor{RaftIndex(command.move_cursor().index())});
     } else if (command.has_raise_level()) {
       entry.commands.emplace_back(LoggedLevel{command.raise_level().level()});
-    } else if (command.has_replace_stores()) {
+    } else if (command.has_replace_stores() || command.has_change_map()) {
       entry.commands.emplace_back(LoggedStores{});
     } else if (command.has_check_hash()) {
       entry.commands.emplace_back(LoggedCheck{});

@@ -122,7 +122,14 @@ constexpr std::string_view all_marks[] = {
     "owner_succeeded",
     "member_named",
     "group_receipts_told",
+    // Of shards that move: only plans with changing nodes aim at these.
+    "replica_made",
+    "map_change_proposed",
+    "move_is_over",
+    "state_erased",
+    "log_erased",
 };
+constexpr std::size_t of_moves = 5;
 constexpr std::size_t of_groups = 12;
 }  // namespace
 
@@ -137,12 +144,16 @@ std::string_view why_unreached(std::string_view mark) {
   return {};
 }
 
-std::span<const std::string_view> known_marks() {
-  return all_marks;
+std::span<const std::string_view> marks_of_moves() {
+  return std::span(all_marks).last(of_moves);
+}
+
+std::span<const std::string_view> marks_without_moves() {
+  return std::span(all_marks).first(std::size(all_marks) - of_moves);
 }
 
 std::span<const std::string_view> marks_without_groups() {
-  return std::span(all_marks).first(std::size(all_marks) - of_groups);
+  return std::span(all_marks).first(std::size(all_marks) - of_moves - of_groups);
 }
 
 }  // namespace chasqui::sim

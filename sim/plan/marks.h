@@ -7,10 +7,11 @@
 
 namespace chasqui::sim {
 
-// Ascending.
-[[nodiscard]] std::span<const std::string_view> known_marks();
+// Those that only a plan with changing nodes can reach, and the others.
+[[nodiscard]] std::span<const std::string_view> marks_of_moves();
+[[nodiscard]] std::span<const std::string_view> marks_without_moves();
 
-// Those that a plan without a group can reach.
+// Of the latter, those that a plan without a group can reach.
 [[nodiscard]] std::span<const std::string_view> marks_without_groups();
 
 // Why no plan reaches this mark; empty: plans must.

@@ -108,7 +108,12 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
     "node `subject`, which began with an old program, is up after `length` with one of feature level `size`")          \
   X(EndDevice, "end_device", "device `subject` is ended from another of its person; size 1: those at node `subject`")  \
   X(AddDevice, "add_device", "device `subject` logs one more in, which is never used")                                 \
-  X(NewSecret, "new_secret", "device `subject` takes another secret, since somebody may have seen its own")
+  X(NewSecret, "new_secret", "device `subject` takes another secret, since somebody may have seen its own")            \
+  X(Join, "join", "the process of node `subject`, one of the joiners, is invited, admitted and started")               \
+  X(Drain, "drain", "an operator says once that node `subject` is to be drained; size 1: that it is not")              \
+  X(Remove, "remove", "node `subject` is drained, removed and switched off; size 1: its operator forgets the first")   \
+  X(Move, "move", "an operator says once that the `size`-th replica of shard `object` goes to node `subject`")         \
+  X(Vanish, "vanish", "the machine of node `subject` is gone for good, if each shard can do without it")
 
 enum class ItemKind : std::uint8_t {
 #define CHASQUI_SIM_ITEM(name, word, meaning) name,
@@ -157,6 +162,7 @@ struct Item {
   X(drift_ppm, 0, "most by which the clocks of a node run fast or slow, each in its own way")                          \
   X(cluster, 0, "1: all nodes are one cluster; 0: each stands alone")                                                  \
   X(per_process, 1, "nodes that share a process, so a machine, its clocks and its death")                              \
+  X(joiners, 0, "processes, the last ones, with which the cluster is not made")                                        \
   X(peer_us, 300, "between processes a frame takes a quarter of this to twice as long; seldom more")                   \
   X(zone_us, 2000, "the same between processes of two zones")                                                          \
   X(peer_queue_kb, 65536, "most that waits at a peer link: three quarters of it may be Raft's")                        \
@@ -196,6 +202,11 @@ struct Plan {
 
   [[nodiscard]] bool is_cluster() const { return knobs.cluster != 0; }
   [[nodiscard]] bool is_large_cluster() const { return is_cluster() && meta::is_large(process_of(nodes - 1) + 1); }
+  [[nodiscard]] bool is_founder(std::uint32_t process) const {
+    return process + knobs.joiners <= process_of(nodes - 1);
+  }
+  // Its nodes, or where its shards lie. Only such a plan has a reason not to wait the usual five minutes for a node.
+  [[nodiscard]] bool changes() const { return limits.gone_after_ms < Limits().gone_after_ms; }
   // How many clusters there are; and person p lives at cluster p % clusters().
   [[nodiscard]] std::uint32_t clusters() const { return is_cluster() ? 1 : nodes; }
   [[nodiscard]] std::uint32_t cluster_of(std::uint32_t person) const { return person % clusters(); }

@@ -222,7 +222,7 @@ void draw_more(Plan& plan, bool points_off) {
   // A tenth of the crashes is aimed at a rare branch, so that they land in the middle of what seldom happens.
   const bool has_groups =
       std::any_of(plan.items.begin(), plan.items.end(), [](const Item& item) { return item.kind == ItemKind::Group; });
-  const std::span<const std::string_view> marks = has_groups ? known_marks() : marks_without_groups();
+  const std::span<const std::string_view> marks = has_groups ? marks_without_moves() : marks_without_groups();
   for (Item& item : plan.items) {
     if (item.kind != ItemKind::Crash || !dice.chance(100'000)) continue;
     item.mark = marks[dice.roll(0, marks.size() - 1)];

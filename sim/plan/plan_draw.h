@@ -17,6 +17,7 @@ struct PlanOverrides {
   std::optional<std::uint32_t> devices = {};  // at least 2 for each node
   std::optional<std::uint32_t> seconds = {};  // at least 1
   std::optional<PlanClass> plan_class = {};
+  bool changing = false;    // nodes join, are drained and removed, vanish; shards move
   bool points_off = false;  // nothing rare is made to happen, no fault is aimed at a mark
 };
 

@@ -103,16 +103,21 @@ class IoWriter {
     }
   }
   void operator()(const ClusterMapKept& in) { put(in.version); }
+  void operator()(const ChangeMapCall& in) {
+    put(in.call.value());
+    put(in.wish);
+  }
 
   void operator()(const KeepClusterMap& out) {
     put(out.version);
     put(out.map);
   }
-  void operator()(const ReplaceStoresAnswer& out) {
+  void operator()(const MapAnswer& out) {
     put(out.call.value());
     put(out.code);
     put(out.message);
   }
+  void operator()(const FlushStore& /*out*/) {}
   void operator()(const SessionSend& out) {
     put(out.session.value());
     put(out.bytes);
@@ -147,7 +152,7 @@ class IoWriter {
   void operator()(const LogAppend& out) {
     put(out.id.value());
     put(out.shard.value());
-    put(out.reset ? 1 : 0);
+    put((out.reset ? 1U : 0U) + (out.erase ? 2U : 0U));
     put(out.hard_state ? 1 : 0);
     if (out.hard_state) {
       put(out.hard_state->term.value());

@@ -54,6 +54,9 @@ void Blobs::pull(VirtualNode& node, Time at, BlobWanted wanted) const {
 void Blobs::pull_from(VirtualNode& node, ShardId shard, const std::string& hash) const {
   BlobWanted wanted{hash, blob_bytes, {}};
   for (const std::uint32_t replica : course_.shape().replicas[shard.value()]) wanted.at.emplace_back(replica + 1);
+  for (const std::uint32_t replica : course_.shape().wanted(static_cast<std::uint32_t>(shard.value()))) {
+    if (std::ranges::count(wanted.at, NodeId(replica + 1)) == 0) wanted.at.emplace_back(replica + 1);
+  }
   pull(node, now(), std::move(wanted));
 }
 

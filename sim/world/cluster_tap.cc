@@ -64,6 +64,7 @@ void ClusterTap::step_over(VirtualNode& node) {
       if (log_.applied(applied.shard, applied.index, *entry)) {
         count_disks(fact);
         look_at_group(applied.shard, *entry, facts);
+        tell_voters(applied.shard, *entry, true, facts);
       }
       if (const std::uint32_t level = raises_to(*entry); level > 0) {
         facts.emplace_back(LevelMet{node.index, applied.shard, level, node.level});
@@ -101,16 +102,37 @@ void ClusterTap::count_disks(EntryApplied& fact) const {
   // Every replica begins with entry 1 of itself. And beyond the promise disks forget.
   if (fact.index == RaftIndex(1) || plan_.plan_class == PlanClass::Beyond) return;
   const auto shard = static_cast<std::uint32_t>(fact.shard.value());
-  fact.needed = static_cast<std::uint32_t>(course_.shape().majority(shard));
-  for (const std::uint32_t replica : course_.shape().replicas[shard]) {
+  const auto holds = [&](std::uint32_t replica) {
     const VirtualNode& node = *world_.nodes[replica];
     // An answer may still be on its way from a disk that is gone by now.
-    const bool had = node.former_log.holds(fact.shard, fact.index, fact.term);
-    if (had || node.log.holds(fact.shard, fact.index, fact.term)) ++fact.stored;
+    return node.former_log.holds(fact.shard, fact.index, fact.term) ||
+           node.log.holds(fact.shard, fact.index, fact.term);
+  };
+  // A leader goes by the last configuration in its log.
+  for (const auto* voters : {&course_.shape().replicas[shard], &course_.shape().logged(shard)}) {
+    fact.needed = static_cast<std::uint32_t>(voters->size() / 2 + 1);
+    fact.stored = static_cast<std::uint32_t>(std::ranges::count_if(*voters, holds));
+    if (fact.stored >= fact.needed) return;
   }
 }
 
+void ClusterTap::tell_voters(ShardId shard, const LogEntry& entry, bool is_committed, std::vector<Fact>& facts) const {
+  peer::Configuration group;
+  if (entry.type != EntryType::Change || !group.ParseFromString(*entry.payload)) return;
+  if (!course_.shape().moved.contains(static_cast<std::uint32_t>(shard.value()))) return;
+  GroupChanged changed{shard, {}, is_committed};
+  for (const peer::Server& server : group.servers()) {
+    const auto node = static_cast<std::uint32_t>(node_of(ReplicaId(server.replica())).value() - 1);
+    if (server.role() == peer::Server::VOTER) changed.voters.push_back(node);
+  }
+  facts.emplace_back(std::move(changed));
+}
+
 void ClusterTap::append_out(VirtualNode& node, const LogAppend& append) {
+  if (append.erase) {
+    node.applied_up_to.erase(append.shard);
+    see(ReplicaErased{node.index, append.shard});
+  }
   if (!plan_.is_cluster() || append.entries.empty()) return;
   std::vector<Fact> facts;
   RaftIndex index = append.first_index;
@@ -122,6 +144,10 @@ void ClusterTap::append_out(VirtualNode& node, const LogAppend& append) {
   for (const LogEntry& entry : append.entries) {
     log_.appended(append.shard, index, entry.term, node.index, wall_at_start_ms + now() / millisecond);
     facts.emplace_back(EntryLogged{node.index, append.shard, index, entry.term, before, digest_of(entry)});
+    if (entry.type == EntryType::Change && last_change_[append.shard] < std::pair(entry.term, index)) {
+      last_change_[append.shard] = {entry.term, index};
+      tell_voters(append.shard, entry, false, facts);
+    }
     before = entry.term;
     index = index.next();
   }

@@ -1,6 +1,8 @@
 // What the nodes of a cluster do together, as it is tapped: entries appended and applied, who leads, what is said.
 #pragma once
 
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "sim/cluster_log.h"
@@ -26,7 +28,10 @@ class ClusterTap : public Part {
   void count_disks(EntryApplied& fact) const;
   void look_at_group(ShardId shard, const LogEntry& entry, std::vector<Fact>& facts) const;
 
-  std::vector<PeerTap> peers_;  // by node; of a cluster
+  void tell_voters(ShardId shard, const LogEntry& entry, bool is_committed, std::vector<Fact>& facts) const;
+
+  std::map<ShardId, std::pair<RaftTerm, RaftIndex>> last_change_;  // in any log
+  std::vector<PeerTap> peers_;                                     // by node; of a cluster
   ClusterLog log_;
 };
 

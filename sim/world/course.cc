@@ -63,6 +63,7 @@ std::uint64_t Course::noise(Concern concern, std::uint64_t entity, std::uint64_t
 }
 
 void Course::see(const Fact& fact) {
+  shape_.see(fact);
   if (options_.on_fact) options_.on_fact(now_, fact);
   if (const auto* left = std::get_if<FrameLeft>(&fact)) {
     const client::ServerFrame& frame = *left->frame;

@@ -174,7 +174,7 @@ std::string Hardware::wiped(VirtualNode& node) const {
 }
 
 bool Hardware::may_start(VirtualNode& node) {
-  if (node.refused) return false;
+  if (node.refused || node.is_outside) return false;
   const std::string emptied = wiped(node);
   if (node.damaged && options_.lie == Lie::TailTruncated) {
     for (const auto& [shard, tail] : node.log.tails()) (void)node.log.forget_last_entry(ShardId(shard));

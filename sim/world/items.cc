@@ -92,6 +92,13 @@ void Items::start(const Item& item) {
     case ItemKind::LostFiles: return world_.blobs.lose(node, item);
     case ItemKind::RottenFiles: return world_.blobs.rot(node, item);
 
+    // What operators do to their cluster.
+    case ItemKind::Join:
+    case ItemKind::Drain:
+    case ItemKind::Remove:
+    case ItemKind::Move: return world_.operators.say(item);
+    case ItemKind::Vanish: return world_.operators.vanish(item);
+
     // What befalls the paths between them.
     case ItemKind::Cut:
     case ItemKind::Isolate:
@@ -111,6 +118,7 @@ void Items::end(const Item& item) {
   if (item.kind == ItemKind::RottenFiles) return world_.blobs.read_through(node);
   if (item.kind == ItemKind::LeaderParts) return world_.partings.speak(item);
   if (item.kind == ItemKind::Wipe) return world_.stores.say_so(item);
+  if (item.kind == ItemKind::Join || item.kind == ItemKind::Remove) return world_.operators.say(item);
   if (healed()) return;
   if (item.kind == ItemKind::Twin) return world_.phones.end_copy(item);
   if (item.kind == ItemKind::Offline) return world_.devices.find_network(world_.phones.of(item.subject));

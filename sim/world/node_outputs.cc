@@ -84,6 +84,8 @@ void Nodes::carry_out(VirtualNode& node, Time at, Outputs& outputs) {
       world_.transfers.answered(node, *file);
     } else if (const auto* keep = std::get_if<KeepClusterMap>(&output)) {
       world_.stores.keep(node, *keep);
+    } else if (std::holds_alternative<FlushStore>(output)) {
+      flush_soon(node);
     } else if (const auto* refuse = std::get_if<RefuseOlder>(&output)) {
       if (refuse->at != RefuseOlder::At::Store) continue;
       node.store_level = std::max(node.store_level, refuse->level);

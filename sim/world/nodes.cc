@@ -286,6 +286,13 @@ void Nodes::log_synced(VirtualNode& node) {
   if (options_.lie != Lie::EarlyAck) feed(node, LogAppended{id});
 }
 
+// Beside those that are due in their time.
+void Nodes::flush_soon(VirtualNode& node) {
+  node.flush_version = node.store.version();
+  node.flush_applied = node.applied(plan_.shards);
+  push(now() + 20 * millisecond, EventKind::FlushDone, node.index, node.incarnation);
+}
+
 void Nodes::flush_due(VirtualNode& node) {
   node.flush_version = node.store.version();
   node.flush_applied = node.applied(plan_.shards);

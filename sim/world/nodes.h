@@ -36,6 +36,7 @@ class Nodes : public Part, public Many<std::unique_ptr<VirtualNode>> {
   void runs(VirtualNode& node);
   void wakes(VirtualNode& node, Time meant);
   void log_synced(VirtualNode& node);
+  void flush_soon(VirtualNode& node);
   void flush_due(VirtualNode& node);
   void flush_done(VirtualNode& node);
   void read_served(VirtualNode& node, std::uint64_t token);

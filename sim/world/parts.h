@@ -20,6 +20,7 @@
 #include "sim/world/items.h"
 #include "sim/world/logins.h"
 #include "sim/world/nodes.h"
+#include "sim/world/operators.h"
 #include "sim/world/partings.h"
 #include "sim/world/peers.h"
 #include "sim/world/people.h"
@@ -48,6 +49,7 @@ struct Parts {
   Hardware hardware{course, *this};
   Processes processes{course, *this};
   Stores stores{course, *this};
+  Operators operators{course, *this};
   Peers peers{course, *this};
   Silences silences{course, *this};
   Streams streams{course, *this};

@@ -226,6 +226,13 @@ void Peers::process_dies(std::uint32_t process, bool silently) {
   }
 }
 
+void Peers::refuse_strangers(std::uint32_t process) {
+  for (const std::uint32_t number : net_.links_of(process)) {
+    PeerLink& link = net_.links()[number];
+    if (!world_.stores.is_member(process, link.ends[1 - link.side_of(process)])) break_off(link, true, true);
+  }
+}
+
 void Peers::process_pauses(std::uint32_t process) {
   if (!plan_.is_cluster()) return;
   for (const std::uint32_t number : net_.links_of(process)) watch(net_.links()[number]);

@@ -21,6 +21,7 @@ class Peers : public Part {
   void process_rises(std::uint32_t process);
   // `silently`: its machine is gone, too.
   void process_dies(std::uint32_t process, bool silently);
+  void refuse_strangers(std::uint32_t process);  // its map says who is a member no more
   void process_pauses(std::uint32_t process);
 
   // Items of the plan (peer_faults.cc).

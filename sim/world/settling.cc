@@ -65,7 +65,8 @@ std::string Settling::unsettled() const {
     if (!device->asked.empty()) return absl::StrCat("device ", device->index, " has questions without an answer");
   }
   if (std::string out = world_.stores.who_is_out(); !out.empty()) return out;
-  return course_.judge().missing();
+  if (std::string missing = course_.judge().missing(); !missing.empty()) return missing;
+  return world_.operators.unsettled();
 }
 
 void Settling::look() {

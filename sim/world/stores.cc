@@ -26,7 +26,7 @@ Stores::Stores(Course& course, Parts& world) : Part(course, world), processes_(p
 void Stores::empty(VirtualNode& node) {
   Process& process = processes_[plan_.process_of(node.index)];
   ++process.lost;
-  process.map.clear();
+  set_map(process, "");
   for (const auto& each : world_.nodes.of_process(plan_.process_of(node.index))) {
     each->wiped = true;
     for (std::uint32_t shard = 0; shard < plan_.shards; ++shard) {
@@ -40,7 +40,12 @@ void Stores::empty(VirtualNode& node) {
 
 std::string Stores::who_is_out() const {
   if (out_.empty() || !can_be_replaced() || options_.canary == "wiped_same_id") return {};
-  const auto& [node, shard] = *out_.begin();
+  const auto out = std::ranges::find_if(out_, [this](const auto& replica) {  // unless the shard has moved away
+    return std::ranges::count(course_.shape().wanted(static_cast<std::uint32_t>(replica.second.value())),
+                              replica.first) > 0;
+  });
+  if (out == out_.end()) return {};
+  const auto& [node, shard] = *out;
   return absl::StrCat("node ", node, " has a new store, and no vote in shard ", shard.value());
 }
 
@@ -86,8 +91,24 @@ void Stores::keep(VirtualNode& node, const KeepClusterMap& keep) {
   const auto nodes = world_.nodes.of_process(number);
   const auto asks = [&](const auto& each) { return process.asked[each->index] == keep.version; };
   if (!std::ranges::all_of(nodes, asks)) return;
-  process.map = keep.map;
+  set_map(process, keep.map);
+  world_.operators.map_kept(keep.map);
+  world_.peers.refuse_strangers(number);
   for (const auto& each : nodes) world_.nodes.feed(*each, ClusterMapKept{keep.version});
+}
+
+void Stores::set_map(Process& process, std::string map) {
+  process.map = std::move(map);
+  process.members.clear();
+  const state::ClusterMap kept = parsed(process.map);
+  for (const state::Process& one : kept.processes()) {
+    if (one.standing() != state::Process::REMOVED) process.members.insert(static_cast<std::uint32_t>(one.number() - 1));
+  }
+}
+
+bool Stores::is_member(std::uint32_t process, std::uint32_t other) const {
+  const std::set<std::uint32_t>& members = processes_[process].members;
+  return members.empty() ? plan_.is_founder(other) : members.contains(other);
 }
 
 std::string Stores::store_of(std::uint32_t node) const {
@@ -108,7 +129,8 @@ bool Stores::knows(std::uint32_t process, std::uint32_t other) const {
 }
 
 bool Stores::know_each_other(std::uint32_t process, std::uint32_t other) const {
-  return !minds_store(process, other) && !minds_store(other, process);
+  return is_member(process, other) && is_member(other, process) && !minds_store(process, other) &&
+         !minds_store(other, process);
 }
 
 // In a large cluster a process remembers the stores of its neighbours alone, and those that the map names.
@@ -132,8 +154,7 @@ bool Stores::stands(ReplicaId replica) const {
   return std::ranges::any_of(processes_, [&](const Process& process) {
     const state::ClusterMap map = parsed(process.map);
     return std::ranges::any_of(map.stores(), [&](const state::ReplacedStore& store) {
-      return store.node() == node + 1 && store.store() == store_of(node) &&
-             replica_at(node_of(replica), store.since()) == replica;
+      return store.node() == node + 1 && store.store() == store_of(node) && store.since() <= since_of(replica);
     });
   });
 }

@@ -27,12 +27,14 @@ class Stores : public Part {
   // The nodes of a process ask for it one by one: it is kept once all have.
   void keep(VirtualNode& node, const KeepClusterMap& keep);
   [[nodiscard]] const std::string& map_of(std::uint32_t process) const { return processes_[process].map; }
+  void welcome(std::uint32_t process, std::string map) { set_map(processes_[process], std::move(map)); }  // it joins
   void process_crashed(std::uint32_t process) { processes_[process].asked.clear(); }
 
   // Whoever is to be taken in with a new store, and is not yet; empty: nobody.
   [[nodiscard]] std::string who_is_out() const;
   void taken_in(std::uint32_t node, ShardId shard) { out_.erase({node, shard}); }
 
+  [[nodiscard]] bool is_member(std::uint32_t process, std::uint32_t other) const;  // as the first one sees it
   // Whether a link between them may stand.
   [[nodiscard]] bool know_each_other(std::uint32_t process, std::uint32_t other) const;
   // False: its node has lost that store.
@@ -42,8 +44,10 @@ class Stores : public Part {
   struct Process {
     std::uint64_t lost = 0;                        // stores of each of its nodes
     std::string map;                               // that it has kept
+    std::set<std::uint32_t> members;               // by that; empty: the founders
     std::map<std::uint32_t, std::uint64_t> asked;  // by node: the version that it wants kept
   };
+  static void set_map(Process& process, std::string map);
   [[nodiscard]] std::string store_of(std::uint32_t node) const;
   [[nodiscard]] bool minds_store(std::uint32_t process, std::uint32_t other) const;  // that the other has now
   [[nodiscard]] bool knows(std::uint32_t process, std::uint32_t other) const;

@@ -1,0 +1,210 @@
+#include "sim/world/operators.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/digest.h"
+#include "core/base/keys.h"
+#include "core/meta/moves.h"
+#include "core/meta/wishes.h"
+#include "sim/world/parts.h"
+
+namespace chasqui::sim {
+namespace {
+
+constexpr Time wished_again = second;
+
+std::uint32_t index_of(NodeId node) {
+  return static_cast<std::uint32_t>(node.value() - 1);
+}
+
+std::string hash_of(std::string_view what, std::uint32_t process) {
+  return std::string(view(blake2b_256(what, absl::StrCat(process))));
+}
+
+}  // namespace
+
+Operators::Operators(Course& course, Parts& world) : Part(course, world), placement_(members_of(plan_)) {
+  for (const auto& node : world_.nodes) node->is_outside = !plan_.is_founder(plan_.process_of(node->index));
+}
+
+void Operators::say(const Item& item) {
+  if (!plan_.is_cluster()) return;
+  const std::uint32_t process = plan_.process_of(item.subject % plan_.nodes);
+  bool goes_on = false;
+  if (item.kind == ItemKind::Join) {
+    goes_on = join(process);
+  } else if (item.kind == ItemKind::Remove) {
+    goes_on = remove(process, item);
+  } else if (item.kind == ItemKind::Move) {
+    move(item);
+  } else {
+    peer::MapWish said;
+    item.size == 0 ? said.set_drain(process + 1) : said.set_undrain(process + 1);
+    wish(said);
+  }
+  if (goes_on) push(now() + wished_again, EventKind::ItemEnds, 0, number_of(item));
+}
+
+// The word of the last second lets it in, if that has come through.
+bool Operators::join(std::uint32_t process) {
+  const auto nodes = world_.nodes.of_process(process);
+  if (!nodes.front()->is_outside) return false;
+  if (const state::Process* known = meta::find_process(map_, process + 1)) {
+    if (known->standing() == state::Process::REMOVED) return false;
+    world_.stores.welcome(process, map_.SerializeAsString());
+    for (const auto& node : nodes) node->is_outside = false;
+    for (const auto& node : nodes) world_.nodes.rises(*node);
+    return false;
+  }
+  if (healed()) return false;
+  const auto describe = [this](std::uint32_t which, peer::MapWish::Process& described) {
+    described.set_number(which + 1);
+    described.set_address(absl::StrCat("machine-", which));
+    if (!plan_.zones.empty()) described.set_zone_name(absl::StrCat("zone-", plan_.zone_of(which)));
+  };
+  const std::string word_hash = hash_of("word", process);
+  peer::MapWish said;
+  if (std::ranges::count(map_.invitations(), word_hash, &state::Invitation::word_hash) == 0) {
+    said.mutable_invite()->set_word_hash(word_hash);
+    for (std::uint32_t one = 0; plan_.is_founder(one); ++one) describe(one, *said.mutable_invite()->add_known());
+  } else {
+    said.mutable_admit()->set_word_hash(word_hash);
+    peer::MapWish::Process& newcomer = *said.mutable_admit()->mutable_process();
+    describe(process, newcomer);
+    newcomer.set_key(hash_of("key", process));
+    for (const auto& node : nodes) newcomer.add_nodes(node->index + 1);
+  }
+  wish(said);
+  return true;
+}
+
+bool Operators::remove(std::uint32_t process, const Item& item) {
+  const state::Process* known = meta::find_process(map_, process + 1);
+  if (known != nullptr && known->standing() == state::Process::REMOVED) {
+    switch_off(process);
+    return false;
+  }
+  if (healed()) return true;  // what was said last may still come through
+  const bool is_in_a_hurry = item.size == 1;
+  peer::MapWish said;
+  const bool drains = known != nullptr && known->standing() == state::Process::DRAINS;
+  drains || is_in_a_hurry ? said.set_remove(process + 1) : said.set_drain(process + 1);
+  wish(said);
+  return true;
+}
+
+void Operators::move(const Item& item) {
+  const ShardId shard(item.object % plan_.shards);
+  const std::vector<NodeId> replicas = placement_.replicas_of(shard);
+  peer::MapWish said;
+  said.mutable_move()->set_shard(static_cast<std::uint32_t>(shard.value()));
+  said.mutable_move()->set_from(plan_.process_of(index_of(replicas[item.size % replicas.size()])) + 1);
+  said.mutable_move()->set_to(plan_.process_of(item.subject % plan_.nodes) + 1);
+  wish(said);
+}
+
+void Operators::wish(const peer::MapWish& wish) {
+  std::vector<VirtualNode*> up;
+  for (const auto& node : world_.nodes) {
+    if (node->up()) up.push_back(node.get());
+  }
+  if (up.empty()) return;
+  const CallId call(course_.next_token());
+  VirtualNode& told = *up[static_cast<std::size_t>(below(noise(Concern::Operators, 0, call.value()), up.size()))];
+  if (tracing())
+    trace(absl::StrCat("an operator wishes ", static_cast<int>(wish.what_case()), " at node ", told.index));
+  world_.nodes.feed(told, ChangeMapCall{call, wish.SerializeAsString()});
+}
+
+void Operators::switch_off(std::uint32_t process) {
+  const auto nodes = world_.nodes.of_process(process);
+  if (nodes.front()->up()) world_.processes.crash(*nodes.front(), second, true);
+  for (const auto& node : nodes) node->refused = true;
+}
+
+// Only where the others are a majority, and stay one: more is beyond the promise.
+void Operators::vanish(const Item& item) {
+  if (!plan_.is_cluster()) return;
+  const std::uint32_t process = plan_.process_of(item.subject % plan_.nodes);
+  const auto is_enough = [&](const std::vector<std::uint32_t>& voters) {
+    const auto left = std::ranges::count_if(
+        voters, [&](std::uint32_t node) { return plan_.process_of(node) != process && !world_.nodes[node]->refused; });
+    return 2 * left > std::ssize(voters);
+  };
+  const ClusterShape& shape = course_.shape();
+  for (std::uint32_t shard = 0; shard < plan_.shards; ++shard) {
+    if (!is_enough(shape.replicas[shard]) || !is_enough(shape.logged(shard)) || !is_enough(shape.wanted(shard))) return;
+    if (shape.replicas[shard].size() < meta::replicas_wanted) return;
+  }
+  switch_off(process);
+}
+
+void Operators::map_kept(const std::string& map) {
+  state::ClusterMap kept;
+  CHASQUI_ASSERT(kept.ParseFromString(map), "a process keeps what its nodes gave it");
+  if (kept.version() <= map_.version() || kept.processes().empty()) return;
+  const std::uint64_t before = std::exchange(map_, std::move(kept)).version();
+  placement_ = meta::Placement(map_, {}, {plan_.shards});
+  std::set<std::uint32_t> zones;
+  for (const Member& member : placement_.described()) {
+    if (!placement_.drains(member.node)) zones.insert(member.zone);
+  }
+  std::vector<Fact> facts;
+  for (const state::ShardPlace& place : map_.places()) {
+    if (place.changed() <= before) continue;
+    ShardPlaced fact{ShardId(place.shard()), {}, {}, {}, false};
+    // Of a map that nobody has kept it is not known how many zones it had.
+    fact.has_three_zones = zones.size() >= meta::replicas_wanted && place.changed() == map_.version();
+    for (const meta::Holder& holder : placement_.holders_of(fact.shard)) {
+      (holder.goes ? fact.leaving : fact.wanted).push_back(index_of(holder.node));
+      if (holder.since == place.changed()) fact.newcomers.push_back(index_of(holder.node));
+    }
+    facts.emplace_back(std::move(fact));
+  }
+  see_all(facts);
+}
+
+std::string Operators::unsettled(ShardId shard) const {
+  const auto number = static_cast<std::uint32_t>(shard.value());
+  if (placement_.moves_since(shard) != 0) return absl::StrCat("shard ", shard.value(), " still moves");
+  if (!std::ranges::is_permutation(course_.shape().replicas[number], course_.shape().wanted(number))) {
+    return absl::StrCat("the voters of shard ", shard.value(), " are not those that the map wants");
+  }
+  for (const auto& node : world_.nodes) {
+    const NodeId id(node->index + 1);
+    if (!node->up() || !placement_.is_member(id) || placement_.holds(id, shard)) continue;
+    const auto row = node->store.all().lower_bound(keys::shard_begin(shard));
+    const bool has_rows =
+        row != node->store.all().end() && row->first < keys::shard_end(shard) && row->first != keys::ingested(shard);
+    if (has_rows || node->log.durable(shard) != nullptr) {
+      return absl::StrCat("node ", node->index, " keeps shard ", shard.value(), ", which lies elsewhere");
+    }
+  }
+  return {};
+}
+
+std::string Operators::unsettled() const {
+  if (!plan_.changes()) return {};
+  for (std::uint32_t shard = 0; shard < plan_.shards && placement_.is_mapped(); ++shard) {
+    if (std::string why = unsettled(ShardId(shard)); !why.empty()) return why;
+  }
+  // Whose clock stays wrong is given nothing.
+  const auto spoils_clock = [](const Item& item) { return item.kind == ItemKind::WallJump; };
+  if (plan_.knobs.drift_ppm > 1'000 || std::ranges::any_of(plan_.items, spoils_clock)) return {};
+  const auto life_of = [this](NodeId node) {
+    return world_.nodes[index_of(node)]->up() ? meta::Life::Fit : meta::Life::Gone;
+  };
+  const auto is_old = [](const auto& node) { return node->level < levels::moves; };
+  const bool is_whole =
+      std::ranges::all_of(placement_.members(), [&](NodeId node) { return life_of(node) == meta::Life::Fit; });
+  if (!placement_.is_mapped() && (is_whole || std::ranges::any_of(world_.nodes, is_old))) return {};
+  if (model().level({0, ShardId(0)}) < levels::moves) return {};  // it waits for a machine that has vanished
+  const meta::Moves moves = meta::next_moves(placement_, {plan_.shards}, life_of, plan_.limits.moves_node_max);
+  return moves.next.empty() ? "" : absl::StrCat("shard ", moves.next.front().shard.value(), " is still to move");
+}
+
+}  // namespace chasqui::sim

@@ -1,0 +1,39 @@
+// Operators who change the cluster: they let machines join, drain and remove them, move shards, and switch one off for
+// good. Each says it at some node, and again until the cluster map has it.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/meta/placement.h"
+#include "proto/peer.pb.h"
+#include "proto/state.pb.h"
+#include "sim/world/part.h"
+
+namespace chasqui::sim {
+
+class Operators : public Part {
+ public:
+  Operators(Course& course, Parts& world);
+
+  void say(const Item& item);  // now, and whenever it ends
+  void vanish(const Item& item);
+  void map_kept(const std::string& map);  // by some process
+
+  // What is still under way, or left undone; empty: nothing.
+  [[nodiscard]] std::string unsettled() const;
+
+ private:
+  // False: it is done, or cannot be.
+  [[nodiscard]] bool join(std::uint32_t process);
+  [[nodiscard]] bool remove(std::uint32_t process, const Item& item);
+  void move(const Item& item);
+  void wish(const peer::MapWish& wish);
+  void switch_off(std::uint32_t process);
+  [[nodiscard]] std::string unsettled(ShardId shard) const;
+
+  state::ClusterMap map_;  // the newest that any process has kept
+  meta::Placement placement_;
+};
+
+}  // namespace chasqui::sim
