@@ -186,6 +186,26 @@ absl::Status make_node(const Authority& authority, const PeerName& name, const s
 
 }  // namespace
 
+absl::Status make_own_certificate(const std::string& stem) {
+  const Key key(EVP_EC_gen("P-256"));
+  const Certificate certificate = key ? begin_certificate(key.get(), "chasqui node", authority_days) : nullptr;
+  X509* x = certificate.get();
+  const bool made = x != nullptr && X509_set_issuer_name(x, X509_get_subject_name(x)) == 1 &&
+                    X509_sign(x, key.get(), EVP_sha256()) != 0;
+  return made ? write_pair(stem, x, key.get()) : openssl_failed("make a key and its certificate");
+}
+
+absl::Status write_private_file(const std::string& directory, const std::string& name, const std::string& bytes) {
+  absl::Status status = write_pem(absl::StrCat(directory, "/", name), 0600, [&bytes](std::FILE* out) {
+    return static_cast<int>(std::fwrite(bytes.data(), bytes.size(), 1, out));
+  });
+  const File folder(std::fopen(directory.c_str(), "re"));
+  if (!status.ok() || (folder && fsync(fileno(folder.get())) == 0)) {
+    return status;
+  }
+  return absl::FailedPreconditionError(absl::StrCat("cannot sync ", directory, ": ", std::strerror(errno)));
+}
+
 absl::Status make_cluster_certificates(const std::string& cluster, const std::vector<ProcessId>& processes,
                                        const std::string& directory, int node_days) {
   if (!is_cluster_name(cluster)) {

@@ -24,4 +24,11 @@ constexpr int node_certificate_days = 90;
                                                      const std::string& directory,
                                                      int node_days = node_certificate_days);
 
+// STEM.key, and STEM.pem signed by it: for a process that its peers know by its key.
+[[nodiscard]] absl::Status make_own_certificate(const std::string& stem);
+
+// 0600, whole or not at all; it and the files written there before survive a power cut.
+[[nodiscard]] absl::Status write_private_file(const std::string& directory, const std::string& name,
+                                              const std::string& bytes);
+
 }  // namespace chasqui

@@ -18,6 +18,7 @@ constexpr std::size_t refusals_told_max = 1024;
 
 absl::Status PeerLinks::listen(const Endpoint& endpoint) {
   ErrorCode error;
+  acceptor_.close(error);
   acceptor_.open(endpoint.protocol(), error);
   if (!error) {
     acceptor_.set_option(asio::socket_base::reuse_address(true), error);
@@ -66,7 +67,7 @@ void PeerLinks::on_accepted(Socket socket) {
     strangers_.front()->abort();
     strangers_.erase(strangers_.begin());
   }
-  strangers_.push_back(make_link(std::move(socket), false));
+  strangers_.push_back(make_link(std::move(socket), false, known_));
   strangers_.back()->start();
 }
 
@@ -86,15 +87,24 @@ void PeerLinks::on_link_open(PeerLink& link) {
     return;  // the other side speaks first
   }
   for (const auto& [process, peer] : peers_) {
-    if (peer->outgoing.get() == &link) {
-      return link.say(hello_frame(config_.self, process));
+    if (peer->outgoing.get() != &link) {
+      continue;
     }
+    // Who is known by its key has shown nothing else yet.
+    const PeerRefusal refusal = peer->process.key.empty() ? PeerRefusal() : check_certificate(link, process);
+    return refusal.cause.empty() ? link.say(hello_frame(config_.self, process)) : on_hello_refused(link, refusal);
   }
 }
 
 PeerRefusal PeerLinks::check_certificate(PeerLink& link, ProcessId process) const {
   if (!config_.tls) {
     return {};
+  }
+  if (const auto peer = peers_.find(process); peer != peers_.end() && !peer->second->process.key.empty()) {
+    if (PeerTls::key_of(link.ssl()) == peer->second->process.key) {
+      return {};
+    }
+    return {"certificate", absl::StrCat("it says that it is process ", process.value(), ", and has not its key")};
   }
   const absl::StatusOr<PeerName> name = PeerTls::name_of(link.ssl());
   if (!name.ok()) {
@@ -108,6 +118,16 @@ PeerRefusal PeerLinks::check_certificate(PeerLink& link, ProcessId process) cons
 }
 
 void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
+  // Nothing of the cluster is told to who has neither a certificate of it nor a key.
+  const ProcessId claimed(hello.node());
+  if (config_.tls && SSL_get_verify_result(link.ssl()) != X509_V_OK) {
+    if (const PeerRefusal refusal = check_certificate(link, claimed); !refusal.cause.empty()) {
+      return on_hello_refused(link, refusal);
+    }
+  }
+  if (peers_.contains(claimed) && find(claimed) == nullptr && hello.cluster() == config_.self.cluster) {
+    return on_hello_refused(link, {"removed", removed_sentence(claimed)});
+  }
   PeerChecked checked = check_hello(hello, config_.self, others_);
   const ProcessId process = checked.identity.process;
   if (checked.ok()) {
@@ -146,6 +166,37 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
   }
   peer->candidate = take_stranger(link);
   link.say(hello_frame(config_.self, process));
+}
+
+void PeerLinks::on_link_joining(PeerLink& link, const peer::PeerFrame& frame) {
+  const peer::Join& join = frame.join();
+  if (link.is_dialled() || !frame.has_join() || (config_.tls && join.key() != PeerTls::key_of(link.ssl()))) {
+    return on_hello_refused(link, {"garbage", "who joins dials, and names the key that it shows"});
+  }
+  if (join.feature_level() < config_.self.level_in_force) {
+    return on_hello_refused(link,
+                            {"feature level", "who wants to join runs an older Chasqui than the cluster: upgrade it"});
+  }
+  if (!link.asks_to_join()) {
+    return on_hello_refused(link, {"garbage", "who joins asks once"});
+  }
+  // Meanwhile it stays a stranger, of whom there are few and none for long.
+  owner_.on_peer_join(join, [this, asking = link.weak_from_this(),
+                             alive = std::weak_ptr<int>(alive_)](absl::StatusOr<peer::Welcome> welcome) {
+    const std::shared_ptr<PeerLink> waiting = asking.lock();
+    if (alive.expired() || !waiting || !take_stranger(*waiting)) {
+      return;
+    }
+    const std::string why(welcome.status().message());
+    if (welcome.ok()) {
+      peer::PeerFrame answer;
+      *answer.mutable_welcome() = *std::move(welcome);
+      waiting->say(answer.SerializeAsString());
+    } else if (!absl::IsAborted(welcome.status())) {
+      return on_hello_refused(*waiting, {"join", why});
+    }
+    waiting->finish(peer::PeerClosing::UNSPECIFIED, why);
+  });
 }
 
 void PeerLinks::on_link_confirmed(PeerLink& link) {

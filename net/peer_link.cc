@@ -59,7 +59,7 @@ void PeerLink::trust(const PeerIdentity& who) {
   process_ = who.process;
   level_ = who.feature_level;
   state_ = State::Greeted;
-  splitter_.raise_limit(wire::addressed_bytes_max);
+  expect_large_frames();
 }
 
 bool PeerLink::write(PeerQueue& queue) {
@@ -185,6 +185,9 @@ void PeerLink::take_own(const std::string& body) {
     return end(absl::AbortedError(frame->closing().why()), frame->closing());
   }
   if (state_ == State::Greeting) {
+    if (frame->has_join() || frame->has_welcome()) {
+      return owner_->on_link_joining(*this, *frame);
+    }
     if (!frame->has_hello()) {
       return end(absl::InvalidArgumentError("its first frame is no hello"));
     }

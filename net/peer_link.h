@@ -14,6 +14,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "core/wire/addressed.h"
@@ -42,6 +43,7 @@ class PeerLinkOwner {
  public:
   virtual void on_link_open(PeerLink& link) = 0;  // TLS stands; one that was dialled says hello now
   virtual void on_link_hello(PeerLink& link, const peer::PeerHello& hello) = 0;
+  virtual void on_link_joining(PeerLink& link, const peer::PeerFrame& frame) = 0;  // instead: a join, or a welcome
   virtual void on_link_confirmed(PeerLink& link) = 0;
   virtual void on_link_frame(PeerLink& link, const wire::PeerAddress& address, std::string frame) = 0;
   virtual void on_link_writable(PeerLink& link) = 0;  // what was to be written has left
@@ -65,6 +67,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void say(std::string_view frame);
   // The other side's hello was good: it may send large frames from now on.
   void trust(const PeerIdentity& who);
+  void expect_large_frames() { splitter_.raise_limit(wire::addressed_bytes_max); }        // before that: a welcome
+  [[nodiscard]] bool asks_to_join() { return !std::exchange(has_asked_to_join_, true); }  // false: it did before
   // Writes what waits, as one piece of at most write_bytes_max, if nothing is being written. True: it took something.
   bool write(PeerQueue& queue);
   // Says why, closes within a second, and calls its owner no more.
@@ -110,6 +114,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::uint32_t level_ = levels::first;
   bool is_confirmed_ = false;
   bool heard_anything_ = false;
+  bool has_asked_to_join_ = false;
   wire::FrameSplitter splitter_{hello_bytes_max};
   std::array<char, 64 * 1024> in_;
   std::string own_;      // frames of the link itself that wait

@@ -18,15 +18,41 @@ PeerLinks::PeerLinks(asio::io_context& io, PeerLinksConfig config, PeerLinksOwne
       acceptor_(io.get_executor()),
       accept_timer_(io.get_executor()),
       idle_timer_(io.get_executor()) {
-  for (const PeerProcess& process : config_.others) {
-    CHASQUI_ASSERT(process.process != config_.self.process, "a process needs no link to itself");
-    others_[process.process] = process.nodes;
-    auto peer = std::make_unique<Peer>(config_.queue);
-    peer->process = process;
-    peer->timer = std::make_unique<Timer>(io.get_executor());
-    peers_.emplace(process.process, std::move(peer));
-  }
+  set_others(config_.others);
   close_idle();
+}
+
+// A Peer stays for ever: handlers may be queued that name it.
+void PeerLinks::set_others(const std::vector<PeerProcess>& others) {
+  for (const PeerProcess& process : others) {
+    CHASQUI_ASSERT(process.process != config_.self.process, "a process needs no link to itself");
+    std::unique_ptr<Peer>& peer = peers_[process.process];
+    if (!peer) {
+      peer = std::make_unique<Peer>(config_.queue);
+      peer->timer = std::make_unique<Timer>(io_.get_executor());
+    }
+    peer->process = process;
+    if (process.is_removed) {
+      remove(*peer);
+    } else {
+      others_[process.process] = process.nodes;
+    }
+  }
+}
+
+void PeerLinks::remove(Peer& peer) {
+  others_.erase(peer.process.process);
+  stop_dialling(peer);
+  peer.queue.clear();
+  for (std::shared_ptr<PeerLink>* link : {&peer.link, &peer.candidate}) {
+    if (*link) {
+      std::exchange(*link, nullptr)->finish(peer::PeerClosing::REFUSED, removed_sentence(peer.process.process));
+    }
+  }
+}
+
+std::string PeerLinks::removed_sentence(ProcessId process) {
+  return absl::StrCat("process ", process.value(), " was removed from this cluster: stop it");
 }
 
 PeerLinks::~PeerLinks() {
@@ -46,7 +72,7 @@ void PeerLinks::set_endpoint(ProcessId process, PeerEndpoint endpoint) {
 
 PeerLinks::Peer* PeerLinks::find(ProcessId process) {
   const auto found = peers_.find(process);
-  return found == peers_.end() ? nullptr : found->second.get();
+  return found == peers_.end() || found->second->process.is_removed ? nullptr : found->second.get();
 }
 
 void PeerLinks::stop() {
@@ -146,16 +172,18 @@ void PeerLinks::on_dialled(Peer& peer, absl::StatusOr<Socket> socket) {
   if (!socket.ok()) {
     return failed(peer, socket.status());
   }
-  peer.outgoing = make_link(*std::move(socket), true);
+  peer.outgoing = make_link(*std::move(socket), true,
+                            peer.process.key.empty() ? PeerTls::Known::ByAuthority : PeerTls::Known::ByKey);
   peer.outgoing->start();
 }
 
-std::shared_ptr<PeerLink> PeerLinks::make_link(Socket socket, bool dialled) {
+std::shared_ptr<PeerLink> PeerLinks::make_link(Socket socket, bool dialled, PeerTls::Known known) {
   ErrorCode ignored;
   const Endpoint other = socket.remote_endpoint(ignored);
   SslPointer ssl;
   if (config_.tls) {
-    ssl = dialled ? config_.tls->connecting(socket.native_handle()) : config_.tls->accepting(socket.native_handle());
+    ssl = dialled ? config_.tls->connecting(socket.native_handle(), known)
+                  : config_.tls->accepting(socket.native_handle(), known);
     if (!ssl) socket.close(ignored);  // no memory for it: better no link than one in plain text
   }
   Limits unhurried;  // a peer is read as fast as it comes: it is bounded by its own queue, and by ours

@@ -18,6 +18,7 @@
 
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
+#include <functional>
 #include <map>
 #include <memory>
 #include <random>
@@ -39,6 +40,8 @@ struct PeerProcess {
   ProcessId process;
   PeerEndpoint endpoint;
   std::vector<NodeId> nodes;
+  std::string key = {};  // by which it is known (peer_tls.h); empty: by the authority's certificate
+  bool is_removed = false;
 };
 
 struct PeerLinksConfig {
@@ -60,6 +63,11 @@ class PeerLinksOwner {
   // Is this the disk that the process had before (R3 e)? Then remember it, durably.
   [[nodiscard]] virtual absl::Status check_stores(const PeerIdentity& peer) = 0;
   [[nodiscard]] virtual absl::Status remember_stores(const PeerIdentity& peer) = 0;
+  // Somebody wants to become a process, and has the key that it names. Aborted: it may ask again in a moment.
+  using Welcomed = std::function<void(absl::StatusOr<peer::Welcome>)>;
+  virtual void on_peer_join(const peer::Join& /*join*/, Welcomed done) {
+    done(absl::UnimplementedError("nobody joins here"));
+  }
   // For the log. `address`: of the other side, empty if it is the configured one.
   virtual void on_peer_event(bool is_warning, std::string sentence, const std::string& address) = 0;
 
@@ -74,10 +82,13 @@ class PeerLinks final : private PeerLinkOwner {
   PeerLinks(const PeerLinks&) = delete;
   PeerLinks& operator=(const PeerLinks&) = delete;
 
-  // Unavailable: the address is taken or not this machine's.
+  // There alone, from now on. Unavailable: the address is taken or not this machine's.
   [[nodiscard]] absl::Status listen(const Endpoint& endpoint);
   [[nodiscard]] Endpoint endpoint() const;  // with the real port
   void set_endpoint(ProcessId process, PeerEndpoint endpoint);
+  // New ones are known from now on; the links of those that are removed end, and nobody is told.
+  void set_others(const std::vector<PeerProcess>& others);
+  void expect_keys() { known_ = PeerTls::Known::ByKey; }  // of who dials: some have joined, or are invited to
   void set_tls(std::shared_ptr<PeerTls> tls) { config_.tls = std::move(tls); }  // of links from now on
   // Likewise: whose program applies less than this feature level is refused.
   void refuse_older(std::uint32_t level) { config_.self.level_in_force = std::max(config_.self.level_in_force, level); }
@@ -133,13 +144,14 @@ class PeerLinks final : private PeerLinkOwner {
   void on_accepted(Socket socket);
   void dial(Peer& peer);
   void on_dialled(Peer& peer, absl::StatusOr<Socket> socket);
-  [[nodiscard]] std::shared_ptr<PeerLink> make_link(Socket socket, bool dialled);
+  [[nodiscard]] std::shared_ptr<PeerLink> make_link(Socket socket, bool dialled, PeerTls::Known other);
   void stand(Peer& peer, std::shared_ptr<PeerLink> link);
   void failed(Peer& peer, const absl::Status& why);
   [[nodiscard]] static bool is_free(const Peer& peer) {
-    return !peer.link && !peer.dial && !peer.outgoing && !peer.candidate && !peer.waits;
+    return !peer.link && !peer.dial && !peer.outgoing && !peer.candidate && !peer.waits && !peer.process.is_removed;
   }
   void stop_dialling(Peer& peer);
+  void remove(Peer& peer);
   void tell(Peer& peer, Peer::Told what);
   void write(Peer& peer);
   void close_idle();
@@ -148,6 +160,7 @@ class PeerLinks final : private PeerLinkOwner {
   // PeerLinkOwner
   void on_link_open(PeerLink& link) override;
   void on_link_hello(PeerLink& link, const peer::PeerHello& hello) override;
+  void on_link_joining(PeerLink& link, const peer::PeerFrame& frame) override;
   void on_link_confirmed(PeerLink& link) override;
   void on_link_frame(PeerLink& link, const wire::PeerAddress& address, std::string frame) override;
   void on_link_writable(PeerLink& link) override;
@@ -157,7 +170,8 @@ class PeerLinks final : private PeerLinkOwner {
   // One line a minute for each cause and address.
   void log_refusal(std::string_view cause, const std::string& address, std::string sentence);
   [[nodiscard]] std::string address_of(const PeerLink& link) const;
-  [[nodiscard]] Peer* find(ProcessId process);
+  [[nodiscard]] Peer* find(ProcessId process);  // nullptr: it is none, or removed
+  [[nodiscard]] static std::string removed_sentence(ProcessId process);
   [[nodiscard]] Duration retry_delay(unsigned failures);
   // Removes it from those that have not said who they are. The link, or nothing if it is none of them.
   std::shared_ptr<PeerLink> take_stranger(PeerLink& link);
@@ -176,6 +190,7 @@ class PeerLinks final : private PeerLinkOwner {
   std::uint64_t refused_ = 0;
   std::uint64_t dials_ = 0;
   bool is_stopped_ = false;
+  PeerTls::Known known_ = PeerTls::Known::ByAuthority;     // whoever dials
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);  // handlers that may be queued already hold it weakly
   std::mt19937_64 random_{std::random_device{}()};         // for jitter alone
 };

@@ -1,7 +1,10 @@
 #include "net/peer_tls.h"
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509v3.h>
+
+#include <array>
 
 #include "absl/strings/str_cat.h"
 #include "net/certificate_files.h"
@@ -33,9 +36,18 @@ absl::StatusOr<PeerName> name_in(const X509* certificate) {
   return name;
 }
 
+std::string key_in(const X509* certificate) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  if (certificate == nullptr || X509_pubkey_digest(certificate, EVP_sha256(), digest.data(), &size) != 1) return {};
+  return {digest.begin(), digest.begin() + size};
+}
+
+using Bio = std::unique_ptr<BIO, decltype(&BIO_free)>;
+
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::load(const Files& files, const PeerName& self) {
+absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::make(const PeerName& self) {
   ERR_clear_error();
   std::shared_ptr<PeerTls> made(new PeerTls(SSL_CTX_new(TLS_method()), self));
   SSL_CTX* context = made->context_.get();
@@ -49,6 +61,28 @@ absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::load(const Files& files, const
   SSL_CTX_set_num_tickets(context, 0);  // every link proves itself anew
   SSL_CTX_set_max_early_data(context, 0);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  return made;
+}
+
+absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::load_own(const Files& files, const std::string& authority,
+                                                           const PeerName& self) {
+  auto made = make(self);
+  if (!made.ok()) return made;
+  SSL_CTX* context = (*made)->context_.get();
+  const Bio text(BIO_new_mem_buf(authority.data(), static_cast<int>(authority.size())), BIO_free);
+  while (X509* certificate = text ? PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr) : nullptr) {
+    X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate);
+    X509_free(certificate);
+  }
+  ERR_clear_error();  // of the end of that text
+  if (absl::Status status = use_certificate(context, files.certificate, files.key); !status.ok()) return status;
+  return made;
+}
+
+absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::load(const Files& files, const PeerName& self) {
+  auto made = make(self);
+  if (!made.ok()) return made;
+  SSL_CTX* context = (*made)->context_.get();
   if (SSL_CTX_load_verify_file(context, files.ca.c_str()) != 1) {
     return absl::InvalidArgumentError(absl::StrCat("cannot use the authority ", files.ca, ": ", tls_error_text()));
   }
@@ -64,18 +98,46 @@ absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::load(const Files& files, const
   return made;
 }
 
-SslPointer PeerTls::accepting(int descriptor) const {
+SslPointer PeerTls::begin(int descriptor, Known other) const {
   SslPointer ssl(SSL_new(context_.get()));
   if (!ssl || SSL_set_fd(ssl.get(), descriptor) != 1) return nullptr;
-  SSL_set_accept_state(ssl.get());
+  // What is wrong with its chain stays in the result, where name_of() finds it.
+  const auto goes_on = [](int /*is_good*/, X509_STORE_CTX* /*chain*/) { return 1; };
+  if (other == Known::ByKey) SSL_set_verify(ssl.get(), SSL_get_verify_mode(ssl.get()), goes_on);
   return ssl;
 }
 
-SslPointer PeerTls::connecting(int descriptor) const {
-  SslPointer ssl(SSL_new(context_.get()));
-  if (!ssl || SSL_set_fd(ssl.get(), descriptor) != 1) return nullptr;
-  SSL_set_connect_state(ssl.get());
+SslPointer PeerTls::accepting(int descriptor, Known other) const {
+  SslPointer ssl = begin(descriptor, other);
+  if (ssl) SSL_set_accept_state(ssl.get());
   return ssl;
+}
+
+SslPointer PeerTls::connecting(int descriptor, Known other) const {
+  SslPointer ssl = begin(descriptor, other);
+  if (ssl) SSL_set_connect_state(ssl.get());
+  return ssl;
+}
+
+std::string PeerTls::key_of(SSL* ssl) {
+  return key_in(SSL_get0_peer_certificate(ssl));
+}
+
+std::string PeerTls::key() const {
+  return key_in(SSL_CTX_get0_certificate(context_.get()));
+}
+
+std::string PeerTls::authority() const {
+  const Bio text(BIO_new(BIO_s_mem()), BIO_free);
+  if (!text) return {};
+  const auto* trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context_.get()));
+  for (int i = 0; i < sk_X509_OBJECT_num(trusted); i++) {
+    const X509* certificate = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i));
+    if (certificate != nullptr) PEM_write_bio_X509(text.get(), certificate);
+  }
+  std::string pem(BIO_ctrl_pending(text.get()), '\0');
+  BIO_read(text.get(), pem.data(), static_cast<int>(pem.size()));
+  return pem;
 }
 
 absl::StatusOr<PeerName> PeerTls::name_of(SSL* ssl) {

@@ -51,6 +51,46 @@ std::optional<ReplaceOrder> replace_order(const std::vector<std::string>& words)
   return ReplaceOrder{ProcessId(process), is_trial};
 }
 
+std::optional<ChangeOrder> invite_order(const std::vector<std::string>& operands) {
+  ChangeOrder order;
+  for (const std::string& operand : operands) {
+    const std::pair<std::string, std::string> said = absl::StrSplit(operand, absl::MaxSplits('=', 1));
+    if (said.first != "address" && said.first != "zone") {
+      return std::nullopt;
+    }
+    (said.first == "zone" ? order.zone : order.address) = said.second;
+  }
+  return order;
+}
+
+std::optional<ChangeOrder> change_order(std::vector<std::string> words) {
+  using Kind = ChangeOrder::Kind;
+  const std::map<std::string, Kind> kinds{
+      {"drain", Kind::Drain}, {"undrain", Kind::Undrain}, {"remove", Kind::Remove}, {"move", Kind::Move}};
+  if (!words.empty() && words[0] == "invite") {
+    return invite_order({words.begin() + 1, words.end()});
+  }
+  if (words.empty() || !kinds.contains(words[0])) {
+    return std::nullopt;
+  }
+  ChangeOrder order;
+  order.kind = kinds.at(words[0]);
+  order.is_trial = words.back() == "dry-run";
+  std::vector<std::uint32_t> numbers(words.size() - (order.is_trial ? 2 : 1));
+  for (std::size_t i = 0; i < numbers.size(); i++) {
+    if (!absl::SimpleAtoi(words[i + 1], &numbers[i])) {
+      return std::nullopt;
+    }
+  }
+  if (numbers.size() != (order.kind == Kind::Move ? 3 : 1)) {
+    return std::nullopt;
+  }
+  order.process = ProcessId(numbers[order.kind == Kind::Move ? 1 : 0]);
+  order.shard = numbers.front();
+  order.to = ProcessId(numbers.back());
+  return order;
+}
+
 }  // namespace
 
 class AdminConnection : public std::enable_shared_from_this<AdminConnection> {
@@ -111,6 +151,8 @@ class AdminConnection : public std::enable_shared_from_this<AdminConnection> {
       return admin_.owner_.on_cluster(answer_line());
     } else if (const auto order = replace_order(words)) {
       return admin_.owner_.on_replace(*order, answer_line());
+    } else if (const auto change = change_order(words)) {
+      return admin_.owner_.on_change(*change, answer_line());
     } else if (!words.empty() && words[0] == "why") {
       absl::StatusOr<Why> why = Why::parse({words.begin() + 1, words.end()});
       if (why.ok()) {
@@ -127,7 +169,7 @@ class AdminConnection : public std::enable_shared_from_this<AdminConnection> {
       wanted_ = 0;
       out_ +=
           "error the commands are: provision N PREFIX, stats, why CONVERSATION [SEQ], cluster, "
-          "replace N [dry-run]\n";
+          "replace N [dry-run], invite, drain N, undrain N, remove N, move SHARD FROM TO\n";
     }
     write();
     read();

@@ -8,6 +8,8 @@
 //   cluster              one JSON object: who is in the cluster, and how they stand (process_cluster.cc)
 //   replace N [dry-run]  process N has lost its stores for good, and has those with which it was refused: one JSON
 //                        object. "error": that cannot be; "replaced": false: not yet, say it again in a moment
+//   invite [address=HOST:PORT] [zone=NAME], drain N, undrain N, remove N, move SHARD FROM TO, the last four also with
+//                        dry-run: one JSON object (process_changes.cc). "error": as above; "why": not yet
 // Anything else: "error ...". Bounded: 8 connections, lines of 1 KiB, 64 users under way for each.
 #pragma once
 
@@ -34,14 +36,25 @@ struct ReplaceOrder {
   bool is_trial = false;  // only whether it could be done, and what for
 };
 
+struct ChangeOrder {
+  enum class Kind : std::uint8_t { Invite, Drain, Undrain, Remove, Move } kind = Kind::Invite;
+  ProcessId process;  // of a move: from which
+  ProcessId to;
+  std::uint32_t shard = 0;
+  std::string address;  // these two: of this process, if it stands alone and invites
+  std::string zone;
+  bool is_trial = false;
+};
+
 class AdminOwner {
  public:
   [[nodiscard]] virtual CallId new_admin_call() = 0;
   virtual void on_provision(CallId call, ProvisionCall body) = 0;
   virtual void on_stats(std::function<void(std::string)> done) = 0;  // one JSON object, now or later
   virtual void on_why(Why why, std::function<void(std::string)> done) = 0;
-  virtual void on_cluster(std::function<void(std::string)> done) = 0;  // these two: likewise
+  virtual void on_cluster(std::function<void(std::string)> done) = 0;  // these three: likewise
   virtual void on_replace(ReplaceOrder order, std::function<void(std::string)> done) = 0;
+  virtual void on_change(ChangeOrder order, std::function<void(std::string)> done) = 0;
 
  protected:
   ~AdminOwner() = default;

@@ -62,13 +62,66 @@ bool ClusterPlan::is_neighbour(ProcessId other) const {
   return neighbours.empty() || std::ranges::binary_search(neighbours, other);
 }
 
-std::vector<ProcessId> neighbours_of(ProcessId process, const std::vector<Member>& members, ShardCount shards) {
-  const meta::Placement placement(members);
+absl::StatusOr<Endpoint> listen_endpoint_for(const std::string& address, const Config& config) {
+  if (!config.listen_peers.empty()) {
+    return parse_endpoint(config.listen_peers);
+  }
+  const absl::StatusOr<PeerEndpoint> said = parse_peer_endpoint(address);
+  if (!said.ok()) {
+    return said.status();
+  }
+  const absl::StatusOr<Endpoint> endpoint = parse_endpoint(address);
+  return endpoint.ok() ? endpoint : parse_endpoint((said->is_on_loopback() ? "127.0.0.1:" : "0.0.0.0:") + said->port);
+}
+
+absl::StatusOr<ClusterPlan> plan_member(const Config& config, const peer::Welcome& member) {
+  ClusterPlan plan;
+  plan.cluster = member.cluster();
+  plan.process = ProcessId(member.process());
+  for (std::uint64_t i = 0; i < member.nodes(); i++) {
+    plan.nodes.push_back(node_of(plan.process, i));
+    if (member.nodes() > 1) {
+      plan.members.push_back({plan.nodes.back(), member.process()});
+    }
+  }
+  const absl::StatusOr<Endpoint> endpoint = listen_endpoint_for(member.address(), config);
+  if (!endpoint.ok()) {
+    return endpoint.status();
+  }
+  if (member.is_plain() && !is_loopback(to_address(endpoint->address()))) {
+    return absl::FailedPreconditionError(
+        "the nodes of this cluster speak plain text: cluster.listen_peers must be loopback");
+  }
+  plan.listen_peers = *endpoint;
+  return plan;
+}
+
+std::vector<PeerProcess> others_of(ProcessId process, const state::ClusterMap& map, const Config& config) {
+  std::map<std::uint64_t, std::string> configured;
+  for (const PeerEntry& entry : config.peers) configured[entry.node] = entry.address;
+  std::vector<PeerProcess> others;
+  for (const state::Process& one : map.processes()) {
+    if (one.number() == process.value()) {
+      continue;
+    }
+    const auto address = configured.find(one.number());
+    PeerProcess& other = others.emplace_back();
+    other.process = ProcessId(one.number());
+    other.endpoint =
+        parse_peer_endpoint(address == configured.end() ? one.address() : address->second).value_or(PeerEndpoint());
+    for (const std::uint64_t node : one.nodes()) other.nodes.emplace_back(node);
+    other.key = one.key();
+    other.is_removed = one.standing() == state::Process::REMOVED;
+  }
+  return others;
+}
+
+std::vector<ProcessId> neighbours_of(ProcessId process, const meta::Placement& placement, ShardCount shards) {
   if (!meta::is_large(placement.domains())) {
     return {};
   }
   std::set<ProcessId> processes;
-  for (const Member& member : members) {
+  for (const Member& member : placement.described()) {
     if (process_of(member.node) != process) {
       continue;
     }

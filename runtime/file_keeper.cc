@@ -7,7 +7,6 @@
 
 #include "absl/strings/escaping.h"
 #include "core/base/bounds.h"
-#include "core/meta/placement.h"
 #include "runtime/logging.h"
 
 namespace chasqui {
@@ -59,7 +58,7 @@ void FileKeeper::look_at_owed() {
 
 // Of a shard without a replica here there are no rows.
 bool FileKeeper::compare(std::size_t node, ShardId shard) const {
-  std::vector<NodeId> others = members_.size() > 1 ? meta::replicas_of(shard, members_) : std::vector<NodeId>();
+  std::vector<NodeId> others = placement_.get()->nodes_of(shard);
   std::erase(others, nodes_[node].node);
   bool is_told = false;
   bool is_missing = false;

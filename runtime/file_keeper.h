@@ -15,11 +15,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "core/base/member.h"
 #include "core/io.h"
 #include "runtime/file_mover.h"
 #include "runtime/file_rows.h"
 #include "runtime/file_store.h"
+#include "runtime/shared_placement.h"
 #include "runtime/worker.h"
 
 namespace chasqui {
@@ -31,10 +31,10 @@ class FileKeeper {
     std::function<void(BlobWanted)> want;        // any thread
     std::function<void(ShardId)> has_all_files;  // likewise
   };
-  // `members`: of the cluster; empty: the node stands alone. `mover`: nullptr if there is no object store.
+  // `placement` outlives it. `mover`: nullptr if there is no object store.
   FileKeeper(FileStore& files, const FileRows& rows, FileMover* mover, std::vector<Kept> nodes,
-             std::vector<Member> members)
-      : files_(files), rows_(rows), mover_(mover), nodes_(std::move(nodes)), members_(std::move(members)) {}
+             const SharedPlacement& placement)
+      : files_(files), rows_(rows), mover_(mover), nodes_(std::move(nodes)), placement_(placement) {}
   void stop() {
     is_stopping_ = true;
     worker_.stop();
@@ -55,7 +55,7 @@ class FileKeeper {
   const FileRows& rows_;
   FileMover* const mover_;
   const std::vector<Kept> nodes_;
-  const std::vector<Member> members_;
+  const SharedPlacement& placement_;
   std::mutex mutex_;
   std::map<std::pair<std::size_t, ShardId>, bool> owed_;  // to be looked at; true: it was asked
   std::atomic<bool> is_stopping_{false};

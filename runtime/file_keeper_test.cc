@@ -51,12 +51,13 @@ struct Keeping {
   }
   // What a look at that hour wants from the others.
   std::vector<std::string> look(std::uint64_t hour) {
-    const std::vector<Member> members{{NodeId(1), 1}, {NodeId(2), 2}, {NodeId(3), 3}};
+    SharedPlacement placement;
+    placement.set(meta::Placement({{NodeId(1), 1}, {NodeId(2), 2}, {NodeId(3), 3}}));
     const auto want = [this](const BlobWanted& blob) {
       const std::lock_guard lock(mutex);
       wanted.push_back(blob.hash);
     };
-    FileKeeper keeper(files, rows, nullptr, {{NodeId(1), want, [](ShardId) {}}}, members);
+    FileKeeper keeper(files, rows, nullptr, {{NodeId(1), want, [](ShardId) {}}}, placement);
     wanted.clear();
     keeper.look(hour);
     // The next job comes after it.

@@ -14,7 +14,6 @@
 #include "absl/strings/str_split.h"
 #include "core/base/bounds.h"
 #include "core/base/text.h"
-#include "core/meta/placement.h"
 #include "net/clock.h"
 #include "runtime/logging.h"
 #include "runtime/running_digest.h"
@@ -95,7 +94,7 @@ std::vector<std::string> FileMover::names_of(const std::vector<FileRow>& rows) c
 }
 
 std::vector<NodeId> FileMover::replicas_of(ShardId shard) const {
-  return options_.members.size() > 1 ? meta::replicas_of(shard, options_.members) : options_.nodes;
+  return options_.placement != nullptr ? options_.placement->get()->nodes_of(shard) : options_.nodes;
 }
 
 std::size_t FileMover::place_of(std::size_t node, ShardId shard) const {

@@ -23,22 +23,22 @@
 
 #include "absl/status/status.h"
 #include "core/base/ids.h"
-#include "core/base/member.h"
 #include "core/base/now.h"
 #include "runtime/file_rows.h"
 #include "runtime/file_store.h"
 #include "runtime/object_files.h"
+#include "runtime/shared_placement.h"
 
 namespace chasqui {
 
 class FileMover {
  public:
   struct Options {
-    std::string begin;                  // of all names: "[PREFIX/]CLUSTER/"
-    std::vector<NodeId> nodes;          // of this process
-    std::vector<Member> members;        // of the cluster; empty: the node stands alone
-    std::uint64_t keep_local_h = 24;    // that a file stays here after it has come, or was wanted here
-    std::uint64_t keep_objects_h = 24;  // that an object stays after its row has gone
+    std::string begin;                           // of all names: "[PREFIX/]CLUSTER/"
+    std::vector<NodeId> nodes;                   // of this process
+    const SharedPlacement* placement = nullptr;  // outlives it; none: the node stands alone
+    std::uint64_t keep_local_h = 24;             // that a file stays here after it has come, or was wanted here
+    std::uint64_t keep_objects_h = 24;           // that an object stays after its row has gone
   };
   // Both outlive it; `files` has an object store.
   FileMover(const FileStore& files, const FileRows& rows, Options options);

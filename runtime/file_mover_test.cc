@@ -212,8 +212,10 @@ TEST(FileMover, a_replica_that_comes_late_learns_what_has_moved) {
 
 TEST(FileMover, replicas_bring_a_file_in_turn_and_each_lets_its_own_go) {
   Moving t;
-  t.options.members = {{NodeId(1), 1}, {NodeId(2), 2}, {NodeId(3), 3}};
-  const std::vector<NodeId> replicas = meta::replicas_of(shard, t.options.members);
+  SharedPlacement placement;
+  placement.set(meta::Placement({{NodeId(1), 1}, {NodeId(2), 2}, {NodeId(3), 3}}));
+  t.options.placement = &placement;
+  const std::vector<NodeId> replicas = placement.get()->replicas_of(shard);
   const std::string hash = t.keep("hola");
   t.store_row(hash, 4, 2, 5);
   t.options.nodes = {replicas[1]};

@@ -40,10 +40,13 @@ Level level_of(NoteKind kind) {
     case NoteKind::SnapshotServed:
     case NoteKind::SnapshotWanted:
     case NoteKind::SnapshotTaken:
+    case NoteKind::ReplicaMade:
+    case NoteKind::ReplicaErased:
     case NoteKind::Draining: return Level::Info;
     case NoteKind::SnapshotLost:
     case NoteKind::SnapshotGivenUp:
     case NoteKind::DiskSlow:
+    case NoteKind::HealingHeldBack:
     case NoteKind::PressureChanged: return Level::Warn;
     case NoteKind::ReplicaDiffers:
     case NoteKind::MalformedEntry:
@@ -77,6 +80,9 @@ void write_line(const Note& note, Level level) {
     case NoteKind::CommandRefused:
       return log(level, sentence,
                  {{"shard", note.shard.value()}, {"code", code_name(static_cast<std::uint32_t>(note.a))}});
+    case NoteKind::HealingHeldBack: return log(level, sentence, {{"nodes_away", note.a}});
+    case NoteKind::ReplicaMade:
+    case NoteKind::ReplicaErased:
     case NoteKind::CommandExpired: return log(level, sentence, {{"shard", note.shard.value()}});
     case NoteKind::FeedParked:
     case NoteKind::FeedUnparked: return log(level, sentence, {{"shard", note.shard.value()}, {"marks", note.a}});

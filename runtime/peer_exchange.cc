@@ -46,6 +46,12 @@ absl::Status PeerExchange::listen() {
   return plan_.listen_peers ? links_.listen(*plan_.listen_peers) : absl::OkStatus();
 }
 
+void PeerExchange::follow(const ClusterPlan& plan) {
+  plan_.others = plan.others;
+  plan_.neighbours = plan.neighbours;
+  links_.set_others(plan.others);
+}
+
 void PeerExchange::stop() {
   alive_.reset();
   links_.stop();

@@ -35,6 +35,8 @@ class PeerExchange final : private PeerLinksOwner {
   [[nodiscard]] absl::Status listen();
   [[nodiscard]] Endpoint endpoint() const { return links_.endpoint(); }
   [[nodiscard]] PeerLinks& links() { return links_; }
+  void follow(const ClusterPlan& plan);  // its others and neighbours have changed
+  void on_join(std::function<void(const peer::Join&, Welcomed)> join) { join_ = std::move(join); }
   void stop();
   // Of a process that was refused lately since its stores are not those that it had; nullptr: none was.
   [[nodiscard]] const PeerIdentity* refused_with(ProcessId process) const;
@@ -65,9 +67,13 @@ class PeerExchange final : private PeerLinksOwner {
   }
   [[nodiscard]] absl::Status check_stores(const PeerIdentity& peer) override;
   [[nodiscard]] absl::Status remember_stores(const PeerIdentity& peer) override;
+  void on_peer_join(const peer::Join& join, Welcomed done) override {
+    join_ ? join_(join, std::move(done)) : PeerLinksOwner::on_peer_join(join, std::move(done));
+  }
   void on_peer_event(bool is_warning, std::string sentence, const std::string& address) override;
 
-  const ClusterPlan plan_;
+  ClusterPlan plan_;  // its others and neighbours: first reactor's thread
+  std::function<void(const peer::Join&, Welcomed)> join_;
   PeerMemory& memory_;
   boost::asio::io_context& io_;
   std::function<void(std::size_t)> wake_;

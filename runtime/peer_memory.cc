@@ -51,7 +51,7 @@ absl::Status PeerMemory::parse(const std::string& text) {
   if (lines.size() < 3 || lines[0] != "chasqui cluster") {
     return damaged;
   }
-  if (lines[1] != "version 1" && lines[1] != "version 2" && lines[1] != "version 3") {
+  if (lines[1] != "version 1" && lines[1] != "version 2" && lines[1] != "version 3" && lines[1] != "version 4") {
     return absl::FailedPreconditionError(
         absl::StrCat(directory_, "/", file_name, " was written by a newer Chasqui: upgrade"));
   }
@@ -62,6 +62,8 @@ absl::Status PeerMemory::parse(const std::string& text) {
       nodes_per_process_ = number;
     } else if (words.size() == 2 && words[0] == "zones") {
       zones_ = words[1];
+    } else if (words.size() == 2 && words[0] == "whole_map") {
+      whole_map_ = absl::HexStringToBytes(words[1]);
     } else if (words.size() == 2 && words[0] == "map" && absl::SimpleAtoi(words[1], &number)) {
       map_version_ = number;
     } else if ((words.size() == 3 || words.size() == 4) && words[0] == "store" && absl::SimpleAtoi(words[1], &number) &&
@@ -79,9 +81,12 @@ absl::Status PeerMemory::parse(const std::string& text) {
 }
 
 std::string PeerMemory::to_text() const {
-  const int version = !zones_.empty() ? 3 : map_version_ != 0 ? 2 : 1;
+  const int version = !whole_map_.empty() ? 4 : !zones_.empty() ? 3 : map_version_ != 0 ? 2 : 1;
   std::string text =
       absl::StrCat("chasqui cluster\nversion ", version, "\nnodes_per_process ", nodes_per_process_, "\n");
+  if (!whole_map_.empty()) {
+    absl::StrAppend(&text, "whole_map ", absl::BytesToHexString(whole_map_), "\n");
+  }
   if (!zones_.empty()) {
     absl::StrAppend(&text, "zones ", zones_, "\n");
   }
@@ -112,13 +117,13 @@ absl::Status PeerMemory::decide(std::uint64_t nodes, const std::string& zones) {
   if (nodes_per_process_ != nodes) {
     return absl::FailedPreconditionError(
         absl::StrCat("this process was made with ", nodes_per_process_, " nodes, the configuration says ", nodes,
-                     ": shards cannot move yet; say cluster.nodes_per_process = ", nodes_per_process_));
+                     ": that cannot change; say cluster.nodes_per_process = ", nodes_per_process_));
   }
   if (zones_ != zones) {
     const auto words = [](const std::string& some) { return some.empty() ? "no zones" : "the zones " + some; };
     return absl::FailedPreconditionError(absl::StrCat(
         "this process was made with ", words(zones_), ", cluster.peers has ", words(zones),
-        ": shards cannot move yet; write them as they were",
+        ": they cannot change; write them as they were",
         stores_.empty() ? ", or empty its data directory if it has never served: it has met no other process" : ""));
   }
   return absl::OkStatus();
@@ -144,7 +149,16 @@ absl::Status PeerMemory::remember(const PeerIdentity& peer) {
   return stores_.size() == before ? absl::OkStatus() : write();
 }
 
+std::map<NodeId, std::string> PeerMemory::stores() const {
+  std::map<NodeId, std::string> stores;
+  for (const auto& [node, known] : stores_) stores[node] = known.store;
+  return stores;
+}
+
 std::string PeerMemory::map() const {
+  if (!whole_map_.empty()) {
+    return whole_map_;
+  }
   state::ClusterMap map;
   map.set_version(map_version_);
   for (const auto& [node, known] : stores_) {
@@ -167,12 +181,15 @@ absl::Status PeerMemory::keep_map(const std::string& bytes) {
     stores_[NodeId(one.node())] = {one.store(), one.since()};
   }
   map_version_ = map.version();
+  if (!map.processes().empty()) {
+    whole_map_ = bytes;
+  }
   return write();
 }
 
 void PeerMemory::begin(NodeId self, const std::string& store) {
   const auto known = stores_.find(self);
-  if (known == stores_.end() || known->second.store == store) {
+  if (known == stores_.end() || known->second.store == store || !whole_map_.empty()) {
     return;
   }
   map_version_ = 0;

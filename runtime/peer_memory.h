@@ -3,10 +3,11 @@
 // since (core/node/node_stores.h).
 //
 //   chasqui cluster
-//   version 3
+//   version 4
 //   nodes_per_process 1
-//   zones 1,2;3;4,5   the processes of each; without this line the file is of version 2
-//   map 1             version of the cluster map; without this line either, of version 1
+//   whole_map 0801..  the cluster map in hex, once it names processes; without this line the file is of version 3
+//   zones 1,2;3;4,5   the processes of each; without this line either, of version 2
+//   map 1             version of the cluster map; without this one too, of version 1
 //   store 2 3f..      node, and 32 hex digits
 //   store 3 a0.. 1    and the version of the map that brought it
 //   crc32c 89abcdef   of all lines before
@@ -40,10 +41,13 @@ class PeerMemory {
   // Durable when it returns OK. Nothing new: writes nothing.
   [[nodiscard]] absl::Status remember(const PeerIdentity& peer);
 
+  [[nodiscard]] std::map<NodeId, std::string> stores() const;
+
   // A state.ClusterMap, as the nodes of this process gave it to be kept; empty: none did. Durable when it returns OK.
   [[nodiscard]] std::string map() const;
   [[nodiscard]] absl::Status keep_map(const std::string& map);
-  // The map is of the store that was here before, if it names another one for this node: then it is forgotten.
+  // The map is of the store that was here before, if it names another one for this node: then it is forgotten,
+  // unless it says who is in the cluster.
   void begin(NodeId self, const std::string& store);
 
  private:
@@ -60,6 +64,7 @@ class PeerMemory {
     std::uint64_t since = 0;  // version of the map that brought it; 0: it was first met with it
   };
   std::uint64_t map_version_ = 0;
+  std::string whole_map_;  // empty: it names nothing but stores
   std::map<NodeId, Known> stores_;
 };
 

@@ -117,5 +117,21 @@ TEST_F(Memory, a_damaged_file_is_no_empty_one) {
   EXPECT_EQ(PeerMemory::open(directory_).status().code(), absl::StatusCode::kDataLoss);
 }
 
+TEST_F(Memory, a_map_that_names_processes_is_kept_whole_also_beside_another_store) {
+  state::ClusterMap map;
+  map.set_version(3);
+  map.add_processes()->set_address("10.0.0.1:7400");
+  state::ReplacedStore& store = *map.add_stores();
+  store.set_node(1);
+  store.set_store(std::string(16, 'a'));
+  store.set_since(2);
+  PeerMemory memory = open();
+  ASSERT_TRUE(memory.decide(1, "").ok());
+  ASSERT_TRUE(memory.keep_map(map.SerializeAsString()).ok());
+  PeerMemory again = open();
+  again.begin(NodeId(1), std::string(16, 'b'));
+  EXPECT_EQ(again.map(), map.SerializeAsString());
+}
+
 }  // namespace
 }  // namespace chasqui

@@ -46,11 +46,11 @@ void ProcessNodes::begin_to_keep_files() {
   }
   file_rows_ = std::make_unique<FileRows>(std::move(stores));
   if (files_.objects) {
-    FileMover::Options options{object_names_begin(config_, stores_[0]->format().cluster), plan_.nodes, plan_.members,
+    FileMover::Options options{object_names_begin(config_, stores_[0]->format().cluster), plan_.nodes, &placement_,
                                config_.keep_local_h, config_.keep_objects_h};
     file_mover_ = std::make_unique<FileMover>(files_, *file_rows_, std::move(options));
   }
-  file_keeper_ = std::make_unique<FileKeeper>(files_, *file_rows_, file_mover_.get(), std::move(kept), plan_.members);
+  file_keeper_ = std::make_unique<FileKeeper>(files_, *file_rows_, file_mover_.get(), std::move(kept), placement_);
 }
 
 void ProcessNodes::keep_files() {

@@ -7,7 +7,6 @@
 #include <boost/asio/post.hpp>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/digest.h"
 #include "core/base/text.h"
 #include "net/certificate_files.h"
 #include "net/clock.h"
@@ -38,23 +37,10 @@ absl::Status ProcessNodes::open() {
   if (absl::Status status = storage::make_directory(config_.data_dir); !status.ok()) {
     return status;
   }
-  std::uint64_t nodes = 1;
-  if (!config_.cluster_id.empty()) {
-    absl::StatusOr<PeerMemory> memory = PeerMemory::open(config_.data_dir);
-    if (!memory.ok()) {
-      return memory.status();
-    }
-    memory_ = std::make_unique<PeerMemory>(*std::move(memory));
-    const bool is_decided = config_.nodes_per_process == 0 && memory_->nodes_per_process() != 0;
-    nodes = is_decided ? memory_->nodes_per_process() : nodes_for(config_, std::thread::hardware_concurrency());
+  if (absl::Status status = open_plan(); !status.ok()) {
+    return status;
   }
-  plan_ = plan_cluster(config_, nodes);
-  if (memory_) {
-    if (absl::Status status = memory_->decide(nodes, plan_.zones); !status.ok()) {
-      return status;
-    }
-  }
-  for (std::size_t place = 0; place < nodes; place++) {
+  for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     if (absl::Status status = open_store(place); !status.ok()) {
       return status;
     }
@@ -62,6 +48,10 @@ absl::Status ProcessNodes::open() {
       memory_->begin(plan_.nodes[place], stores_[place]->format().store);
     }
   }
+  if (absl::Status status = take_welcome(); !status.ok()) {
+    return status;
+  }
+  follow_map();
   unlink((config_.data_dir + "/listen").c_str());  // of an earlier run; the locks on the stores are ours by now
   return open_files();
 }
@@ -74,7 +64,7 @@ absl::Status ProcessNodes::open_store(std::size_t place) {
   const std::uint64_t nodes = plan_.nodes.size();
   storage::NodeStore::Options options;
   options.directory = store_directory(place);
-  options.shards.value = static_cast<std::uint32_t>(config_.shards);
+  options.shards.value = member_ ? member_->shards() : static_cast<std::uint32_t>(config_.shards);
   options.cluster = plan_.cluster;
   options.now_ms = now().wall.ms;
   options.block_cache_bytes = std::max<std::uint64_t>(config_.block_cache_bytes / nodes, 1 << 20);
@@ -93,18 +83,13 @@ absl::Status ProcessNodes::open_store(std::size_t place) {
 
 absl::Status ProcessNodes::listen() {
   ReactorOwner& owner = *this;
-  PeerIdentity self{plan_.process, stores_[0]->format().cluster, stores_[0]->format().shards, {}};
-  self.zones_hash = plan_.zones.empty() ? 0 : xxh3_64(plan_.zones);
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
-    self.stores[plan_.nodes[place]] = stores_[place]->format().store;
     reactors_.push_back(std::make_unique<Reactor>(
         config_, NodeSeat{place, plan_.nodes[place], plan_.members, memory_ ? memory_->map() : ""}, *stores_[place],
         files_, tls_, owner, failed_));
   }
-  if (!plan_.members.empty()) {
-    plan_.neighbours = neighbours_of(plan_.process, plan_.members, self.shards);
-    exchange_ = std::make_unique<PeerExchange>(plan_, std::move(self), peer_tls_, *memory_, reactors_[0]->io(),
-                                               [this](std::size_t place) { reactors_[place]->wake(); });
+  if (!plan_.members.empty() || member_) {
+    make_exchange();
     if (absl::Status status = exchange_->listen(); !status.ok()) {
       return status;
     }
@@ -119,7 +104,6 @@ absl::Status ProcessNodes::listen() {
     }
   }
   for (const auto& reactor : reactors_) {
-    reactor->set_exchange(exchange_.get());
     if (absl::Status status = reactor->listen(*endpoint, reactors_.size() > 1); !status.ok()) {
       return status;
     }
@@ -222,7 +206,7 @@ void ProcessNodes::announce() {
        {"limits", config_.limits_profile},
        {"shards", stores_[0]->format().shards.value},
        {"nodes", plan_.nodes.size()},
-       {"peers", plan_.others.size()},
+       {"peers", peers()},
        {"ms", static_cast<std::uint64_t>((mono_now() - started_).ns / 1'000'000)}});
   sd_notify(0, "READY=1");  // nothing is said where no service manager listens
 }
@@ -251,7 +235,7 @@ void ProcessNodes::on_reload() {
       }
     }
   }
-  if (exchange_ && !config_.peer_certificate.empty()) {
+  if (exchange_ && !member_ && !config_.peer_certificate.empty()) {
     auto tls = load_peer_tls(config_);
     if (told(tls.status(), "the certificate for peers")) {
       exchange_->links().set_tls(*std::move(tls));
@@ -307,7 +291,7 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
               const PeerLinks::Stats links = exchange_->links().stats();
               all->push_back({{"node", plan_.nodes[0].value()},
                               {"peer_links", links.links},
-                              {"peers", plan_.others.size()},
+                              {"peers", peers()},
                               {"peer_queued_bytes", links.queued_bytes},
                               {"peer_dropped_frames", links.dropped_frames + exchange_->dropped_frames()},
                               {"peers_refused", links.refused},

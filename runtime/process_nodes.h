@@ -11,8 +11,10 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/json.hpp>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -28,6 +30,7 @@
 #include "runtime/peer_exchange.h"
 #include "runtime/peer_memory.h"
 #include "runtime/reactor.h"
+#include "runtime/shared_placement.h"
 #include "runtime/watchdog.h"
 #include "storage/node_store.h"
 
@@ -56,6 +59,7 @@ class ProcessNodes final : private ReactorOwner {
   void keep_cluster_map(std::size_t place, KeepClusterMap keep) override;  // these three: process_cluster.cc
   void on_cluster(std::function<void(std::string)> done) override;
   void on_replace(ReplaceOrder order, std::function<void(std::string)> done) override;
+  void on_change(ChangeOrder order, std::function<void(std::string)> done) override;  // process_changes.cc
   void compare_files(std::size_t place, CompareBlobs compare) override {
     file_keeper_->look_at(place, compare.shard, compare.is_question);
   }
@@ -64,10 +68,31 @@ class ProcessNodes final : private ReactorOwner {
   void on_signal_stop() override;
   void on_reload() override;
   void on_stats(std::function<void(std::string)> done) override;
-  void when_dialled(MonoTime until, std::function<void()> then);  // these two: process_cluster.cc
-  void tell_cluster(std::function<void(std::string)> done);
   void on_why(Why why, std::function<void(std::string)> done) override;
   void look(std::shared_ptr<Why> why, int pass, std::function<void(std::string)> done);
+
+  // process_cluster.cc
+  [[nodiscard]] absl::Status open_plan();
+  [[nodiscard]] absl::Status open_memory();
+  [[nodiscard]] absl::Status take_welcome();
+  void make_exchange();
+  void follow_map();  // the one that is kept
+  [[nodiscard]] std::uint64_t zones_hash() const;
+  [[nodiscard]] std::size_t peers() const;
+  [[nodiscard]] std::map<ProcessId, std::uint64_t> shards_held() const;
+  // `then`, once it is so or the time is up.
+  void when(std::function<bool()> is_so, MonoTime until, std::function<void()> then);
+  void tell_cluster(std::function<void(std::string)> done);
+  [[nodiscard]] boost::json::array processes_told(const std::map<ProcessId, std::uint64_t>& leads) const;
+
+  // process_changes.cc
+  void invite(const ChangeOrder& order, std::function<void(std::string)> done);
+  void on_join(const peer::Join& join, PeerLinksOwner::Welcomed done);
+  void wish(const peer::MapWish& wish, std::function<bool()> shows, std::function<void(absl::Status)> done);
+  [[nodiscard]] absl::Status try_out(const peer::MapWish& wish, bool* changes = nullptr) const;  // on the map here
+  [[nodiscard]] absl::Status open_peer_port(const std::string& address);
+  [[nodiscard]] std::string own_address() const;  // for peers; empty: it has none
+  [[nodiscard]] peer::Welcome welcome_for(ProcessId process, const std::string& address) const;
 
   [[nodiscard]] std::string store_directory(std::size_t place) const;
   [[nodiscard]] absl::Status open_store(std::size_t place);
@@ -88,6 +113,9 @@ class ProcessNodes final : private ReactorOwner {
   ClusterPlan plan_;
   MonoTime started_;
   std::unique_ptr<PeerMemory> memory_;
+  std::optional<peer::Welcome> member_;  // none: its configuration says who it is
+  state::ClusterMap map_;                // as kept; first one's thread
+  SharedPlacement placement_;
   std::vector<std::uint64_t> maps_asked_;  // by place: the version that this node wants kept; first one's thread
   std::vector<std::unique_ptr<storage::NodeStore>> stores_;
   FileStore files_;
@@ -103,6 +131,9 @@ class ProcessNodes final : private ReactorOwner {
   std::atomic<std::size_t> ready_{0};
   std::atomic<std::size_t> done_{0};
 };
+
+// It may work in a moment: a shard has no leader just now, or the level at which it can be done is on its way.
+[[nodiscard]] bool is_to_be_repeated(const MapAnswer& answer);
 
 // Adds one node's figures to those of the process: numbers are summed, but times and states, where the largest counts.
 void add_stats(boost::json::object& total, const boost::json::object& node);

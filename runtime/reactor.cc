@@ -298,9 +298,10 @@ void Reactor::carry_out(Now now) {
                    [this](StreamWrite& write) { stream_files_.carry_out(write); },
                    [this](StreamIngest& ingest) { stream_files_.carry_out(ingest); },
                    [this](const StreamClose& close) { stream_files_.carry_out(close); },
+                   [this](FlushStore) { stream_files_.flush_store(); },
                    [this](KeepClusterMap& keep) { owner_.keep_cluster_map(seat_.place, std::move(keep)); },
-                   [this](const ReplaceStoresAnswer& answer) {
-                     if (const auto asked = replacements_.extract(answer.call.value())) {
+                   [this](const MapAnswer& answer) {
+                     if (const auto asked = map_calls_.extract(answer.call.value())) {
                        asked.mapped()(answer);
                      }
                    },

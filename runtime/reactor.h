@@ -22,6 +22,7 @@
 #include "absl/status/status.h"
 #include "core/node.h"
 #include "net/server.h"
+#include "proto/peer.pb.h"
 #include "runtime/admin.h"
 #include "runtime/blob_puller.h"
 #include "runtime/config.h"
@@ -44,7 +45,7 @@ class PeerExchange;
 struct NodeSeat {
   std::size_t place = 0;
   NodeId node{1};
-  std::vector<Member> members;  // of the cluster; empty: it stands alone
+  std::vector<Member> members;  // as NodeConfig has them
   std::string cluster_map;      // as the process has kept it
 };
 
@@ -66,6 +67,7 @@ class ReactorOwner {
   virtual void on_why(Why why, std::function<void(std::string)> done) = 0;
   virtual void on_cluster(std::function<void(std::string)> done) = 0;
   virtual void on_replace(ReplaceOrder order, std::function<void(std::string)> done) = 0;
+  virtual void on_change(ChangeOrder order, std::function<void(std::string)> done) = 0;
 
  protected:
   ~ReactorOwner() = default;
@@ -100,7 +102,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   [[nodiscard]] boost::json::object stats();
   [[nodiscard]] NodeId node_id() const { return seat_.node; }
   [[nodiscard]] ShardStanding standing(ShardId shard) const { return node_.standing(shard); }
-  void replace_stores(std::vector<NodeStore> stores, std::function<void(const ReplaceStoresAnswer&)> done);
+  void replace_stores(std::vector<NodeStore> stores, std::function<void(const MapAnswer&)> done);
+  void change_map(const peer::MapWish& wish, std::function<void(const MapAnswer&)> done);
   void look(int pass, Why& why) {
     node_.write_rows();
     why.look(pass, node_, seat_.node, store_.store(), store_.format().shards);
@@ -132,6 +135,9 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void on_cluster(std::function<void(std::string)> done) override { owner_.on_cluster(std::move(done)); }
   void on_replace(ReplaceOrder order, std::function<void(std::string)> done) override {
     owner_.on_replace(order, std::move(done));
+  }
+  void on_change(ChangeOrder order, std::function<void(std::string)> done) override {
+    owner_.on_change(std::move(order), std::move(done));
   }
 
   // Why a password cannot be one, or nothing.
@@ -174,7 +180,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   AdminSocket admin_;
   NoteLog notes_;
   std::unordered_map<std::uint64_t, std::deque<Secret>> passwords_;  // of calls under way, in the order of their work
-  std::unordered_map<std::uint64_t, std::function<void(const ReplaceStoresAnswer&)>> replacements_;  // by call
+  std::unordered_map<std::uint64_t, std::function<void(const MapAnswer&)>> map_calls_;  // by call
   std::vector<Input> inputs_;
   Outputs outputs_;
   std::vector<LogAppend> appends_;

@@ -24,10 +24,16 @@ void Reactor::tell(BlobsHere here) {
   post(here);
 }
 
-void Reactor::replace_stores(std::vector<NodeStore> stores, std::function<void(const ReplaceStoresAnswer&)> done) {
+void Reactor::replace_stores(std::vector<NodeStore> stores, std::function<void(const MapAnswer&)> done) {
   const CallId call = server_.new_call();
-  replacements_[call.value()] = std::move(done);
+  map_calls_[call.value()] = std::move(done);
   inputs_.emplace_back(ReplaceStoresCall{call, std::move(stores)});
+}
+
+void Reactor::change_map(const peer::MapWish& wish, std::function<void(const MapAnswer&)> done) {
+  const CallId call = server_.new_call();
+  map_calls_[call.value()] = std::move(done);
+  inputs_.emplace_back(ChangeMapCall{call, wish.SerializeAsString()});
 }
 
 }  // namespace chasqui

@@ -53,6 +53,14 @@ void StreamFiles::carry_out(StreamIngest& ingest) {
   });
 }
 
+// RocksDB tells nobody of a flush that had nothing to write.
+void StreamFiles::flush_store() {
+  submit([this] {
+    store_.store().flush_state();
+    done_(StoreFlushed{store_.store().flushed_applied()});
+  });
+}
+
 void StreamFiles::carry_out(const StreamClose& close) {
   snapshots_.erase(close.stream.value());
   submit([this, stream = close.stream] { store_.staging().drop(stream); });

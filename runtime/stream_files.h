@@ -26,6 +26,7 @@ class StreamFiles {
   void carry_out(StreamWrite& write);
   void carry_out(StreamIngest& ingest);
   void carry_out(const StreamClose& close);
+  void flush_store();  // so that a stream can take the place of a log
 
  private:
   void submit(std::function<void()> job);

@@ -118,18 +118,26 @@ void add_chat_commands(CLI::App& grammar, Options& options, std::vector<std::str
 
 void add_cluster_command(CLI::App& grammar, Options& options) {
   CLI::App* cluster = add_command(grammar, options, Command::Cluster, "cluster",
-                                  "for operators: who is in the cluster and how it stands; a node that lost its disk");
+                                  "for operators: who is in the cluster and how it stands; nodes come and go");
   cluster
       ->add_option("ACTION", options.who,
-                   "status; replace, of node N, whose disk is lost, and which was started with an empty one; or "
-                   "init-certs, which makes an authority, and a certificate for each node")
+                   "status; invite, which gives a word for: join ADDRESS WORD, said at the new machine; drain N, whose "
+                   "shards go to the others; remove N, once it has none; move SHARD FROM TO; replace N, whose disk is "
+                   "lost, and which was started with an empty one; or init-certs, which makes an authority, and a "
+                   "certificate for each node")
       ->required()
-      ->check(CLI::IsMember({"status", "replace", "init-certs"}));
-  cluster->add_option("N", options.replaced, "which node to replace");
-  cluster->add_option("--data-dir", options.data_directory, "of the server on this machine that is asked")
+      ->check(CLI::IsMember({"status", "invite", "join", "drain", "remove", "move", "replace", "init-certs"}));
+  cluster->add_option("OPERANDS", options.operands, "of that action");
+  cluster
+      ->add_option("--address", options.address, "join, and invite at a single server: where peers reach this machine")
+      ->type_name("HOST:PORT");
+  cluster->add_option("--zone", options.zone, "likewise: what may be lost together with it")->type_name("NAME");
+  cluster->add_flag("--undo", options.is_undone, "drain: the node takes shards again");
+  cluster
+      ->add_option("--data-dir", options.data_directory, "of the server on this machine that is asked, or is to join")
       ->capture_default_str()
       ->type_name("DIR");
-  cluster->add_flag("--dry-run", options.is_trial, "replace: only say whether it could be done");
+  cluster->add_flag("--dry-run", options.is_trial, "drain, remove, move, replace: only say what it would do");
   cluster->add_option("--cluster", options.cluster, "the cluster's name, as cluster.id says")->type_name("NAME");
   cluster->add_option("--node", options.nodes, "numbers of nodes; again for those that are added or renewed")
       ->delimiter(',')

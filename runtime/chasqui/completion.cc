@@ -45,7 +45,8 @@ std::vector<Verb> verbs_of(const CLI::App& grammar) {
         verb.words.push_back(action->get_name());
       }
     }
-    if (verb.name == "cluster") verb.words = {"init-certs"};
+    if (verb.name == "cluster")
+      verb.words = {"status", "invite", "join", "drain", "remove", "move", "replace", "init-certs"};
     verbs.push_back(std::move(verb));
   }
   for (Verb& verb : verbs) {

@@ -117,7 +117,10 @@ struct Options {
   std::string cluster;
   std::vector<std::uint64_t> nodes;
   std::string data_directory = "/var/lib/chasqui";  // cluster: of the server on this machine
-  std::uint64_t replaced = 0;                       // cluster replace: which process
+  std::vector<std::string> operands;                // cluster: of its action
+  std::string address;                              // cluster invite and join: of this machine, for peers
+  std::string zone;
+  bool is_undone = false;  // cluster drain
   bool is_trial = false;
   std::string out;                 // folder
   std::vector<std::string> files;  // send: that go with it

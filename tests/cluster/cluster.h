@@ -68,6 +68,18 @@ class Cluster {
     }
   }
 
+  // A machine that is no node yet: its configuration has no [cluster]. Its place.
+  std::size_t add_machine(const Place& place) {
+    const std::string directory = absl::StrCat(folder_, "/node-", places_.size() + 1);
+    std::filesystem::create_directories(directory);
+    std::ofstream(directory + "/chasquid.toml")
+        << "listen = \"" << place.client_address << "\"\n[log]\nformat = \"text\"\n";
+    places_.push_back(place);
+    nodes_.push_back(std::make_unique<NodeProcess>(directory, place.network, place.faulty_disk));
+    return places_.size() - 1;
+  }
+  [[nodiscard]] const Place& place(std::size_t place) const { return places_[place]; }
+
   // Before there is any load: waits.
   void start_all() {
     for (const auto& node : nodes_) node->spawn();

@@ -16,3 +16,9 @@ chasqui_test(e2e_kill9_test SOURCES ${kill9} DEPS sim runtime bench_harness Boos
 if(TARGET e2e_kill9_test)
   add_dependencies(e2e_kill9_test chasquid chasqui chasqui-sim)
 endif()
+
+chasqui_wanted(wanted release)
+if(wanted)
+  add_test(NAME docs.operations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/operations ${CMAKE_BINARY_DIR}/bin)
+  set_tests_properties(docs.operations PROPERTIES LABELS "e2e;release" TIMEOUT 300)
+endif()

@@ -85,6 +85,12 @@ class ClusterWorld : public ::testing::Test {
     words.insert(words.end(), rest.begin(), rest.end());
     return run(words, input);
   }
+  // At that node, as its operator.
+  [[nodiscard]] Ran cluster(std::uint64_t node, std::vector<std::string> words) const {
+    words.insert(words.begin(), "cluster");
+    words.insert(words.end(), {"--data-dir", directory(node) + "/data"});
+    return chasqui("operator", "", words);
+  }
   void register_user(const std::string& who, const std::string& at) const {
     const Ran ran = chasqui(who, at, {"register", who, "--password-file", "-"}, std::string(password) + "\n");
     ASSERT_EQ(ran.exit_code, 0) << ran.err;

@@ -9,12 +9,6 @@ namespace {
 
 class LostDisk : public ClusterWorld {
  protected:
-  // At that node, as its operator.
-  [[nodiscard]] Ran cluster(std::uint64_t node, std::vector<std::string> words) const {
-    words.insert(words.begin(), "cluster");
-    words.insert(words.end(), {"--data-dir", directory(node) + "/data"});
-    return chasqui("operator", "", words);
-  }
   void lose_disk(std::uint64_t node) {
     kill_9(node);
     std::filesystem::remove_all(directory(node) + "/data");
