@@ -1,7 +1,9 @@
 #include "storage/staging.h"
 
+#include <chrono>
 #include <filesystem>
 #include <system_error>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +14,7 @@ namespace chasqui::storage {
 namespace {
 
 constexpr std::uint64_t file_bytes_max = 64 << 20;
+constexpr auto compaction_waited_for = std::chrono::seconds(5);  // a busy store may never be without one
 
 absl::Status checked(const rocksdb::Status& status) {
   return status.ok() ? absl::OkStatus() : from_rocksdb("cannot take in the state of another replica", status);
@@ -53,6 +56,17 @@ absl::Status Staging::add(StreamId id, std::span<const Row> rows) {
   return full ? end_file(stream) : absl::OkStatus();
 }
 
+// An ingestion puts four files into level 0. Two in a row would have people's writes refused (Sizing).
+void Staging::wait_for_compaction() const {
+  const int due_files = rocks_.db().GetOptions(rocks_.state()).level0_file_num_compaction_trigger;
+  const auto until = std::chrono::steady_clock::now() + compaction_waited_for;
+  std::string files;
+  while (rocks_.db().GetProperty(rocks_.state(), rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &files) &&
+         std::stoi(files) >= due_files && std::chrono::steady_clock::now() < until) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+}
+
 absl::Status Staging::ingest(StreamId id, const std::string& begin, const std::string& end,
                              std::span<const Row> local) {
   Stream& stream = streams_[id];
@@ -71,6 +85,7 @@ absl::Status Staging::ingest(StreamId id, const std::string& begin, const std::s
     if (auto status = add(id, local); !status.ok()) return status;
     if (auto status = end_file(stream); !status.ok()) return status;
   }
+  wait_for_compaction();
   // What is in memory of the range would be flushed during the ingestion, and every write would wait for it.
   rocksdb::Status status = rocks_.db().Flush(rocksdb::FlushOptions(), rocks_.state());
   if (!status.ok()) return checked(status);

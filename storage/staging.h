@@ -46,6 +46,7 @@ class Staging {
   Staging(RocksDb& rocks, std::string directory) : rocks_(rocks), directory_(std::move(directory)) {}
   absl::Status begin_file(StreamId id, Stream& stream);
   absl::Status end_file(Stream& stream);
+  void wait_for_compaction() const;
 
   RocksDb& rocks_;
   const std::string directory_;

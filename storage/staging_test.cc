@@ -1,6 +1,11 @@
 // Another replica's state in the place of ours: which logs may stand beside it, and which mean that something was lost.
 #include "storage/staging.h"
 
+#include <rocksdb/env.h>
+
+#include <chrono>
+#include <thread>
+
 #include "storage/testing.h"
 
 namespace chasqui::storage::staging_test {
@@ -71,6 +76,17 @@ TEST(Ingest, replaces_the_shards_rows_and_no_others) {
   EXPECT_EQ(ten.node->store().get(keys::handle(ShardId(1), "other")), "of another shard");
   EXPECT_EQ(ten.node->store().flushed_applied(ShardId(0)), RaftIndex(22));
   EXPECT_TRUE(std::filesystem::is_empty(ten.directory / "staging"));
+}
+
+TEST(Ingest, one_after_the_other_never_has_the_store_fall_behind) {
+  Ten ten;
+  const auto compact_for_long = [](void*) { std::this_thread::sleep_for(std::chrono::seconds(1)); };
+  rocksdb::Env* env = rocksdb::Env::Default();
+  for (int i = 0; i < env->GetBackgroundThreads(); ++i) env->Schedule(compact_for_long, nullptr);
+  for (int i = 0; i < 4; ++i) {
+    ten.ingest();
+    EXPECT_FALSE(ten.node->store().behind(ten.node->store().load())) << i;
+  }
 }
 
 TEST(Ingest, a_log_from_before_is_accepted_beside_it) {
