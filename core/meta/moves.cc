@@ -165,11 +165,14 @@ void Planner::repair(ShardId shard) {
   const NodeId from = misplaced(lying);
   if (!from || !is_majority_up(lying)) return;
   const std::vector<NodeId> others = without(lying.replicas, from);
-  for (const Holder& holder : lying.holders) {
-    const bool can_stay = holder.goes && !holder.comes && !must_leave(holder.node) && loads_.at(holder.node).is_up();
-    if (can_stay) return move(shard, with(others, holder.node));
-  }
   const NodeId to = best_for(lying, others);
+  for (const Holder& holder : lying.holders) {
+    // Who drains keeps it too, where it would wait for a node that is gone.
+    const bool may_stay = !must_leave(holder.node) || (!to && !loads_.at(from).is_up());
+    if (holder.goes && !holder.comes && may_stay && loads_.at(holder.node).is_up()) {
+      return move(shard, with(others, holder.node));
+    }
+  }
   if (to && has_room(from, to)) move(shard, with(others, to));
 }
 

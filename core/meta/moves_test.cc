@@ -152,5 +152,18 @@ TEST(Moves, a_shard_whose_next_node_is_gone_stays_where_it_was) {
       std::ranges::is_permutation(t.placement().nodes_of(move.shard), t.placement().first_replicas_of(move.shard)));
 }
 
+// Seed 7000210 of --changing --seconds 40.
+TEST(Moves, so_does_one_of_a_node_that_drains_if_no_other_can_take_it) {
+  TestMap t(4, 4);
+  ASSERT_TRUE(t.drain(3).ok());
+  const Move move = t.begin_moves().next.front();
+  for (const Holder& holder : t.placement().holders_of(move.shard)) {
+    if (holder.comes) t.lives = {{holder.node, Life::Gone}};
+  }
+  EXPECT_GE(t.run(), 0);
+  EXPECT_TRUE(
+      std::ranges::is_permutation(t.placement().nodes_of(move.shard), t.placement().first_replicas_of(move.shard)));
+}
+
 }  // namespace
 }  // namespace chasqui::meta::moves_test
