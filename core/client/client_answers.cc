@@ -315,6 +315,7 @@ void ClientImpl::on_send_error(MonoTime now, const Request& request, const Error
         payload.has_about() ? refusal_words(error.code(), payload.about()) : "the server takes no such message";
     status = {status.code(), words};
   }
+  if (error.code() == ABORTED) identity_.on_sends_lost(now);
   switch (outbox_.on_error(request.conversation, request.ticket, error, now)) {
     case SendVerdict::Again: return;
     case SendVerdict::Refused:

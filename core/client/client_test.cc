@@ -353,6 +353,28 @@ TEST_F(ClientTest, a_restored_backup_gets_a_new_device_and_nothing_is_lost_or_do
   EXPECT_THAT(ana.heard<DeviceChanged>(), IsEmpty());
 }
 
+// Seed 7001767 of --changing --seconds 40: it was stored just after the new device had looked for it.
+TEST_F(ClientTest, a_new_device_waits_for_what_the_server_did_not_know_the_fate_of) {
+  settle();
+  const std::vector<std::string> backup = ana.journal;
+  ASSERT_TRUE(ana.send(chat, "a").ok());
+  ana.settle();
+  restore_ana(backup);
+  ana.open();
+  settle_for(15'000);
+  const ConversationId other = ConversationId::direct(UserId(1), UserId(3));
+  server.faults = {testing::Fault::AbortedStored};
+  ASSERT_TRUE(ana.send(other, "in doubt").ok());
+  ana.settle();
+  ASSERT_TRUE(ana.send(chat, "b").ok());  // under the number of a
+  settle_for(8'000);
+  EXPECT_THAT(ana.heard<DeviceChanged>(), SizeIs(1));
+  EXPECT_THAT(server.texts(chat), ElementsAre("a"));
+  settle_for(5'000);
+  EXPECT_THAT(server.texts(chat), ElementsAre("a", "b"));
+  EXPECT_THAT(server.texts(other), ElementsAre("in doubt"));
+}
+
 TEST_F(ClientTest, a_backup_of_a_renewed_device_is_a_backup_like_any_other) {
   settle();
   ASSERT_TRUE(ana.send(chat, "a").ok());

@@ -47,7 +47,7 @@ class Identity {
   [[nodiscard]] const Credentials& credentials() const { return credentials_; }
 
   void on_started(MonoTime now);
-  void on_sends_lost(MonoTime now);  // a session ended with sends unanswered
+  void on_sends_lost(MonoTime now);  // they may still be stored: their session ended, or the server does not know
   void begin_renewal(MonoTime now);
   [[nodiscard]] std::optional<RenewDevice> next_request(MonoTime now);
   // The session is over and nothing is in flight. False: no such device id can be.
