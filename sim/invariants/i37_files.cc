@@ -48,8 +48,14 @@ void Files::stored(Time at, const EntryCommitted& fact, const LoggedBlob& blob) 
   const std::vector<std::uint32_t> replicas =
       shape_.is_cluster() ? shape_.replicas[shard] : std::vector<std::uint32_t>{fact.node};
   const auto holders = static_cast<std::size_t>(std::ranges::count_if(replicas, has_it));
-  // Amid a move there are four voters, or two: half of them are a majority both before and after it.
-  check(2 * holders + (shape_.moved.contains(shard) ? 1 : 0) > replicas.size(), at, [&] {
+  const auto is_at_most_of = [&](const std::vector<std::uint32_t>& nodes) {
+    return 2 * std::ranges::count_if(nodes, has_it) > std::ssize(nodes);
+  };
+  // Amid a move there are four voters, or two: half of them are a majority both before and after it. Of one that was
+  // turned elsewhere some vote that are on their way out: those count that the map wants.
+  const bool is_moved_safely =
+      shape_.moved.contains(shard) && (2 * holders == replicas.size() || is_at_most_of(shape_.wanted(shard)));
+  check(is_at_most_of(replicas) || is_moved_safely, at, [&] {
     return absl::StrCat("shard ", shard, " calls a file stored that ", holders, " of its ", replicas.size(),
                         " replicas hold");
   });
