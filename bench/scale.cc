@@ -1,12 +1,16 @@
 // What one node costs, by the size of its cluster (docs/simulator.md, Thousands of nodes).
 //
 // At rest: frames that a node takes, and CPU of the whole simulation by node, in ten seconds after all have settled.
+// Alone: CPU of a node that is given the inputs of those seconds again, with no other in the processor's caches.
 // At its start: one node alone is made, takes its first step, and hears from a neighbour who leads every shard.
 #include <malloc.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <ctime>
+#include <map>
+#include <utility>
 #include <vector>
 
 #include "core/node.h"
@@ -21,6 +25,8 @@ namespace {
 
 constexpr Time settled_at = 15 * second;
 constexpr Time measured_for = 10 * second;
+constexpr std::uint32_t recorded_nodes = 10;
+constexpr int runs_alone = 20;
 
 double cpu_seconds() {
   return static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
@@ -29,7 +35,41 @@ double cpu_seconds() {
 struct Each {  // node and second
   double frames = 0;
   double cpu_us = 0;
+  double alone_us = 0;
 };
+
+struct Recording {
+  NodeConfig config;
+  Seed seed{};
+  std::vector<std::pair<Now, Input>> inputs;
+  std::size_t settling = 0;  // so many of them came before settled_at
+};
+
+double cpu_seconds_alone(Recording recording) {
+  SimStore store;
+  Node node(recording.config, store, {}, recording.seed);
+  double begun = 0;
+  Outputs outputs;
+  for (std::size_t i = 0; i < recording.inputs.size(); ++i) {
+    if (i == recording.settling) begun = cpu_seconds();
+    outputs.clear();
+    node.step(recording.inputs[i].first, std::move(recording.inputs[i].second), outputs);
+  }
+  const double cpu = cpu_seconds() - begun;
+  CHASQUI_ASSERT(node.ready(), "it is in its cluster again");
+  return cpu;
+}
+
+// The mean of the nodes, each with the least of its runs.
+double cpu_seconds_alone(const std::map<std::uint32_t, Recording>& recordings) {
+  double sum = 0;
+  for (const auto& [node, recording] : recordings) {
+    double least = cpu_seconds_alone(recording);
+    for (int run = 1; run < runs_alone; ++run) least = std::min(least, cpu_seconds_alone(recording));
+    sum += least;
+  }
+  return sum / static_cast<double>(recordings.size());
+}
 
 Each measure_run(const Plan& plan) {
   std::uint64_t frames = 0;
@@ -43,9 +83,20 @@ Each measure_run(const Plan& plan) {
     if (event.at >= options.until) ended = cpu_seconds();
     if (event.kind == EventKind::PeerArrives) ++frames;
   };
+  std::map<std::uint32_t, Recording> recordings;
+  options.on_node = [&](std::uint32_t node, const NodeConfig& config, const Seed& seed) {
+    if (node % (plan.nodes / recorded_nodes) == 0) recordings[node] = {config, seed, {}, 0};
+  };
+  options.on_input = [&](std::uint32_t node, Now now, const Input& input) {
+    const auto found = recordings.find(node);
+    if (found == recordings.end()) return;
+    found->second.inputs.emplace_back(now, input);
+    if (begun == 0) ++found->second.settling;
+  };
   (void)World(plan, options).run();
   const double node_seconds = plan.nodes * static_cast<double>(measured_for) / second;
-  return {static_cast<double>(frames) / node_seconds, (ended - begun) * 1e6 / node_seconds};
+  return {static_cast<double>(frames) / node_seconds, (ended - begun) * 1e6 / node_seconds,
+          cpu_seconds_alone(recordings) * 1e6 * second / measured_for};
 }
 
 void print_start(const Plan& plan) {
@@ -81,7 +132,7 @@ int run(int argc, char** argv) {
   app.add_option("--shards-each", shards_each, "shards for each node")->check(CLI::Range(1, 16));
   app.add_option("--devices", devices, "that chat; default: nobody")->check(CLI::Range(2, 100'000));
   CLI11_PARSE(app, argc, argv);
-  std::printf(" nodes  shards  frames/s  CPU us/s  start CPU ms  memory kB\n");
+  std::printf(" nodes  shards  frames/s  CPU us/s  alone us/s  start CPU ms  memory kB\n");
   for (const std::uint32_t nodes : sizes) {
     Plan plan = draw_plan(1, {.nodes = nodes,
                               .shards = nodes * shards_each,
@@ -97,7 +148,7 @@ int run(int argc, char** argv) {
       plan.contacts = {{1}, {0}};
     }
     const Each each = measure_run(plan);
-    std::printf("%6u %7u %9.1f %9.0f", nodes, plan.shards, each.frames, each.cpu_us);
+    std::printf("%6u %7u %9.1f %9.0f %11.1f", nodes, plan.shards, each.frames, each.cpu_us, each.alone_us);
     print_start(plan);
     std::fflush(stdout);
   }

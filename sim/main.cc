@@ -3,8 +3,11 @@
 // Exit codes: 0 every run was ok; 1 one was not; 2 usage; 3 it could not be run.
 #include <google/protobuf/stubs/logging.h>
 
+#include <unistd.h>
+
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <fstream>
 #include <optional>
 #include <sstream>
@@ -26,6 +29,8 @@
 
 namespace chasqui::sim {
 namespace {
+
+constexpr std::uint32_t nodes_on_small_pages = 100;
 
 // False: told on stderr.
 bool write_page(const std::string& path, const std::string& page) {
@@ -130,11 +135,21 @@ int run_regressions(const Options& options) {
   return failed == 0 ? 0 : 1;
 }
 
+// Hundreds of nodes take turns, each on other pages of memory. glibc reads its settings only at a program's start, and
+// asks for huge pages only where its heap grows by as much at once. Returns if that cannot be had, or is not wanted.
+void begin_again_with_huge_pages(char** argv) {
+  constexpr const char* name = "GLIBC_TUNABLES";
+  if (std::getenv(name) != nullptr) return;
+  ::setenv(name, "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=268435456:glibc.malloc.mmap_threshold=33554432", 0);
+  ::execv("/proc/self/exe", argv);
+}
+
 int run(int argc, char** argv) {
   google::protobuf::SetLogHandler(nullptr);  // as in chasquid: what a client sends wrong is answered, not printed
   int exit_code = 0;
   const auto options = parse_options(argc, argv, exit_code);
   if (!options) return exit_code;
+  if (options->overrides.nodes > nodes_on_small_pages) begin_again_with_huge_pages(argv);
   if (options->command == Options::Command::Canaries) return run_canaries(*options);
   if (options->command == Options::Command::Marks) return run_marks(*options);
   if (options->command == Options::Command::Answers) return run_answers(*options);

@@ -20,6 +20,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/node.h"
 #include "sim/event_queue.h"
 #include "sim/history.h"
 #include "sim/judge.h"
@@ -67,6 +68,9 @@ struct WorldOptions {
   std::function<void(std::uint64_t)> on_cause = {};
   // Each fact, before it is judged.
   std::function<void(Time, const Fact&)> on_fact = {};
+  // To run a node again by itself: what it was made of, and each input. By the node's index.
+  std::function<void(std::uint32_t, const NodeConfig&, const Seed&)> on_node = {};
+  std::function<void(std::uint32_t, Now, const Input&)> on_input = {};
   // For diverge: each record of the trace hash, with its number from 1 on.
   std::function<void(std::uint64_t, const std::string&)> on_record = {};
   std::uint64_t perturb = 0;  // the last byte of this record is another than it should be; 0: of none

@@ -61,6 +61,7 @@ void Nodes::rises(VirtualNode& node) {
   config.limits = plan_.limits;
   config.level = node.level;
   join_cluster(node, config);
+  if (options_.on_node) options_.on_node(node.index, config, seed);
   node.node = std::make_unique<Node>(config, node.store, node.log.image(), seed);
   if (tracing()) trace(absl::StrCat("node ", node.index, " starts, life ", node.incarnation));
   feed(node, Tick{});
@@ -206,6 +207,7 @@ void Nodes::step(VirtualNode& node, Input input) {
   record_.push_back(static_cast<char>(node.index));
   append_bytes(input, record_);
   if (tracing()) trace(absl::StrCat("node ", node.index, " <- ", describe(input)));
+  if (options_.on_input) options_.on_input(node.index, its_now, input);
   const bool is_tick = std::holds_alternative<Tick>(input);
   Outputs outputs;
   world_.rare_branches.set_stepping(node.index + 1);

@@ -22,10 +22,12 @@ std::vector<std::uint32_t> Partings::people_at(std::uint32_t node, bool is_there
                                                const ConversationId& conversation) const {
   std::vector<std::uint32_t> people;
   for (const auto& device : world_.devices) {
-    const Connection* connection = world_.connections.find(device->connection);
-    if (connection == nullptr || !device->is_in_use() || (connection->node == node) != is_there) continue;
+    if (!conversation.may_have_member(device->credentials.user)) continue;
     if (conversation.is_group() && !device->seen.contains(conversation)) continue;
-    if (conversation.may_have_member(device->credentials.user)) people.push_back(device->index);
+    const Connection* connection = world_.connections.find(device->connection);
+    if (connection != nullptr && device->is_in_use() && (connection->node == node) == is_there) {
+      people.push_back(device->index);
+    }
   }
   return people;
 }
