@@ -93,6 +93,7 @@ struct InputLine {
     for (const NodeStore& one : in.stores) absl::StrAppend(&line, " node=", one.node.value());
     return line;
   }
+  std::string operator()(const RaiseLevelCall& in) const { return absl::StrCat("raise_level call=", in.call.value()); }
   std::string operator()(const ChangeMapCall& in) const { return absl::StrCat("change_map call=", in.call.value()); }
   std::string operator()(const ClusterMapKept& in) const { return absl::StrCat("map_kept version=", in.version); }
 };
@@ -336,6 +337,7 @@ std::string_view name(NoteKind kind) {
     case NoteKind::ReplicaMade: return "replica_made";
     case NoteKind::ReplicaErased: return "replica_erased";
     case NoteKind::HealingHeldBack: return "healing_held_back";
+    case NoteKind::StoreIsOld: return "store_is_old";
     case NoteKind::LoginRefused: return "login_refused";
     case NoteKind::PeerFrameDropped: return "peer_frame_dropped";
     case NoteKind::PressureChanged: return "pressure_changed";

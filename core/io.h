@@ -122,6 +122,10 @@ struct ChangeMapCall {
   CallId call;
   std::string wish;  // a peer.MapWish
 };
+struct RaiseLevelCall {  // of an operator, where NodeConfig::confirms_upgrades
+  CallId call;
+  bool is_trial = false;  // only whether it could be done
+};
 // Answer to KeepClusterMap. It survives a crash, and from now on links stand with the stores that it names alone.
 struct ClusterMapKept {
   std::uint64_t version = 0;
@@ -184,7 +188,7 @@ using Input =
     std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, SessionClosed, HttpCall, PasswordHashed,
                  CallAbandoned, PeerFrame, PeerReachable, PeerUnreachable, LogAppended, ReadDone, StoreFlushed,
                  Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested, OlderRefused, FileCall, BlobHere,
-                 BlobsHere, ReplaceStoresCall, ClusterMapKept, ChangeMapCall>;
+                 BlobsHere, ReplaceStoresCall, ClusterMapKept, ChangeMapCall, RaiseLevelCall>;
 
 // --------------------------------------------------------------------------------------------------------- outputs
 
@@ -294,7 +298,7 @@ struct KeepClusterMap {
   std::uint64_t version = 0;
   std::string map;  // a state.ClusterMap
 };
-struct MapAnswer {  // to ReplaceStoresCall and ChangeMapCall
+struct MapAnswer {  // to ReplaceStoresCall, ChangeMapCall and RaiseLevelCall
   CallId call;
   std::uint32_t code = 0;  // a client.Code; 0: it is so
   std::string message;     // of a refusal
@@ -338,6 +342,7 @@ enum class NoteKind : std::uint8_t {
   ReplicaMade,       // shard: the cluster map has put it here
   ReplicaErased,     // shard: it lies elsewhere now
   HealingHeldBack,   // a: processes that cannot be reached: too many for their shards to move without an operator
+  StoreIsOld,        // shard: its log lacks what it has confirmed. The node must end, and not start on this store again
 };
 
 struct Note {

@@ -37,6 +37,7 @@ struct NodeConfig {
   std::string version = "chasqui";              // told to clients
   Limits limits;
   std::uint32_t level = levels::newest;  // it runs as a program that applies no higher one (core/base/levels.h)
+  bool confirms_upgrades = false;        // the level rises only after a RaiseLevelCall, at any node
 };
 
 struct AppliedEntry {

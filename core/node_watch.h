@@ -24,6 +24,7 @@ struct ShardStanding {
     bool keeps_up = false;        // but for what is just on its way; likewise
   };
   std::vector<Replica> replicas;  // empty: this node has none
+  std::uint32_t level = 0;        // of its replica here (core/base/levels.h)
 };
 
 }  // namespace chasqui

@@ -147,6 +147,10 @@ const std::vector<KeyRow>& rows() {
                  1, 1'000'000),
       number_row("node.shards", "Shards of a new cluster. It cannot be changed later.", &Config::shards, 1,
                  bounds::shards_max),
+      bool_row("node.confirm_upgrades",
+               "What is new in a version begins only with chasqui cluster upgrade, and until then one can go back. "
+               "The same in each process.",
+               &Config::confirms_upgrades),
       string_row(
           "cluster.id",
           "Name of the cluster (a-z, 0-9 and -), the same in each of its processes. Empty: this one stands alone.",

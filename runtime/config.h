@@ -39,6 +39,7 @@ struct Config {
 
   std::uint64_t node_id = 1;
   std::uint64_t shards = 64;
+  bool confirms_upgrades = false;
 
   std::string cluster_id;  // empty: this process stands alone
   std::string listen_peers;

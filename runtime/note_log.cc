@@ -50,6 +50,7 @@ Level level_of(NoteKind kind) {
     case NoteKind::PressureChanged: return Level::Warn;
     case NoteKind::ReplicaDiffers:
     case NoteKind::MalformedEntry:
+    case NoteKind::StoreIsOld:
     case NoteKind::ReplicaStopped: return Level::Error;
   }
   return Level::Info;
@@ -83,6 +84,7 @@ void write_line(const Note& note, Level level) {
     case NoteKind::HealingHeldBack: return log(level, sentence, {{"nodes_away", note.a}});
     case NoteKind::ReplicaMade:
     case NoteKind::ReplicaErased:
+    case NoteKind::StoreIsOld:
     case NoteKind::CommandExpired: return log(level, sentence, {{"shard", note.shard.value()}});
     case NoteKind::FeedParked:
     case NoteKind::FeedUnparked: return log(level, sentence, {{"shard", note.shard.value()}, {"marks", note.a}});

@@ -29,6 +29,10 @@ std::string word_hash(const std::string& secret) {
   return std::string(view(blake2b_256(secret)));
 }
 
+absl::Status refusal_of(const MapAnswer& answer) {
+  return is_to_be_repeated(answer) ? absl::AbortedError(answer.message) : absl::FailedPreconditionError(answer.message);
+}
+
 // "why": not yet, say it again in a moment.
 std::string refusal_line(const absl::Status& status) {
   const std::string sentence(status.message());
@@ -61,7 +65,8 @@ peer::MapWish wish_of(const ChangeOrder& order) {
       wish.mutable_move()->set_from(order.process.value());
       wish.mutable_move()->set_to(order.to.value());
       break;
-    case ChangeOrder::Kind::Invite: break;
+    case ChangeOrder::Kind::Invite:
+    case ChangeOrder::Kind::Upgrade: break;
   }
   return wish;
 }
@@ -72,10 +77,7 @@ peer::MapWish wish_of(const ChangeOrder& order) {
 void ProcessNodes::wish(const peer::MapWish& wish, std::function<bool()> shows,
                         std::function<void(absl::Status)> done) {
   reactors_[0]->change_map(wish, [this, shows = std::move(shows), done = std::move(done)](const MapAnswer& answer) {
-    if (answer.code != 0) {
-      return done(is_to_be_repeated(answer) ? absl::AbortedError(answer.message)
-                                            : absl::FailedPreconditionError(answer.message));
-    }
+    if (answer.code != 0) return done(refusal_of(answer));
     when(shows, mono_now() + map_waited_for, [shows, done] {
       done(shows() ? absl::OkStatus() : absl::AbortedError("the changed map of the cluster has not come here yet"));
     });
@@ -92,6 +94,12 @@ absl::Status ProcessNodes::try_out(const peer::MapWish& wish, bool* changes) con
 
 void ProcessNodes::on_change(ChangeOrder order, std::function<void(std::string)> done) {
   if (order.kind == ChangeOrder::Kind::Invite) return invite(order, std::move(done));
+  if (order.kind == ChangeOrder::Kind::Upgrade) {
+    const json::object said{{"done", !order.is_trial}, {"feature_level", levels::newest}};
+    return reactors_[0]->raise_level(order.is_trial, [said, done = std::move(done)](const MapAnswer& answer) {
+      done(answer.code == 0 ? json::serialize(said) : refusal_line(refusal_of(answer)));
+    });
+  }
   const peer::MapWish wished = wish_of(order);
   const json::object said{
       {"done", !order.is_trial}, {"process", order.process.value()}, {"holds", shards_held()[order.process]}};

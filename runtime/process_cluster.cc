@@ -234,6 +234,7 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
     std::uint64_t without_leader = 0;
     std::uint64_t held_here = 0;
     std::uint64_t incomplete = 0;
+    std::uint32_t level = 0;  // the highest here: a replica that has just come has none yet
     bool is_first = true;
   };
   const auto seen = std::make_shared<Seen>();
@@ -251,6 +252,7 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
         continue;
       }
       seen->held_here++;
+      seen->level = std::max(seen->level, standing.level);
       const auto whole = std::ranges::count_if(standing.replicas, [&](const ShardStanding::Replica& replica) {
         return replica.keeps_up || standing.leader != reactor.node_id();  // only a leader knows
       });
@@ -271,9 +273,12 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
       for (const NodeId node : placement->replicas_of(ShardId(id))) place.emplace_back(process_of(node).value());
       places.push_back(std::move(place));
     }
+    const bool awaits_upgrade = config_.confirms_upgrades && seen->held_here > 0 && seen->level < levels::newest;
     done(json::serialize(json::object{{"cluster", config_.cluster_id},
                                       {"processes", processes_told(seen->leads)},
                                       {"moving", moving},
+                                      {"feature_level", seen->level},
+                                      {"awaits_upgrade", awaits_upgrade},
                                       {"places", std::move(places)},
                                       {"shards", shards},
                                       {"without_leader", seen->without_leader},

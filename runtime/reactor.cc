@@ -40,6 +40,7 @@ NodeConfig node_config(const Config& config, const NodeSeat& seat, const storage
   node.cluster = store.format().cluster;
   node.version = "chasqui/0.1.0";
   node.limits = config.limits;
+  node.confirms_upgrades = config.confirms_upgrades;
   return node;
 }
 
@@ -292,7 +293,7 @@ void Reactor::carry_out(Now now) {
                    [this](PeerSend& send) { peer_sends_.push_back(std::move(send)); },
                    [this](LogAppend& append) { appends_.push_back(std::move(append)); },
                    [this](Read& read) { reads_.push_back(std::move(read)); },
-                   [this, now](const Note& note) { notes_.take(note, now.mono); },
+                   [this, now](const Note& note) { take(note, now); },
                    [this](const StreamOpen& open) { stream_files_.carry_out(open); },
                    [this](StreamRead& read) { stream_files_.carry_out(read); },
                    [this](StreamWrite& write) { stream_files_.carry_out(write); },
@@ -317,6 +318,15 @@ void Reactor::carry_out(Now now) {
                outputs_[i]);
   }
   outputs_.clear();
+}
+
+void Reactor::take(const Note& note, Now now) {
+  notes_.take(note, now.mono);
+  if (note.kind == NoteKind::StoreIsOld) {
+    store_.fail(absl::DataLossError(
+        "this store lacks what it has confirmed to another node: it is an old copy, or its disk has lost writes. Empty "
+        "it, start this node, and say chasqui cluster replace at another one"));
+  }
 }
 
 void Reactor::hand_over_appends() {

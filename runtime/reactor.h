@@ -103,6 +103,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   [[nodiscard]] NodeId node_id() const { return seat_.node; }
   [[nodiscard]] ShardStanding standing(ShardId shard) const { return node_.standing(shard); }
   void replace_stores(std::vector<NodeStore> stores, std::function<void(const MapAnswer&)> done);
+  void raise_level(bool is_trial, std::function<void(const MapAnswer&)> done);
   void change_map(const peer::MapWish& wish, std::function<void(const MapAnswer&)> done);
   void look(int pass, Why& why) {
     node_.write_rows();
@@ -146,6 +147,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void add_watch(boost::json::object& stats);
   void turn();
   void carry_out(Now now);
+  void take(const Note& note, Now now);
   void hand_over_appends();
   void hand_over_reads();
   void hand_over_peer_sends();

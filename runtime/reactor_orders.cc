@@ -30,6 +30,12 @@ void Reactor::replace_stores(std::vector<NodeStore> stores, std::function<void(c
   inputs_.emplace_back(ReplaceStoresCall{call, std::move(stores)});
 }
 
+void Reactor::raise_level(bool is_trial, std::function<void(const MapAnswer&)> done) {
+  const CallId call = server_.new_call();
+  map_calls_[call.value()] = std::move(done);
+  inputs_.emplace_back(RaiseLevelCall{call, is_trial});
+}
+
 void Reactor::change_map(const peer::MapWish& wish, std::function<void(const MapAnswer&)> done) {
   const CallId call = server_.new_call();
   map_calls_[call.value()] = std::move(done);

@@ -50,7 +50,23 @@ void FeatureLevel::close_store(std::uint32_t level, Outputs& out) {
 }
 
 void FeatureLevel::refuse_older_in_store(const IsLinked& is_linked, Outputs& out) {
-  if (store_level_asked_ < config_.level) close_store(of_all_programs(is_linked), out);
+  if (store_level_asked_ < config_.level && !config_.confirms_upgrades) close_store(of_all_programs(is_linked), out);
+}
+
+absl::Status FeatureLevel::can_rise(const IsLinked& is_linked) {
+  if (of_all_programs(is_linked) >= config_.level) return absl::OkStatus();
+  const auto is_old = [&](const Member& member) {
+    return counts(member.node) && is_linked(member.node) && program_levels_[member.node] < config_.level;
+  };
+  const auto old = std::ranges::find_if(config_.members, is_old);
+  if (old == config_.members.end()) {
+    return absl::UnavailableError("a node cannot be reached, and may run an older version: start it");
+  }
+  return absl::OutOfRangeError(absl::StrCat("node ", old->domain, " runs an older version: upgrade it first"));
+}
+
+void FeatureLevel::is_confirmed(std::uint32_t level, Outputs& out) {
+  if (config_.confirms_upgrades) close_store(level, out);
 }
 
 NodeId FeatureLevel::gatherer() const {
@@ -63,7 +79,8 @@ NodeId FeatureLevel::gatherer() const {
 
 void FeatureLevel::gather(const IsLinked& is_linked, Outputs& out) {
   if (level_heard_ >= config_.level || gatherer() != config_.node) return;
-  const std::uint32_t of_programs = std::max(of_all_programs(is_linked), store_level_asked_);
+  const std::uint32_t of_programs =
+      config_.confirms_upgrades ? store_level_asked_ : std::max(of_all_programs(is_linked), store_level_asked_);
   if (of_programs < levels::few_links) return;  // an older one would not answer
   close_store(of_programs, out);
   const std::uint32_t of_stores = of_all_stores();
@@ -149,6 +166,7 @@ void FeatureLevel::see(Shard& shard, Outputs& out) {
   if (level <= level_in_force_) return;
   level_in_force_ = level;
   out.push_back(RefuseOlder{level, RefuseOlder::At::Links});
+  is_confirmed(level, out);  // in an earlier life, and other shards may still lack it
   is_agreed(level, out);
 }
 

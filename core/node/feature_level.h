@@ -7,6 +7,8 @@
 //      otherwise: leaders propose RaiseLevel.
 //   3. Where that is applied links refuse older programs as well, and so does this node what still comes from one.
 //
+// Where upgrades are confirmed, step 1 waits for an operator at one node, and the others follow its clock.
+//
 // In a large cluster one node alone has those links, the first whose store is not lost. It tells the others when all
 // programs apply a level, gathers what they say of their stores, and tells them that it is agreed. Clocks repeat that.
 #pragma once
@@ -43,6 +45,9 @@ class FeatureLevel {
   void refuse_older_in_store(const IsLinked& is_linked, Outputs& out);
   // In a large cluster instead, each second.
   void gather(const IsLinked& is_linked, Outputs& out);
+  // Unavailable: ask again, links are being made.
+  [[nodiscard]] absl::Status can_rise(const IsLinked& is_linked);
+  void is_confirmed(std::uint32_t level, Outputs& out);  // by an operator, or by a store that refuses older programs
   void told(NodeId from, const peer::Levels& levels, Outputs& out);
   void is_agreed(std::uint32_t level, Outputs& out);  // as another node says, or a shard's state
   [[nodiscard]] std::uint32_t agreed() const { return level_agreed_; }

@@ -88,6 +88,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void input(Now now, BlobsHere& in, Outputs& out);
   void input(Now now, ReplaceStoresCall& in, Outputs& out);
   void input(Now now, ChangeMapCall& in, Outputs& out);
+  void input(Now now, RaiseLevelCall& in, Outputs& out);
   void input(Now now, PeerFrame& in, Outputs& out);  // these three: peers.cc
   void input(Now now, PeerReachable& in, Outputs& out);
   void input(Now now, PeerUnreachable& in, Outputs& out);

@@ -103,6 +103,35 @@ TEST(FeatureLevel, old_and_new_nodes_apply_alike_until_the_last_one_is_upgraded)
   t.expect_alike();
 }
 
+TEST(FeatureLevel, where_upgrades_are_confirmed_one_can_go_back_until_an_operator_says_so_at_any_node) {
+  for (const std::size_t count : {1U, 3U, 10U}) {
+    Nodes world(count, {static_cast<std::uint32_t>(count)}, Limits{}, {}, true);
+    world.run_for(seconds(6));
+    EXPECT_EQ(world.raise_level(count, true).code, 0U);
+    world.run_for(seconds(6));
+    world.kill(1);
+    ASSERT_TRUE(world.restart_as(1, old_level)) << count;
+    world.run_for(seconds(2));
+    if (count > 1) {
+      EXPECT_EQ(world.raise_level(count).message, "node 1 runs an older version: upgrade it first");
+    }
+    world.kill(1);
+    if (count > 1) {
+      world.run_for(seconds(1));
+      EXPECT_EQ(world.raise_level(count).code, static_cast<std::uint32_t>(client::UNAVAILABLE));
+    }
+    ASSERT_TRUE(world.restart_as(1, new_level));
+    world.run_for(seconds(2));
+    EXPECT_EQ(world.raise_level(count).code, 0U);
+    world.run_for(seconds(6));
+    for (std::uint32_t shard = 0; shard < count; ++shard) {
+      EXPECT_EQ(world.node(world.leader_of(ShardId(shard))).standing(ShardId(shard)).level, new_level) << count;
+    }
+    world.kill(1);
+    EXPECT_FALSE(world.restart_as(1, old_level));
+  }
+}
+
 // An older leader would take a message that names files without a look at them.
 TEST(FeatureLevel, files_are_refused_until_the_last_node_knows_them) {
   MixedTown t({new_level, new_level, old_level});

@@ -37,6 +37,22 @@ TEST(NewStore, who_lost_its_store_is_refused_until_an_operator_says_so) {
   EXPECT_EQ(t.accepted(phone) + t.accepted(other), t.sent);
 }
 
+TEST(NewStore, who_is_put_back_from_an_old_image_hears_from_a_leader_that_it_has_forgotten) {
+  Town t;
+  const std::size_t leader = t.world.leader_of(t.shard);
+  const std::size_t other = leader % 3 + 1;
+  const auto put_back = t.world.image_of(other);
+  t.chat(t.world.connect(leader, t.ana), 5);
+  t.world.kill(other);
+  t.world.restart(other);
+  t.world.run_for(seconds(1));
+  EXPECT_EQ(t.world.count_notes(other, NoteKind::StoreIsOld), 0U) << "a crash forgets nothing";
+  put_back();
+  t.world.restart(other);
+  t.world.run_for(milliseconds(200));  // it gives no vote so soon
+  EXPECT_GT(t.world.count_notes(other, NoteKind::StoreIsOld), 0U);
+}
+
 // What all must apply waits for all, and the lost one will never say that it does.
 TEST(NewStore, a_node_that_is_lost_amid_an_upgrade_is_replaced_once_the_others_are_upgraded) {
   testing::Nodes world(3, {2}, testing::short_logs(), {levels::newest, levels::newest, levels::first});

@@ -275,6 +275,11 @@ void Node::Impl::input(Now now, ReplaceStoresCall& in, Outputs& out) {
 void Node::Impl::input(Now now, ChangeMapCall& in, Outputs& out) {
   map_changes_.asked(now, in, out);
 }
+void Node::Impl::input(Now, RaiseLevelCall& in, Outputs& out) {
+  const absl::Status status = feature_level_.can_rise([this](NodeId node) { return leadership_.is_reachable(node); });
+  if (status.ok() && !in.is_trial) feature_level_.is_confirmed(config_.level, out);
+  out.push_back(MapAnswer{in.call, static_cast<std::uint32_t>(status.code()), std::string(status.message())});
+}
 void Node::Impl::input(Now now, OlderRefused& in, Outputs&) {
   feature_level_.store_refuses_older(in.level);
   leadership_.tell_clock(now);

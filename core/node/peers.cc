@@ -114,6 +114,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::RaftFrame& frame, Output
 
 void Node::Impl::take(Now now, NodeId from, const peer::Clock& clock, Outputs& out) {
   if (clock.store_level() > 0) feature_level_.peer_store_refuses_older(from, clock.store_level());
+  feature_level_.is_confirmed(clock.store_level(), out);
   feature_level_.is_agreed(clock.level_agreed(), out);
   if (clock.older_met()) neighbours_.older_met();
   stores_.tell(from, clock.map_version());

@@ -154,6 +154,7 @@ void Proposals::take(Shard& shard, replica::Outputs& outputs, Outputs& out) {
   if (!outputs.stopped.ok() && !std::exchange(shard.has_stopped, true)) {
     out.push_back(Note{NoteKind::ReplicaStopped, shard.id, {}, static_cast<std::uint64_t>(outputs.stopped.code()), 0});
   }
+  if (outputs.has_forgotten) out.push_back(Note{NoteKind::StoreIsOld, shard.id, {}, 0, 0});
   if (outputs.role_changed || !outputs.committed.empty()) shards_.touch(shard.id);
 }
 

@@ -31,7 +31,7 @@ void StateTransfer::frame(Now now, NodeId from, peer::PeerFrame& frame, Outputs&
   if (frame.has_snapshot_pull()) {
     const peer::SnapshotPull& pull = frame.snapshot_pull();
     Shard* shard = shards_.find(ShardId(pull.shard()));
-    if (shard == nullptr) return;
+    if (shard == nullptr) return replica::SnapshotSource::send_elsewhere(from, pull, out);
     rows_.write(*shard);
     source_.pull(now, from, pull, shard->machine.applied_index(), last_stream_, out);
   } else if (frame.has_snapshot_chunk()) {

@@ -35,6 +35,7 @@ ShardStanding Node::Impl::standing(ShardId id) const {
   ShardStanding standing{router_.of(id).leader, {}};
   const Shard* shard = shards_.find(id);
   if (shard == nullptr) return standing;
+  standing.level = shard->machine.level();
   for (const ReplicaId replica : shard->replica.voters()) {
     if (!stores_.stands(id, replica)) continue;  // lost with its store
     const NodeId node = node_of(replica);

@@ -135,6 +135,12 @@ void RaftGroup::receive_append(const peer::RaftMessage& message, Outputs& out) {
       receive_append_part(incoming, incoming.entries, out);
       return;
     }
+    if (append.stored() > tail_.last().value() && !CHASQUI_CANARY("wiped_same_id")) {
+      out.has_forgotten = true;
+      return stop(absl::DataLossError(absl::StrCat("the log ends at entry ", tail_.last().value(), ", and replica ",
+                                                   message.from(), " was told of ", append.stored())),
+                  out);
+    }
     incoming.entries.reserve(static_cast<std::size_t>(append.entries_size()));
     for (const auto& entry : append.entries()) incoming.entries.push_back(to_entry(entry));
     if (rules_->trim_committed && !CHASQUI_CANARY("commit_not_trimmed") && !trim_committed(incoming, out)) return;

@@ -80,6 +80,8 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
       // The library leaves `entries` uninitialised.
       auto* append = sent.mutable_append();
       append->set_sent_at(Lease::stamp(now_.mono));
+      raft_index match = 0;
+      if (raft_match_index(&raft_, message.server_id, &match) == 0) append->set_stored(match);
       for (unsigned i = 1; i <= message.append_entries.n_entries; ++i) {
         const RaftIndex index(message.append_entries.prev_log_index + i);
         if (!tail_.has_payload(index)) return;  // released: as if lost on the way

@@ -49,9 +49,10 @@ struct Outputs {
   std::vector<peer::RaftMessage> messages;  // to->replica ids in them
   std::vector<Committed> committed;         // to be applied now, in this order, each once
   std::optional<Install> install;
-  bool role_changed = false;  // leads() or term() differ from before
-  absl::Status stopped;       // not OK: the log must not be used, or contradicts a peer's (R4):
-                              // this replica does nothing any more, and says so in each Outputs
+  bool role_changed = false;   // leads() or term() differ from before
+  bool has_forgotten = false;  // it stops since it lacks what it has confirmed: the disk is not what it was (R3)
+  absl::Status stopped;        // not OK: the log must not be used, or contradicts a peer's (R4):
+                               // this replica does nothing any more, and says so in each Outputs
 };
 
 class Replica {

@@ -118,6 +118,7 @@ void SnapshotSink::refused(Now now, NodeId from, const peer::SnapshotRefusal& re
                            StreamId& last_stream, chasqui::Outputs& out) {
   Stream* stream = waited_for(from, ShardId(refusal.shard()), refusal.stream(), refusal.part());
   if (stream == nullptr) return;
+  if (refusal.reason() == peer::SnapshotRefusal::ELSEWHERE) return give_up(ShardId(refusal.shard()), *stream, out);
   const bool busy = refusal.reason() == peer::SnapshotRefusal::BUSY;
   CHASQUI_MARK("stream_refused");
   // Not all at the same moment, if many wait for one.

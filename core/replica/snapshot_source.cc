@@ -32,6 +32,10 @@ void forget_answers(Row& row) {
 
 }  // namespace
 
+void SnapshotSource::send_elsewhere(NodeId from, const peer::SnapshotPull& pull, chasqui::Outputs& out) {
+  if (!pull.done()) refuse(from, pull, peer::SnapshotRefusal::ELSEWHERE, out);
+}
+
 void SnapshotSource::pull(Now now, NodeId from, const peer::SnapshotPull& pull, RaftIndex applied,
                           StreamId& last_stream, chasqui::Outputs& out) {
   const ShardId shard(pull.shard());

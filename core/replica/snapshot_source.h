@@ -24,6 +24,7 @@ class SnapshotSource {
   // `applied`: what the shard's state here has applied. `last_stream` counts the node's streams.
   void pull(Now now, NodeId from, const peer::SnapshotPull& pull, RaftIndex applied, StreamId& last_stream,
             chasqui::Outputs& out);
+  static void send_elsewhere(NodeId from, const peer::SnapshotPull& pull, chasqui::Outputs& out);  // it is not here
   void rows_read(Now now, StreamRowsRead& read, chasqui::Outputs& out);
   void tick(Now now, chasqui::Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const;

@@ -307,6 +307,19 @@ TEST_F(Streams, what_stands_still_is_given_up_and_closed) {
   EXPECT_EQ(old_.count(keys::account(shard_, UserId(500))), 1U);  // the old state is as it was
 }
 
+// Seed 7000874 of --changing --seconds 40.
+TEST_F(Streams, are_given_up_at_once_where_the_shard_has_left_their_source) {
+  install();
+  peer::PeerFrame asked;
+  ASSERT_TRUE(asked.ParseFromString(wire_.front().second));
+  lose_wire();
+  chasqui::Outputs out;
+  SnapshotSource::send_elsewhere(NodeId(2), asked.snapshot_pull(), out);
+  carry_out(1, out);
+  run(2);
+  EXPECT_EQ(sink_.given_up(), std::vector<ShardId>{shard_});
+}
+
 TEST_F(Streams, are_given_up_when_the_disk_is_nearly_full) {
   install();
   run(12);

@@ -9,7 +9,9 @@
 
 namespace chasqui::testing {
 
-Nodes::Nodes(std::size_t count, ShardCount shards, const Limits& limits, const std::vector<std::uint32_t>& levels) {
+Nodes::Nodes(std::size_t count, ShardCount shards, const Limits& limits, const std::vector<std::uint32_t>& levels,
+             bool confirms_upgrades) {
+  config_.confirms_upgrades = confirms_upgrades;
   config_.shards = shards;
   config_.limits = limits;
   for (std::size_t i = 1; i <= count; ++i) config_.members.push_back({NodeId(i), i});

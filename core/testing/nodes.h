@@ -37,7 +37,7 @@ struct Client {
 class Nodes {
  public:
   explicit Nodes(std::size_t count, ShardCount shards = {6}, const Limits& limits = Limits{},
-                 const std::vector<std::uint32_t>& levels = {});
+                 const std::vector<std::uint32_t>& levels = {}, bool confirms_upgrades = false);
 
   void run_for(Duration time);
   // Until every shard has a leader that all running nodes know. False: not within `most`.
@@ -63,10 +63,13 @@ class Nodes {
   // Its process dies, and its disk with it. restart() gives it an empty one, with which the others know it only once an
   // operator has said so.
   void lose_store(std::size_t node, bool keeps_map = false);
+  // A copy of its disk as it is now. Called, it kills the node and puts that back.
+  [[nodiscard]] std::function<void()> image_of(std::size_t node);
   [[nodiscard]] std::string store_id(std::size_t node) const;
   // An operator, at the node `at`: `node` has lost its store for good, and has the one that it has now.
   MapAnswer say_replaced(std::size_t at, std::size_t node);
   MapAnswer wish(std::size_t at, const peer::MapWish& wish);
+  MapAnswer raise_level(std::size_t at, bool is_trial = false);
   std::size_t join(std::size_t at = 1);  // one more node is invited there, admitted and started: its number
   [[nodiscard]] meta::Placement placement(std::size_t node) const;  // by the map that it has kept
   [[nodiscard]] bool has_log(std::size_t node, ShardId shard) const { return machines_[node - 1].log.contains(shard); }

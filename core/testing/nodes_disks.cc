@@ -61,6 +61,15 @@ void Nodes::lose_store(std::size_t node, bool keeps_map) {
   machine.store_level = levels::first;
 }
 
+std::function<void()> Nodes::image_of(std::size_t node) {
+  return [this, node, rows = at(node).flushed, log = at(node).log] {
+    kill(node);
+    at(node).flushed = rows;
+    at(node).store.set_rows(rows);
+    at(node).log = log;
+  };
+}
+
 // From whoever has it and can be reached.
 void Nodes::take_blob(std::size_t node, const BlobWanted& wanted) {
   Machine& machine = at(node);
@@ -147,6 +156,12 @@ MapAnswer Nodes::say_replaced(std::size_t at, std::size_t node) {
 MapAnswer Nodes::wish(std::size_t at, const peer::MapWish& wish) {
   const CallId call(++last_call_);
   input(at, ChangeMapCall{call, wish.SerializeAsString()});
+  return answer_to(call);
+}
+
+MapAnswer Nodes::raise_level(std::size_t at, bool is_trial) {
+  const CallId call(++last_call_);
+  input(at, RaiseLevelCall{call, is_trial});
   return answer_to(call);
 }
 

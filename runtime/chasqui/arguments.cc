@@ -123,10 +123,11 @@ void add_cluster_command(CLI::App& grammar, Options& options) {
       ->add_option("ACTION", options.who,
                    "status; invite, which gives a word for: join ADDRESS WORD, said at the new machine; drain N, whose "
                    "shards go to the others; remove N, once it has none; move SHARD FROM TO; replace N, whose disk is "
-                   "lost, and which was started with an empty one; or init-certs, which makes an authority, and a "
-                   "certificate for each node")
+                   "lost, and which was started with an empty one; upgrade, where node.confirm_upgrades is set; or "
+                   "init-certs, which makes an authority, and a certificate for each node")
       ->required()
-      ->check(CLI::IsMember({"status", "invite", "join", "drain", "remove", "move", "replace", "init-certs"}));
+      ->check(
+          CLI::IsMember({"status", "invite", "join", "drain", "remove", "move", "replace", "upgrade", "init-certs"}));
   cluster->add_option("OPERANDS", options.operands, "of that action");
   cluster
       ->add_option("--address", options.address, "join, and invite at a single server: where peers reach this machine")
@@ -137,7 +138,7 @@ void add_cluster_command(CLI::App& grammar, Options& options) {
       ->add_option("--data-dir", options.data_directory, "of the server on this machine that is asked, or is to join")
       ->capture_default_str()
       ->type_name("DIR");
-  cluster->add_flag("--dry-run", options.is_trial, "drain, remove, move, replace: only say what it would do");
+  cluster->add_flag("--dry-run", options.is_trial, "drain, remove, move, replace, upgrade: only say what it would do");
   cluster->add_option("--cluster", options.cluster, "the cluster's name, as cluster.id says")->type_name("NAME");
   cluster->add_option("--node", options.nodes, "numbers of nodes; again for those that are added or renewed")
       ->delimiter(',')

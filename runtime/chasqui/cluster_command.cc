@@ -84,6 +84,7 @@ void print_status(const json::object& status) {
               static_cast<unsigned long long>(number_at(status, "incomplete")));
   const std::uint64_t moving = status.contains("moving") ? number_at(status, "moving") : 0;
   if (moving > 0) std::printf("%llu on their way to other nodes\n", static_cast<unsigned long long>(moving));
+  if (flag_at(status, "awaits_upgrade")) std::puts("what is new in this version waits for: chasqui cluster upgrade");
 }
 
 // In a cluster that was just upgraded, or is short of a leader, it takes a moment until that can be done.
@@ -119,8 +120,12 @@ std::string joined(const Options& options, const json::object& answer) {
 std::string sentence(const Options& options, const json::object& answer) {
   if (options.who == "invite") return invited(answer);
   if (options.who == "join") return joined(options, answer);
-  const std::string node = absl::StrCat("node ", number_at(answer, "process"));
   const bool would = options.is_trial;
+  if (options.who == "upgrade") {
+    return absl::StrCat("all nodes run this version: what is new in it ", would ? "would begin" : "begins",
+                        ", and no node ", would ? "could" : "can", " go back to an older one");
+  }
+  const std::string node = absl::StrCat("node ", number_at(answer, "process"));
   if (options.who == "replace") {
     return node + (would ? " has a new disk, and can be taken in with it: what only the old one had is given up then"
                          : " is taken in with its new disk; it copies what it lacks from the others (chasqui cluster "
@@ -140,7 +145,7 @@ std::string sentence(const Options& options, const json::object& answer) {
 }
 
 absl::StatusOr<std::string> line_for(const Options& options) {
-  const bool is_asked = options.who == "status" || options.who == "invite";
+  const bool is_asked = options.who == "status" || options.who == "invite" || options.who == "upgrade";
   const std::size_t numbers = is_asked ? 0 : options.who == "move" ? 3 : 1;
   const absl::Status usage =
       usage_error(numbers == 1   ? absl::StrCat("say which node: chasqui cluster ", options.who, " N")
@@ -164,7 +169,7 @@ absl::StatusOr<std::string> line_for(const Options& options) {
 absl::StatusOr<json::object> act_on_cluster(const Options& options) {
   if (options.is_undone && options.who != "drain") return usage_error("--undo is of chasqui cluster drain alone");
   if (options.is_trial && (options.who == "invite" || options.who == "join")) {
-    return usage_error("--dry-run is of drain, remove, move and replace");
+    return usage_error("--dry-run is of drain, remove, move, replace and upgrade");
   }
   if (!options.zone.empty() && !is_cluster_name(options.zone)) {
     return usage_error("the name of a zone is 1 to 63 of a-z, 0-9 and -");

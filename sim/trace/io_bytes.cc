@@ -103,6 +103,7 @@ class IoWriter {
     }
   }
   void operator()(const ClusterMapKept& in) { put(in.version); }
+  void operator()(const RaiseLevelCall& in) { put(in.call.value()); }
   void operator()(const ChangeMapCall& in) {
     put(in.call.value());
     put(in.wish);

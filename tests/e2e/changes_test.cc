@@ -174,5 +174,17 @@ TEST_F(Changes, the_shards_of_a_node_that_stays_away_are_copied_and_an_operator_
   EXPECT_THAT(cluster(1, {"drain", "9"}).err, HasSubstr("no node of this cluster has the number 9"));
 }
 
+TEST_F(Changes, what_is_new_in_a_version_waits_for_an_operator_who_wants_to_confirm_it) {
+  std::ofstream(directory(add_machine()) + "/chasquid.toml", std::ios::app) << "confirm_upgrades = true\n";
+  start_all();
+  EXPECT_THAT(cluster(1, {"upgrade", "--dry-run"}).out, HasSubstr("no node could go back"));
+  EXPECT_THAT(cluster(1, {"status"}).out, HasSubstr("waits for: chasqui cluster upgrade"));
+  EXPECT_THAT(log(1), ::testing::Not(HasSubstr("older versions of chasquid cannot open")));
+  EXPECT_EQ(cluster(1, {"upgrade", "2"}).exit_code, 2);
+  EXPECT_EQ(cluster(1, {"upgrade"}).exit_code, 0);
+  EXPECT_TRUE(eventually([&] { return cluster(1, {"status"}).out.find("waits for") == std::string::npos; }));
+  EXPECT_THAT(log(1), HasSubstr("older versions of chasquid cannot open"));
+}
+
 }  // namespace
 }  // namespace chasqui::e2e::changes_test

@@ -50,6 +50,24 @@ TEST_F(LostDisk, so_does_one_of_two_in_each_process) {
   check_replacement();
 }
 
+TEST_F(LostDisk, a_node_that_is_started_on_an_old_copy_ends_and_says_what_to_do) {
+  make(3);
+  start_all();
+  const std::string store = directory(2) + "/data/store";
+  kill_9(2);
+  std::filesystem::copy(store, store + ".old", std::filesystem::copy_options::recursive);
+  start(2);
+  ASSERT_TRUE(is_ready(2)) << log(2);
+  for (const char* who : {"ana", "beto", "carla", "dora"}) register_user(who, urls(1));
+  ASSERT_TRUE(eventually([&] { return cluster(1, {"status"}).out.find(" 0 lack a") != std::string::npos; }));
+  kill_9(2);
+  std::filesystem::remove_all(store);
+  std::filesystem::rename(store + ".old", store);
+  start(2);
+  EXPECT_TRUE(eventually([&] { return log(2).find("it is an old copy") != std::string::npos; }, 20'000)) << log(2);
+  EXPECT_TRUE(std::filesystem::exists(store + "/SUSPECT"));
+}
+
 TEST_F(LostDisk, an_operator_who_errs_is_told_so_and_nothing_happens) {
   make(3);
   start_all();
