@@ -320,15 +320,6 @@ void Reactor::carry_out(Now now) {
   outputs_.clear();
 }
 
-void Reactor::take(const Note& note, Now now) {
-  notes_.take(note, now.mono);
-  if (note.kind == NoteKind::StoreIsOld) {
-    store_.fail(absl::DataLossError(
-        "this store lacks what it has confirmed to another node: it is an old copy, or its disk has lost writes. Empty "
-        "it, start this node, and say chasqui cluster replace at another one"));
-  }
-}
-
 void Reactor::hand_over_appends() {
   if (appends_.empty()) {
     return;

@@ -39,6 +39,15 @@ std::string Reactor::why_elsewhere() {
   return node_.reaches_majority() ? std::string() : "it reaches no majority of the cluster's nodes";
 }
 
+void Reactor::take(const Note& note, Now now) {
+  notes_.take(note, now.mono);
+  if (note.kind == NoteKind::StoreIsOld) {
+    store_.fail(absl::DataLossError(
+        "this store lacks what it has confirmed to another node: it is an old copy, or its disk has lost writes. Empty "
+        "it, start this node, and say chasqui cluster replace at another one"));
+  }
+}
+
 void Reactor::wait_for_signal() {
   signals_.async_wait([this](ErrorCode error, int number) {
     if (!error) {
