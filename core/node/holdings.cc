@@ -107,7 +107,7 @@ void Holdings::follow_map(Now now, Outputs& out) {
 void Holdings::make_anew(Now now, ShardId id, Outputs& out) {
   Shard& shard = shards_.at(id);
   CHASQUI_ASSERT(!shard.machine.applied_index() && !shard.led(), "a new replica begins with nothing");
-  CHASQUI_MARK("replica_made");
+  CHASQUI_MARK("replica_comes_here");
   shard.replica = replica_of(id, {}, RaftIndex());
   shard.has_stopped = false;
   shard.appends_synced = 0;

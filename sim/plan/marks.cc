@@ -123,7 +123,7 @@ constexpr std::string_view all_marks[] = {
     "member_named",
     "group_receipts_told",
     // Of shards that move: only plans with changing nodes aim at these.
-    "replica_made",
+    "replica_comes_here",
     "map_change_proposed",
     "move_is_over",
     "state_erased",
