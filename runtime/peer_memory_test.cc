@@ -55,8 +55,8 @@ TEST_F(Memory, zones_are_for_good_and_so_is_having_none) {
   EXPECT_TRUE(open().decide(1, "1,2;3;4").ok());
   ASSERT_TRUE(open().remember(peer(2, 'a')).ok());
   EXPECT_EQ(open().decide(1, "1;2,3;4").message(),
-            "this process was made with the zones 1,2;3;4, cluster.peers has the zones 1;2,3;4: shards cannot move "
-            "yet; write them as they were");
+            "this process was made with the zones 1,2;3;4, cluster.peers has the zones 1;2,3;4: they cannot change; "
+            "write them as they were");
   EXPECT_FALSE(open().decide(1, "").ok());
   std::filesystem::remove(directory_ + "/CLUSTER");
   ASSERT_TRUE(open().decide(1, "").ok());
