@@ -65,11 +65,8 @@ std::optional<ChangeOrder> invite_order(const std::vector<std::string>& operands
 
 std::optional<ChangeOrder> change_order(std::vector<std::string> words) {
   using Kind = ChangeOrder::Kind;
-  const std::map<std::string, Kind> kinds{{"drain", Kind::Drain},
-                                          {"undrain", Kind::Undrain},
-                                          {"remove", Kind::Remove},
-                                          {"move", Kind::Move},
-                                          {"upgrade", Kind::Upgrade}};
+  const std::map<std::string, Kind> kinds{{"drain", Kind::Drain}, {"undrain", Kind::Undrain}, {"remove", Kind::Remove},
+                                          {"move", Kind::Move},   {"upgrade", Kind::Upgrade}, {"rescue", Kind::Rescue}};
   if (!words.empty() && words[0] == "invite") {
     return invite_order({words.begin() + 1, words.end()});
   }
@@ -85,7 +82,7 @@ std::optional<ChangeOrder> change_order(std::vector<std::string> words) {
       return std::nullopt;
     }
   }
-  if (order.kind == Kind::Upgrade) {
+  if (order.kind == Kind::Upgrade || order.kind == Kind::Rescue) {
     return numbers.empty() ? std::optional(order) : std::nullopt;
   }
   if (numbers.size() != (order.kind == Kind::Move ? 3 : 1)) {
@@ -175,7 +172,7 @@ class AdminConnection : public std::enable_shared_from_this<AdminConnection> {
       wanted_ = 0;
       out_ +=
           "error the commands are: provision N PREFIX, stats, why CONVERSATION [SEQ], cluster, "
-          "replace N [dry-run], invite, drain N, undrain N, remove N, move SHARD FROM TO, upgrade\n";
+          "replace N [dry-run], invite, drain N, undrain N, remove N, move SHARD FROM TO, upgrade, rescue\n";
     }
     write();
     read();

@@ -8,8 +8,9 @@
 //   cluster              one JSON object: who is in the cluster, and how they stand (process_cluster.cc)
 //   replace N [dry-run]  process N has lost its stores for good, and has those with which it was refused: one JSON
 //                        object. "error": that cannot be; "replaced": false: not yet, say it again in a moment
-//   invite [address=HOST:PORT] [zone=NAME], drain N, undrain N, remove N, move SHARD FROM TO, upgrade, the last five
-//                        also with dry-run: one JSON object (process_changes.cc). "error": as above; "why": not yet
+//   invite [address=HOST:PORT] [zone=NAME], drain N, undrain N, remove N, move SHARD FROM TO, upgrade, rescue; all
+//                        but the first also with dry-run: one JSON object (process_changes.cc). "error": as above;
+//                        "why": not yet
 // Anything else: "error ...". Bounded: 8 connections, lines of 1 KiB, 64 users under way for each.
 #pragma once
 
@@ -37,7 +38,7 @@ struct ReplaceOrder {
 };
 
 struct ChangeOrder {
-  enum class Kind : std::uint8_t { Invite, Drain, Undrain, Remove, Move, Upgrade } kind = Kind::Invite;
+  enum class Kind : std::uint8_t { Invite, Drain, Undrain, Remove, Move, Upgrade, Rescue } kind = Kind::Invite;
   ProcessId process;  // of a move: from which
   ProcessId to;
   std::uint32_t shard = 0;

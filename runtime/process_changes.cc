@@ -65,6 +65,7 @@ peer::MapWish wish_of(const ChangeOrder& order) {
       wish.mutable_move()->set_from(order.process.value());
       wish.mutable_move()->set_to(order.to.value());
       break;
+    case ChangeOrder::Kind::Rescue: wish.mutable_rescue()->set_is_trial(order.is_trial); break;
     case ChangeOrder::Kind::Invite:
     case ChangeOrder::Kind::Upgrade: break;
   }
@@ -100,6 +101,7 @@ void ProcessNodes::on_change(ChangeOrder order, std::function<void(std::string)>
       done(answer.code == 0 ? json::serialize(said) : refusal_line(refusal_of(answer)));
     });
   }
+  if (order.kind == ChangeOrder::Kind::Rescue) return rescue(order, std::move(done));
   const peer::MapWish wished = wish_of(order);
   const json::object said{
       {"done", !order.is_trial}, {"process", order.process.value()}, {"holds", shards_held()[order.process]}};
@@ -113,6 +115,16 @@ void ProcessNodes::on_change(ChangeOrder order, std::function<void(std::string)>
     return is_cut_off || !try_out(wished, &changes).ok() || !changes;
   };
   wish(wished, shows, answer);
+}
+
+void ProcessNodes::rescue(const ChangeOrder& order, std::function<void(std::string)> done) {
+  const auto shows = [this, is_trial = order.is_trial, before = placement_.get()->map_founded()] {
+    return is_trial || placement_.get()->map_founded() != before;
+  };
+  wish(wish_of(order), shows, [this, is_trial = order.is_trial, done = std::move(done)](const absl::Status& status) {
+    done(status.ok() ? json::serialize(json::object{{"done", !is_trial}, {"map_at", processes_with_map()}})
+                     : refusal_line(status));
+  });
 }
 
 // ----------------------------------------------------------------------------------------------------------- joining

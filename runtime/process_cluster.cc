@@ -191,6 +191,15 @@ std::map<ProcessId, std::uint64_t> ProcessNodes::shards_held() const {
   return held;
 }
 
+json::array ProcessNodes::processes_with_map() const {
+  const auto placement = placement_.get();
+  std::vector<NodeId> nodes = placement->nodes_of(placement->shard_of_map());
+  std::ranges::sort(nodes, {}, process_of);
+  json::array processes;
+  for (const NodeId node : nodes) processes.emplace_back(process_of(node).value());
+  return processes;
+}
+
 json::array ProcessNodes::processes_told(const std::map<ProcessId, std::uint64_t>& leads) const {
   std::map<ProcessId, std::uint64_t> held = shards_held();
   json::array processes;
@@ -240,9 +249,9 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
   const auto seen = std::make_shared<Seen>();
   const std::uint32_t shards = stores_[0]->format().shards.value;
   const auto visit = [placement = placement_.get(), seen, shards](Reactor& reactor) {
-    for (std::uint32_t id = 0; id < shards; id++) {
+    for (std::uint32_t id = 0; id < placement->raft_groups({shards}); id++) {
       const ShardStanding standing = reactor.standing(ShardId(id));
-      if (seen->is_first) {
+      if (seen->is_first && id < shards) {
         if (!standing.leader) {
           seen->without_leader++;
         }
@@ -251,7 +260,7 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
       if (standing.replicas.empty()) {
         continue;
       }
-      seen->held_here++;
+      if (id < shards) seen->held_here++;
       seen->level = std::max(seen->level, standing.level);
       const auto whole = std::ranges::count_if(standing.replicas, [&](const ShardStanding::Replica& replica) {
         return replica.keeps_up || standing.leader != reactor.node_id();  // only a leader knows
@@ -273,10 +282,12 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
       for (const NodeId node : placement->replicas_of(ShardId(id))) place.emplace_back(process_of(node).value());
       places.push_back(std::move(place));
     }
+    if (placement->map_founded() > 0 && placement->moves_since(placement->shard_of_map()) != 0) moving++;
     const bool awaits_upgrade = config_.confirms_upgrades && seen->held_here > 0 && seen->level < levels::newest;
     done(json::serialize(json::object{{"cluster", config_.cluster_id},
                                       {"processes", processes_told(seen->leads)},
                                       {"moving", moving},
+                                      {"map_at", processes_with_map()},
                                       {"feature_level", seen->level},
                                       {"awaits_upgrade", awaits_upgrade},
                                       {"places", std::move(places)},

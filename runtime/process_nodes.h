@@ -83,9 +83,11 @@ class ProcessNodes final : private ReactorOwner {
   // `then`, once it is so or the time is up.
   void when(std::function<bool()> is_so, MonoTime until, std::function<void()> then);
   void tell_cluster(std::function<void(std::string)> done);
+  [[nodiscard]] boost::json::array processes_with_map() const;
   [[nodiscard]] boost::json::array processes_told(const std::map<ProcessId, std::uint64_t>& leads) const;
 
   // process_changes.cc
+  void rescue(const ChangeOrder& order, std::function<void(std::string)> done);
   void invite(const ChangeOrder& order, std::function<void(std::string)> done);
   void on_join(const peer::Join& join, PeerLinksOwner::Welcomed done);
   void wish(const peer::MapWish& wish, std::function<bool()> shows, std::function<void(absl::Status)> done);

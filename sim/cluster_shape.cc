@@ -9,6 +9,7 @@ namespace chasqui::sim {
 void ClusterShape::see(const Fact& fact) {
   if (const auto* placed = std::get_if<ShardPlaced>(&fact)) {
     const auto shard = static_cast<std::uint32_t>(placed->shard.value());
+    if (shard == replicas.size()) replicas.push_back(placed->wanted);  // that of the map is founded
     moved[shard] = Moved{logged(shard), placed->wanted};
   } else if (const auto* changed = std::get_if<GroupChanged>(&fact)) {
     const auto shard = static_cast<std::uint32_t>(changed->shard.value());

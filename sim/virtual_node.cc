@@ -47,7 +47,7 @@ std::string VirtualNode::data_loss(std::uint32_t shards) const {
 
 std::vector<StoreFlushed::Shard> VirtualNode::applied(std::uint32_t shards) const {
   std::vector<StoreFlushed::Shard> list;
-  for (std::uint32_t shard = 0; shard < shards; ++shard) {
+  for (std::uint32_t shard = 0; shard < raft_groups_most({shards}); ++shard) {
     const auto there = store.all().lower_bound(keys::shard_begin(ShardId(shard)));  // few of many are
     if (there == store.all().end()) break;
     if (const auto key = keys::parse(there->first))

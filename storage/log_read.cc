@@ -119,7 +119,7 @@ absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store
   options.fill_cache = false;
   options.readahead_size = 1 << 20;
   const std::unique_ptr<rocksdb::Iterator> at(rocks.db().NewIterator(options, rocks.log()));
-  for (std::uint64_t number = 0; number < shards.value; ++number) {
+  for (std::uint64_t number = 0; number < raft_groups_most(shards); ++number) {
     const ShardId shard(number);
     at->Seek(log_rows::shard_prefix(shard));
     if (!at->status().ok()) return from_rocksdb("cannot read the log", at->status());
@@ -134,8 +134,8 @@ absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store
     }
     if (auto status = check_state(store, shard, there ? &loaded.tails.at(shard) : nullptr); !status.ok()) return status;
   }
-  if (shards.value < 65'536) {
-    at->Seek(log_rows::shard_prefix(ShardId(shards.value)));
+  if (raft_groups_most(shards) < 65'536) {
+    at->Seek(log_rows::shard_prefix(ShardId(raft_groups_most(shards))));
     if (at->Valid()) {
       return absl::DataLossError(absl::StrCat("the log has rows of shards above the ", shards.value,
                                               " of this store: it is not the log that belongs to FORMAT"));

@@ -110,7 +110,7 @@ RaftIndex RocksStore::flushed_applied(ShardId shard) const {
 
 std::vector<StoreFlushed::Shard> RocksStore::flushed_applied() const {
   std::vector<StoreFlushed::Shard> flushed;
-  for (std::uint64_t shard = 0; shard < shards_.value; ++shard) {
+  for (std::uint64_t shard = 0; shard < raft_groups_most(shards_); ++shard) {
     const RaftIndex applied = flushed_applied(ShardId(shard));
     if (applied) flushed.push_back({ShardId(shard), applied});
   }

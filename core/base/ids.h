@@ -71,6 +71,13 @@ using StreamId = Number<struct StreamIdTag>;  // a shard's state on its way out 
 struct ShardCount {
   std::uint32_t value = 64;
 };
+// One more, behind them, may hold the cluster map (core/meta/map_shard.h). Not where a key's two bytes cannot name it.
+[[nodiscard]] constexpr ShardId map_shard_of(ShardCount shards) {
+  return ShardId(shards.value);
+}
+[[nodiscard]] constexpr std::uint32_t raft_groups_most(ShardCount shards) {
+  return shards.value <= 0xffff ? shards.value + 1 : shards.value;
+}
 
 // A client's network address: 16 bytes of IPv6, or of IPv4 mapped into it.
 using Address = std::array<std::uint8_t, 16>;

@@ -9,6 +9,7 @@
 
 #include "core/base/check.h"
 #include "core/base/points.h"
+#include "core/meta/map_shard.h"
 #include "core/wire/map_delta.h"
 
 namespace chasqui::meta {
@@ -18,7 +19,7 @@ constexpr std::size_t homes_at_once = 64;  // each pauses its shard for a round 
 
 class Planner {
  public:
-  Planner(const Placement& placement, ShardCount shards, const std::function<Life(NodeId)>& life_of, std::size_t most);
+  Planner(const Placement& placement, ShardCount shards, const LifeOf& life_of, std::size_t most);
   Moves plan();
 
  private:
@@ -77,9 +78,7 @@ std::vector<NodeId> with(std::vector<NodeId> nodes, NodeId node) {
   return nodes;
 }
 
-Planner::Planner(const Placement& placement, ShardCount shards, const std::function<Life(NodeId)>& life_of,
-                 std::size_t most)
-    : most_(most) {
+Planner::Planner(const Placement& placement, ShardCount shards, const LifeOf& life_of, std::size_t most) : most_(most) {
   for (const Member& member : placement.described()) {
     Load& load = loads_[member.node];
     load.member = member;
@@ -301,9 +300,10 @@ void put(const Holder& holder, state::PlacedReplica& replica) {
 
 }  // namespace
 
-Moves next_moves(const Placement& placement, ShardCount shards, const std::function<Life(NodeId)>& life_of,
-                 std::size_t moves_node_max) {
-  return Planner(placement, shards, life_of, moves_node_max).plan();
+Moves next_moves(const Placement& placement, ShardCount shards, const LifeOf& life_of, std::size_t moves_node_max) {
+  Moves moves = Planner(placement, shards, life_of, moves_node_max).plan();
+  if (auto of_map = next_map_move(placement, life_of, moves.held_back == 0)) moves.next.push_back(*std::move(of_map));
+  return moves;
 }
 
 void begin_move(const Move& move, const Placement& placement, state::ClusterMap& map, NodeId pinned) {
@@ -313,6 +313,10 @@ void begin_move(const Move& move, const Placement& placement, state::ClusterMap&
   state::ShardPlace& place = *delta.add_places();
   place.set_shard(static_cast<std::uint32_t>(move.shard.value()));
   place.set_changed(map.version());
+  if (placement.map_founded() > 0 && move.shard == placement.shard_of_map()) {
+    place.set_founded(placement.map_founded());
+    for (const NodeId node : placement.first_replicas_of(move.shard)) place.add_founders(node.value());
+  }
   const std::vector<Holder> holders = placement.holders_of(move.shard);
   for (const NodeId node : move.replicas) {
     const auto known = std::ranges::find(holders, node, &Holder::node);

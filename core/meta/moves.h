@@ -2,7 +2,8 @@
 //
 // In this order: a shard with one replica gets three once there are three processes; replicas leave nodes that drain or
 // are gone; those that share a zone part; the node with most replicas gives one to that with fewest; and when nothing
-// else moves, the same for who leads. Shards count alike, since people and conversations are spread by a hash.
+// else moves, the same for who leads. Shards count alike, since people and conversations are spread by a hash. That of
+// the map bears no load, and has rules of its own (map_shard.h).
 //
 // Laws (moves_test.cc): (1) a replica goes only to a node that is fit, and only from a shard whose majority is up, so
 // no move leaves a shard with fewer live replicas. (2) Replicas stay in different processes, and in different zones
@@ -28,6 +29,8 @@ enum class Life : std::uint8_t {
   Gone,  // away for so long that its shards shall lie elsewhere
 };
 
+using LifeOf = std::function<Life(NodeId)>;
+
 struct Move {
   ShardId shard;
   std::vector<NodeId> replicas;  // as Placement::replicas_of() shall say
@@ -38,8 +41,8 @@ struct Moves {
   std::size_t held_back = 0;  // (4): so many processes are away, and some of them gone; else 0
 };
 
-[[nodiscard]] Moves next_moves(const Placement& placement, ShardCount shards,
-                               const std::function<Life(NodeId)>& life_of, std::size_t moves_node_max);
+[[nodiscard]] Moves next_moves(const Placement& placement, ShardCount shards, const LifeOf& life_of,
+                               std::size_t moves_node_max);
 
 // Writes it into the map that `placement` was made of, whose version is the next one already. `pinned`: a node to which
 // an operator has sent it.

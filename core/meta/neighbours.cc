@@ -13,7 +13,7 @@ std::vector<NodeId> neighbours_of(NodeId node, const Placement& placement, Shard
   const auto place = static_cast<std::size_t>(std::ranges::lower_bound(members, node) - members.begin());
   std::vector<NodeId> neighbours{members[2 * place % count], members[(2 * place + 1) % count], members[place / 2],
                                  members[(place + count) / 2]};
-  for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
+  for (std::uint32_t shard = 0; shard < placement.raft_groups(shards); ++shard) {
     const std::vector<NodeId> replicas = placement.nodes_of(ShardId(shard));
     if (std::ranges::find(replicas, node) == replicas.end()) continue;
     neighbours.insert(neighbours.end(), replicas.begin(), replicas.end());

@@ -35,7 +35,7 @@ bool is_whole(const state::ClusterMap& map, ShardCount shards) {
   const std::vector<Member> all = nodes_where(map, [](const state::Process& /*process*/) { return true; });
   if (founders_of(map).empty() || std::ranges::adjacent_find(all, {}, &Member::node) != all.end()) return false;
   const Placement placement(map, {}, shards);
-  for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
+  for (std::uint32_t shard = 0; shard < placement.raft_groups(shards); ++shard) {
     const std::vector<NodeId> nodes = placement.nodes_of(ShardId(shard));
     const auto is_once = [&](NodeId node) { return placement.is_member(node) && std::ranges::count(nodes, node) == 1; };
     if (!std::ranges::all_of(nodes, is_once)) return false;
@@ -67,6 +67,10 @@ Placement::Placement(const state::ClusterMap& map, const std::vector<Member>& co
     };
     for (const state::PlacedReplica& replica : place.replicas()) add(replica, false);
     for (const state::PlacedReplica& replica : place.leaving()) add(replica, true);
+    if (place.founded() == 0) continue;
+    shard_of_map_ = ShardId(place.shard());
+    map_founded_ = place.founded();
+    for (const std::uint64_t node : place.founders()) map_founders_.emplace_back(node);
   }
   for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
     for (const Holder& holder : holders_of(ShardId(shard))) {
@@ -172,6 +176,7 @@ std::uint64_t Placement::moves_since(ShardId shard) const {
 }
 
 std::vector<NodeId> Placement::first_replicas_of(ShardId shard) const {
+  if (map_founded_ > 0 && shard == shard_of_map_) return map_founders_;
   // With zones the replicas lead in turn. A round whose length is a multiple of theirs would bring the same ones to
   // lead each time: it begins one further on.
   const auto turn = [this](std::size_t count, std::size_t round) {

@@ -43,7 +43,7 @@ class Placement {
   // Who shall vote. At most `wanted` nodes, each of another domain; an even number of domains below `wanted` still
   // gives one replica each. Empty only if there are no members.
   [[nodiscard]] std::vector<NodeId> replicas_of(ShardId shard) const;
-  [[nodiscard]] std::vector<NodeId> first_replicas_of(ShardId shard) const;  // when the cluster was made
+  [[nodiscard]] std::vector<NodeId> first_replicas_of(ShardId shard) const;  // when its Raft group began
   [[nodiscard]] std::vector<Holder> holders_of(ShardId shard) const;         // replicas_of(), then those that go
   [[nodiscard]] std::vector<NodeId> nodes_of(ShardId shard) const;           // likewise
   [[nodiscard]] bool holds(NodeId node, ShardId shard) const;
@@ -51,6 +51,12 @@ class Placement {
   [[nodiscard]] std::optional<std::uint64_t> since_at(NodeId node, ShardId shard) const;
   // The version of the map with which its move began; 0: none is under way.
   [[nodiscard]] std::uint64_t moves_since(ShardId shard) const;
+
+  // Which one keeps the map: 0, or its own from the version map_founded() on (core/meta/map_shard.h).
+  [[nodiscard]] ShardId shard_of_map() const { return shard_of_map_; }
+  [[nodiscard]] std::uint64_t map_founded() const { return map_founded_; }
+  // Shards, and that of the map if it is there.
+  [[nodiscard]] std::uint32_t raft_groups(ShardCount shards) const { return shards.value + (map_founded_ > 0 ? 1 : 0); }
 
   [[nodiscard]] bool is_mapped() const { return !held_.empty(); }  // the map names the processes
   [[nodiscard]] bool is_member(NodeId node) const;
@@ -80,6 +86,9 @@ class Placement {
   std::map<ShardId, Moved> moved_;
   std::map<NodeId, std::size_t> held_;  // replicas of each member, but for those that come; empty: it is not mapped
   std::vector<Ring> rings_;             // of the founders
+  ShardId shard_of_map_;
+  std::uint64_t map_founded_ = 0;
+  std::vector<NodeId> map_founders_;
   std::size_t domains_ = 0;
   std::size_t replicas_ = 0;  // of each shard
   bool keeps_zones_apart_ = false;

@@ -1,4 +1,4 @@
-// A cluster map as the leader of shard 0 would keep it, with nodes whose moves end when a test says so.
+// A cluster map as the leader of its shard would keep it, with nodes whose moves end when a test says so.
 #pragma once
 
 #include <cstdint>
@@ -88,7 +88,7 @@ struct TestMap {
     for (int round = 0; round < 1'000; ++round) {
       bool goes_on = !begin_moves().next.empty();
       const Placement now_placed = placement();
-      for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
+      for (std::uint32_t shard = 0; shard < now_placed.raft_groups(shards); ++shard) {
         for (const Holder& holder : now_placed.holders_of(ShardId(shard))) made += holder.comes && !holder.goes ? 1 : 0;
         if (now_placed.moves_since(ShardId(shard)) == 0) continue;
         settle(ShardId(shard));

@@ -155,18 +155,23 @@ std::set<std::uint32_t> Granting::zones_without(std::uint64_t number) const {
 absl::Status Granting::check_leaving(const state::Process& process, bool is_for_good) const {
   const Placement placement(map_, {}, shards_);
   std::size_t held = 0;
-  bool are_three_needed = false;
+  bool are_three_needed = placement.map_founded() > 0;
   for (std::uint32_t shard = 0; shard < shards_.value; ++shard) {
     const std::vector<NodeId> nodes = placement.nodes_of(ShardId(shard));
     are_three_needed = are_three_needed || nodes.size() > 1 || placement.drains(nodes.front());
     if (std::ranges::any_of(nodes, [&](NodeId node) { return has_node(process, node); })) ++held;
   }
   const std::uint64_t number = process.number();
+  const std::string advice = process.standing() == state::Process::DRAINS
+                                 ? "wait until it is drained (chasqui cluster status)"
+                                 : absl::StrCat("first say chasqui cluster drain ", number);
   if (is_for_good && held > 0) {
-    return absl::OutOfRangeError(absl::StrCat(
-        "node ", number, " holds ", held, held == 1 ? " shard" : " shards", ", which would lose a replica: ",
-        process.standing() == state::Process::DRAINS ? "wait until it is drained (chasqui cluster status)"
-                                                     : absl::StrCat("first say chasqui cluster drain ", number)));
+    return absl::OutOfRangeError(absl::StrCat("node ", number, " holds ", held, held == 1 ? " shard" : " shards",
+                                              ", which would lose a replica: ", advice));
+  }
+  const std::vector<NodeId> with_map = placement.nodes_of(placement.shard_of_map());
+  if (is_for_good && std::ranges::any_of(with_map, [&](NodeId node) { return has_node(process, node); })) {
+    return absl::OutOfRangeError(absl::StrCat("node ", number, " holds a replica of the cluster map: ", advice));
   }
   if (process.standing() != state::Process::SERVES || (held == 0 && !are_three_needed)) return absl::OkStatus();
   const auto others = std::ranges::count(map_.processes(), state::Process::SERVES, &state::Process::standing) - 1;
@@ -278,9 +283,10 @@ absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, s
     case Wish::kMove: return granting.move(wish.move());
     case Wish::kSettle: granting.settle(wish.settle()); return absl::OkStatus();
     case Wish::kLook: return absl::OkStatus();  // nothing of the map
+    case Wish::kRescue:                         // of no leader
     case Wish::WHAT_NOT_SET: break;
   }
-  return absl::UnimplementedError("the leader of shard 0 does not know that wish: upgrade it");
+  return absl::UnimplementedError("the node that decides on the map does not know that wish: upgrade it");
 }
 
 }  // namespace chasqui::meta

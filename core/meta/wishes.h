@@ -1,4 +1,4 @@
-// What operators and nodes may want of the cluster map, and why it is refused. Pure: the leader of shard 0 proposes
+// What operators and nodes may want of the cluster map, and why it is refused. Pure: the leader of its shard proposes
 // what comes of it, and anybody may try it on a copy.
 //
 //   state::ClusterMap next = next_version(map, configured);

@@ -141,7 +141,8 @@ void FeatureLevel::agree() {
 }
 
 void FeatureLevel::propose(Shard& shard, Now now) {
-  const std::uint32_t level = CHASQUI_CANARY("level_early") ? config_.level : level_agreed_;
+  std::uint32_t level = CHASQUI_CANARY("level_early") ? config_.level : level_agreed_;
+  if (shards_.is_of_map(shard.id)) level = std::max(level, levels::moves);  // else it would not have been founded
   if (level <= std::max(shard.machine.level(), shard.leading->level_proposed)) return;
   CHASQUI_MARK("level_rises");
   log::Command command;

@@ -35,17 +35,17 @@ Holdings::Holdings(const NodeConfig& config, const meta::Placement& placement, c
       owner_(std::move(owner)) {}
 
 void Holdings::open(std::vector<ReplicaImage> log) {
-  std::vector<ReplicaImage> images(config_.shards.value);
+  std::vector<ReplicaImage> images(raft_groups_most(config_.shards));
   for (ReplicaImage& image : log) {
     CHASQUI_ASSERT(image.shard.value() < images.size(), "the log is of this cluster: its owner has checked");
     images[image.shard.value()] = std::move(image);
   }
-  for (std::uint32_t i = 0; i < config_.shards.value; ++i) {
+  for (std::uint32_t i = 0; i < placement_.raft_groups(config_.shards); ++i) {
     const ShardId id(i);
     const bool is_placed = placement_.holds(config_.node, id);
     if (replica::is_empty(images[i]) ? !is_placed || is_of_lost_store(id) : !is_placed && !placement_.is_mapped())
       continue;
-    const bool stays = is_placed && !is_being_erased(id);
+    const bool stays = is_placed && !is_being_erased(id) && !is_from_before_rescue(images[i]);
     make(id, stays ? std::move(images[i]) : ReplicaImage());
     if (stays) {
       shards_.hold(id);
@@ -61,6 +61,15 @@ bool Holdings::is_of_lost_store(ShardId id) const {
   return placement_.is_mapped() && since_of(stores_.replica_of(id, config_.node)) == 0;
 }
 
+bool Holdings::is_from_before_rescue(const ReplicaImage& image) const {
+  if (!shards_.is_of_map(image.shard) || replica::is_empty(image)) return false;
+  return since_of(ReplicaId(replica::last_configuration(image).servers(0).replica())) < placement_.map_founded();
+}
+
+bool Holdings::is_from_before_rescue(const Shard& shard) const {
+  return shards_.is_of_map(shard.id) && since_of(shard.replica.self()) < placement_.map_founded();
+}
+
 bool Holdings::is_being_erased(ShardId id) const {
   const auto origin = state_transfer_.origin_of(id);
   return origin && origin->descriptor.index == replica::erasing_index;
@@ -71,7 +80,9 @@ replica::Replica Holdings::replica_of(ShardId id, ReplicaImage image, RaftIndex 
   config.shard = id;
   config.self = stores_.replica_of(id, config_.node);
   if (!config.self) config.self = replica_at(config_.node, 0);  // it is not started
-  for (const NodeId node : placement_.first_replicas_of(id)) config.voters.push_back(replica_at(node, 0));
+  const std::uint64_t founded = shards_.is_of_map(id) ? placement_.map_founded() : 0;
+  for (const NodeId node : placement_.first_replicas_of(id)) config.voters.push_back(replica_at(node, founded));
+  if (founded > 0) config.first_term = RaftTerm(founded);
   config.limits = &config_.limits;
   config.seed = random_.seed();
   return {config, std::move(image), applied, state_transfer_.origin_of(id)};
@@ -86,15 +97,15 @@ Shard& Holdings::make(ShardId id, ReplicaImage image) {
 
 void Holdings::follow_map(Now now, Outputs& out) {
   if (!placement_.is_mapped()) return;
-  for (std::uint32_t i = 0; i < config_.shards.value; ++i) {
+  for (std::uint32_t i = 0; i < placement_.raft_groups(config_.shards); ++i) {
     const ShardId id(i);
     const bool is_placed = placement_.holds(config_.node, id);
-    if (erased_.contains(id) || is_placed == (shards_.find(id) != nullptr)) continue;
-    if (!is_placed) {
-      erased_[id].step = Step::Runs;
+    if (erased_.contains(id)) continue;
+    if (const Shard* shard = shards_.find(id)) {
+      if (!is_placed || is_from_before_rescue(*shard)) erased_[id].step = Step::Runs;
       continue;
     }
-    if (is_of_lost_store(id)) continue;
+    if (!is_placed || is_of_lost_store(id)) continue;
     if (!shards_.was_made(id)) make(id, {});
     if (is_being_erased(id)) {
       erased_[id].step = Step::Waits;  // an earlier life of this node ended before the last step

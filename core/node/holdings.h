@@ -57,6 +57,9 @@ class Holdings {
   void replace_state(ShardId id, std::vector<Row> rows, Erased& erased, Outputs& out);
   [[nodiscard]] bool is_of_lost_store(ShardId id) const;  // if it has no log
   [[nodiscard]] bool is_being_erased(ShardId id) const;   // as its rows say
+  // Of the map's shard, which has been founded anew since: its log is that of another Raft group.
+  [[nodiscard]] bool is_from_before_rescue(const ReplicaImage& image) const;
+  [[nodiscard]] bool is_from_before_rescue(const Shard& shard) const;
 
   const NodeConfig& config_;
   const meta::Placement& placement_;

@@ -19,7 +19,7 @@ void Node::Impl::announce(ShardId shard, NodeId to) {
 
 void Node::Impl::take(Now now, NodeId from, const peer::Leads& leads, Outputs& out) {
   for (const peer::Lead& lead : leads.shards()) {
-    if (lead.shard() >= shards_.count()) continue;
+    if (!shards_.may_exist(lead.shard())) continue;
     const ShardId shard(lead.shard());
     if (RaftTerm(lead.term()) < router_.term(shard)) continue;
     if (Shard* ours = shards_.led(shard)) {
@@ -42,7 +42,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::LeaderNews& news, Output
     const ShardId shard(news.shards(i));
     const RaftTerm term(news.terms(i));
     const NodeId leader(news.nodes(i));
-    if (shard.value() >= shards_.count() || term <= router_.term(shard) || !placement_.is_member(leader)) continue;
+    if (!shards_.may_exist(shard.value()) || term <= router_.term(shard) || !placement_.is_member(leader)) continue;
     if (leader == config_.node) continue;  // in an earlier life
     if (Shard* ours = shards_.led(shard)) {
       if (term > ours->announced.term) ours->announced = {leader, term};
@@ -59,7 +59,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::LeadersSought& sought) {
   for (const std::uint32_t id : sought.shards()) {
     if (shards_.led(ShardId(id)) != nullptr) {
       announce(ShardId(id), from);
-    } else if (id < shards_.count()) {
+    } else if (shards_.may_exist(id)) {
       elsewhere.emplace_back(id);
     }
   }
@@ -88,6 +88,7 @@ void Node::Impl::leader_known(Now now, ShardId shard, Outputs& out) {
     router_.leads(shard, NodeId(), router_.term(shard));
     peers_.knock(leader);
   }
+  if (shards_.is_of_map(shard)) return asks_.leader_moved(now, shard, out);
   sessions_.register_all(now, shard, out);
   asks_.leader_moved(now, shard, out);
   feed_.leader_known(shard);

@@ -5,10 +5,12 @@
 #include <utility>
 
 #include "core/base/points.h"
+#include "core/meta/map_shard.h"
 #include "core/meta/wishes.h"
 #include "core/node.h"
 #include "core/node/leadership.h"
 #include "core/node/neighbours.h"
+#include "core/node/node_stores.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/service.h"
 #include "core/node/shards.h"
@@ -18,7 +20,7 @@
 namespace chasqui {
 namespace {
 
-constexpr ShardId map_shard(0);
+constexpr char kept_elsewhere[] = "another node decides on the cluster map now: try again";
 constexpr std::size_t wished_max = 1'024;
 constexpr std::int64_t told_before_gone = 10;  // times that neighbours say whom they miss, within gone_after_ms
 
@@ -45,7 +47,12 @@ ShardAsk for_operator(CallId call, AskedOfShard wants) {
 void MapChanges::asked(Now now, const ChangeMapCall& in, Outputs& out) {
   peer::MapWish wish;
   if (!wish.ParseFromString(in.wish)) wish.Clear();  // and is refused
-  node_.ask_shard(now, map_shard, deadline_of(now, config_.limits), for_operator(in.call, std::move(wish)), out);
+  if (wish.has_rescue()) {
+    const absl::Status status = rescue(now, wish.rescue().is_trial(), out);
+    return out.push_back(MapAnswer{in.call, static_cast<std::uint32_t>(status.code()), std::string(status.message())});
+  }
+  node_.ask_shard(now, placement_.shard_of_map(), deadline_of(now, config_.limits),
+                  for_operator(in.call, std::move(wish)), out);
 }
 
 Duration MapChanges::gone_after() const {
@@ -55,7 +62,7 @@ Duration MapChanges::gone_after() const {
 void MapChanges::beat(Now now, Outputs& out) {
   majority_since_ = leadership_.reaches_majority() ? earlier(majority_since_, now.mono) : MonoTime::never();
   if (neighbours_.are_few()) tell_missed(now, out);
-  if (shards_.led(map_shard) == nullptr) return;
+  if (shards_.led(placement_.shard_of_map()) == nullptr) return;
   if (!placement_.is_mapped() && neighbours_.missed() == 0) return;
   std::vector<meta::Life> lives;
   for (const NodeId node : placement_.members()) lives.push_back(life_of(now, node));
@@ -74,21 +81,21 @@ void MapChanges::tell_missed(Now now, Outputs& out) {
   }
   if (!wish.has_look()) return;
   missed_told_at_ = now.mono;
-  node_.ask_shard(now, map_shard, deadline_of(now, config_.limits), {std::move(wish), [](Now, Outcome&, Outputs&) {}},
-                  out);
+  node_.ask_shard(now, placement_.shard_of_map(), deadline_of(now, config_.limits),
+                  {std::move(wish), [](Now, Outcome&, Outputs&) {}}, out);
 }
 
-// ------------------------------------------------------------------------------------------ at the leader of shard 0
+// ------------------------------------------------------------------------------------ at the leader of the map's shard
 
 void MapChanges::serve(Now now, Shard& shard, const Asker& asker, const peer::MapWish& wish, Outputs& out) {
-  if (shard.id != map_shard) return node_.refuse(now, asker, client::INVALID_ARGUMENT, "shard 0 keeps the map", out);
+  if (!keeps_map(shard)) return node_.refuse(now, asker, client::UNAVAILABLE, kept_elsewhere, out);
   if (wish.has_look()) {
     for (const std::uint64_t node : wish.look().nodes()) {
       if (placement_.is_member(NodeId(node)) && NodeId(node) != config_.node) peers_.knock(NodeId(node));
     }
     return node_.respond(now, asker, CommandTaken{}, out);
   }
-  if (shard.machine.level() < levels::moves) {
+  if (shard.machine.level() < levels::moves && !shards_.is_of_map(shard.id)) {
     return node_.refuse(now, asker, client::FAILED_PRECONDITION,
                         "the cluster changes once all of its servers run this version, and have been up together", out);
   }
@@ -96,23 +103,40 @@ void MapChanges::serve(Now now, Shard& shard, const Asker& asker, const peer::Ma
     return node_.refuse(now, asker, client::UNAVAILABLE, "many changes of the cluster wait: try again", out, 1'000);
   }
   wished_.push_back({asker, wish});
-  shards_.touch(map_shard);
+  shards_.touch(placement_.shard_of_map());
 }
 
 void MapChanges::map_moved() {
-  if (shards_.led(map_shard) == nullptr) return;
+  is_at_rest_ = false;
+  if (shards_.led(placement_.shard_of_map()) == nullptr) return;
   are_moves_due_ = true;
-  shards_.touch(map_shard);
+  shards_.touch(placement_.shard_of_map());
+}
+
+bool MapChanges::keeps_map(Shard& shard) const {
+  if (shard.id != placement_.shard_of_map()) return false;
+  const state::ClusterMap* stored = shard.machine.cluster_map();
+  return shards_.is_of_map(shard.id) || stored == nullptr || wire::founded(*stored) == 0;
 }
 
 void MapChanges::propose(Now now, Shard& shard, Outputs& out) {
-  if (shard.id != map_shard || is_proposed_ || (wished_.empty() && !are_moves_due_)) return;
-  are_moves_due_ = false;
-  if (shard.machine.level() < levels::moves) return;
+  if (shard.id != placement_.shard_of_map() || is_proposed_ || (wished_.empty() && !are_moves_due_)) return;
+  if (!keeps_map(shard)) return send_away(now, out);
+  if (shard.machine.level() < levels::moves) {
+    are_moves_due_ = false;
+    return;
+  }
   const state::ClusterMap* stored = shard.machine.cluster_map();
+  log::Command command;
+  if (stored == nullptr && shards_.is_of_map(shard.id)) {  // so nobody has made a later map than that which founded it
+    command.mutable_change_map()->set_delta(shard::serialize(stores_.map()));
+    return propose_change(now, shard, command, {}, out);
+  }
+  are_moves_due_ = false;
   const state::ClusterMap before = stored == nullptr ? state::ClusterMap() : *stored;
   state::ClusterMap next = meta::next_version(before, placement_.described());
-  const std::string unchanged = shard::serialize(wire::delta_since(next, before.version()));
+  const auto delta = [&] { return shard::serialize(wire::delta_since(next, before.version())); };
+  const std::string unchanged = delta();
   std::vector<Asker> granted;
   for (const Wished& one : std::exchange(wished_, {})) {
     const absl::Status status = meta::grant(one.wish, config_.shards, now.wall, next);
@@ -123,12 +147,17 @@ void MapChanges::propose(Now now, Shard& shard, Outputs& out) {
     }
   }
   add_moves(now, next, out);
+  if (wire::founded(next) == 0 && (!before.processes().empty() || delta() != unchanged)) found(now, next);
+  command.mutable_change_map()->set_delta(delta());
+  if (command.change_map().delta() != unchanged) return propose_change(now, shard, command, std::move(granted), out);
+  for (const Asker& asker : granted) node_.respond(now, asker, CommandTaken{}, out);
+}
+
+void MapChanges::propose_change(Now now, Shard& shard, const log::Command& command, std::vector<Asker> granted,
+                                Outputs& out) {
   const auto answer = [this, granted = std::move(granted)](Now then, const Outcome& outcome, Outputs& more) {
     for (const Asker& asker : granted) node_.respond(then, asker, outcome, more);
   };
-  log::Command command;
-  command.mutable_change_map()->set_delta(shard::serialize(wire::delta_since(next, before.version())));
-  if (command.change_map().delta() == unchanged) return answer(now, CommandTaken{}, out);
   CHASQUI_MARK("map_change_proposed");
   const auto proposer = [this, answer](Now then, Fate& fate, Outputs& more) {
     is_proposed_ = false;
@@ -138,6 +167,20 @@ void MapChanges::propose(Now now, Shard& shard, Outputs& out) {
   const auto refused = node_.enqueue(shard, command, proposer, now, MonoTime::never(), false);
   is_proposed_ = !refused;
   if (refused) answer(now, *refused, out);
+}
+
+// The whole map is one command of that shard.
+bool MapChanges::can_found(const state::ClusterMap& map) const {
+  return shards_.may_exist(map_shard_of(config_.shards).value()) &&
+         2 * map.ByteSizeLong() < config_.limits.raft_entry_bytes_max;
+}
+
+void MapChanges::found(Now now, state::ClusterMap& next) {
+  const std::vector<NodeId> founders =
+      meta::map_founders({next, {}, config_.shards}, [&](NodeId node) { return life_of(now, node); });
+  if (founders.size() < meta::replicas_wanted || !can_found(next)) return;
+  if (are_linked(founders)) return meta::found_map_shard(founders, config_.shards, next);
+  is_at_rest_ = false;
 }
 
 void MapChanges::add_moves(Now now, state::ClusterMap& next, Outputs& out) {
@@ -177,9 +220,13 @@ bool MapChanges::are_linked(const std::vector<NodeId>& nodes) {
 }
 
 void MapChanges::follows(Now now, Outputs& out) {
+  if (shards_.led(placement_.shard_of_map()) == nullptr) send_away(now, out);
+}
+
+void MapChanges::send_away(Now now, Outputs& out) {
   are_moves_due_ = is_at_rest_ = false;
   for (const Wished& one : std::exchange(wished_, {})) {
-    node_.respond(now, one.asker, moved_from(node_.router(), map_shard), out);
+    node_.refuse(now, one.asker, client::UNAVAILABLE, kept_elsewhere, out);
   }
 }
 

@@ -1,6 +1,8 @@
-// How the cluster map gets its next version. The leader of shard 0 gathers what operators and nodes wish
+// How the cluster map gets its next version. The leader of its shard gathers what operators and nodes wish
 // (core/meta/wishes.h), adds the moves that are due (core/meta/moves.h), and proposes it all as one change; the next
 // one when that is applied.
+//
+// That is shard 0 until three processes can found one of its own (core/meta/map_shard.h).
 //
 // Who is gone it judges by its own links. In a large cluster it has few, so neighbours tell it whom to try.
 #pragma once
@@ -20,6 +22,7 @@ struct NodeConfig;
 struct Shard;
 class Leadership;
 class Neighbours;
+class NodeStores;
 class PeerOutbox;
 class Service;
 class Shards;
@@ -27,11 +30,12 @@ class Shards;
 class MapChanges {
  public:
   MapChanges(const NodeConfig& config, const meta::Placement& placement, const Neighbours& neighbours,
-             const Leadership& leadership, Shards& shards, PeerOutbox& peers, Service& node)
+             const Leadership& leadership, NodeStores& stores, Shards& shards, PeerOutbox& peers, Service& node)
       : config_(config),
         placement_(placement),
         neighbours_(neighbours),
         leadership_(leadership),
+        stores_(stores),
         shards_(shards),
         peers_(peers),
         node_(node) {}
@@ -40,11 +44,11 @@ class MapChanges {
   void asked(Now now, const ChangeMapCall& in, Outputs& out);
   void beat(Now now, Outputs& out);
 
-  // At the leader of shard 0.
+  // At the leader of the map's shard.
   void serve(Now now, Shard& shard, const Asker& asker, const peer::MapWish& wish, Outputs& out);
   void map_moved();  // what may move is to be looked at
   void propose(Now now, Shard& shard, Outputs& out);
-  void follows(Now now, Outputs& out);
+  void follows(Now now, Outputs& out);  // in any shard
 
  private:
   struct Wished {
@@ -52,6 +56,13 @@ class MapChanges {
     peer::MapWish wish;
   };
   void tell_missed(Now now, Outputs& out);
+  [[nodiscard]] absl::Status rescue(Now now, bool is_trial, Outputs& out);
+  [[nodiscard]] absl::Status check_lost(Now now);
+  [[nodiscard]] bool keeps_map(Shard& shard) const;
+  [[nodiscard]] bool can_found(const state::ClusterMap& map) const;
+  void found(Now now, state::ClusterMap& next);
+  void send_away(Now now, Outputs& out);
+  void propose_change(Now now, Shard& shard, const log::Command& command, std::vector<Asker> granted, Outputs& out);
   void add_moves(Now now, state::ClusterMap& next, Outputs& out);
   [[nodiscard]] meta::Life life_of(Now now, NodeId node) const;
   [[nodiscard]] bool are_linked(const std::vector<NodeId>& nodes);  // knocks where they are not
@@ -61,6 +72,7 @@ class MapChanges {
   const meta::Placement& placement_;
   const Neighbours& neighbours_;
   const Leadership& leadership_;
+  NodeStores& stores_;
   Shards& shards_;
   PeerOutbox& peers_;
   Service& node_;

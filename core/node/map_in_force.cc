@@ -37,7 +37,7 @@ void Node::Impl::take_processes(Now now, Outputs& out) {
   neighbours_.follow_map();
   feature_level_.is_agreed(levels::moves, out);
   if (neighbours_.is_large() && !was_large) {  // so far nobody has told any news
-    for (std::uint32_t shard = 0; shard < config_.shards.value; ++shard) news_.add(ShardId(shard));
+    for (std::uint32_t shard = 0; shard < placement_.raft_groups(config_.shards); ++shard) news_.add(ShardId(shard));
   }
   beat_due_ = is_alone() ? MonoTime::never() : earlier(beat_due_, now.mono + seconds(1));
   for (const auto& [node, level] : std::exchange(strangers_, {})) {

@@ -72,7 +72,9 @@ void Membership::lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs&
   std::vector<ReplicaId> voters;
   for (const NodeId node : placement_.replicas_of(shard.id)) voters.push_back(stores_.replica_of(shard.id, node));
   // Else a file that a majority had could be on one disk alone.
-  const auto has_files = [&](ReplicaId replica) { return files_.are_all_at(now, shard, replica); };
+  const auto has_files = [&](ReplicaId replica) {
+    return shards_.is_of_map(shard.id) || files_.are_all_at(now, shard, replica);
+  };
   if (shard.replica.approach(now, voters, has_files, outputs)) CHASQUI_MARK("group_changes");
   const std::uint64_t moves_since = placement_.moves_since(shard.id);
   const bool is_there = shard.replica.is_at(voters) || CHASQUI_CANARY("settled_early");
@@ -82,7 +84,8 @@ void Membership::lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs&
   peer::MapWish wish;
   wish.mutable_settle()->set_shard(static_cast<std::uint32_t>(shard.id.value()));
   wish.mutable_settle()->set_changed(moves_since);
-  node_.ask_shard(now, ShardId(0), shard.leading->settle_due, {std::move(wish), [](Now, Outcome&, Outputs&) {}}, out);
+  node_.ask_shard(now, placement_.shard_of_map(), shard.leading->settle_due,
+                  {std::move(wish), [](Now, Outcome&, Outputs&) {}}, out);
 }
 
 void Membership::check_invariants(const Shard& shard) const {

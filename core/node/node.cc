@@ -96,7 +96,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
                       [this](Shard& shard, Outputs& out) {
                         feature_level_.see(shard, out);
                         stores_.see(shard, out);
-                        out.emplace_back(CompareBlobs{shard.id, false});
+                        if (!shards_.is_of_map(shard.id)) out.emplace_back(CompareBlobs{shard.id, false});
                       }),
       holdings_(config_, placement_, stores_, store, random_, shards_, proposals_, state_transfer_,
                 {[this](Shard& shard, Now now, Outputs& out) {
@@ -104,7 +104,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
                    membership_.introduce();
                  },
                  [this](Shard& shard, Outputs& out) { forget_replica(shard, out); }}),
-      map_changes_(config_, placement_, neighbours_, leadership_, shards_, peers_, *this),
+      map_changes_(config_, placement_, neighbours_, leadership_, stores_, shards_, peers_, *this),
       state_check_(config_, shards_, *this,
                    [this](Shard& shard, const absl::Status& why, Outputs& out) { proposals_.stop(shard, why, out); }),
       fresh_reads_(shards_, proposals_, *this),
@@ -126,8 +126,8 @@ void Node::Impl::start(Now now, Outputs& out) {
   started_ = true;
   for (Shard* shard : shards_.held()) {
     start_replica(*shard, now, out);
-    // One that comes or goes may be told nothing for long.
-    if (placement_.moves_since(shard->id) == 0) replay_.begins(*shard);
+    // One that comes or goes may be told nothing for long, and nobody is served by that of the map.
+    if (placement_.moves_since(shard->id) == 0 && !shards_.is_of_map(shard->id)) replay_.begins(*shard);
     feature_level_.see(*shard, out);
     stores_.see(*shard, out);
   }
@@ -270,7 +270,7 @@ void Node::Impl::input(Now now, ReplaceStoresCall& in, Outputs& out) {
     named.set_store(one.store);
   }
   const MonoTime deadline = now.mono + milliseconds(static_cast<std::int64_t>(config_.limits.deadline_ms_max));
-  asks_.ask(now, ShardId(0), deadline, for_operator(in.call, std::move(command)), out);
+  asks_.ask(now, placement_.shard_of_map(), deadline, for_operator(in.call, std::move(command)), out);
 }
 void Node::Impl::input(Now now, ChangeMapCall& in, Outputs& out) {
   map_changes_.asked(now, in, out);

@@ -25,20 +25,21 @@ ReplicaId NodeStores::replica_of(ShardId shard, NodeId node) const {
 
 void NodeStores::put_in_force(state::ClusterMap map) {
   map_ = std::move(map);
+  since_.clear();
   for (const state::ReplacedStore& store : map_.stores()) since_[NodeId(store.node())] = store.since();
 }
 
 void NodeStores::see(Shard& shard, Outputs& out) {
-  if (shard.id != ShardId(0)) return;
+  if (shard.id != ShardId(0) && shard.id != map_shard_of(shards_)) return;
   const state::ClusterMap* map = shard.machine.cluster_map();
   if (map != nullptr) learn(*map, out);
 }
 
 void NodeStores::told(const peer::ClusterMapTold& told, Outputs& out) {
   state::ClusterMap delta;
-  if (!delta.ParseFromString(told.map()) || !wire::is_well_formed(delta, shards_.value)) return;
+  if (!delta.ParseFromString(told.map()) || !wire::is_well_formed(delta, shards_)) return;
   if (delta.version() <= newest_version() || told.since() > newest_version()) return;  // it hears of that with a clock
-  state::ClusterMap map = newest();
+  state::ClusterMap map = told.since() == 0 ? state::ClusterMap() : newest();
   wire::merge(delta, map);
   if (meta::is_whole(map, shards_)) learn(map, out);
 }
@@ -47,7 +48,8 @@ void NodeStores::tell(NodeId node, std::uint64_t version) {
   if (newest_version() == 0) return;
   versions_[node] = std::max(version, newest_version());
   if (version >= newest_version()) return;
-  const std::uint64_t since = newest().processes().empty() ? 0 : version;  // an older program takes it whole
+  // An older program takes it whole. And what a node has from before a rescue may not be what the rescuer had.
+  const std::uint64_t since = newest().processes().empty() || version < wire::founded(newest()) ? 0 : version;
   peer::ClusterMapTold& told = *peers_.to(node).others.emplace_back().mutable_cluster_map();
   told.set_map(shard::serialize(wire::delta_since(newest(), since)));
   told.set_since(since);

@@ -2,7 +2,7 @@
 //
 // A node whose store was lost has forgotten what it promised. It comes back with an empty one, and is another replica
 // from then on: the Raft groups let the old one go, and take the new one in once it has their log (membership.h). The
-// cluster map says who that concerns. Shard 0 keeps it; nodes tell it to each other, and each keeps the last one beside
+// cluster map says who that concerns. A shard keeps it; nodes tell it to each other, and each keeps the last one beside
 // its store, so that it starts as who it is.
 //
 // Likewise a node to which a shard moves is a replica that never was before (holdings.h).
@@ -42,6 +42,7 @@ class NodeStores {
   // The map may be newer than what is known here: that of a shard's state, if it keeps one; or another node's.
   void see(Shard& shard, Outputs& out);
   void told(const peer::ClusterMapTold& told, Outputs& out);
+  void learn(const state::ClusterMap& map, Outputs& out);
   // That node has this version.
   void tell(NodeId node, std::uint64_t version);
   void pass_on(NodeId node);  // what it lacked when it spoke last, and has not been told since
@@ -51,7 +52,6 @@ class NodeStores {
 
  private:
   [[nodiscard]] const state::ClusterMap& newest() const { return newer_.version() > 0 ? newer_ : map_; }
-  void learn(const state::ClusterMap& map, Outputs& out);
   void put_in_force(state::ClusterMap map);
 
   const meta::Placement& placement_;

@@ -55,7 +55,8 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
 // ------------------------------------------------------------------------------------------------------ by other nodes
 
 void Node::Impl::take(Now now, NodeId from, const peer::Ask& ask, Outputs& out) {
-  if (ask.shard() >= shards_.count()) return;
+  const bool is_about_map = ask.has_map_wish() || ask.has_command();
+  if (is_about_map ? !shards_.may_exist(ask.shard()) : ask.shard() >= shards_.count()) return;
   const ShardId id(ask.shard());
   const Asker asker{from, ask.id()};
   Shard* shard = shards_.led(id);

@@ -15,7 +15,7 @@ namespace chasqui {
 
 class Shards {
  public:
-  explicit Shards(ShardCount count) : by_id_(count.value) {}
+  explicit Shards(ShardCount count) : count_(count), by_id_(raft_groups_most(count)) {}
   // A Shard stays where it is for the life of the node, held or not: what was begun for it may end at any time.
   void add(std::unique_ptr<Shard> shard) {
     CHASQUI_ASSERT(!was_made(shard->id), "a shard is made once");
@@ -31,11 +31,13 @@ class Shards {
     at(id).is_held = false;
     std::erase(held_, &at(id));
   }
-  [[nodiscard]] std::size_t count() const { return by_id_.size(); }     // of the cluster
+  [[nodiscard]] std::size_t count() const { return count_.value; }  // of the cluster, without that of the map
+  [[nodiscard]] bool may_exist(std::uint64_t id) const { return id < by_id_.size(); }
+  [[nodiscard]] bool is_of_map(ShardId id) const { return id == map_shard_of(count_); }
   [[nodiscard]] std::span<Shard* const> held() const { return held_; }  // by id
   // nullptr: there is none, or no replica of it here.
   [[nodiscard]] Shard* find(ShardId id) const {
-    Shard* shard = id.value() < count() ? by_id_[id.value()].get() : nullptr;
+    Shard* shard = may_exist(id.value()) ? by_id_[id.value()].get() : nullptr;
     return shard != nullptr && shard->is_held ? shard : nullptr;
   }
   [[nodiscard]] Shard* led(ShardId id) const {
@@ -43,10 +45,11 @@ class Shards {
     return shard != nullptr && shard->led() ? shard : nullptr;
   }
   [[nodiscard]] std::size_t count_led() const {
-    return static_cast<std::size_t>(std::ranges::count_if(held_, [](const Shard* shard) { return shard->led(); }));
+    const auto counts = [this](const Shard* shard) { return shard->led() && !is_of_map(shard->id); };
+    return static_cast<std::size_t>(std::ranges::count_if(held_, counts));
   }
   [[nodiscard]] Shard& at(ShardId id) const {
-    CHASQUI_ASSERT(id.value() < count() && by_id_[id.value()] != nullptr, "a replica of it is here, or was");
+    CHASQUI_ASSERT(may_exist(id.value()) && by_id_[id.value()] != nullptr, "a replica of it is here, or was");
     return *by_id_[id.value()];
   }
 
@@ -58,6 +61,7 @@ class Shards {
   }
 
  private:
+  ShardCount count_;
   std::vector<std::unique_ptr<Shard>> by_id_;
   std::vector<Shard*> held_;
   absl::btree_set<ShardId> touched_;

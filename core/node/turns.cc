@@ -132,7 +132,7 @@ void Node::Impl::follows(Shard& shard, Now now, Outputs& out) {
   if (router_.of(shard.id).here) router_.leads(shard.id, NodeId(), router_.term(shard.id));
   // Whoever waits is sent elsewhere.
   files_.follows(now, shard.id, out);
-  if (shard.id == ShardId(0)) map_changes_.follows(now, out);
+  map_changes_.follows(now, out);
   sends_.follows(shard.id, *former, now, out);
   for (const Unfresh& read : former->unfresh) respond(now, read.asker, moved_from(router_, shard.id), out);
   proposals_.follows(shard.id, *former, now, out);
@@ -181,7 +181,7 @@ void Node::Impl::apply(Shard& shard, const replica::Committed& entry, Now now, O
   state_check_.applied(shard, applied, now, out);
   files_.applied(shard, applied, out);
   const auto moves_map = [](const auto& one) { return std::holds_alternative<shard::ClusterMapMoved>(one); };
-  if (shard.id == ShardId(0) && std::ranges::any_of(applied.consequences, moves_map)) stores_.see(shard, out);
+  if (std::ranges::any_of(applied.consequences, moves_map)) stores_.see(shard, out);
   if (shard.led()) consequences(shard, entry.index, applied, now, out);
 }
 

@@ -55,7 +55,10 @@ class Replica::Impl {
   void start(Now now, Outputs& out) {
     enter(out, [&] {
       const bool bootstrap = is_empty(image_) && !applied_;
-      if (bootstrap) image_ = first_image(config_.shard, voters());
+      if (bootstrap) {
+        image_ = first_image(config_.shard, voters());
+        image_.hard_state.term = config_.first_term;
+      }
       // An empty log under a state that is not: the image is refused by its check.
       if (is_empty(image_)) image_.hard_state.term = RaftTerm(1);
       RaftGroup::OnDisk on_disk = bootstrap ? RaftGroup::OnDisk::NoEntries : RaftGroup::OnDisk::All;

@@ -29,6 +29,7 @@ struct Config {
   std::vector<ReplicaId> voters;   // with which the Raft group began; the same everywhere. Empty: self alone
   const Limits* limits = nullptr;  // outlives the replica
   Seed seed{};                     // for election timers
+  RaftTerm first_term{1};          // above those of any Raft group that the shard had before
 };
 
 struct Committed {

@@ -20,7 +20,7 @@ struct Route {
 class Router {
  public:
   Router(NodeId self, ShardCount shards)
-      : self_(self), count_(shards), leaders_(shards.value), is_there_(shards.value) {}
+      : self_(self), count_(shards), leaders_(raft_groups_most(shards)), is_there_(raft_groups_most(shards)) {}
 
   [[nodiscard]] ShardCount shards() const { return count_; }
 
@@ -28,14 +28,14 @@ class Router {
   [[nodiscard]] Route of_conversation(const ConversationId& c) const { return of(shard_of(c, count_)); }
   [[nodiscard]] Route of_handle(std::string_view handle) const { return of(shard_of_handle(handle, count_)); }
   [[nodiscard]] Route of(ShardId shard) const {
-    CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1");
+    CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1, and S is that of the map");
     const NodeId leader = is_there_[shard.value()] ? leaders_[shard.value()].node : NodeId();
     return {shard, leader, leader == self_};
   }
 
   // `node` 0: the leader of that term is gone.
   void leads(ShardId shard, NodeId node, RaftTerm term) {
-    CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1");
+    CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1, and S is that of the map");
     Leader& leader = leaders_[shard.value()];
     if (term < leader.term) return;
     if (is_there_[shard.value()]) --known_;
@@ -53,14 +53,17 @@ class Router {
   }
   // Who led in term(), though it may be gone or lost; 0: not known.
   [[nodiscard]] NodeId last_leader(ShardId shard) const {
-    CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1");
+    CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1, and S is that of the map");
     return leaders_[shard.value()].node;
   }
   [[nodiscard]] RaftTerm term(ShardId shard) const {
-    CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1");
+    CHASQUI_ASSERT(shard.value() < leaders_.size(), "shards are 0..S-1, and S is that of the map");
     return leaders_[shard.value()].term;
   }
-  [[nodiscard]] bool all_led() const { return known_ == leaders_.size(); }
+  // Nobody is served by the shard of the map: it does not count.
+  [[nodiscard]] bool all_led() const {
+    return known_ - (is_there_.size() > count_.value && is_there_.back() ? 1 : 0) == count_.value;
+  }
   void check_invariants() const {
     std::size_t known = 0;
     for (std::size_t shard = 0; shard < leaders_.size(); ++shard) {

@@ -180,7 +180,7 @@ class Machine {
   [[nodiscard]] const state::Group* group(const ConversationId& conversation);
   // nullptr: the conversation has no such blob. Likewise.
   [[nodiscard]] const state::Blob* blob(const ConversationId& conversation, std::string_view hash);
-  // Of shard 0; nullptr: nothing has changed since the cluster was made. Likewise.
+  // Of the map's shard; nullptr: nothing has changed since the cluster was made. Likewise.
   [[nodiscard]] const state::ClusterMap* cluster_map();
   // Of a group, likewise.
   [[nodiscard]] const state::SenderRow* sender(const ConversationId& conversation, UserId user, DeviceId device);

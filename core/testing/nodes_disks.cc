@@ -138,7 +138,7 @@ void Nodes::flush(std::size_t node) {
   Machine& machine = at(node);
   machine.flushed = machine.store.rows();
   StoreFlushed flushed;
-  for (std::uint32_t i = 0; i < config_.shards.value; ++i) {
+  for (std::uint32_t i = 0; i < raft_groups_most(config_.shards); ++i) {
     state::Shard numbers;
     const auto row = machine.store.get(keys::numbers(ShardId(i)));
     if (row && numbers.ParseFromString(*row))

@@ -58,18 +58,25 @@ void merge(const state::ClusterMap& delta, state::ClusterMap& map) {
   *map.mutable_invitations() = delta.invitations();
 }
 
-bool is_well_formed(const state::ClusterMap& delta, std::uint32_t shards) {
+bool is_well_formed(const state::ClusterMap& delta, ShardCount shards) {
   const auto has_nodes = [](const state::Process& process) {
     return !process.nodes().empty() && std::ranges::all_of(process.nodes(), is_node);
   };
   const auto has_replicas = [shards](const state::ShardPlace& place) {
-    return place.shard() < shards && !place.replicas().empty() &&
+    const bool is_of_map = ShardId(place.shard()) == map_shard_of(shards);
+    return place.shard() < raft_groups_most(shards) && !place.replicas().empty() &&
+           is_of_map == (place.founded() > 0) && is_of_map == !place.founders().empty() &&
+           std::ranges::all_of(place.founders(), is_node) &&
            std::ranges::all_of(place.replicas(), is_node, &state::PlacedReplica::node) &&
            std::ranges::all_of(place.leaving(), is_node, &state::PlacedReplica::node);
   };
   return ascends(delta.stores(), &state::ReplacedStore::node) && ascends(delta.processes(), &state::Process::number) &&
          ascends(delta.places(), &state::ShardPlace::shard) && std::ranges::all_of(delta.processes(), has_nodes) &&
          std::ranges::all_of(delta.places(), has_replicas);
+}
+
+std::uint64_t founded(const state::ClusterMap& map) {
+  return map.places().empty() ? 0 : map.places().rbegin()->founded();
 }
 
 }  // namespace chasqui::wire

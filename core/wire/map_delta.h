@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include "core/base/ids.h"
 #include "proto/state.pb.h"
 
 namespace chasqui::wire {
@@ -15,6 +16,9 @@ namespace chasqui::wire {
 void merge(const state::ClusterMap& delta, state::ClusterMap& map);
 
 // Whether it may be merged into a map of so many shards: entries in their order, and none that names nothing.
-[[nodiscard]] bool is_well_formed(const state::ClusterMap& delta, std::uint32_t shards);
+[[nodiscard]] bool is_well_formed(const state::ClusterMap& delta, ShardCount shards);
+
+// The version with which the map's own shard began; 0: shard 0 keeps it.
+[[nodiscard]] std::uint64_t founded(const state::ClusterMap& map);
 
 }  // namespace chasqui::wire

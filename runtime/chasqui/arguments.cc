@@ -123,11 +123,12 @@ void add_cluster_command(CLI::App& grammar, Options& options) {
       ->add_option("ACTION", options.who,
                    "status; invite, which gives a word for: join ADDRESS WORD, said at the new machine; drain N, whose "
                    "shards go to the others; remove N, once it has none; move SHARD FROM TO; replace N, whose disk is "
-                   "lost, and which was started with an empty one; upgrade, where node.confirm_upgrades is set; or "
+                   "lost, and which was started with an empty one; upgrade, where node.confirm_upgrades is set; rescue "
+                   "the map, if most of the nodes that keep it are lost; or "
                    "init-certs, which makes an authority, and a certificate for each node")
       ->required()
-      ->check(
-          CLI::IsMember({"status", "invite", "join", "drain", "remove", "move", "replace", "upgrade", "init-certs"}));
+      ->check(CLI::IsMember(
+          {"status", "invite", "join", "drain", "remove", "move", "replace", "upgrade", "rescue", "init-certs"}));
   cluster->add_option("OPERANDS", options.operands, "of that action");
   cluster
       ->add_option("--address", options.address, "join, and invite at a single server: where peers reach this machine")
@@ -138,7 +139,8 @@ void add_cluster_command(CLI::App& grammar, Options& options) {
       ->add_option("--data-dir", options.data_directory, "of the server on this machine that is asked, or is to join")
       ->capture_default_str()
       ->type_name("DIR");
-  cluster->add_flag("--dry-run", options.is_trial, "drain, remove, move, replace, upgrade: only say what it would do");
+  cluster->add_flag("--dry-run", options.is_trial,
+                    "drain, remove, move, replace, upgrade, rescue: only say what it would do");
   cluster->add_option("--cluster", options.cluster, "the cluster's name, as cluster.id says")->type_name("NAME");
   cluster->add_option("--node", options.nodes, "numbers of nodes; again for those that are added or renewed")
       ->delimiter(',')

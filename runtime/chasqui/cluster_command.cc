@@ -1,6 +1,7 @@
 // chasqui cluster: what operators ask and do.
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <string>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "core/base/text.h"
 #include "net/cluster_certificates.h"
 #include "net/peer_address.h"
@@ -50,23 +52,35 @@ int make_certificates(const Options& options) {
   return exit_done;
 }
 
-std::string holding(const json::object& process) {
+// The processes that have a replica of the cluster map.
+std::vector<std::uint64_t> map_at(const json::object& answer) {
+  std::vector<std::uint64_t> numbers;
+  if (!answer.contains("map_at")) return numbers;
+  for (const json::value& one : answer.at("map_at").as_array()) numbers.push_back(one.to_number<std::uint64_t>());
+  return numbers;
+}
+
+std::string holding(const json::object& process, bool has_map) {
   if (!process.contains("holds")) return "";
   const std::uint64_t holds = number_at(process, "holds");
   const std::string standing = string_at(process, "standing");
   if (standing == "removed") return "; removed: stop it";
   if (standing != "drains") return absl::StrCat("; holds ", holds);
-  return holds == 0 ? "; drained: it can be removed" : absl::StrCat("; drains, holds ", holds);
+  return holds == 0 && !has_map ? "; drained: it can be removed" : absl::StrCat("; drains, holds ", holds);
 }
 
 // One line for each process, then how the shards stand.
 void print_status(const json::object& status) {
+  const std::vector<std::uint64_t> with_map = map_at(status);
+  std::size_t up_with_map = 0;
   for (const json::value& one : status.at("processes").as_array()) {
     const json::object& process = one.as_object();
     const std::string state = string_at(process, "state");
     const auto number = static_cast<unsigned long long>(number_at(process, "process"));
     const std::string leads = absl::StrCat("leads ", number_at(process, "leads"), " shards");
     const std::string zone = process.contains("zone") ? " in " + string_at(process, "zone") : "";
+    const bool has_map = std::ranges::count(with_map, number) > 0;
+    if (has_map && (state == "here" || state == "linked")) ++up_with_map;
     std::printf("node %llu  %s%s  %s%s\n", number, string_at(process, "address").c_str(), zone.c_str(),
                 state == "here"        ? absl::StrCat("this one, ", leads).c_str()
                 : state == "linked"    ? absl::StrCat("up, ", leads).c_str()
@@ -75,7 +89,7 @@ void print_status(const json::object& status) {
                                                       number)
                                              .c_str()
                                        : "cannot be reached",
-                holding(process).c_str());
+                holding(process, has_map).c_str());
   }
   std::printf("%llu shards, %llu without a leader; of the %llu that this node holds %llu lack a whole replica\n",
               static_cast<unsigned long long>(number_at(status, "shards")),
@@ -84,6 +98,11 @@ void print_status(const json::object& status) {
               static_cast<unsigned long long>(number_at(status, "incomplete")));
   const std::uint64_t moving = status.contains("moving") ? number_at(status, "moving") : 0;
   if (moving > 0) std::printf("%llu on their way to other nodes\n", static_cast<unsigned long long>(moving));
+  if (!with_map.empty() && 2 * up_with_map <= with_map.size()) {
+    std::printf(
+        "the map has no majority of the nodes %s: if they are lost for good, see chasqui cluster rescue --dry-run\n",
+        absl::StrJoin(with_map, ", ").c_str());
+  }
   if (flag_at(status, "awaits_upgrade")) std::puts("what is new in this version waits for: chasqui cluster upgrade");
 }
 
@@ -125,6 +144,14 @@ std::string sentence(const Options& options, const json::object& answer) {
     return absl::StrCat("all nodes run this version: what is new in it ", would ? "would begin" : "begins",
                         ", and no node ", would ? "could" : "can", " go back to an older one");
   }
+  if (options.who == "rescue") {
+    const std::string nodes = absl::StrJoin(map_at(answer), ", ");
+    if (!would)
+      return absl::StrCat("the nodes ", nodes, " keep the map now: drain those that are lost, or replace their disks");
+    return absl::StrCat("nodes that are up would keep the map instead of ", nodes,
+                        ". If those are only cut off from here, what they have changed in it since would be lost. No "
+                        "shard of people gets its majority back by this");
+  }
   const std::string node = absl::StrCat("node ", number_at(answer, "process"));
   if (options.who == "replace") {
     return node + (would ? " has a new disk, and can be taken in with it: what only the old one had is given up then"
@@ -145,7 +172,8 @@ std::string sentence(const Options& options, const json::object& answer) {
 }
 
 absl::StatusOr<std::string> line_for(const Options& options) {
-  const bool is_asked = options.who == "status" || options.who == "invite" || options.who == "upgrade";
+  const bool is_asked =
+      options.who == "status" || options.who == "invite" || options.who == "upgrade" || options.who == "rescue";
   const std::size_t numbers = is_asked ? 0 : options.who == "move" ? 3 : 1;
   const absl::Status usage =
       usage_error(numbers == 1   ? absl::StrCat("say which node: chasqui cluster ", options.who, " N")
@@ -169,7 +197,7 @@ absl::StatusOr<std::string> line_for(const Options& options) {
 absl::StatusOr<json::object> act_on_cluster(const Options& options) {
   if (options.is_undone && options.who != "drain") return usage_error("--undo is of chasqui cluster drain alone");
   if (options.is_trial && (options.who == "invite" || options.who == "join")) {
-    return usage_error("--dry-run is of drain, remove, move, replace and upgrade");
+    return usage_error("--dry-run is of drain, remove, move, replace, upgrade and rescue");
   }
   if (!options.zone.empty() && !is_cluster_name(options.zone)) {
     return usage_error("the name of a zone is 1 to 63 of a-z, 0-9 and -");

@@ -46,7 +46,8 @@ std::vector<Verb> verbs_of(const CLI::App& grammar) {
       }
     }
     if (verb.name == "cluster")
-      verb.words = {"status", "invite", "join", "drain", "remove", "move", "replace", "upgrade", "init-certs"};
+      verb.words = {"status", "invite",  "join",    "drain",  "remove",
+                    "move",   "replace", "upgrade", "rescue", "init-certs"};
     verbs.push_back(std::move(verb));
   }
   for (Verb& verb : verbs) {

@@ -102,6 +102,7 @@ void Available::see(Time at, const Fact& fact) {
     if (!lost->on && shard.lost.erase(lost->node) != 0) shard.heard_since = at;
   } else if (std::holds_alternative<ShardPlaced>(fact)) {
     shape_.see(fact);
+    if (shards_.size() < shape_.replicas.size()) shards_.emplace_back().heard_since = at;
   } else if (const auto* changed = std::get_if<GroupChanged>(&fact)) {
     look(changed->shard, at);
     shape_.see(fact);

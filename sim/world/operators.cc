@@ -136,7 +136,7 @@ void Operators::vanish(const Item& item) {
     return 2 * left > std::ssize(voters);
   };
   const ClusterShape& shape = course_.shape();
-  for (std::uint32_t shard = 0; shard < plan_.shards; ++shard) {
+  for (std::uint32_t shard = 0; shard < shape.replicas.size(); ++shard) {
     if (!is_enough(shape.replicas[shard]) || !is_enough(shape.logged(shard)) || !is_enough(shape.wanted(shard))) return;
     if (shape.replicas[shard].size() < meta::replicas_wanted) return;
   }
@@ -159,6 +159,7 @@ void Operators::map_kept(const std::string& map) {
     ShardPlaced fact{ShardId(place.shard()), {}, {}, {}, false};
     // Of a map that nobody has kept it is not known how many zones it had.
     fact.has_three_zones = zones.size() >= meta::replicas_wanted && place.changed() == map_.version();
+    if (place.founded() > 0) fact.has_three_zones = false;  // it may have five replicas
     for (const meta::Holder& holder : placement_.holders_of(fact.shard)) {
       (holder.goes ? fact.leaving : fact.wanted).push_back(index_of(holder.node));
       if (holder.since == place.changed()) fact.newcomers.push_back(index_of(holder.node));
@@ -189,7 +190,7 @@ std::string Operators::unsettled(ShardId shard) const {
 
 std::string Operators::unsettled() const {
   if (!plan_.changes()) return {};
-  for (std::uint32_t shard = 0; shard < plan_.shards && placement_.is_mapped(); ++shard) {
+  for (std::uint32_t shard = 0; shard < placement_.raft_groups({plan_.shards}) && placement_.is_mapped(); ++shard) {
     if (std::string why = unsettled(ShardId(shard)); !why.empty()) return why;
   }
   // Whose clock stays wrong is given nothing.

@@ -29,7 +29,7 @@ void Stores::empty(VirtualNode& node) {
   set_map(process, "");
   for (const auto& each : world_.nodes.of_process(plan_.process_of(node.index))) {
     each->wiped = true;
-    for (std::uint32_t shard = 0; shard < plan_.shards; ++shard) {
+    for (std::uint32_t shard = 0; shard < course_.shape().replicas.size(); ++shard) {
       const std::vector<std::uint32_t>& replicas = course_.shape().replicas[shard];
       if (std::ranges::find(replicas, each->index) == replicas.end()) continue;
       out_.insert({each->index, ShardId(shard)});

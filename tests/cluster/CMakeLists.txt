@@ -10,4 +10,6 @@ if(TARGET cluster_test)
   add_test(NAME cluster.chaos_minute COMMAND ${CMAKE_SOURCE_DIR}/ci/chaos_minute $<TARGET_FILE:cluster_test>
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(cluster.chaos_minute PROPERTIES LABELS "cluster;release" TIMEOUT 300 RUN_SERIAL ON)
+  add_test(NAME cluster.rescue COMMAND cluster_test --gtest_filter=Rescue.* WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(cluster.rescue PROPERTIES LABELS "cluster;release" TIMEOUT 300)
 endif()

@@ -7,19 +7,34 @@
 
 namespace chasqui::shard {
 
+bool may_keep_map(const ShardView& view) {
+  return view.shard() == ShardId(0) || view.shard() == map_shard_of(view.shards());
+}
+
+bool is_map_elsewhere(const ShardView& view) {
+  const state::ClusterMap* stored = view.cluster_map();
+  return view.shard() == ShardId(0) ? stored != nullptr && wire::founded(*stored) > 0 : stored == nullptr;
+}
+
+Effects map_is_elsewhere() {
+  return Effects::refused(client::UNAVAILABLE, "the cluster map is on its way to its own shard: try again");
+}
+
 Effects change_map(const ShardView& view, const log::ChangeMap& command) {
   if (view.level() < levels::moves) {
     return Effects::refused(client::FAILED_PRECONDITION,
                             "shards move once all servers of the cluster run this version");
   }
   state::ClusterMap delta;
-  if (view.shard() != ShardId(0) || !delta.ParseFromString(command.delta()) || !delta.stores().empty() ||
-      !wire::is_well_formed(delta, view.shards().value)) {
-    return Effects::refused(client::INVALID_ARGUMENT, "this is no change of the cluster map, which shard 0 keeps");
-  }
   const state::ClusterMap* stored = view.cluster_map();
+  const bool is_founding = view.shard() == map_shard_of(view.shards()) && stored == nullptr;
+  if (!may_keep_map(view) || !delta.ParseFromString(command.delta()) || !wire::is_well_formed(delta, view.shards()) ||
+      (is_founding ? wire::founded(delta) != delta.version() : !delta.stores().empty())) {
+    return Effects::refused(client::INVALID_ARGUMENT, "this is no change of the cluster map, or not of its shard");
+  }
+  if (!is_founding && is_map_elsewhere(view)) return map_is_elsewhere();
   state::ClusterMap map = stored == nullptr ? state::ClusterMap() : *stored;
-  if (delta.version() != map.version() + 1) {
+  if (!is_founding && delta.version() != map.version() + 1) {
     return Effects::refused(client::ABORTED, "the cluster map has changed meanwhile: try again");
   }
   wire::merge(delta, map);

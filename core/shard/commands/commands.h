@@ -37,4 +37,9 @@ inline constexpr int marks_max = 1'024;  // in one command, so that an entry of 
 [[nodiscard]] Effects replace_stores(const ShardView& view, const log::ReplaceStores& command);
 [[nodiscard]] Effects raise_level(const ShardView& view, const log::RaiseLevel& command);
 
+// Of the commands about the cluster map. Elsewhere: shard 0 has handed it on, or its own shard has not got it yet.
+[[nodiscard]] bool may_keep_map(const ShardView& view);
+[[nodiscard]] bool is_map_elsewhere(const ShardView& view);
+[[nodiscard]] Effects map_is_elsewhere();
+
 }  // namespace chasqui::shard

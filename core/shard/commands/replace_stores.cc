@@ -22,9 +22,11 @@ Effects replace_stores(const ShardView& view, const log::ReplaceStores& command)
     return Effects::refused(client::FAILED_PRECONDITION,
                             "a lost store is replaced once all servers of the cluster run this version");
   }
-  if (view.shard() != ShardId(0) || !is_well_formed(command)) {
-    return Effects::refused(client::INVALID_ARGUMENT, "a node's new store is named to shard 0, by its 16 bytes");
+  if (!may_keep_map(view) || !is_well_formed(command)) {
+    return Effects::refused(client::INVALID_ARGUMENT,
+                            "a node's new store is named to the map's shard, by its 16 bytes");
   }
+  if (is_map_elsewhere(view)) return map_is_elsewhere();
   const state::ClusterMap* stored = view.cluster_map();
   state::ClusterMap map = stored == nullptr ? state::ClusterMap() : *stored;
   const std::uint64_t version = map.version() + 1;
