@@ -168,6 +168,30 @@ TEST_F(ClientFilesTest, files_that_waited_too_long_are_brought_once_more_in_thei
   EXPECT_EQ(ana.credentials.device, DeviceId(1));
 }
 
+// Seed 8000303 of --changing --seconds 40.
+TEST_F(ClientFilesTest, files_that_were_forgotten_are_brought_by_the_next_life_of_a_short_journal_too) {
+  ana.settle();
+  ASSERT_TRUE(ana.send_files(chat, "the beach", {"beach.jpg"}).ok());
+  ana.settle();
+  ana.bring();
+  ana.break_connection();
+  ana.sync_journal();
+  ana.journal = ana.client->compacted();
+  server.blobs.clear();
+  for (int life = 0; life < 2; ++life) {
+    ana.crash();
+    ana.wanted.clear();
+    ana.open();
+    reach();
+    ana.settle();
+    ASSERT_THAT(ana.wanted, SizeIs(1)) << life;
+    ana.sync_journal();
+  }
+  ana.bring();
+  ana.settle();
+  EXPECT_THAT(server.texts(chat), ElementsAre("the beach"));
+}
+
 TEST_F(ClientFilesTest, one_that_the_server_refuses_with_its_files_there_is_not_brought_for_ever) {
   ana.settle();
   ASSERT_TRUE(ana.send_files(chat, "the beach", {"beach.jpg"}).ok());

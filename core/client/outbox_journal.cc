@@ -47,6 +47,7 @@ absl::Status Outbox::replay(const ConversationId& conversation, const JournalSen
       entry->digest = blake2b_256(entry->payload);
       entry->is_unnamed = record.is_unnamed();
       set_unfinished(*entry, record.payload().empty());
+      if (entry->is_unfinished) files_wanted_.insert(conversation);
     }
     return absl::OkStatus();
   }
