@@ -164,11 +164,16 @@ TEST_F(Changes, the_shards_of_a_node_that_stays_away_are_copied_and_an_operator_
   const auto first_place = [&] {
     return boost::json::parse(cluster(1, {"status", "--json"}).out).at("places").at(0).as_array();
   };
-  const boost::json::array before = first_place();
-  std::int64_t lacking = 1 + 2 + 3 + 4;
-  for (const boost::json::value& node : before) lacking -= node.as_int64();
-  const Ran moved = cluster(1, {"move", "0", absl::StrCat(before[0].as_int64()), absl::StrCat(lacking)});
-  ASSERT_EQ(moved.exit_code, 0) << moved.err;
+  std::int64_t lacking = 0;
+  Ran moved;
+  const auto moves = [&] {  // refused while the shard is on its way by itself
+    const boost::json::array before = first_place();
+    lacking = 1 + 2 + 3 + 4;
+    for (const boost::json::value& node : before) lacking -= node.as_int64();
+    moved = cluster(1, {"move", "0", absl::StrCat(before[0].as_int64()), absl::StrCat(lacking)});
+    return moved.exit_code == 0;
+  };
+  ASSERT_TRUE(eventually(moves)) << moved.err;
   EXPECT_THAT(first_place(), ::testing::Contains(boost::json::value(lacking)));
   EXPECT_EQ(cluster(1, {"move", "0", "1"}).exit_code, 2);
   EXPECT_THAT(cluster(1, {"drain", "9"}).err, HasSubstr("no node of this cluster has the number 9"));
