@@ -162,7 +162,7 @@ void Operators::map_kept(const std::string& map) {
     if (place.founded() > 0) fact.has_three_zones = false;  // it may have five replicas
     for (const meta::Holder& holder : placement_.holders_of(fact.shard)) {
       (holder.goes ? fact.leaving : fact.wanted).push_back(index_of(holder.node));
-      if (holder.since == place.changed()) fact.newcomers.push_back(index_of(holder.node));
+      if (holder.since == place.changed() && !holder.goes) fact.newcomers.push_back(index_of(holder.node));
     }
     facts.emplace_back(std::move(fact));
   }
