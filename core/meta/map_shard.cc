@@ -1,6 +1,7 @@
 #include "core/meta/map_shard.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <tuple>
 #include <utility>
@@ -18,12 +19,15 @@ class Choice {
   Choice(const Placement& placement, const LifeOf& life_of) : placement_(placement), life_of_(life_of) {}
 
   [[nodiscard]] std::size_t wanted() const {
-    std::set<std::uint64_t> serving;
+    std::map<std::uint32_t, std::set<std::uint64_t>> serving;  // processes, by zone
     for (const Member& member : placement_.described()) {
-      if (!placement_.drains(member.node)) serving.insert(member.domain);
-      if (serving.size() == map_replicas_most) return map_replicas_most;
+      if (!placement_.drains(member.node)) serving[member.zone].insert(member.domain);
     }
-    return replicas_wanted;
+    // Three in three zones outlive one of them; five of which it has three do not.
+    const std::size_t in_zone_most = serving.size() < replicas_wanted ? map_replicas_most : map_replicas_most / 2;
+    std::size_t room = 0;
+    for (const auto& of_zone : serving) room += std::min(of_zone.second.size(), in_zone_most);
+    return room >= map_replicas_most ? map_replicas_most : replicas_wanted;
   }
   [[nodiscard]] bool is_up(NodeId node) const { return life_of_(node) <= Life::Unfit; }
   [[nodiscard]] bool is_majority_up(const Nodes& nodes) const {
@@ -74,7 +78,7 @@ Nodes settled_of(const Placement& placement) {
 std::vector<NodeId> map_founders(const Placement& placement, const LifeOf& life_of) {
   const Choice choice(placement, life_of);
   Nodes founders;
-  while (founders.size() < choice.wanted()) {
+  for (const std::size_t wanted = choice.wanted(); founders.size() < wanted;) {
     const NodeId next = choice.best(founders, founders);
     if (!next) break;
     founders.push_back(next);

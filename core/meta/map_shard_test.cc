@@ -43,6 +43,15 @@ TEST(MapShard, has_five_replicas_where_five_serve_and_else_three) {
   }
 }
 
+TEST(MapShard, has_three_replicas_where_one_of_three_zones_would_have_three_of_five) {
+  Founded t(7, 3);
+  ASSERT_TRUE(t.drain(2).ok());
+  ASSERT_TRUE(t.drain(3).ok());
+  ASSERT_GE(t.run(), 0);
+  EXPECT_EQ(t.replicas().size(), 3U);
+  EXPECT_EQ(t.most_in_a_zone(), 1U);
+}
+
 TEST(MapShard, is_lost_with_three_of_five_and_with_two_of_shard_0_before_it_is_founded) {
   EXPECT_FALSE(is_map_lost_with({NodeId(1), NodeId(2)}, Founded(5, 0).placement()));
   EXPECT_TRUE(is_map_lost_with({NodeId(1), NodeId(2), NodeId(5)}, Founded(5, 0).placement()));
