@@ -186,11 +186,9 @@ std::optional<peer::Configuration> next_configuration(const peer::Configuration&
   }
   const auto surplus = std::ranges::find_if_not(servers, is_wanted);
   if ((does_any_lag && !CHASQUI_CANARY("shrink_first")) || surplus == servers.end()) return std::nullopt;
-  if (surplus->role() == peer::Server::VOTER) {
-    surplus->set_role(peer::Server::STANDBY);
-  } else {
-    servers.erase(surplus);
-  }
+  // At once, so that it is not sent the change. Made a standby first, it could be the only one to have that entry: it
+  // would neither stand nor vote for a shorter log (rule 18).
+  servers.erase(surplus);
   return next;
 }
 

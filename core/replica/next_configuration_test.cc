@@ -41,8 +41,6 @@ TEST(NextConfiguration, one_that_moves_votes_until_the_next_does) {
   next = next_configuration(*next, wanted, always);
   EXPECT_EQ(serialize(*next), serialize(servers({1, 2, 3, 4})));
   next = next_configuration(*next, wanted, always);
-  EXPECT_EQ(next->servers(2).role(), peer::Server::STANDBY);
-  next = next_configuration(*next, wanted, always);
   EXPECT_EQ(serialize(*next), serialize(servers({1, 2, 4})));
 }
 

@@ -138,6 +138,41 @@ TEST(Rule18, without_it_there_is_no_leader_for_ever) {
   EXPECT_EQ(leader_after_two_became_one(false), 0U);
 }
 
+// Seed 8001759. Four vote, and one of them is lost. The leader lets another go, reaches that one alone, and dies before
+// the change is on its own disk.
+std::uint64_t leader_after_one_of_four_was_let_go(bool as_standby) {
+  TestReplicas cluster(18);
+  for (const std::uint64_t id : {1U, 2U, 3U, 4U}) cluster.add(id).have(servers({1, 2, 3, 4}));
+  for (const std::uint64_t id : {1U, 2U, 3U, 4U}) cluster.boot(id);
+  cluster.calm(3'000);
+  const std::uint64_t first = cluster.leader();
+  const std::uint64_t goes = first % 4 + 1;
+  const std::uint64_t stays = goes % 4 + 1;
+  const std::uint64_t lost = stays % 4 + 1;
+  peer::Configuration next = servers({1, 2, 3, 4});
+  if (as_standby) {
+    next.mutable_servers(static_cast<int>(goes) - 1)->set_role(peer::Server::STANDBY);
+  } else {
+    next = *next_configuration(next, {ReplicaId(first), ReplicaId(stays), ReplicaId(lost)},
+                               [](ReplicaId) { return true; });
+  }
+  cluster.isolate(lost);
+  cluster.cut(first, stays);
+  cluster.stall(first);
+  EXPECT_TRUE(cluster.change(first, next).ok());
+  cluster.calm(150);
+  cluster.crash(first, 0);
+  cluster.stall(first, false);
+  cluster.cut(first, stays, false);
+  cluster.calm(10'000);
+  return cluster.leader();
+}
+
+TEST(Rule18, who_leaves_is_not_made_a_standby_first) {
+  EXPECT_NE(leader_after_one_of_four_was_let_go(false), 0U);
+  EXPECT_EQ(leader_after_one_of_four_was_let_go(true), 0U) << "else three of four elect nobody";
+}
+
 // --------------------------------------------------------------------------------------- 5, 12: snapshots and their
 // loss
 
