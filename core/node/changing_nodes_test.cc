@@ -156,6 +156,30 @@ TEST(ChangingNodes, the_first_node_does_not_lead_an_empty_store_that_it_finds_be
   EXPECT_EQ(t.events_at(1), 20U);
 }
 
+// Seed 8001698.
+TEST(ChangingNodes, a_newcomer_gets_no_vote_beside_one_that_was_away_when_it_joined) {
+  Town t(3, 1);
+  t.world.kill(3);
+  t.world.join();
+  ASSERT_EQ(t.drain(2), 0U);
+  t.chat(4);
+  EXPECT_EQ(t.logs_at(2), 1U) << "the third would not listen to the fourth";
+  t.world.restart(3);
+  t.chat(4);
+  EXPECT_EQ(t.logs_at(2), 0U);
+  EXPECT_EQ(t.accepted(), 36U);
+}
+
+TEST(ChangingNodes, a_newcomer_does_not_wait_for_ever_for_one_that_is_gone) {
+  Town t(3, 1);
+  t.world.kill(3);
+  t.world.join();
+  ASSERT_EQ(t.drain(2), 0U);
+  t.chat(15);
+  EXPECT_EQ(t.logs_at(2), 0U);
+  EXPECT_EQ(t.events_at(4), 64U);
+}
+
 TEST(ChangingNodes, a_tenth_process_makes_a_large_cluster_which_heals_too) {
   Town t(9, 10);
   const std::size_t last = t.world.join();

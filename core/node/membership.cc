@@ -9,6 +9,7 @@
 #include "core/node.h"
 #include "core/node/files.h"
 #include "core/node/leadership.h"
+#include "core/node/neighbours.h"
 #include "core/node/node_stores.h"
 #include "core/node/proposals.h"
 #include "core/node/service.h"
@@ -75,7 +76,8 @@ void Membership::lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs&
   const auto has_files = [&](ReplicaId replica) {
     return shards_.is_of_map(shard.id) || files_.are_all_at(now, shard, replica);
   };
-  if (shard.replica.approach(now, voters, has_files, outputs)) CHASQUI_MARK("group_changes");
+  const auto may_vote = [&](ReplicaId replica) { return has_files(replica) && is_known_to(now, voters, replica); };
+  if (shard.replica.approach(now, voters, may_vote, outputs)) CHASQUI_MARK("group_changes");
   const std::uint64_t moves_since = placement_.moves_since(shard.id);
   const bool is_there = shard.replica.is_at(voters) || CHASQUI_CANARY("settled_early");
   if (moves_since == 0 || !is_there || now.mono < shard.leading->settle_due) return;
@@ -86,6 +88,17 @@ void Membership::lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs&
   wish.mutable_settle()->set_changed(moves_since);
   node_.ask_shard(now, placement_.shard_of_map(), shard.leading->settle_due,
                   {std::move(wish), [](Now, Outcome&, Outputs&) {}}, out);
+}
+
+// Who was away while a process joined refuses its links, so the two would be no majority. One that is gone is not
+// waited for: it is replaced only when this move is over.
+bool Membership::is_known_to(Now now, const std::vector<ReplicaId>& voters, ReplicaId replica) const {
+  const Duration gone_after = milliseconds(static_cast<std::int64_t>(config_.limits.gone_after_ms));
+  return std::ranges::all_of(voters, [&](ReplicaId voter) {
+    const NodeId node = node_of(voter);
+    if (voter == replica || node == config_.node || stores_.has_heard_of(node, replica)) return true;
+    return neighbours_.is_missed(node) && now.mono - neighbours_.missed_since(node) >= gone_after;
+  });
 }
 
 void Membership::check_invariants(const Shard& shard) const {

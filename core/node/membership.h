@@ -3,6 +3,8 @@
 // the map when a move is over.
 #pragma once
 
+#include <vector>
+
 #include "core/io.h"
 #include "core/meta/placement.h"
 #include "core/node/shard.h"
@@ -12,6 +14,7 @@ namespace chasqui {
 struct NodeConfig;
 class Files;
 class Leadership;
+class Neighbours;
 class NodeStores;
 class Proposals;
 class Service;
@@ -21,11 +24,12 @@ class StateTransfer;
 class Membership {
  public:
   Membership(const NodeConfig& config, const meta::Placement& placement, const NodeStores& stores,
-             const Leadership& leadership, Files& files, Shards& shards, Proposals& proposals,
-             const StateTransfer& state_transfer, Service& node)
+             const Neighbours& neighbours, const Leadership& leadership, Files& files, Shards& shards,
+             Proposals& proposals, const StateTransfer& state_transfer, Service& node)
       : config_(config),
         placement_(placement),
         stores_(stores),
+        neighbours_(neighbours),
         leadership_(leadership),
         files_(files),
         shards_(shards),
@@ -41,10 +45,12 @@ class Membership {
 
  private:
   void lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs& out);
+  [[nodiscard]] bool is_known_to(Now now, const std::vector<ReplicaId>& voters, ReplicaId replica) const;
 
   const NodeConfig& config_;
   const meta::Placement& placement_;
   const NodeStores& stores_;
+  const Neighbours& neighbours_;
   const Leadership& leadership_;
   Files& files_;
   Shards& shards_;

@@ -91,7 +91,8 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       leadership_(config_, placement_, neighbours_, news_, pressure_, replay_, feature_level_, stores_, shards_,
                   proposals_, peers_),
       news_(config.node, placement_, neighbours_, leadership_, router_, peers_),
-      membership_(config_, placement_, stores_, leadership_, files_, shards_, proposals_, state_transfer_, *this),
+      membership_(config_, placement_, stores_, neighbours_, leadership_, files_, shards_, proposals_, state_transfer_,
+                  *this),
       state_transfer_(config_.limits, pressure_, store, random_, shards_, rows_, proposals_,
                       [this](Shard& shard, Outputs& out) {
                         feature_level_.see(shard, out);

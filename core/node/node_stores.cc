@@ -60,6 +60,20 @@ void NodeStores::pass_on(NodeId node) {
   tell(node, known == versions_.end() ? version() - 1 : known->second);
 }
 
+void NodeStores::says(NodeId node, std::uint64_t version) {
+  if (newest_version() > 0) said_[node] = version;
+  tell(node, version);
+}
+
+bool NodeStores::has_heard_of(NodeId node, ReplicaId replica) const {
+  const auto process = std::ranges::find_if(map_.processes(), [&](const state::Process& one) {
+    return std::ranges::count(one.nodes(), node_of(replica).value()) > 0;
+  });
+  if (process == map_.processes().end() || process->is_founder()) return true;
+  const auto said = said_.find(node);
+  return said != said_.end() && said->second >= std::min(process->changed(), since_of(replica));
+}
+
 void NodeStores::learn(const state::ClusterMap& map, Outputs& out) {
   if (map.version() <= newest_version()) return;
   newer_ = map;

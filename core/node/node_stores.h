@@ -43,15 +43,18 @@ class NodeStores {
   void see(Shard& shard, Outputs& out);
   void told(const peer::ClusterMapTold& told, Outputs& out);
   void learn(const state::ClusterMap& map, Outputs& out);
-  // That node has this version.
-  void tell(NodeId node, std::uint64_t version);
+  // That node says that it has this version, and is told what it lacks.
+  void says(NodeId node, std::uint64_t version);
   void pass_on(NodeId node);  // what it lacked when it spoke last, and has not been told since
+  // By its last word that node has a map which names the process of this replica.
+  [[nodiscard]] bool has_heard_of(NodeId node, ReplicaId replica) const;
   // It survives a crash, and is in force from now on. False: it was already.
   [[nodiscard]] bool kept(std::uint64_t version);
   void check_invariants() const;
 
  private:
   [[nodiscard]] const state::ClusterMap& newest() const { return newer_.version() > 0 ? newer_ : map_; }
+  void tell(NodeId node, std::uint64_t version);  // what is newer than that
   void put_in_force(state::ClusterMap map);
 
   const meta::Placement& placement_;
@@ -61,6 +64,7 @@ class NodeStores {
   state::ClusterMap newer_;  // being kept; version 0: none is
   std::map<NodeId, std::uint64_t> since_;
   std::map<NodeId, std::uint64_t> versions_;  // that peers have, or were told
+  std::map<NodeId, std::uint64_t> said_;      // that they have
 };
 
 }  // namespace chasqui

@@ -117,7 +117,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::Clock& clock, Outputs& o
   feature_level_.is_confirmed(clock.store_level(), out);
   feature_level_.is_agreed(clock.level_agreed(), out);
   if (clock.older_met()) neighbours_.older_met();
-  stores_.tell(from, clock.map_version());
+  stores_.says(from, clock.map_version());
   if (clock.map_version() >= stores_.newest_version()) {
     for (const std::uint64_t lost : clock.lost()) feature_level_.store_is_lost(NodeId(lost));
   }
