@@ -89,12 +89,8 @@ std::vector<NodeId> map_founders(const Placement& placement, const LifeOf& life_
 
 void found_map_shard(const std::vector<NodeId>& founders, ShardCount shards, state::ClusterMap& map) {
   CHASQUI_ASSERT(founders.size() > 1, "one alone would lead at once, even with a store that has forgotten all");
-  state::ClusterMap delta;
-  delta.set_version(map.version());
-  *delta.mutable_invitations() = map.invitations();
-  state::ShardPlace& place = *delta.add_places();
+  state::ShardPlace place;
   place.set_shard(static_cast<std::uint32_t>(map_shard_of(shards).value()));
-  place.set_changed(map.version());
   place.set_founded(map.version());
   for (const NodeId node : founders) {
     place.add_founders(node.value());
@@ -102,7 +98,7 @@ void found_map_shard(const std::vector<NodeId>& founders, ShardCount shards, sta
     replica.set_node(node.value());
     replica.set_since(map.version());
   }
-  wire::merge(delta, map);
+  wire::put(std::move(place), map);
 }
 
 std::optional<Move> next_map_move(const Placement& placement, const LifeOf& life_of, bool heals) {

@@ -307,12 +307,8 @@ Moves next_moves(const Placement& placement, ShardCount shards, const LifeOf& li
 }
 
 void begin_move(const Move& move, const Placement& placement, state::ClusterMap& map, NodeId pinned) {
-  state::ClusterMap delta;
-  delta.set_version(map.version());
-  *delta.mutable_invitations() = map.invitations();
-  state::ShardPlace& place = *delta.add_places();
+  state::ShardPlace place;
   place.set_shard(static_cast<std::uint32_t>(move.shard.value()));
-  place.set_changed(map.version());
   if (placement.map_founded() > 0 && move.shard == placement.shard_of_map()) {
     place.set_founded(placement.map_founded());
     for (const NodeId node : placement.first_replicas_of(move.shard)) place.add_founders(node.value());
@@ -326,7 +322,7 @@ void begin_move(const Move& move, const Placement& placement, state::ClusterMap&
   for (const Holder& holder : holders) {
     if (std::ranges::count(move.replicas, holder.node) == 0) put(holder, *place.add_leaving());
   }
-  wire::merge(delta, map);
+  wire::put(std::move(place), map);
 }
 
 }  // namespace chasqui::meta

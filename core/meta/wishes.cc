@@ -44,21 +44,12 @@ class Granting {
   [[nodiscard]] absl::Status check_leaving(const state::Process& process, bool is_for_good) const;
   [[nodiscard]] std::set<std::uint32_t> zones_without(std::uint64_t number) const;
   [[nodiscard]] NodeId emptiest_node(const state::Process& process, const Placement& placement) const;
-  void put(state::Process process);
+  void put(state::Process process) { wire::put(std::move(process), map_); }
 
   state::ClusterMap& map_;
   ShardCount shards_;
   WallTime now_;
 };
-
-void Granting::put(state::Process process) {
-  state::ClusterMap delta;
-  delta.set_version(map_.version());
-  *delta.mutable_invitations() = map_.invitations();
-  process.set_changed(map_.version());
-  *delta.add_processes() = std::move(process);
-  wire::merge(delta, map_);
-}
 
 absl::Status Granting::invite(const Wish::Invite& invite) {
   if (invite.word_hash().size() != bounds::digest_bytes) return absl::InvalidArgumentError("an invitation has a word");

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 namespace chasqui::wire {
 namespace {
@@ -56,6 +57,20 @@ void merge(const state::ClusterMap& delta, state::ClusterMap& map) {
   merge_by(&state::Process::number, delta.processes(), *map.mutable_processes());
   merge_by(&state::ShardPlace::shard, delta.places(), *map.mutable_places());
   *map.mutable_invitations() = delta.invitations();
+}
+
+void put(state::Process process, state::ClusterMap& map) {
+  process.set_changed(map.version());
+  Entries<state::Process> one;
+  one.Add(std::move(process));
+  merge_by(&state::Process::number, one, *map.mutable_processes());
+}
+
+void put(state::ShardPlace place, state::ClusterMap& map) {
+  place.set_changed(map.version());
+  Entries<state::ShardPlace> one;
+  one.Add(std::move(place));
+  merge_by(&state::ShardPlace::shard, one, *map.mutable_places());
 }
 
 bool is_well_formed(const state::ClusterMap& delta, ShardCount shards) {

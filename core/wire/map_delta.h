@@ -15,6 +15,10 @@ namespace chasqui::wire {
 // `map` is of the version that `delta` begins after, or of a later one.
 void merge(const state::ClusterMap& delta, state::ClusterMap& map);
 
+// Adds or replaces one entry of a map whose version is the next one already, as changed by that.
+void put(state::Process process, state::ClusterMap& map);
+void put(state::ShardPlace place, state::ClusterMap& map);
+
 // Whether it may be merged into a map of so many shards: entries in their order, and none that names nothing.
 [[nodiscard]] bool is_well_formed(const state::ClusterMap& delta, ShardCount shards);
 
