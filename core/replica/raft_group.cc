@@ -145,6 +145,7 @@ void RaftGroup::timeout(Now now, Outputs& out) {
     take_new_term(out);
     return;
   }
+  gives_way_ = false;
   if (rules_->ask_again_first && raft_.state == RAFT_CANDIDATE) {  // rule 25
     raft_.candidate_state.in_pre_vote = raft_.pre_vote;
     raft_.candidate_state.disrupt_leader = false;

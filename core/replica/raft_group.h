@@ -193,6 +193,7 @@ class RaftGroup {
   [[nodiscard]] Duration lease_length() const { return Lease::length(milliseconds(settings_.election_timeout_ms)); }
   [[nodiscard]] bool may_disrupt() const;  // no lease of the leader that we follow can stand
   void stand_soon();
+  [[nodiscard]] bool goes_before_us(const peer::RaftMessage& request) const;
   [[nodiscard]] bool may_speak(ReplicaId from, bool answers) const;
 
   const Settings settings_;
@@ -224,6 +225,7 @@ class RaftGroup {
   MonoTime started_;              // no vote is given for one election timeout from here (R5)
   raft_time submitted_ = 0;       // last SUBMIT
   bool answering_stale_ = false;  // the message under way is of an older term (rule 8)
+  bool gives_way_ = false;        // to another candidate, until the next timeout (rule 26)
   struct {
     ReplicaId leader;
     RaftTerm term;

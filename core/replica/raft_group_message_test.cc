@@ -297,5 +297,40 @@ TEST(Rule22, a_repeated_refusal_of_what_a_follower_has_is_ignored) {
   EXPECT_EQ(bench.sent(peer::RaftMessage::kAppend, 2).size(), 1U);  // still in pipeline
 }
 
+// ------------------------------------------------------------------------------------------- 26: votes were split
+
+// Replica 2 stood in term 2 and was not elected. It asks for pre-votes again; so does `rival`, with a log that ends at
+// `last`, and then grants its own.
+void meet_again(Bench& bench, std::uint64_t rival, std::uint64_t last) {
+  bench.have(servers({1, 2, 3}), {command_entry(1)});
+  bench.boot();
+  bench.sleep_until_deadline();
+  bench.receive(bench.vote_result(rival, 2, true, true));
+  bench.sync();
+  ASSERT_EQ(bench.group->term(), RaftTerm(2));
+  bench.sleep_until_deadline();
+  bench.out.messages.clear();
+  bench.receive(bench.vote(rival, 3, last, 1, true));
+  bench.receive(bench.vote_result(rival, 3, true, true));
+  bench.sync();
+}
+
+// Seed 8002974.
+TEST(Rule26, of_two_that_stand_together_again_the_higher_gives_way_for_that_round) {
+  Bench bench(2);
+  meet_again(bench, 1, 2);
+  EXPECT_TRUE(bench.sent(peer::RaftMessage::kVoteResult, 1).at(0).vote_result().granted());
+  EXPECT_EQ(bench.group->term(), RaftTerm(2));
+  bench.elect(1);
+}
+
+TEST(Rule26, the_lower_goes_on_and_so_does_the_longer_log) {
+  for (const auto& [rival, last] : {std::pair{3U, 2U}, std::pair{1U, 1U}}) {
+    Bench bench(2);
+    meet_again(bench, rival, last);
+    EXPECT_EQ(bench.group->term(), RaftTerm(3)) << rival;
+  }
+}
+
 }  // namespace
 }  // namespace chasqui::replica

@@ -37,6 +37,7 @@ void RaftGroup::receive(Now now, const peer::RaftMessage& message, Outputs& out)
     case peer::RaftMessage::kAppendResult: receive_append_result(message, out); break;
     case peer::RaftMessage::kVote: receive_vote(message, out); break;
     case peer::RaftMessage::kVoteResult:
+      if (gives_way_ && message.vote_result().pre_vote() && message.vote_result().granted()) break;
       // Rule 9: in any other state the library reads a candidate's field out of another state's bytes.
       if (raft_.state == RAFT_CANDIDATE || !rules_->votes_only_while_candidate) receive_plain(message, out);
       break;
@@ -75,12 +76,22 @@ void RaftGroup::receive_plain(const peer::RaftMessage& message, Outputs& out) {
   }
 }
 
+// Rule 26: we stood in this term in vain, and ask for pre-votes at the same time as one whom we grant ours.
+bool RaftGroup::goes_before_us(const peer::RaftMessage& request) const {
+  if (raft_.state != RAFT_CANDIDATE || !raft_.candidate_state.in_pre_vote || raft_.voted_for != raft_.id) return false;
+  const peer::RequestVote& vote = request.vote();
+  return vote.pre_vote() && request.term() > raft_.current_term && request.from() < raft_.id &&
+         std::pair(vote.last_term(), vote.last_index()) >=
+             std::pair(tail_.term_of(tail_.last()).value(), tail_.last().value());
+}
+
 void RaftGroup::receive_vote(const peer::RaftMessage& message, Outputs& out) {
   // A replica just restarted has forgotten its leader, whose lease counts on it: it hears nobody but the target of a
   // transfer for one election timeout (lease.h), unless it follows a leader that can have no lease.
   const bool disrupts = message.vote().disrupt_leader() || may_disrupt();
   const bool is_deaf = now_.mono - started_ < milliseconds(settings_.election_timeout_ms) && !disrupts;
   if (is_deaf && !CHASQUI_CANARY("restarted_votes_at_once")) return;
+  if (goes_before_us(message)) gives_way_ = true;
   // Rule 12: a standby votes, since it may be a voter in a change that it has not received. One vote per term and the
   // log check remain. The library asks our own role: it is a voter's for the length of this step.
   raft_server* self = nullptr;
