@@ -60,11 +60,31 @@ void Rows::write_all() {
   while (!ahead_.empty()) write(shards_.at(*ahead_.begin()));
 }
 
+bool Rows::has_no_room() const {
+  return reads_.size() >= limits_.reads_outstanding_max || CHASQUI_MAYBE("reads_full");
+}
+
 bool Rows::read(std::vector<RangeRead> ranges, Continuation then, Outputs& out) {
-  if (reads_.size() >= limits_.reads_outstanding_max || CHASQUI_MAYBE("reads_full")) {
+  if (has_no_room()) {
     CHASQUI_MARK("reads_full");
     return false;
   }
+  begin(std::move(ranges), std::move(then), out);
+  return true;
+}
+
+bool Rows::read_in_turn(std::vector<RangeRead> ranges, Continuation then, Outputs& out) {
+  if (waiting_.size() >= limits_.reads_outstanding_max) return false;
+  if (has_no_room() && reads_.size() > 0) {
+    CHASQUI_MARK("read_waits_its_turn");
+    waiting_.push_back({std::move(ranges), std::move(then)});
+  } else {
+    begin(std::move(ranges), std::move(then), out);
+  }
+  return true;
+}
+
+void Rows::begin(std::vector<RangeRead> ranges, Continuation then, Outputs& out) {
   for (const RangeRead& range : ranges) {
     const auto shard = keys::shard_of(range.begin);
     if (!shard || !ahead_.contains(*shard)) continue;
@@ -74,7 +94,6 @@ bool Rows::read(std::vector<RangeRead> ranges, Continuation then, Outputs& out) 
   last_read_ = last_read_.next();
   reads_.insert(last_read_, std::move(then));
   out.push_back(Read{last_read_, std::move(ranges)});
-  return true;
 }
 
 void Rows::done(Now now, ReadDone& in, Outputs& out) {
@@ -82,6 +101,10 @@ void Rows::done(Now now, ReadDone& in, Outputs& out) {
   if (found == nullptr) return;
   const Continuation then = std::move(*found);
   reads_.erase(in.read);
+  if (!waiting_.empty()) {
+    begin(std::move(waiting_.front().ranges), std::move(waiting_.front().then), out);
+    waiting_.pop_front();
+  }
   then(now, in, out);
 }
 
@@ -94,6 +117,7 @@ void Rows::check_invariants() const {
   }
   CHASQUI_ASSERT(bytes == unwritten_bytes_, "what the store lacks is counted");
   CHASQUI_ASSERT(reads_.size() <= limits_.reads_outstanding_max, "one more read is refused");
+  CHASQUI_ASSERT(waiting_.empty() || reads_.size() > 0, "a read that waits has its turn when another ends");
 }
 
 }  // namespace chasqui

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <vector>
 
@@ -35,6 +36,8 @@ class Rows {
 
   // False: too many reads are under way, and `then` is not kept.
   bool read(std::vector<RangeRead> ranges, Continuation then, Outputs& out);
+  // The same for what nobody asks again soon: it waits for the next read that ends. False: as many wait already.
+  bool read_in_turn(std::vector<RangeRead> ranges, Continuation then, Outputs& out);
   void done(Now now, ReadDone& in, Outputs& out);
   [[nodiscard]] std::size_t reads() const { return reads_.size(); }  // under way
 
@@ -42,7 +45,14 @@ class Rows {
   [[nodiscard]] MonoTime next_deadline() const { return ahead_.empty() ? MonoTime::never() : write_due_; }
 
  private:
+  struct Waiting {
+    std::vector<RangeRead> ranges;
+    Continuation then;
+  };
+
   void take(Shard& shard, WriteBatch& batch);
+  [[nodiscard]] bool has_no_room() const;
+  void begin(std::vector<RangeRead> ranges, Continuation then, Outputs& out);
 
   const Limits& limits_;
   Store& store_;
@@ -52,6 +62,7 @@ class Rows {
   std::uint64_t unwritten_bytes_ = 0;
   ReadId last_read_;
   HashIndex<ReadId, Continuation> reads_;
+  std::deque<Waiting> waiting_;
 };
 
 }  // namespace chasqui

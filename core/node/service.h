@@ -34,6 +34,8 @@ class Service {
                   Outputs& out);
   // False: too many reads are under way, and `then` is not kept.
   virtual bool read(std::vector<RangeRead> ranges, Continuation then, Outputs& out) = 0;
+  // It waits for room instead, before all other reads. False: too many wait.
+  virtual bool read_in_turn(std::vector<RangeRead> ranges, Continuation then, Outputs& out) = 0;
 
   // Whether that is certain now. If not, `again` is called when it is, or the asker is sent elsewhere.
   template <class Again>

@@ -193,7 +193,8 @@ void Sessions::catch_up(Shard& shard, const CatchUpPtr& list, std::vector<peer::
     ranges.push_back(RangeRead::row(keys::account(shard.id, user)));
   }
   const RaftTerm term = shard.replica.term();
-  const bool asked = node_.read(
+  // In turn: a device that is logged out is served until this is read.
+  const bool asked = node_.read_in_turn(
       std::move(ranges),
       [this, &shard, list, sessions, term](Now, ReadDone& done, Outputs& more) {
         if (!shard.led() || shard.replica.term() != term || done.results.size() != 3 * sessions.size()) return;
@@ -201,11 +202,15 @@ void Sessions::catch_up(Shard& shard, const CatchUpPtr& list, std::vector<peer::
         all_told(shard, list);
       },
       out);
-  // No room for a read: without it these sessions would miss something, so the node is to register them again.
-  ++list->reads;  // for ever, if it was not asked: such a list is never done
-  if (asked) return;
+  count_read(shard, *list, asked);
+}
+
+// No room for a read: without it these sessions would miss something, so the node is to register them again.
+void Sessions::count_read(Shard& shard, CatchUp& list, bool is_asked) {
+  ++list.reads;  // for ever, if it was not asked: such a list is never done
+  if (is_asked) return;
   CHASQUI_MARK("catch_up_put_off");
-  shard.leading->registry.doubt_round(list->node);
+  shard.leading->registry.doubt_round(list.node);
 }
 
 void Sessions::caught_up(Shard& shard, const CatchUpPtr& list, const std::vector<peer::RegisteredSession>& sessions,
@@ -294,8 +299,7 @@ void Sessions::tell_lacking(Shard& shard, const CatchUpPtr& list, std::vector<La
         all_told(shard, list);
       },
       out);
-  ++list->reads;
-  if (!asked) shard.leading->registry.doubt_round(list->node);
+  count_read(shard, *list, asked);
 }
 
 void Sessions::take(NodeId from, const peer::SessionsGone& gone) {

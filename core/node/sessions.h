@@ -107,6 +107,7 @@ class Sessions {
   void caught_up(Shard& shard, const CatchUpPtr& list, const std::vector<peer::RegisteredSession>& sessions,
                  ReadDone& done, Outputs& out);
   void tell_lacking(Shard& shard, const CatchUpPtr& list, std::vector<Lacking> lacking, Outputs& out);
+  static void count_read(Shard& shard, CatchUp& list, bool is_asked);
   void all_told(Shard& shard, const CatchUpPtr& list);
 
   Told& told_by(ShardId shard);

@@ -62,6 +62,7 @@ constexpr std::string_view all_marks[] = {
     "rate_refused",
     "read_by_barrier",
     "read_unfresh",
+    "read_waits_its_turn",
     "reads_full",
     "sums_differ",
     "registered_amid_hello",
