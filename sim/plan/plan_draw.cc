@@ -14,6 +14,7 @@
 #include "sim/plan/plan_groups.h"
 #include "sim/plan/plan_hostile.h"
 #include "sim/plan/plan_stops.h"
+#include "sim/plan/time_left.h"
 #include "sim/plan/windows.h"
 
 namespace chasqui::sim {
@@ -324,26 +325,6 @@ void draw_audits(Plan& plan) {
   }
 }
 
-// A node that stands still most of the time takes nothing that could be judged: half of the time is left to it.
-void leave_time(Plan& plan) {
-  const auto hinders = [](const Item& item) {
-    return item.kind == ItemKind::Crash || item.kind == ItemKind::PowerCut || item.kind == ItemKind::Pause ||
-           item.kind == ItemKind::StuckDisk || item.kind == ItemKind::FullDisk || item.kind == ItemKind::SyncError;
-  };
-  std::uint64_t all = 0;
-  Time hindered = 0;
-  for (const Item& item : plan.items) {
-    if (!hinders(item)) continue;
-    ++all;
-    hindered += item.length;
-  }
-  const Time left = Time{plan.seconds} * second * plan.nodes / 2;
-  if (hindered <= left) return;
-  const std::uint64_t most =
-      all * static_cast<std::uint64_t>(left / millisecond) / static_cast<std::uint64_t>(hindered / millisecond + 1);
-  keep_evenly(plan, all, most, hinders);
-}
-
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
@@ -389,7 +370,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_disks_and_clocks(plan);
   draw_cluster_faults(plan, overrides);
   draw_audits(plan);
-  if (plan.plan_class != PlanClass::Beyond) leave_time(plan);
+  leave_time(plan);
   if (!overrides.seconds) draw_last_words(plan);
   std::stable_sort(plan.items.begin(), plan.items.end(), [](const Item& a, const Item& b) { return a.at < b.at; });
   return plan;

@@ -65,6 +65,19 @@ TEST(Plan, every_kind_of_item_is_drawn_sooner_or_later) {
 #undef CHASQUI_SIM_ITEM
 }
 
+TEST(Plan, a_single_founder_is_left_time_for_the_others_to_join) {
+  const Plan plan = draw_plan(8'002'930, {.seconds = 40, .changing = true});
+  ASSERT_EQ(plan.knobs.joiners, plan.nodes - 1);
+  Time away = 0;
+  for (const Item& item : plan.items) {
+    const bool hinders =
+        item.kind == ItemKind::Pause || item.kind == ItemKind::Crash || item.kind == ItemKind::SyncError;
+    if (hinders && item.subject == 0) away += item.length;
+  }
+  EXPECT_GT(away, 0);
+  EXPECT_LT(away, 30 * second) << "50 s were drawn";
+}
+
 TEST(Plan, few_clusters_run_for_an_hour_most_of_which_a_shard_has_no_quorum) {
   int long_runs = 0;
   for (std::uint64_t seed = 0; seed < 2'000; ++seed) {
