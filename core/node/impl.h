@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -124,7 +125,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void consequences(Shard& shard, RaftIndex index, shard::Applied& applied, Now now, Outputs& out);
 
   // invariants.cc
-  void check_invariants(const absl::btree_set<ShardId>& concerned) const;
+  void check_invariants(std::span<const ShardId> concerned) const;
   void check_led(const Shard& shard) const;
   void check_counts() const;
 

@@ -30,7 +30,7 @@ void Node::Impl::check_led(const Shard& shard) const {
   Expiry::check_invariants(shard);
 }
 
-void Node::Impl::check_invariants(const absl::btree_set<ShardId>& concerned) const {
+void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   check_counts();
   peers_.check_invariants(config_.node);
   for (const ShardId id : concerned) {

@@ -135,6 +135,7 @@ struct Shard {
   std::unique_ptr<Leading> leading;  // nullptr: another node leads it, or nobody
   CheckedShard check;
   bool is_held = false;                // its replica counts: else it is being erased, or was (holdings.h)
+  bool is_touched = false;             // it is to have a turn in this step (shards.h)
   bool doubts_next_flush = false;      // which may be of the state that was erased
   bool has_stopped = false;            // its replica, and that was noted
   std::uint64_t appends_synced = 0;    // of its replica's

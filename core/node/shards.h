@@ -2,12 +2,12 @@
 #pragma once
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <span>
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "core/base/check.h"
 #include "core/node/shard.h"
 
@@ -53,18 +53,26 @@ class Shards {
     return *by_id_[id.value()];
   }
 
-  void touch(ShardId id) { touched_.insert(id); }
+  void touch(ShardId id) {
+    if (std::exchange(at(id).is_touched, true)) return;
+    touched_.push_back(id);
+    std::ranges::push_heap(touched_, std::greater<>());
+  }
   [[nodiscard]] bool any_touched() const { return !touched_.empty(); }
   Shard& take_touched() {
     CHASQUI_ASSERT(any_touched(), "only what was touched has a turn");
-    return at(touched_.extract(touched_.begin()).value());
+    std::ranges::pop_heap(touched_, std::greater<>());
+    Shard& lowest = at(touched_.back());
+    touched_.pop_back();
+    lowest.is_touched = false;
+    return lowest;
   }
 
  private:
   ShardCount count_;
   std::vector<std::unique_ptr<Shard>> by_id_;
   std::vector<Shard*> held_;
-  absl::btree_set<ShardId> touched_;
+  std::vector<ShardId> touched_;  // a heap
 };
 
 }  // namespace chasqui

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/node/impl.h"
@@ -32,7 +33,7 @@ constexpr std::size_t commands_per_step_max = 128;
 
 // Runs until nothing is left that this step can do: propose, apply a bounded part, move what shards owe each other.
 void Node::Impl::settle(Now now, Outputs& out) {
-  absl::btree_set<ShardId> seen;
+  absl::InlinedVector<ShardId, 8> seen;
   for (const bool is_early : {CHASQUI_CANARY("ack_before_commit"), CHASQUI_CANARY("result_before_sync")}) {
     if (is_early && proposals_.oldest_append()) proposals_.appended(now, proposals_.last_append(), out);
   }
@@ -43,7 +44,7 @@ void Node::Impl::settle(Now now, Outputs& out) {
     while (shards_.any_touched()) {
       Shard& shard = shards_.take_touched();
       pump(shard, now, out);
-      seen.insert(shard.id);
+      seen.push_back(shard.id);
     }
   };
   // Each round hands on what the one before caused; notifies cause acks and those cause nothing new.
@@ -53,9 +54,11 @@ void Node::Impl::settle(Now now, Outputs& out) {
     feed_.resend_to_new_leaders(now);
     feed_.move(now, out);
   }
-  while (shards_.any_touched()) seen.insert(shards_.take_touched().id);
+  while (shards_.any_touched()) seen.push_back(shards_.take_touched().id);
   sessions_.tell_gone();
   pump_touched();
+  std::ranges::sort(seen);
+  seen.erase(std::ranges::unique(seen).begin(), seen.end());
   // What came while a long log was replayed may be as long again. Each heartbeat comes by here.
   const bool much_waits = proposals_.committed() > commands_per_step_max;
   for (const ShardId id : seen) {
