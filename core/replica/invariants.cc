@@ -42,6 +42,9 @@ void RaftGroup::check_invariants() const {
     CHASQUI_ASSERT(installing_->index > snapshot_.index, "the state that comes is newer");
     return;
   }
+  const RaftIndex change(raft_.configuration_uncommitted_index);
+  CHASQUI_ASSERT(!rules_->split_at_changes || !tail_.has(change) || tail_.at(change).type == EntryType::Change,
+                 "the library knows where the change stands that it may have to take back (rule 5)");
   CHASQUI_ASSERT(!barrier_due_, "a new leader has proposed its barrier");
   CHASQUI_ASSERT(raft_.last_stored <= tail_.last().value(), "what is stored is in the log");  // 3
   CHASQUI_ASSERT(delivered_.value() <= raft_.last_stored, "what is handed out is stored");    // 2

@@ -62,8 +62,8 @@ absl::Status RaftGroup::start(Now now, Start start, Outputs& out) {
   // Rule 13: the library makes a sole voter the leader of the current term. It may have led in that term before, and
   // entries that it did not sync then may be at a standby: two of one index and term. So the term is new, and durable
   // before the library hears of it.
-  const bool new_term = rules_->sole_voter_new_term && !CHASQUI_CANARY("sole_voter_same_term") &&
-                        is_only_voter(last_configuration(image), settings_.self);
+  const bool new_term = rules_->sole_voter_new_term && is_only_voter(last_configuration(image), settings_.self) &&
+                        !(CHASQUI_CANARY("sole_voter_same_term") && image.hard_state.vote == settings_.self);
   if (new_term) image.hard_state = {image.hard_state.term.next(), settings_.self};
   starting_ = std::make_unique<ReplicaImage>(std::move(image));
   if (new_term || start.on_disk != OnDisk::All) {

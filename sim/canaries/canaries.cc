@@ -51,7 +51,7 @@ constexpr Canary all_canaries[] = {
     {41, "refused_but_fed", "a refused command's event stays in the feed", {6}, ""},
     {42, "silent_drop", "requests that waited for a leader are forgotten", {24}, ""},
     {34, "shrink_first", "the old replica goes before the new one has caught up", {21}, "changing"},
-    {45, "change_not_split", "a change stands amid other entries (consensus.md, rule 5)", {9, 28}, "changing", true},
+    {45, "change_not_split", "a change stands amid other entries (consensus.md, rule 5)", {9, 28}, "changing"},
     {47, "sole_voter_same_term", "an only voter leads on in its term (consensus.md, rule 13)", {9}, "changing", true},
     {226, "settled_early", "a move is called over as soon as it has begun", {21}, "changing"},
     {227, "moves_ignore_zones", "a shard moves into a zone that has a replica of it", {21}, "changing", true},
