@@ -44,7 +44,6 @@ class Granting {
   [[nodiscard]] absl::Status check_leaving(const state::Process& process, bool is_for_good) const;
   [[nodiscard]] std::set<std::uint32_t> zones_without(std::uint64_t number) const;
   [[nodiscard]] NodeId emptiest_node(const state::Process& process, const Placement& placement) const;
-  void put(state::Process process) { wire::put(std::move(process), map_); }
 
   state::ClusterMap& map_;
   ShardCount shards_;
@@ -60,7 +59,7 @@ absl::Status Granting::invite(const Wish::Invite& invite) {
     if (!said.address().empty()) process.set_address(said.address());
     if (!said.zone_name().empty()) process.set_zone_name(said.zone_name());
     if (process.key().empty()) process.set_key(said.key());
-    if (process.SerializeAsString() != known->SerializeAsString()) put(std::move(process));
+    if (process.SerializeAsString() != known->SerializeAsString()) wire::put(std::move(process), map_);
   }
   auto& open = *map_.mutable_invitations();
   if (std::ranges::count(open, invite.word_hash(), &state::Invitation::word_hash) > 0) return absl::OkStatus();
@@ -130,7 +129,7 @@ absl::Status Granting::admit(const Wish::Admit& admit) {
   process.set_zone_name(newcomer.zone_name());
   process.set_address(newcomer.address());
   process.set_key(newcomer.key());
-  put(std::move(process));
+  wire::put(std::move(process), map_);
   return absl::OkStatus();
 }
 
@@ -186,7 +185,7 @@ absl::Status Granting::stand(std::uint64_t number, state::Process::Standing stan
   }
   state::Process process = *known;
   process.set_standing(standing);
-  put(std::move(process));
+  wire::put(std::move(process), map_);
   return absl::OkStatus();
 }
 

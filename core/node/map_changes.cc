@@ -55,10 +55,6 @@ void MapChanges::asked(Now now, const ChangeMapCall& in, Outputs& out) {
                   for_operator(in.call, std::move(wish)), out);
 }
 
-Duration MapChanges::gone_after() const {
-  return milliseconds(static_cast<std::int64_t>(config_.limits.gone_after_ms));
-}
-
 void MapChanges::beat(Now now, Outputs& out) {
   majority_since_ = leadership_.reaches_majority() ? earlier(majority_since_, now.mono) : MonoTime::never();
   if (neighbours_.are_few()) tell_missed(now, out);
@@ -72,7 +68,7 @@ void MapChanges::beat(Now now, Outputs& out) {
 }
 
 void MapChanges::tell_missed(Now now, Outputs& out) {
-  const Duration every{gone_after().ns / told_before_gone};
+  const Duration every{neighbours_.gone_after().ns / told_before_gone};
   if (neighbours_.missed() == 0 || now.mono < missed_told_at_ + every) return;
   peer::MapWish wish;
   for (const NodeId node : neighbours_.near()) {
@@ -205,7 +201,7 @@ meta::Life MapChanges::life_of(Now now, NodeId node) const {
     return neighbours_.are_few() && placement_.is_member(node) ? meta::Life::Fit : meta::Life::Away;
   }
   const MonoTime since = std::max(neighbours_.missed_since(node), majority_since_);
-  const bool is_long = since != MonoTime::never() && now.mono - since >= gone_after();
+  const bool is_long = since != MonoTime::never() && now.mono - since >= neighbours_.gone_after();
   return is_long ? meta::Life::Gone : meta::Life::Away;
 }
 

@@ -66,7 +66,6 @@ class MapChanges {
   void add_moves(Now now, state::ClusterMap& next, Outputs& out);
   [[nodiscard]] meta::Life life_of(Now now, NodeId node) const;
   [[nodiscard]] bool are_linked(const std::vector<NodeId>& nodes);  // knocks where they are not
-  [[nodiscard]] Duration gone_after() const;
 
   const NodeConfig& config_;
   const meta::Placement& placement_;

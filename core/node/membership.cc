@@ -93,11 +93,11 @@ void Membership::lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs&
 // Who was away while a process joined refuses its links, so the two would be no majority. One that is gone is not
 // waited for: it is replaced only when this move is over.
 bool Membership::is_known_to(Now now, const std::vector<ReplicaId>& voters, ReplicaId replica) const {
-  const Duration gone_after = milliseconds(static_cast<std::int64_t>(config_.limits.gone_after_ms));
+  const std::uint64_t named_since = stores_.named_since(replica);
   return std::ranges::all_of(voters, [&](ReplicaId voter) {
     const NodeId node = node_of(voter);
-    if (voter == replica || node == config_.node || stores_.has_heard_of(node, replica)) return true;
-    return neighbours_.is_missed(node) && now.mono - neighbours_.missed_since(node) >= gone_after;
+    if (voter == replica || node == config_.node || stores_.version_said(node) >= named_since) return true;
+    return neighbours_.is_missed(node) && now.mono - neighbours_.missed_since(node) >= neighbours_.gone_after();
   });
 }
 

@@ -22,6 +22,10 @@ void Neighbours::follow_map() {
   misses_no_majority_.reset();
 }
 
+Duration Neighbours::gone_after() const {
+  return milliseconds(static_cast<std::int64_t>(config_.limits.gone_after_ms));
+}
+
 void Neighbours::forget(NodeId node) {
   missed_.erase(node);
 }

@@ -65,13 +65,17 @@ void NodeStores::says(NodeId node, std::uint64_t version) {
   tell(node, version);
 }
 
-bool NodeStores::has_heard_of(NodeId node, ReplicaId replica) const {
+std::uint64_t NodeStores::named_since(ReplicaId replica) const {
   const auto process = std::ranges::find_if(map_.processes(), [&](const state::Process& one) {
     return std::ranges::count(one.nodes(), node_of(replica).value()) > 0;
   });
-  if (process == map_.processes().end() || process->is_founder()) return true;
+  if (process == map_.processes().end() || process->is_founder()) return 0;
+  return std::min(process->changed(), since_of(replica));
+}
+
+std::uint64_t NodeStores::version_said(NodeId node) const {
   const auto said = said_.find(node);
-  return said != said_.end() && said->second >= std::min(process->changed(), since_of(replica));
+  return said == said_.end() ? 0 : said->second;
 }
 
 void NodeStores::learn(const state::ClusterMap& map, Outputs& out) {

@@ -46,8 +46,9 @@ class NodeStores {
   // That node says that it has this version, and is told what it lacks.
   void says(NodeId node, std::uint64_t version);
   void pass_on(NodeId node);  // what it lacked when it spoke last, and has not been told since
-  // By its last word that node has a map which names the process of this replica.
-  [[nodiscard]] bool has_heard_of(NodeId node, ReplicaId replica) const;
+  [[nodiscard]] std::uint64_t version_said(NodeId node) const;  // last, of its map; 0: it has said none
+  // From this version on the map names the process of that replica; 0: every node knows it.
+  [[nodiscard]] std::uint64_t named_since(ReplicaId replica) const;
   // It survives a crash, and is in force from now on. False: it was already.
   [[nodiscard]] bool kept(std::uint64_t version);
   void check_invariants() const;

@@ -61,9 +61,6 @@ void replace(std::uint64_t to_crash) {
     cluster.calm(1'000);
   }
   ASSERT_NE(cluster.leader(), 3U);
-  peer::Configuration demoted = servers({1, 2, 3, 4});
-  demoted.mutable_servers(2)->set_role(peer::Server::STANDBY);
-  step(demoted);
   step(servers({1, 2, 4}));
   cluster.isolate(3);
   write(cluster, 5);
