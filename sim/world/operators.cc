@@ -143,11 +143,9 @@ void Operators::vanish(const Item& item) {
   switch_off(process);
 }
 
-void Operators::map_kept(const std::string& map) {
-  state::ClusterMap kept;
-  CHASQUI_ASSERT(kept.ParseFromString(map), "a process keeps what its nodes gave it");
+void Operators::map_kept(const state::ClusterMap& kept) {
   if (kept.version() <= map_.version() || kept.processes().empty()) return;
-  const std::uint64_t before = std::exchange(map_, std::move(kept)).version();
+  const std::uint64_t before = std::exchange(map_, kept).version();
   placement_ = meta::Placement(map_, {}, {plan_.shards});
   std::set<std::uint32_t> zones;
   for (const Member& member : placement_.described()) {

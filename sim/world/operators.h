@@ -18,7 +18,7 @@ class Operators : public Part {
 
   void say(const Item& item);  // now, and whenever it ends
   void vanish(const Item& item);
-  void map_kept(const std::string& map);  // by some process
+  void map_kept(const state::ClusterMap& kept);  // by some process
 
   // What is still under way, or left undone; empty: nothing.
   [[nodiscard]] std::string unsettled() const;

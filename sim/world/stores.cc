@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/levels.h"
-#include "proto/state.pb.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -13,15 +12,10 @@ namespace {
 constexpr Time said_every = 2 * second;
 constexpr std::size_t store_id_bytes = 16;
 
-state::ClusterMap parsed(const std::string& map) {
-  state::ClusterMap result;
-  CHASQUI_ASSERT(result.ParseFromString(map), "a process keeps what its nodes gave it");
-  return result;
-}
-
 }  // namespace
 
-Stores::Stores(Course& course, Parts& world) : Part(course, world), processes_(plan_.process_of(plan_.nodes - 1) + 1) {}
+Stores::Stores(Course& course, Parts& world)
+    : Part(course, world), processes_(plan_.process_of(plan_.nodes - 1) + 1, Process{0, last_map_, {}}) {}
 
 void Stores::empty(VirtualNode& node) {
   Process& process = processes_[plan_.process_of(node.index)];
@@ -92,22 +86,26 @@ void Stores::keep(VirtualNode& node, const KeepClusterMap& keep) {
   const auto asks = [&](const auto& each) { return process.asked[each->index] == keep.version; };
   if (!std::ranges::all_of(nodes, asks)) return;
   set_map(process, keep.map);
-  world_.operators.map_kept(keep.map);
+  world_.operators.map_kept(process.map->parsed);
   world_.peers.refuse_strangers(number);
   for (const auto& each : nodes) world_.nodes.feed(*each, ClusterMapKept{keep.version});
 }
 
-void Stores::set_map(Process& process, std::string map) {
-  process.map = std::move(map);
-  process.members.clear();
-  const state::ClusterMap kept = parsed(process.map);
-  for (const state::Process& one : kept.processes()) {
-    if (one.standing() != state::Process::REMOVED) process.members.insert(static_cast<std::uint32_t>(one.number() - 1));
+void Stores::set_map(Process& process, const std::string& map) {
+  if (map != last_map_->bytes) {
+    KeptMap next;
+    CHASQUI_ASSERT(next.parsed.ParseFromString(map), "a process keeps what its nodes gave it");
+    next.bytes = map;
+    for (const state::Process& one : next.parsed.processes()) {
+      if (one.standing() != state::Process::REMOVED) next.members.insert(static_cast<std::uint32_t>(one.number() - 1));
+    }
+    last_map_ = std::make_shared<const KeptMap>(std::move(next));
   }
+  process.map = last_map_;
 }
 
 bool Stores::is_member(std::uint32_t process, std::uint32_t other) const {
-  const std::set<std::uint32_t>& members = processes_[process].members;
+  const std::set<std::uint32_t>& members = processes_[process].map->members;
   return members.empty() ? plan_.is_founder(other) : members.contains(other);
 }
 
@@ -120,8 +118,7 @@ std::string Stores::store_of(std::uint32_t node) const {
 // Who has met nobody yet takes each for who it is.
 bool Stores::knows(std::uint32_t process, std::uint32_t other) const {
   if (options_.canary == "wiped_same_id") return true;
-  const state::ClusterMap map = parsed(processes_[process].map);
-  for (const state::ReplacedStore& store : map.stores()) {
+  for (const state::ReplacedStore& store : processes_[process].map->parsed.stores()) {
     const auto node = static_cast<std::uint32_t>(store.node() - 1);
     if (plan_.process_of(node) == other) return store.store() == store_of(node);
   }
@@ -140,7 +137,7 @@ bool Stores::minds_store(std::uint32_t process, std::uint32_t other) const {
   const auto is_of_other = [&](std::uint64_t node) {
     return plan_.process_of(static_cast<std::uint32_t>(node - 1)) == other;
   };
-  const state::ClusterMap map = parsed(processes_[process].map);
+  const state::ClusterMap& map = processes_[process].map->parsed;
   if (std::ranges::any_of(map.stores(), is_of_other, &state::ReplacedStore::node)) return true;
   const meta::Placement placement(members_of(plan_));
   return std::ranges::any_of(world_.nodes.of_process(process), [&](const auto& node) {
@@ -152,8 +149,7 @@ bool Stores::minds_store(std::uint32_t process, std::uint32_t other) const {
 bool Stores::stands(ReplicaId replica) const {
   const auto node = static_cast<std::uint32_t>(node_of(replica).value() - 1);
   return std::ranges::any_of(processes_, [&](const Process& process) {
-    const state::ClusterMap map = parsed(process.map);
-    return std::ranges::any_of(map.stores(), [&](const state::ReplacedStore& store) {
+    return std::ranges::any_of(process.map->parsed.stores(), [&](const state::ReplacedStore& store) {
       return store.node() == node + 1 && store.store() == store_of(node) && store.since() <= since_of(replica);
     });
   });

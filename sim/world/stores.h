@@ -4,12 +4,14 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/io.h"
+#include "proto/state.pb.h"
 #include "sim/virtual_node.h"
 #include "sim/world/part.h"
 
@@ -26,7 +28,7 @@ class Stores : public Part {
 
   // The nodes of a process ask for it one by one: it is kept once all have.
   void keep(VirtualNode& node, const KeepClusterMap& keep);
-  [[nodiscard]] const std::string& map_of(std::uint32_t process) const { return processes_[process].map; }
+  [[nodiscard]] const std::string& map_of(std::uint32_t process) const { return processes_[process].map->bytes; }
   void welcome(std::uint32_t process, std::string map) { set_map(processes_[process], std::move(map)); }  // it joins
   void process_crashed(std::uint32_t process) { processes_[process].asked.clear(); }
 
@@ -41,17 +43,22 @@ class Stores : public Part {
   [[nodiscard]] bool stands(ReplicaId replica) const;
 
  private:
+  struct KeptMap {
+    std::string bytes;
+    state::ClusterMap parsed;
+    std::set<std::uint32_t> members;  // processes; empty: the founders
+  };
   struct Process {
-    std::uint64_t lost = 0;                        // stores of each of its nodes
-    std::string map;                               // that it has kept
-    std::set<std::uint32_t> members;               // by that; empty: the founders
+    std::uint64_t lost = 0;  // stores of each of its nodes
+    std::shared_ptr<const KeptMap> map;
     std::map<std::uint32_t, std::uint64_t> asked;  // by node: the version that it wants kept
   };
-  static void set_map(Process& process, std::string map);
+  void set_map(Process& process, const std::string& map);
   [[nodiscard]] std::string store_of(std::uint32_t node) const;
   [[nodiscard]] bool minds_store(std::uint32_t process, std::uint32_t other) const;  // that the other has now
   [[nodiscard]] bool knows(std::uint32_t process, std::uint32_t other) const;
 
+  std::shared_ptr<const KeptMap> last_map_ = std::make_shared<const KeptMap>();  // all come to keep the same one
   std::vector<Process> processes_;
   std::set<std::pair<std::uint32_t, ShardId>> out_;  // replicas
 };
