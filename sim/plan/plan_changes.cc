@@ -5,6 +5,7 @@
 
 #include "sim/draw.h"
 #include "sim/plan/marks.h"
+#include "sim/plan/plan_cluster.h"
 #include "sim/plan/plan_stores.h"
 
 namespace chasqui::sim {
@@ -34,6 +35,8 @@ class ChangeDraw {
 
  private:
   std::uint32_t draw_founders() {
+    // Each version of the map costs each node as much as the map is large.
+    if (plan_.nodes > dozens_most) return processes_ - static_cast<std::uint32_t>(dice_.roll(1, 5));
     const bool is_single = one_in(3) != 0;
     const auto most = static_cast<std::uint32_t>(dice_.roll(std::min(3U, processes_), processes_));
     return is_single ? 1 : most;

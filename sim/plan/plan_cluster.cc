@@ -19,9 +19,6 @@ constexpr std::uint64_t clusters_ppm = 100'000;
 // Of the clusters' seeds: an hour, most of which one shard has no quorum.
 constexpr std::uint64_t long_runs_ppm = 10'000;
 
-// Above so many nodes none runs an old program, with which all talk to all; each has a shard; and no run takes an hour.
-constexpr std::uint32_t dozens_most = 48;
-
 bool is_long_run(const Plan& plan) {
   return plan.seconds >= long_run_seconds;
 }

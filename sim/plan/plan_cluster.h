@@ -6,6 +6,10 @@
 
 namespace chasqui::sim {
 
+// Above so many nodes none runs an old program, with which all talk to all; each has a shard; few join; and no run
+// takes an hour.
+constexpr std::uint32_t dozens_most = 48;
+
 // Before people are drawn. Its draws are of a concern of their own: a seed that is no cluster stays as it was.
 void draw_cluster_size(Plan& plan, const PlanOverrides& overrides);
 // Is it one of the few that go on for long_run_seconds, most of which one shard has no quorum?
