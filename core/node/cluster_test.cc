@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "core/base/keys.h"
@@ -95,23 +94,22 @@ bool ana_logs_out(Town& t, std::size_t at) {
   return t.world.received(phone, Body::kLoggedOut).size() == 1;
 }
 
-// The lists of a node that is back come at once, and their leaders have room for one read.
+// The sessions of a node that is back take two reads, and their leader has room for one.
 TEST(ClusterOfThree, a_leader_full_of_reads_finds_out_at_once_who_has_logged_out_behind_a_cut) {
   Limits limits;
   limits.reads_outstanding_max = 1;
-  Nodes world(3, {4}, limits);
-  std::map<ShardId, Login> people;
-  for (int i = 0; people.size() < 4; ++i) {
-    const Login one = world.provision("user" + std::to_string(i));
-    people.emplace(shard_of(one.user, world.shards()), one);
-  }
+  Nodes world(3, {1}, limits);
+  std::vector<Login> people;
   std::vector<Client> old;
-  for (const auto& [shard, one] : people) old.push_back(world.connect(3, one));
+  while (people.size() < 33) {
+    people.push_back(world.provision("user" + std::to_string(people.size())));
+    old.push_back(world.connect(3, people.back()));
+  }
   for (const std::size_t other : {1U, 2U}) world.cut(3, other);
   world.run_for(seconds(3));
   client::ClientFrame logout;
   logout.mutable_logout();
-  for (const auto& [shard, one] : people) world.send_frame(world.connect(1, one, Version(), 2), logout);
+  for (const Login& one : people) world.send_frame(world.connect(1, one, Version(), 2), logout);
   world.run_for(seconds(1));
   for (const Client& phone : old) ASSERT_FALSE(world.closed(phone));
   for (const std::size_t other : {1U, 2U}) world.mend(3, other);
