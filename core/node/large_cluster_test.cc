@@ -134,6 +134,21 @@ TEST(LargeCluster, a_leader_that_a_far_node_misses_gives_way_until_the_cut_is_ov
   EXPECT_EQ(city.world.leader_of(city.of_both), leader);
 }
 
+// No level is agreed while a node has never answered: so who starts again beats with all, and the others with few.
+TEST(LargeCluster, a_shard_stays_at_home_where_only_that_node_beats_with_all) {
+  constexpr std::size_t home = 3;
+  Nodes world(node_count, {node_count});
+  world.kill(node_count - 3, false);
+  world.run_for(seconds(5));
+  world.kill(home);
+  world.restart(home);
+  world.run_for(seconds(10));
+  const std::size_t leads = world.count_notes(home, NoteKind::ShardLeads);
+  world.run_for(seconds(20));
+  EXPECT_EQ(world.shards_led(home), 1U);
+  EXPECT_EQ(world.count_notes(home, NoteKind::ShardLeads), leads);
+}
+
 TEST(LargeCluster, who_is_cut_off_from_its_replicas_or_from_most_nodes_reaches_no_majority) {
   City city;
   EXPECT_TRUE(city.world.node(8).reaches_majority());

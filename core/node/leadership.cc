@@ -113,7 +113,7 @@ void Leadership::tell_clock(Now now) {
     peer::Clock& clock = *peers_.to(node).others.emplace_back().mutable_clock();
     clock.set_wall_ms(now.wall.ms);
     clock.set_unfit(is_unfit_now);
-    clock.set_reaches(static_cast<std::uint32_t>(reached()));
+    if (!neighbours_.are_few()) clock.set_reaches(static_cast<std::uint32_t>(reached()));
     if (stores_.newest_version() > 0) clock.set_map_version(stores_.newest_version());
     for (const NodeId lost : feature_level_.lost()) clock.add_lost(lost.value());
     const bool is_told = !CHASQUI_CANARY("level_for_newcomers") || !has_reached(now, node, seconds(5));
@@ -148,25 +148,25 @@ std::size_t Leadership::missed_by(NodeId node) const {
 }
 
 void Leadership::forget_what_is_stale(Now now) {
+  for (auto& [node, by] : missed_by_) {
+    std::erase_if(by, [&](const auto& said) { return said.second + missed_for <= now.mono; });
+  }
   if (!neighbours_.are_few()) return;
   const auto is_far = [this](const auto& said) { return !neighbours_.contains(said.first); };
   std::erase_if(clock_ahead_ms_, is_far);
   std::erase_if(reaches_, is_far);
   std::erase_if(unfit_, [this](NodeId node) { return !neighbours_.contains(node); });
-  for (auto& [node, by] : missed_by_) {
-    std::erase_if(by, [&](const auto& said) { return said.second + missed_for <= now.mono; });
-  }
 }
 
-// With few links two nodes have not tried the same ones, and their counts cannot be compared. Each has heard who misses
-// the other.
+// Where one of two nodes has few links they have not tried the same ones, and counts cannot be compared. Each has heard
+// who misses the other.
 std::int64_t Leadership::reaches_more(NodeId node) const {
   const auto found = reaches_.find(node);
   if (found == reaches_.end()) return -1;
   const auto difference = [](std::size_t a, std::size_t b) {
     return static_cast<std::int64_t>(a) - static_cast<std::int64_t>(b);
   };
-  if (neighbours_.are_few()) return difference(found->second.cut_off, missed_by(node));
+  if (neighbours_.are_few() || found->second.nodes == 0) return difference(found->second.cut_off, missed_by(node));
   return difference(found->second.nodes, reached());
 }
 
