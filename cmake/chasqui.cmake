@@ -71,6 +71,8 @@ add_library(chasqui_options INTERFACE)
 target_include_directories(chasqui_options INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(chasqui_options INTERFACE
   -ffile-prefix-map=${CMAKE_SOURCE_DIR}/= -fno-omit-frame-pointer -fstack-protector-strong)
+# Else GCC inlines no function of a library into another: with -fPIC it expects each to be replaced at run time.
+target_compile_options(chasqui_options INTERFACE $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-fno-semantic-interposition>)
 target_compile_definitions(chasqui_options INTERFACE _GLIBCXX_ASSERTIONS BOOST_ASIO_NO_DEPRECATED
   $<$<BOOL:${CHASQUI_SLOW_ASSERTS}>:CHASQUI_SLOW_ASSERTS=1> $<$<BOOL:${CHASQUI_POINTS}>:CHASQUI_SIMULATED=1>)
 if(CHASQUI_SANITIZE)
