@@ -12,10 +12,14 @@ constexpr std::size_t waiting_max = 1'024;
 
 StreamFiles::StreamFiles(storage::NodeStore& store, std::function<void(Input)> done,
                          std::function<void(const absl::Status&)> failed)
-    : store_(store), done_(std::move(done)), failed_(std::move(failed)), worker_(1, waiting_max) {}
+    : store_(store),
+      done_(std::move(done)),
+      failed_(std::move(failed)),
+      reader_(1, waiting_max),
+      writer_(1, waiting_max) {}
 
-void StreamFiles::submit(std::function<void()> job) {
-  if (!worker_.submit(std::move(job))) {
+void StreamFiles::submit(Worker& worker, std::function<void()> job) {
+  if (!worker.submit(std::move(job))) {
     failed_(absl::InternalError("the store does not keep up with the streams of the shards' states"));
   }
 }
@@ -29,13 +33,13 @@ void StreamFiles::carry_out(StreamRead& read) {
   if (snapshot == snapshots_.end()) {
     return;
   }
-  submit([this, snapshot = snapshot->second, read = std::move(read)] {
+  submit(reader_, [this, snapshot = snapshot->second, read = std::move(read)] {
     done_(StreamRowsRead{read.stream, store_.store().read(*snapshot, read.range)});
   });
 }
 
 void StreamFiles::carry_out(StreamWrite& write) {
-  submit([this, write = std::move(write)] {
+  submit(writer_, [this, write = std::move(write)] {
     if (const absl::Status status = store_.staging().add(write.stream, write.rows); !status.ok()) {
       store_.fail(status);
     }
@@ -44,7 +48,7 @@ void StreamFiles::carry_out(StreamWrite& write) {
 }
 
 void StreamFiles::carry_out(StreamIngest& ingest) {
-  submit([this, ingest = std::move(ingest)] {
+  submit(writer_, [this, ingest = std::move(ingest)] {
     const absl::Status status = store_.staging().ingest(ingest.stream, ingest.begin, ingest.end, ingest.local);
     if (!status.ok()) {
       store_.fail(status);
@@ -55,7 +59,7 @@ void StreamFiles::carry_out(StreamIngest& ingest) {
 
 // RocksDB tells nobody of a flush that had nothing to write.
 void StreamFiles::flush_store() {
-  submit([this] {
+  submit(writer_, [this] {
     store_.store().flush_state();
     done_(StoreFlushed{store_.store().flushed_applied()});
   });
@@ -63,7 +67,7 @@ void StreamFiles::flush_store() {
 
 void StreamFiles::carry_out(const StreamClose& close) {
   snapshots_.erase(close.stream.value());
-  submit([this, stream = close.stream] { store_.staging().drop(stream); });
+  submit(writer_, [this, stream = close.stream] { store_.staging().drop(stream); });
 }
 
 }  // namespace chasqui

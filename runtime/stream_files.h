@@ -1,7 +1,8 @@
 // A shard's whole state on its way out of the store and into it, beside the reactor.
 //
-// Snapshots are taken on the reactor's thread, when the core asks; all that touches the disk is done by one thread, in
-// order. A snapshot that is kept holds old versions of rows back: the core bounds how many and for how long.
+// Snapshots are taken on the reactor's thread, when the core asks. One thread reads, another does all else in order,
+// and may wait seconds for a compaction. A snapshot that is kept holds old versions of rows back: the core bounds how
+// many and for how long.
 #pragma once
 
 #include <functional>
@@ -16,10 +17,13 @@ namespace chasqui {
 
 class StreamFiles {
  public:
-  // `store` outlives it. `done` is called on its thread; `failed` too, and must end the process.
+  // `store` outlives it. `done` is called on its threads; `failed` too, and must end the process.
   StreamFiles(storage::NodeStore& store, std::function<void(Input)> done,
               std::function<void(const absl::Status&)> failed);
-  void stop() { worker_.stop(); }
+  void stop() {
+    reader_.stop();
+    writer_.stop();
+  }
 
   void carry_out(const StreamOpen& open);
   void carry_out(StreamRead& read);
@@ -29,13 +33,15 @@ class StreamFiles {
   void flush_store();  // so that a stream can take the place of a log
 
  private:
-  void submit(std::function<void()> job);
+  void submit(Worker& worker, std::function<void()> job);
 
   storage::NodeStore& store_;
   std::function<void(Input)> done_;
   std::function<void(const absl::Status&)> failed_;
   std::unordered_map<std::uint64_t, std::shared_ptr<const storage::ReadSnapshot>> snapshots_;
-  Worker worker_;  // last: its thread must be gone before what it uses
+  // Last: their threads must be gone before what they use.
+  Worker reader_;
+  Worker writer_;
 };
 
 }  // namespace chasqui

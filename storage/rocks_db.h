@@ -55,6 +55,7 @@ class RocksDb {
   [[nodiscard]] rocksdb::DB& db() const { return *db_; }
   [[nodiscard]] rocksdb::ColumnFamilyHandle* state() const { return state_; }
   [[nodiscard]] rocksdb::ColumnFamilyHandle* log() const { return log_; }
+  [[nodiscard]] const Sizing& sizing() const { return options_.sizing; }
 
   // After each flush of a state memtable, on a thread of RocksDB: be short. Replaces the one before; nothing is called
   // any more when this returns.

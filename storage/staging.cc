@@ -1,5 +1,7 @@
 #include "storage/staging.h"
 
+#include <rocksdb/write_batch.h>
+
 #include <chrono>
 #include <filesystem>
 #include <system_error>
@@ -56,19 +58,32 @@ absl::Status Staging::add(StreamId id, std::span<const Row> rows) {
   return full ? end_file(stream) : absl::OkStatus();
 }
 
-// An ingestion puts four files into level 0. Two in a row would have people's writes refused (Sizing).
-void Staging::wait_for_compaction() const {
-  const int due_files = rocks_.db().GetOptions(rocks_.state()).level0_file_num_compaction_trigger;
+void Staging::wait_for_compaction(int files_max) const {
   const auto until = std::chrono::steady_clock::now() + compaction_waited_for;
   std::string files;
   while (rocks_.db().GetProperty(rocks_.state(), rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &files) &&
-         std::stoi(files) >= due_files && std::chrono::steady_clock::now() < until) {
+         std::stoi(files) > files_max && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
 }
 
+absl::Status Staging::erase(const std::string& begin, const std::string& end, std::span<const Row> local) {
+  rocksdb::WriteBatch batch;
+  rocksdb::Status status = batch.DeleteRange(rocks_.state(), slice(begin), slice(end));
+  for (const Row& row : local) {
+    if (status.ok()) status = batch.Put(rocks_.state(), slice(row.key), slice(row.value));
+  }
+  CHASQUI_ASSERT(status.ok(), "a batch in memory takes every row");
+  wait_for_compaction(rocks_.sizing().level_0_behind_files - 3);  // room for this flush, and an ordinary one
+  rocksdb::WriteOptions options;
+  options.disableWAL = true;  // as all writes of the state
+  status = rocks_.db().Write(options, &batch);
+  return checked(status.ok() ? rocks_.db().Flush(rocksdb::FlushOptions(), rocks_.state()) : status);
+}
+
 absl::Status Staging::ingest(StreamId id, const std::string& begin, const std::string& end,
                              std::span<const Row> local) {
+  if (!streams_.contains(id)) return erase(begin, end, local);
   Stream& stream = streams_[id];
   if (auto status = end_file(stream); !status.ok()) return status;
   const std::vector<std::string> rows = std::move(stream.files);
@@ -85,7 +100,8 @@ absl::Status Staging::ingest(StreamId id, const std::string& begin, const std::s
     if (auto status = add(id, local); !status.ok()) return status;
     if (auto status = end_file(stream); !status.ok()) return status;
   }
-  wait_for_compaction();
+  // An ingestion puts four files into level 0. Two in a row would have people's writes refused (Sizing).
+  wait_for_compaction(rocks_.sizing().level_0_compact_files - 1);
   // What is in memory of the range would be flushed during the ingestion, and every write would wait for it.
   rocksdb::Status status = rocks_.db().Flush(rocksdb::FlushOptions(), rocks_.state());
   if (!status.ok()) return checked(status);

@@ -5,8 +5,9 @@
 //
 // ingest() is one call of RocksDB's for all files: the first deletes the range, the next bring the rows, each file
 // above the one before (shown for Debian's 7.8.3: store_conformance_test). It is atomic and durable when it returns; a
-// crash before leaves the old rows, and staging/ is emptied at open. Not thread-safe: one thread at a time. Failures
-// are those of the store: want of room, or the end (failure.h).
+// crash before leaves the old rows, and staging/ is emptied at open. Without staged rows it is one write and a flush,
+// which adds one file to level 0 instead of three. Not thread-safe: one thread at a time. Failures are those of the
+// store: want of room, or the end (failure.h).
 #pragma once
 
 #include <rocksdb/sst_file_writer.h>
@@ -46,7 +47,8 @@ class Staging {
   Staging(RocksDb& rocks, std::string directory) : rocks_(rocks), directory_(std::move(directory)) {}
   absl::Status begin_file(StreamId id, Stream& stream);
   absl::Status end_file(Stream& stream);
-  void wait_for_compaction() const;
+  absl::Status erase(const std::string& begin, const std::string& end, std::span<const Row> local);
+  void wait_for_compaction(int files_max) const;  // until level 0 has no more
 
   RocksDb& rocks_;
   const std::string directory_;

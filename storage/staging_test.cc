@@ -1,10 +1,7 @@
 // Another replica's state in the place of ours: which logs may stand beside it, and which mean that something was lost.
 #include "storage/staging.h"
 
-#include <rocksdb/env.h>
-
 #include <chrono>
-#include <thread>
 
 #include "storage/testing.h"
 
@@ -54,6 +51,11 @@ struct Ten {
         node->staging().ingest(StreamId(1), keys::shard_begin(ShardId(0)), keys::shard_end(ShardId(0)), local);
     EXPECT_TRUE(status.ok()) << status;
   }
+  void erase(const std::vector<Row>& local) {
+    const auto status =
+        node->staging().ingest(StreamId(2), keys::shard_begin(ShardId(0)), keys::shard_end(ShardId(0)), local);
+    EXPECT_TRUE(status.ok()) << status;
+  }
   LogAppend descriptor() {
     LogAppend append = appends.next(0);
     append.reset = true;
@@ -80,13 +82,23 @@ TEST(Ingest, replaces_the_shards_rows_and_no_others) {
 
 TEST(Ingest, one_after_the_other_never_has_the_store_fall_behind) {
   Ten ten;
-  const auto compact_for_long = [](void*) { std::this_thread::sleep_for(std::chrono::seconds(1)); };
-  rocksdb::Env* env = rocksdb::Env::Default();
-  for (int i = 0; i < env->GetBackgroundThreads(); ++i) env->Schedule(compact_for_long, nullptr);
-  for (int i = 0; i < 4; ++i) {
-    ten.ingest();
+  testing::hold_compaction_up(std::chrono::seconds(1));
+  for (int i = 0; i < 8; ++i) {
+    i % 4 < 2 ? ten.ingest() : ten.erase({});
     EXPECT_FALSE(ten.node->store().behind(ten.node->store().load())) << i;
   }
+}
+
+// Each third file there has all of level 1 written again, and a drain erases dozens of replicas.
+TEST(Ingest, of_no_rows_adds_one_file_to_level_0) {
+  Ten ten;
+  ten.node->store().flush_state();
+  ten.erase({{keys::ingested(ShardId(0)), "being erased"}});
+  EXPECT_EQ(ten.node->store().load().level_0_files, 2U);
+  EXPECT_EQ(ten.node->store().flushed_applied(ShardId(0)), RaftIndex()) << "it survives a crash";
+  EXPECT_EQ(ten.node->store().get(keys::handle(ShardId(0), "old")), std::nullopt);
+  EXPECT_EQ(ten.node->store().get(keys::ingested(ShardId(0))), "being erased");
+  EXPECT_EQ(ten.node->store().get(keys::handle(ShardId(1), "other")), "of another shard");
 }
 
 TEST(Ingest, a_log_from_before_is_accepted_beside_it) {

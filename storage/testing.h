@@ -2,13 +2,16 @@
 #pragma once
 
 #include <gtest/gtest.h>
+#include <rocksdb/env.h>
 #include <stdlib.h>
 
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "core/base/keys.h"
@@ -51,6 +54,15 @@ inline std::unique_ptr<NodeStore> open_store(const std::string& directory) {
   auto store = NodeStore::open(small_options(directory));
   EXPECT_TRUE(store.ok()) << store.status().ToString();
   return store.ok() ? *std::move(store) : nullptr;
+}
+
+// Of all stores in the process, from now on. Flushes go on.
+inline void hold_compaction_up(std::chrono::seconds time) {
+  const auto sleep = [](void* given) {
+    std::this_thread::sleep_for(*std::unique_ptr<std::chrono::seconds>(static_cast<std::chrono::seconds*>(given)));
+  };
+  rocksdb::Env* env = rocksdb::Env::Default();
+  for (int i = 0; i < env->GetBackgroundThreads(); ++i) env->Schedule(sleep, new std::chrono::seconds(time));
 }
 
 inline LogEntry entry(std::uint64_t term, std::string payload, EntryType type = EntryType::Command) {
