@@ -73,8 +73,8 @@ class Leadership {
   void check_invariants() const;
 
  private:
-  struct Reach {  // of a peer
-    std::size_t nodes = 0;
+  struct Reach {              // of a peer
+    std::size_t nodes = 0;    // 0: it has few links
     std::size_t cut_off = 0;  // nodes that reach it, and miss this one
   };
   [[nodiscard]] bool is_alone() const;

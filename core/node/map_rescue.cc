@@ -30,7 +30,7 @@ absl::Status MapChanges::check_lost(Now now) {
   std::vector<NodeId> gone;
   for (const NodeId node : holders) {
     if (is_missed(node)) missed.push_back(node);
-    if (is_missed(node) && now.mono - neighbours_.missed_since(node) >= neighbours_.gone_after()) gone.push_back(node);
+    if (neighbours_.is_gone(now, node)) gone.push_back(node);
   }
   if (!meta::is_map_lost_with(missed, placement_)) {
     return absl::OutOfRangeError("most of the nodes that keep the cluster map are up: it needs no rescue");

@@ -97,7 +97,7 @@ bool Membership::is_known_to(Now now, const std::vector<ReplicaId>& voters, Repl
   return std::ranges::all_of(voters, [&](ReplicaId voter) {
     const NodeId node = node_of(voter);
     if (voter == replica || node == config_.node || stores_.version_said(node) >= named_since) return true;
-    return neighbours_.is_missed(node) && now.mono - neighbours_.missed_since(node) >= neighbours_.gone_after();
+    return neighbours_.is_gone(now, node);
   });
 }
 

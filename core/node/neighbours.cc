@@ -26,6 +26,10 @@ Duration Neighbours::gone_after() const {
   return milliseconds(static_cast<std::int64_t>(config_.limits.gone_after_ms));
 }
 
+bool Neighbours::is_gone(Now now, NodeId node) const {
+  return is_missed(node) && now.mono - missed_since(node) >= gone_after();
+}
+
 void Neighbours::forget(NodeId node) {
   missed_.erase(node);
 }

@@ -46,6 +46,7 @@ class Neighbours {
   [[nodiscard]] bool is_missed(NodeId node) const { return missed_.contains(node); }
   [[nodiscard]] MonoTime missed_since(NodeId node) const;  // never(): it is not
   [[nodiscard]] Duration gone_after() const;               // who is missed for so long is given up
+  [[nodiscard]] bool is_gone(Now now, NodeId node) const;  // missed for that long
   [[nodiscard]] std::size_t missed() const { return missed_.size(); }
   // Those that are not missed hold more than half of all replicas.
   [[nodiscard]] bool misses_no_majority() const;

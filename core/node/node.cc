@@ -216,7 +216,7 @@ MonoTime Node::Impl::next_deadline() const {
 
 std::uint64_t Node::Impl::memory_bytes() const {
   std::uint64_t bytes = gateway_.memory_bytes() + proposals_.bytes_in_flight() + accounts_.memory_bytes() +
-                        files_.memory_bytes() + asks_.size() * 400 + rows_.reads() * sizeof(Continuation);
+                        files_.memory_bytes() + asks_.size() * 400 + rows_.memory_bytes();
   for (const Shard* shard : shards_.held()) {
     bytes += shard->replica.memory_bytes() + shard->machine.memory_bytes();
     if (!shard->led()) continue;

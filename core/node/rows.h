@@ -40,6 +40,9 @@ class Rows {
   bool read_in_turn(std::vector<RangeRead> ranges, Continuation then, Outputs& out);
   void done(Now now, ReadDone& in, Outputs& out);
   [[nodiscard]] std::size_t reads() const { return reads_.size(); }  // under way
+  [[nodiscard]] std::size_t memory_bytes() const {
+    return reads_.size() * sizeof(Continuation) + waiting_.size() * sizeof(Waiting);
+  }
 
   void check_invariants() const;
   [[nodiscard]] MonoTime next_deadline() const { return ahead_.empty() ? MonoTime::never() : write_due_; }

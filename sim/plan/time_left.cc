@@ -34,7 +34,7 @@ void leave_time(Plan& plan) {
   if (plan.plan_class == PlanClass::Beyond) return;
   leave_time_to(plan, plan.nodes);
   // Those that join later can do nothing without a single founder.
-  const bool has_one_founder = plan.knobs.joiners > 0 && plan.knobs.joiners == plan.process_of(plan.nodes - 1);
+  const bool has_one_founder = plan.knobs.joiners > 0 && !plan.is_founder(1);
   if (has_one_founder) leave_time_to(plan, static_cast<std::uint32_t>(plan.knobs.per_process));
 }
 

@@ -29,7 +29,7 @@ class Stores : public Part {
   // The nodes of a process ask for it one by one: it is kept once all have.
   void keep(VirtualNode& node, const KeepClusterMap& keep);
   [[nodiscard]] const std::string& map_of(std::uint32_t process) const { return processes_[process].map->bytes; }
-  void welcome(std::uint32_t process, std::string map) { set_map(processes_[process], std::move(map)); }  // it joins
+  void welcome(std::uint32_t process, const std::string& map) { set_map(processes_[process], map); }  // it joins
   void process_crashed(std::uint32_t process) { processes_[process].asked.clear(); }
 
   // Whoever is to be taken in with a new store, and is not yet; empty: nobody.
