@@ -1,7 +1,8 @@
 // What one node costs, by the size of its cluster (docs/simulator.md, Thousands of nodes).
 //
 // At rest: frames that a node takes, and CPU of the whole simulation by node, in ten seconds after all have settled.
-// Alone: CPU of a node that is given the inputs of those seconds again, with no other in the processor's caches.
+// Alone: CPU of a node that is given the inputs of those seconds again, with no other in the processor's caches. The
+// sizes take turns in that, so that a slow minute of the machine is slow for all.
 // At its start: one node alone is made, takes its first step, and hears from a neighbour who leads every shard.
 #include <malloc.h>
 
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
+#include <limits>
 #include <map>
 #include <utility>
 #include <vector>
@@ -32,17 +34,18 @@ double cpu_seconds() {
   return static_cast<double>(std::clock()) / CLOCKS_PER_SEC;
 }
 
-struct Each {  // node and second
-  double frames = 0;
-  double cpu_us = 0;
-  double alone_us = 0;
-};
-
 struct Recording {
   NodeConfig config;
   Seed seed{};
   std::vector<std::pair<Now, Input>> inputs;
   std::size_t settling = 0;  // so many of them came before settled_at
+  double least_cpu_seconds = std::numeric_limits<double>::max();
+};
+
+struct Each {  // node and second
+  double frames = 0;
+  double cpu_us = 0;
+  std::map<std::uint32_t, Recording> recordings;
 };
 
 double cpu_seconds_alone(Recording recording) {
@@ -60,15 +63,17 @@ double cpu_seconds_alone(Recording recording) {
   return cpu;
 }
 
-// The mean of the nodes, each with the least of its runs.
-double cpu_seconds_alone(const std::map<std::uint32_t, Recording>& recordings) {
-  double sum = 0;
-  for (const auto& [node, recording] : recordings) {
-    double least = cpu_seconds_alone(recording);
-    for (int run = 1; run < runs_alone; ++run) least = std::min(least, cpu_seconds_alone(recording));
-    sum += least;
+void run_alone(Each& each) {
+  for (auto& [node, recording] : each.recordings) {
+    recording.least_cpu_seconds = std::min(recording.least_cpu_seconds, cpu_seconds_alone(recording));
   }
-  return sum / static_cast<double>(recordings.size());
+}
+
+// The mean of the nodes, each with the least of its runs.
+double alone_us(const Each& each) {
+  double sum = 0;
+  for (const auto& [node, recording] : each.recordings) sum += recording.least_cpu_seconds;
+  return sum / static_cast<double>(each.recordings.size()) * 1e6 * second / measured_for;
 }
 
 Each measure_run(const Plan& plan) {
@@ -95,8 +100,7 @@ Each measure_run(const Plan& plan) {
   };
   (void)World(plan, options).run();
   const double node_seconds = plan.nodes * static_cast<double>(measured_for) / second;
-  return {static_cast<double>(frames) / node_seconds, (ended - begun) * 1e6 / node_seconds,
-          cpu_seconds_alone(recordings) * 1e6 * second / measured_for};
+  return {static_cast<double>(frames) / node_seconds, (ended - begun) * 1e6 / node_seconds, std::move(recordings)};
 }
 
 void print_start(const Plan& plan) {
@@ -132,7 +136,7 @@ int run(int argc, char** argv) {
   app.add_option("--shards-each", shards_each, "shards for each node")->check(CLI::Range(1, 16));
   app.add_option("--devices", devices, "that chat; default: nobody")->check(CLI::Range(2, 100'000));
   CLI11_PARSE(app, argc, argv);
-  std::printf(" nodes  shards  frames/s  CPU us/s  alone us/s  start CPU ms  memory kB\n");
+  std::vector<std::pair<Plan, Each>> measured;
   for (const std::uint32_t nodes : sizes) {
     Plan plan = draw_plan(1, {.nodes = nodes,
                               .shards = nodes * shards_each,
@@ -147,10 +151,15 @@ int run(int argc, char** argv) {
       plan.owners = {0, 1};
       plan.contacts = {{1}, {0}};
     }
-    const Each each = measure_run(plan);
-    std::printf("%6u %7u %9.1f %9.0f %11.1f", nodes, plan.shards, each.frames, each.cpu_us, each.alone_us);
+    measured.emplace_back(plan, measure_run(plan));
+  }
+  for (int round = 0; round < runs_alone; ++round) {
+    for (auto& [plan, each] : measured) run_alone(each);
+  }
+  std::printf(" nodes  shards  frames/s  CPU us/s  alone us/s  start CPU ms  memory kB\n");
+  for (const auto& [plan, each] : measured) {
+    std::printf("%6u %7u %9.1f %9.0f %11.1f", plan.nodes, plan.shards, each.frames, each.cpu_us, alone_us(each));
     print_start(plan);
-    std::fflush(stdout);
   }
   return 0;
 }
