@@ -92,7 +92,7 @@ void PeerLinks::on_link_open(PeerLink& link) {
     }
     // Who is known by its key has shown nothing else yet.
     const PeerRefusal refusal = peer->process.key.empty() ? PeerRefusal() : check_certificate(link, process);
-    return refusal.cause.empty() ? link.say(hello_frame(config_.self, process)) : on_hello_refused(link, refusal);
+    return refusal.cause.empty() ? say_hello(link, process) : on_hello_refused(link, refusal);
   }
 }
 
@@ -146,6 +146,7 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
   if (!checked.ok()) {
     return on_hello_refused(link, checked.refusal);
   }
+  owner_.check_own_generations(process, hello.yours());
   // Between the two of them there is no third: the lower number's stays.
   if (!link.is_dialled() && peer->outgoing && config_.self.process < process) {
     const auto kept = take_stranger(link);
@@ -165,7 +166,11 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
     peer->candidate->abort();
   }
   peer->candidate = take_stranger(link);
-  link.say(hello_frame(config_.self, process));
+  say_hello(link, process);
+}
+
+void PeerLinks::say_hello(PeerLink& link, ProcessId to) {
+  link.say(hello_frame(config_.self, to, owner_.generations_of(to)));
 }
 
 void PeerLinks::on_link_joining(PeerLink& link, const peer::PeerFrame& frame) {
@@ -233,6 +238,26 @@ void PeerLinks::check_stores() {
       const std::shared_ptr<PeerLink> link = std::exchange(peer->link, nullptr);
       link->finish(peer::PeerClosing::REFUSED, std::string(known.message()));
       failed(*peer, known);
+    }
+  }
+}
+
+void PeerLinks::tell_generations(ProcessId process, const peer::StoreGenerations& mine) {
+  if (const Peer* peer = find(process); peer != nullptr && peer->link) {
+    peer->link->say(generations_frame(mine));
+  }
+}
+
+// A process speaks for the stores that its hello has named, and for no others.
+void PeerLinks::on_link_generations(PeerLink& link, const peer::StoreGenerations& its) {
+  const Peer* peer = find(link.process());
+  if (peer == nullptr || peer->link.get() != &link) {
+    return;
+  }
+  for (const peer::StoreGenerations::Store& one : its.stores()) {
+    const auto named = peer->identity.stores.find(NodeId(one.node()));
+    if (named != peer->identity.stores.end() && named->second == one.store()) {
+      owner_.on_peer_generation(one);
     }
   }
 }

@@ -23,7 +23,7 @@ std::string short_hex(const std::string& id) {
 
 }  // namespace
 
-std::string hello_frame(const PeerIdentity& self, ProcessId to) {
+std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGenerations yours) {
   peer::PeerFrame frame;
   peer::PeerHello& hello = *frame.mutable_hello();
   hello.set_protocol_version(peer_protocol_version);
@@ -37,6 +37,9 @@ std::string hello_frame(const PeerIdentity& self, ProcessId to) {
     peer::PeerStore& one = *hello.add_stores();
     one.set_node(node.value());
     one.set_store(store);
+  }
+  if (!yours.stores().empty()) {
+    *hello.mutable_yours() = std::move(yours);
   }
   return frame.SerializeAsString();
 }
@@ -103,6 +106,13 @@ PeerChecked check_hello(const peer::PeerHello& hello, const PeerIdentity& self,
 std::string ping_frame(bool is_answer) {
   peer::PeerFrame frame;
   frame.mutable_ping()->set_is_answer(is_answer);
+  return frame.SerializeAsString();
+}
+
+std::string generations_frame(const peer::StoreGenerations& mine) {
+  peer::PeerFrame frame;
+  frame.mutable_ping()->set_is_answer(true);
+  *frame.mutable_ping()->mutable_mine() = mine;
   return frame.SerializeAsString();
 }
 

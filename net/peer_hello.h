@@ -55,12 +55,13 @@ struct PeerChecked {
   [[nodiscard]] bool ok() const { return refusal.cause.empty(); }
 };
 
-[[nodiscard]] std::string hello_frame(const PeerIdentity& self, ProcessId to);
+[[nodiscard]] std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGenerations yours = {});
 // `others`: the nodes of every other process of the cluster.
 [[nodiscard]] PeerChecked check_hello(const peer::PeerHello& hello, const PeerIdentity& self,
                                       const std::map<ProcessId, std::vector<NodeId>>& others);
 
 [[nodiscard]] std::string ping_frame(bool is_answer);
+[[nodiscard]] std::string generations_frame(const peer::StoreGenerations& mine);
 [[nodiscard]] std::string closing_frame(peer::PeerClosing::Reason reason, std::string_view why);
 
 }  // namespace chasqui

@@ -196,6 +196,8 @@ void PeerLink::take_own(const std::string& body) {
   }
   if (frame->has_ping() && !frame->ping().is_answer()) {
     say(ping_frame(true));
+  } else if (frame->ping().has_mine()) {
+    owner_->on_link_generations(*this, frame->ping().mine());
   }
   // Other kinds are of a later version: ignored.
 }

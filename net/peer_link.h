@@ -45,6 +45,7 @@ class PeerLinkOwner {
   virtual void on_link_hello(PeerLink& link, const peer::PeerHello& hello) = 0;
   virtual void on_link_joining(PeerLink& link, const peer::PeerFrame& frame) = 0;  // instead: a join, or a welcome
   virtual void on_link_confirmed(PeerLink& link) = 0;
+  virtual void on_link_generations(PeerLink& /*link*/, const peer::StoreGenerations& /*its*/) {}
   virtual void on_link_frame(PeerLink& link, const wire::PeerAddress& address, std::string frame) = 0;
   virtual void on_link_writable(PeerLink& link) = 0;  // what was to be written has left
   // The last call. `why`: Unavailable: the network or the other side's end; InvalidArgument and DataLoss: what it sent

@@ -63,6 +63,11 @@ class PeerLinksOwner {
   // Is this the disk that the process had before (R3 e)? Then remember it, durably.
   [[nodiscard]] virtual absl::Status check_stores(const PeerIdentity& peer) = 0;
   [[nodiscard]] virtual absl::Status remember_stores(const PeerIdentity& peer) = 0;
+  // How far stores had come (R3 f). What that process has told of one of its own; all that is known of them; and what
+  // its hello knows of ours, before anything of the link is believed or said.
+  virtual void on_peer_generation(const peer::StoreGenerations::Store& /*its*/) {}
+  [[nodiscard]] virtual peer::StoreGenerations generations_of(ProcessId /*process*/) { return {}; }
+  virtual void check_own_generations(ProcessId /*process*/, const peer::StoreGenerations& /*ours*/) {}
   // Somebody wants to become a process, and has the key that it names. Aborted: it may ask again in a moment.
   using Welcomed = std::function<void(absl::StatusOr<peer::Welcome>)>;
   virtual void on_peer_join(const peer::Join& /*join*/, Welcomed done) {
@@ -95,6 +100,7 @@ class PeerLinks final : private PeerLinkOwner {
 
   // Ends the links with processes whose stores their owner does not know any more.
   void check_stores();
+  void tell_generations(ProcessId process, const peer::StoreGenerations& mine);  // if a link stands
 
   // Takes a frame for a node of another process; it leaves at flush(), or later. To a process that is none: dropped.
   void send(PeerMail mail);
@@ -162,10 +168,12 @@ class PeerLinks final : private PeerLinkOwner {
   void on_link_hello(PeerLink& link, const peer::PeerHello& hello) override;
   void on_link_joining(PeerLink& link, const peer::PeerFrame& frame) override;
   void on_link_confirmed(PeerLink& link) override;
+  void on_link_generations(PeerLink& link, const peer::StoreGenerations& its) override;
   void on_link_frame(PeerLink& link, const wire::PeerAddress& address, std::string frame) override;
   void on_link_writable(PeerLink& link) override;
   void on_link_end(PeerLink& link, const absl::Status& why, const peer::PeerClosing& closing) override;
 
+  void say_hello(PeerLink& link, ProcessId to);
   void on_hello_refused(PeerLink& link, const PeerRefusal& refusal);
   // One line a minute for each cause and address.
   void log_refusal(std::string_view cause, const std::string& address, std::string sentence);

@@ -9,6 +9,8 @@ namespace chasqui {
 
 namespace {
 
+constexpr auto generations_shared_every = std::chrono::seconds(2);
+
 PeerLinksConfig links_config(const ClusterPlan& plan, PeerIdentity self, std::shared_ptr<PeerTls> tls,
                              const PeerTimes& times) {
   return {std::move(self), plan.others, std::move(tls), times, {}};
@@ -27,6 +29,7 @@ PeerExchange::PeerExchange(const ClusterPlan& plan, PeerIdentity self, std::shar
       memory_(memory),
       io_(io),
       wake_(std::move(wake)),
+      generations_timer_(io.get_executor()),
       links_(io, links_config(plan, std::move(self), std::move(tls), times), *this) {
   for (const NodeId node : plan_.nodes) {
     inboxes_.push_back(std::make_unique<Box>());
@@ -52,8 +55,28 @@ void PeerExchange::follow(const ClusterPlan& plan) {
   links_.set_others(plan.others);
 }
 
+void PeerExchange::watch(std::unique_ptr<StoreGenerations> generations) {
+  generations_ = std::move(generations);
+  share_generations();
+}
+
+void PeerExchange::share_generations() {
+  const auto is_wanted = [this](ProcessId process) { return plan_.is_neighbour(process); };
+  if (const peer::StoreGenerations mine = generations_->take_risen(); !mine.stores().empty()) {
+    for (const PeerProcess& other : plan_.others) {
+      if (is_wanted(other.process)) links_.tell_generations(other.process, mine);
+    }
+  }
+  generations_->keep(is_wanted);
+  generations_timer_.expires_after(generations_shared_every);
+  generations_timer_.async_wait([this, alive = std::weak_ptr<int>(alive_)](ErrorCode cancelled) {
+    if (!cancelled && !alive.expired()) share_generations();
+  });
+}
+
 void PeerExchange::stop() {
   alive_.reset();
+  generations_timer_.cancel();
   links_.stop();
 }
 
@@ -166,6 +189,20 @@ absl::Status PeerExchange::check_stores(const PeerIdentity& peer) {
 // Others may be met for the first time when their disk is not mounted, and must not be refused once it is again.
 absl::Status PeerExchange::remember_stores(const PeerIdentity& peer) {
   return plan_.is_neighbour(peer.process) ? memory_.remember(peer) : absl::OkStatus();
+}
+
+void PeerExchange::on_peer_generation(const peer::StoreGenerations::Store& its) {
+  if (generations_) generations_->hear(its);
+}
+
+peer::StoreGenerations PeerExchange::generations_of(ProcessId process) {
+  return generations_ ? generations_->heard_of(process) : peer::StoreGenerations();
+}
+
+void PeerExchange::check_own_generations(ProcessId process, const peer::StoreGenerations& ours) {
+  if (const storage::NodeStore* old = generations_ ? generations_->old_copy(process, ours) : nullptr) {
+    old->fail(old_copy_status());
+  }
 }
 
 const PeerIdentity* PeerExchange::refused_with(ProcessId process) const {

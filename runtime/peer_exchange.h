@@ -21,6 +21,7 @@
 #include "net/peer_links.h"
 #include "runtime/cluster_plan.h"
 #include "runtime/peer_memory.h"
+#include "runtime/store_generations.h"
 
 namespace chasqui {
 
@@ -37,6 +38,7 @@ class PeerExchange final : private PeerLinksOwner {
   [[nodiscard]] PeerLinks& links() { return links_; }
   void follow(const ClusterPlan& plan);  // its others and neighbours have changed
   void on_join(std::function<void(const peer::Join&, Welcomed)> join) { join_ = std::move(join); }
+  void watch(std::unique_ptr<StoreGenerations> generations);  // once, before any link
   void stop();
   // Of a process that was refused lately since its stores are not those that it had; nullptr: none was.
   [[nodiscard]] const PeerIdentity* refused_with(ProcessId process) const;
@@ -56,6 +58,7 @@ class PeerExchange final : private PeerLinksOwner {
   // True: it was empty, so that somebody must be woken.
   bool put(Box& box, PeerMail mail);
   void drain_outbox();
+  void share_generations();  // now, and again and again
   void tell(ProcessId process, PeerMail::Word word, std::uint32_t level = levels::first);
 
   void on_peer_frame(NodeId from, NodeId to, std::string frame) override;
@@ -67,6 +70,9 @@ class PeerExchange final : private PeerLinksOwner {
   }
   [[nodiscard]] absl::Status check_stores(const PeerIdentity& peer) override;
   [[nodiscard]] absl::Status remember_stores(const PeerIdentity& peer) override;
+  void on_peer_generation(const peer::StoreGenerations::Store& its) override;
+  [[nodiscard]] peer::StoreGenerations generations_of(ProcessId process) override;
+  void check_own_generations(ProcessId process, const peer::StoreGenerations& ours) override;
   void on_peer_join(const peer::Join& join, Welcomed done) override {
     join_ ? join_(join, std::move(done)) : PeerLinksOwner::on_peer_join(join, std::move(done));
   }
@@ -77,9 +83,11 @@ class PeerExchange final : private PeerLinksOwner {
   PeerMemory& memory_;
   boost::asio::io_context& io_;
   std::function<void(std::size_t)> wake_;
-  std::vector<std::unique_ptr<Box>> inboxes_;  // by the node's place in the process
-  Box outbox_;                                 // of reactors that are not the first
-  std::map<ProcessId, PeerIdentity> refused_;  // with which stores; first reactor's thread
+  std::vector<std::unique_ptr<Box>> inboxes_;      // by the node's place in the process
+  Box outbox_;                                     // of reactors that are not the first
+  std::map<ProcessId, PeerIdentity> refused_;      // with which stores; first reactor's thread
+  std::unique_ptr<StoreGenerations> generations_;  // none: they are not watched
+  Timer generations_timer_;
   std::atomic<std::uint64_t> dropped_{0};
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);  // what is posted holds it weakly
   PeerLinks links_;

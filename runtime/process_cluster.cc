@@ -111,11 +111,14 @@ std::size_t ProcessNodes::peers() const {
 void ProcessNodes::make_exchange() {
   PeerIdentity self{plan_.process, stores_[0]->format().cluster, stores_[0]->format().shards, {}};
   self.zones_hash = zones_hash();
+  std::map<NodeId, storage::NodeStore*> own;
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     self.stores[plan_.nodes[place]] = stores_[place]->format().store;
+    own[plan_.nodes[place]] = stores_[place].get();
   }
   exchange_ = std::make_unique<PeerExchange>(plan_, std::move(self), peer_tls_, *memory_, reactors_[0]->io(),
                                              [this](std::size_t place) { reactors_[place]->wake(); });
+  exchange_->watch(std::make_unique<StoreGenerations>(config_.data_dir, std::move(own)));
   exchange_->on_join([this](const peer::Join& join, PeerLinksOwner::Welcomed done) { on_join(join, std::move(done)); });
   for (const auto& reactor : reactors_) reactor->set_exchange(exchange_.get());
   follow_map();

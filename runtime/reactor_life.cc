@@ -9,6 +9,7 @@
 #include "net/clock.h"
 #include "runtime/logging.h"
 #include "runtime/reactor.h"
+#include "runtime/store_generations.h"
 
 namespace chasqui {
 
@@ -42,9 +43,7 @@ std::string Reactor::why_elsewhere() {
 void Reactor::take(const Note& note, Now now) {
   notes_.take(note, now.mono);
   if (note.kind == NoteKind::StoreIsOld) {
-    store_.fail(absl::DataLossError(
-        "this store lacks what it has confirmed to another node: it is an old copy, or its disk has lost writes. Empty "
-        "it, start this node, and say chasqui cluster replace at another one"));
+    store_.fail(old_copy_status());
   }
 }
 

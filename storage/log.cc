@@ -195,6 +195,7 @@ std::chrono::steady_clock::time_point Log::gap_due() const {
 absl::Status Log::close_gap() {
   if (!guard_behind_) return absl::OkStatus();
   if (auto status = guard_.write(ends()); !status.ok()) return status;
+  generation_ = guard_.last().generation;
   guard_behind_ = false;
   guard_due_ = std::chrono::steady_clock::now() + guard_interval;
   return absl::OkStatus();

@@ -7,6 +7,7 @@
 // That is sound because this thread alone writes to the WAL: a batch is begun only when the one before it is synced.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <deque>
@@ -55,6 +56,8 @@ class Log {
   // The tail guard is behind what was synced: when close_gap() should be called if nothing is written until then.
   [[nodiscard]] std::chrono::steady_clock::time_point gap_due() const;  // max(): there is no gap
   absl::Status close_gap();                                             // brings the guard up to date, due or not
+  // Of the tail guard, as it is on the disk; 0: nothing was written since the store was opened. Any thread.
+  [[nodiscard]] std::uint64_t generation() const { return generation_; }
 
   // Entries that a drop_below asked to drop and that stay, since the flushed state does not cover them yet.
   [[nodiscard]] std::uint64_t drops_held_back() const { return drops_held_back_; }
@@ -74,6 +77,7 @@ class Log {
   DiskSpace* const space_;
   std::map<ShardId, LogTail> tails_;
   TailGuard guard_;
+  std::atomic<std::uint64_t> generation_{0};
   AppendId last_append_;
   std::uint64_t drops_held_back_ = 0;
   std::uint64_t syncs_ = 0;

@@ -148,6 +148,7 @@ absl::Status NodeStore::open_rows(const Options& options) {
     if (auto status = check_tail(*promised, found); !status.ok()) return status;
   }
   TailGuard guard(options.directory, promised.ok() ? *promised : LogEnds{});
+  generation_found_ = guard.last().generation;
   LogEnds now;
   now.shards = std::move(found);
   if (auto status = guard.write_both(std::move(now)); !status.ok()) return status;

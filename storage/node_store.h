@@ -51,6 +51,8 @@ class NodeStore {
   [[nodiscard]] std::vector<ReplicaImage> take_log() { return std::move(images_); }
   // So many bytes at the end of the log were never wholly written, and were cut off at open (wal_tail.h).
   [[nodiscard]] std::uint64_t torn_bytes() const { return torn_bytes_; }
+  // Of the tail guard, as it was found. Never less than Log::generation() has been, unless this is an old copy.
+  [[nodiscard]] std::uint64_t generation_found() const { return generation_found_; }
   // For a status that Log or DiskSpace returned: marks the store and ends the process.
   [[noreturn]] void fail(const absl::Status& status) const { rocks_->fail(status); }
 
@@ -67,6 +69,7 @@ class NodeStore {
   std::unique_ptr<Log> log_;
   std::vector<ReplicaImage> images_;
   std::uint64_t torn_bytes_ = 0;
+  std::uint64_t generation_found_ = 0;
 };
 
 }  // namespace chasqui::storage

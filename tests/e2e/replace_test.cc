@@ -1,6 +1,9 @@
 // The disk of a node is lost: an operator puts in a new one, and says so.
+#include <chrono>
 #include <filesystem>
 #include <string>
+#include <thread>
+#include <vector>
 
 #include "tests/e2e/cluster_world.h"
 
@@ -12,6 +15,29 @@ class LostDisk : public ClusterWorld {
   void lose_disk(std::uint64_t node) {
     kill_9(node);
     std::filesystem::remove_all(directory(node) + "/data");
+  }
+  std::string store(std::uint64_t node) { return directory(node) + "/data/store"; }
+  // Three nodes, of which these are stopped and copied in turn; then people sign up.
+  void copy_and_go_on(const std::vector<std::uint64_t>& nodes) {
+    make(3);
+    start_all();
+    for (const std::uint64_t node : nodes) {
+      kill_9(node);
+      std::filesystem::copy(store(node), store(node) + ".old", std::filesystem::copy_options::recursive);
+      start(node);
+      ASSERT_TRUE(is_ready(node)) << log(node);
+    }
+    for (const char* who : {"ana", "beto", "carla", "dora"}) register_user(who, urls(1));
+    ASSERT_TRUE(eventually([&] { return cluster(1, {"status"}).out.find(" 0 lack a") != std::string::npos; }));
+  }
+  void put_copy_back(std::uint64_t node) {
+    std::filesystem::remove_all(store(node));
+    std::filesystem::rename(store(node) + ".old", store(node));
+  }
+  void expect_found_old(std::uint64_t node) {
+    const auto is_found = [&] { return log(node).find("it is an old copy") != std::string::npos; };
+    EXPECT_TRUE(eventually(is_found, 20'000)) << log(node);
+    EXPECT_TRUE(std::filesystem::exists(store(node) + "/SUSPECT"));
   }
   void check_replacement() {
     start_all();
@@ -51,21 +77,36 @@ TEST_F(LostDisk, so_does_one_of_two_in_each_process) {
 }
 
 TEST_F(LostDisk, a_node_that_is_started_on_an_old_copy_ends_and_says_what_to_do) {
-  make(3);
+  copy_and_go_on({2});
+  kill_9(2);
+  put_copy_back(2);
+  start(2);
+  expect_found_old(2);
+}
+
+// Nobody leads, so no leader knows better. The two would elect one, who may lack what nodes 1 and 2 had accepted.
+TEST_F(LostDisk, an_old_copy_is_found_after_a_power_cut_of_all_and_gives_no_vote) {
+  copy_and_go_on({2});
+  std::this_thread::sleep_for(std::chrono::seconds(6));  // told, and kept
+  for (const std::uint64_t node : {1U, 2U, 3U}) kill_9(node);
+  put_copy_back(2);
+  start(3);
+  start(2);
+  expect_found_old(2);
+  EXPECT_FALSE(is_ready(3, 500));
+}
+
+TEST_F(LostDisk, all_nodes_can_be_put_back_from_copies_of_different_moments) {
+  copy_and_go_on({1, 2, 3});
+  std::this_thread::sleep_for(std::chrono::seconds(6));
+  for (const std::uint64_t node : {1U, 2U, 3U}) {
+    kill_9(node);
+    put_copy_back(node);
+    EXPECT_TRUE(std::filesystem::remove(directory(node) + "/data/GENERATIONS"));
+  }
   start_all();
-  const std::string store = directory(2) + "/data/store";
-  kill_9(2);
-  std::filesystem::copy(store, store + ".old", std::filesystem::copy_options::recursive);
-  start(2);
-  ASSERT_TRUE(is_ready(2)) << log(2);
-  for (const char* who : {"ana", "beto", "carla", "dora"}) register_user(who, urls(1));
-  ASSERT_TRUE(eventually([&] { return cluster(1, {"status"}).out.find(" 0 lack a") != std::string::npos; }));
-  kill_9(2);
-  std::filesystem::remove_all(store);
-  std::filesystem::rename(store + ".old", store);
-  start(2);
-  EXPECT_TRUE(eventually([&] { return log(2).find("it is an old copy") != std::string::npos; }, 20'000)) << log(2);
-  EXPECT_TRUE(std::filesystem::exists(store + "/SUSPECT"));
+  const Ran again = chasqui("new", urls(2), {"register", "ana", "--password-file", "-"}, std::string(password) + "\n");
+  EXPECT_EQ(again.exit_code, 0) << "the name is free again: " << again.err;
 }
 
 TEST_F(LostDisk, an_operator_who_errs_is_told_so_and_nothing_happens) {
