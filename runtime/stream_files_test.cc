@@ -16,13 +16,11 @@ namespace {
 TEST(StreamFiles, a_state_goes_out_while_another_waits_to_come_in) {
   const storage::testing::TempDir directory;
   const auto store = storage::testing::open_store(directory.path());
-  for (std::uint64_t index = 1; index <= 2; ++index) {
+  storage::testing::hold_compaction_up(std::chrono::seconds(3));
+  for (std::uint64_t index = 1; index <= 6; ++index) {  // level 0 has no room for an ingestion
     store->store().write(storage::testing::applied(0, index, 1));
     store->store().flush_state();
   }
-  storage::testing::hold_compaction_up(std::chrono::seconds(3));
-  store->store().write(storage::testing::applied(0, 3, 1));
-  store->store().flush_state();  // a compaction is due
 
   std::promise<Input> first;
   std::future<Input> first_done = first.get_future();

@@ -2,6 +2,7 @@
 
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <system_error>
@@ -16,7 +17,7 @@ namespace chasqui::storage {
 namespace {
 
 constexpr std::uint64_t file_bytes_max = 64 << 20;
-constexpr auto compaction_waited_for = std::chrono::seconds(5);  // a busy store may never be without one
+constexpr auto compaction_waited_for = std::chrono::seconds(20);  // a busy store may never be without one
 
 absl::Status checked(const rocksdb::Status& status) {
   return status.ok() ? absl::OkStatus() : from_rocksdb("cannot take in the state of another replica", status);
@@ -58,13 +59,27 @@ absl::Status Staging::add(StreamId id, std::span<const Row> rows) {
   return full ? end_file(stream) : absl::OkStatus();
 }
 
-void Staging::wait_for_compaction(int files_max) const {
+// People's writes are refused when level 0 has too many files (Sizing). Room is left for one ordinary flush.
+void Staging::wait_for_room_in_level_0(std::size_t added_files) const {
+  const Sizing& sizing = rocks_.sizing();
+  const int files_max = std::max(sizing.level_0_behind_files - 2 - static_cast<int>(added_files),
+                                 sizing.level_0_compact_files - 1);  // fewer are not compacted
   const auto until = std::chrono::steady_clock::now() + compaction_waited_for;
   std::string files;
   while (rocks_.db().GetProperty(rocks_.state(), rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &files) &&
          std::stoi(files) > files_max && std::chrono::steady_clock::now() < until) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
+}
+
+bool Staging::has_in_memory(const std::string& begin, const std::string& end) const {
+  const rocksdb::Slice upper = slice(end);
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kMemtableTier;
+  options.iterate_upper_bound = &upper;
+  const std::unique_ptr<rocksdb::Iterator> at(rocks_.db().NewIterator(options, rocks_.state()));
+  at->Seek(slice(begin));
+  return at->Valid() || !at->status().ok();
 }
 
 absl::Status Staging::erase(const std::string& begin, const std::string& end, std::span<const Row> local) {
@@ -74,7 +89,7 @@ absl::Status Staging::erase(const std::string& begin, const std::string& end, st
     if (status.ok()) status = batch.Put(rocks_.state(), slice(row.key), slice(row.value));
   }
   CHASQUI_ASSERT(status.ok(), "a batch in memory takes every row");
-  wait_for_compaction(rocks_.sizing().level_0_behind_files - 3);  // room for this flush, and an ordinary one
+  wait_for_room_in_level_0(1);
   rocksdb::WriteOptions options;
   options.disableWAL = true;  // as all writes of the state
   status = rocks_.db().Write(options, &batch);
@@ -100,10 +115,11 @@ absl::Status Staging::ingest(StreamId id, const std::string& begin, const std::s
     if (auto status = add(id, local); !status.ok()) return status;
     if (auto status = end_file(stream); !status.ok()) return status;
   }
-  // An ingestion puts four files into level 0. Two in a row would have people's writes refused (Sizing).
-  wait_for_compaction(rocks_.sizing().level_0_compact_files - 1);
-  // What is in memory of the range would be flushed during the ingestion, and every write would wait for it.
-  rocksdb::Status status = rocks_.db().Flush(rocksdb::FlushOptions(), rocks_.state());
+  // What is in memory of the range would be flushed during the ingestion, and every write would wait for it. No flush
+  // without need: its file has rows of all shards, and the next compaction writes all of level 1 again.
+  const bool flushes = has_in_memory(begin, end);
+  wait_for_room_in_level_0(files.size() + (flushes ? 1 : 0));
+  rocksdb::Status status = flushes ? rocks_.db().Flush(rocksdb::FlushOptions(), rocks_.state()) : rocksdb::Status();
   if (!status.ok()) return checked(status);
   rocksdb::IngestExternalFileOptions options;
   options.move_files = true;

@@ -48,7 +48,8 @@ class Staging {
   absl::Status begin_file(StreamId id, Stream& stream);
   absl::Status end_file(Stream& stream);
   absl::Status erase(const std::string& begin, const std::string& end, std::span<const Row> local);
-  void wait_for_compaction(int files_max) const;  // until level 0 has no more
+  [[nodiscard]] bool has_in_memory(const std::string& begin, const std::string& end) const;  // a row of that range
+  void wait_for_room_in_level_0(std::size_t added_files) const;
 
   RocksDb& rocks_;
   const std::string directory_;

@@ -89,7 +89,24 @@ TEST(Ingest, one_after_the_other_never_has_the_store_fall_behind) {
   }
 }
 
-// Each third file there has all of level 1 written again, and a drain erases dozens of replicas.
+// A flushed file has rows of all shards, so its compaction writes all of level 1 again: seconds, for each shard taken
+// in.
+TEST(Ingest, flushes_nothing_unless_rows_of_its_range_are_in_memory) {
+  Ten ten;
+  ten.node->store().flush_state();
+  ten.node->store().write(applied(1, 5, 1));
+  ten.ingest();
+  EXPECT_EQ(ten.node->store().flushed_applied(ShardId(1)), RaftIndex());
+  EXPECT_EQ(ten.node->store().get(keys::handle(ShardId(0), "old")), std::nullopt);
+
+  WriteBatch removal;  // which no reader of the range sees
+  removal.writes.push_back({keys::handle(ShardId(0), "new"), std::nullopt});
+  ten.node->store().write(removal);
+  ten.ingest();
+  EXPECT_EQ(ten.node->store().get(keys::handle(ShardId(0), "new")), "of the new state");
+}
+
+// A drain erases dozens of replicas, each in two steps.
 TEST(Ingest, of_no_rows_adds_one_file_to_level_0) {
   Ten ten;
   ten.node->store().flush_state();
