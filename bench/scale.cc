@@ -124,7 +124,8 @@ void print_start(const Plan& plan) {
     Outputs outputs;
     node.step({}, std::move(input), outputs);
   }
-  std::printf(" %12.1f %10.0f\n", (cpu_seconds() - cpu) * 1e3, (heap_bytes() - bytes) / 1e3);
+  const double cpu_ms = (cpu_seconds() - cpu) * 1e3;  // before the heap is counted, which walks through it
+  std::printf(" %12.1f %10.0f\n", cpu_ms, (heap_bytes() - bytes) / 1e3);
 }
 
 int run(int argc, char** argv) {
