@@ -44,6 +44,8 @@ RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes
   // R1: a failed write or sync is never tried again.
   db.max_bgerror_resume_count = 0;
 
+  // One flush and one compaction. With more, RocksDB merges files within level 0, which has had faults where files were
+  // ingested past older rows in memory (its issue 5913), as staging.h does.
   db.max_background_jobs = 2;
   db.max_subcompactions = 1;  // so that one compaction's room is all that is needed (sizing.h)
   db.max_open_files = 512;
