@@ -12,17 +12,13 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "core/base/digest.h"
+#include "net/checked_message.h"
 #include "net/cluster_certificates.h"
 #include "net/peer_dial.h"
 #include "net/peer_link.h"
 
 namespace chasqui {
 namespace {
-
-std::string checksum_of(std::string_view bytes) {
-  return absl::StrCat(absl::Hex(crc32c(bytes), absl::kZeroPad8));
-}
 
 class Asking final : private PeerLinkOwner {
  public:
@@ -126,17 +122,15 @@ absl::StatusOr<peer::Welcome> read_member(const std::string& directory) {
   std::ifstream file(path, std::ios::binary);
   if (!file) return absl::FailedPreconditionError(absl::StrCat("cannot read ", path, ": is it of another user?"));
   const std::string all(std::istreambuf_iterator<char>(file), {});
-  const std::string bytes = all.substr(0, all.size() - std::min(all.size(), checksum_of("").size()));
   peer::Welcome member;
-  if (all.substr(bytes.size()) != checksum_of(bytes) || !member.ParseFromString(bytes) || member.process() == 0) {
+  if (!parse_with_checksum(all, member) || member.process() == 0) {
     return absl::DataLossError(absl::StrCat(path, " is damaged: restore it, or remove this node and let it join anew"));
   }
   return member;
 }
 
 absl::Status write_member(const std::string& directory, const peer::Welcome& member) {
-  const std::string bytes = member.SerializeAsString();
-  return write_private_file(directory, "MEMBER", bytes + checksum_of(bytes));
+  return write_private_file(directory, "MEMBER", with_checksum(member));
 }
 
 absl::StatusOr<peer::Welcome> ask_to_join(const PeerEndpoint& node, const JoinWord& word, peer::Join join,

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "core/base/digest.h"
+#include "net/checked_message.h"
 #include "runtime/logging.h"
 #include "storage/durable_file.h"
 
@@ -12,11 +12,6 @@ namespace {
 
 constexpr const char* generations_file = "GENERATIONS";
 constexpr std::uint64_t generations_bytes_max = std::uint64_t{16} << 20;
-constexpr std::size_t checksum_digits = 8;
-
-std::string with_checksum(const std::string& bytes) {
-  return absl::StrCat(absl::Hex(crc32c(bytes), absl::kZeroPad8), bytes);
-}
 
 }  // namespace
 
@@ -41,9 +36,8 @@ void StoreGenerations::read() {
   const absl::StatusOr<std::string> bytes =
       storage::read_file(absl::StrCat(directory_, "/", generations_file), generations_bytes_max);
   if (absl::IsNotFound(bytes.status())) return;
-  const std::string body = bytes.ok() && bytes->size() > checksum_digits ? bytes->substr(checksum_digits) : "";
   peer::StoreGenerations kept;
-  if (!bytes.ok() || *bytes != with_checksum(body) || !kept.ParseFromString(body)) {
+  if (!bytes.ok() || !parse_with_checksum(*bytes, kept)) {
     return logging::log(logging::Level::Warn,
                         absl::StrCat(directory_, "/", generations_file,
                                      " cannot be read and is made anew: until then this process cannot tell an old "
@@ -55,7 +49,7 @@ void StoreGenerations::read() {
 std::string StoreGenerations::to_bytes() const {
   peer::StoreGenerations all;
   for (const auto& [node, one] : heard_) *all.add_stores() = one;
-  return with_checksum(all.SerializeAsString());
+  return with_checksum(all);
 }
 
 // A disk that is full or fails is the store's to report.

@@ -4,7 +4,7 @@
 // neighbours, which keep them in the file GENERATIONS and say them back in the hello of each link. Whoever found less
 // at its start than it had told has forgotten what it promised.
 //
-// The file is a checksum (CRC-32C, 8 hex digits) and a peer.StoreGenerations. It is evidence, not a promise: without
+// The file is a peer.StoreGenerations (net/checked_message.h). It is evidence, not a promise: without
 // it, or with an older one, less is found out, and nothing else changes.
 //
 // One thread, that of the links; the file is written by another.

@@ -93,7 +93,7 @@ TEST_F(Generations, nothing_is_told_while_nothing_is_written) {
 TEST_F(Generations, a_damaged_file_accuses_nobody) {
   write_and_tell();
   const std::string path = second_ / "GENERATIONS";
-  std::fstream(path, std::ios::in | std::ios::out).seekp(-1, std::ios::end).put('\x7f');  // of the generation
+  std::fstream(path, std::ios::in | std::ios::out).seekp(-9, std::ios::end).put('\x7f');  // of the generation
   stop();
   start();
   EXPECT_FALSE(is_found_old());
