@@ -83,6 +83,15 @@ TEST(Ingest, replaces_the_shards_rows_and_no_others) {
 TEST(Ingest, one_after_the_other_never_has_the_store_fall_behind) {
   Ten ten;
   testing::hold_compaction_up(std::chrono::seconds(1));
+  for (int i = 0; i < 4; ++i) {
+    ten.ingest();
+    EXPECT_FALSE(ten.node->store().behind(ten.node->store().load())) << i;
+  }
+}
+
+TEST(Ingest, nor_does_it_with_erasures_in_between) {
+  Ten ten;
+  testing::hold_compaction_up(std::chrono::seconds(1));
   for (int i = 0; i < 8; ++i) {
     i % 4 < 2 ? ten.ingest() : ten.erase({});
     EXPECT_FALSE(ten.node->store().behind(ten.node->store().load())) << i;
