@@ -130,7 +130,7 @@ absl::Status NodeStore::open_rows(const Options& options) {
   auto rocks = RocksDb::open(rocks_options);
   if (!rocks.ok()) return rocks.status();
   rocks_ = *std::move(rocks);
-  store_ = std::make_unique<RocksStore>(*rocks_, format_.shards, sizing);
+  store_ = std::make_unique<RocksStore>(*rocks_, format_.shards);
 
   auto staging = Staging::open(*rocks_, absl::StrCat(options.directory, "/staging"));
   if (!staging.ok()) return staging.status();

@@ -18,8 +18,7 @@ bool is_one_row(const RangeRead& range) {
 
 }  // namespace
 
-RocksStore::RocksStore(RocksDb& rocks, ShardCount shards, const Sizing& sizing)
-    : rocks_(rocks), shards_(shards), sizing_(sizing) {}
+RocksStore::RocksStore(RocksDb& rocks, ShardCount shards) : rocks_(rocks), shards_(shards) {}
 
 RocksStore::~RocksStore() {
   set_on_flushed(nullptr);
@@ -158,8 +157,8 @@ StoreLoad RocksStore::load() const {
 
 bool RocksStore::behind(const StoreLoad& load) const {
   // One memtable is being filled, one may be being flushed: the last free one is for what was let in already.
-  return load.slowed || load.memtables_waiting + 2 >= static_cast<std::uint64_t>(sizing_.state_buffers_max) ||
-         load.level_0_files >= static_cast<std::uint64_t>(sizing_.level_0_behind_files);
+  return load.slowed || load.memtables_waiting + 2 >= static_cast<std::uint64_t>(rocks_.sizing().state_buffers_max) ||
+         load.level_0_files >= static_cast<std::uint64_t>(rocks_.sizing().level_0_behind_files);
 }
 
 }  // namespace chasqui::storage

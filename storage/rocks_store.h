@@ -46,7 +46,7 @@ struct StoreLoad {
 
 class RocksStore final : public Store {
  public:
-  RocksStore(RocksDb& rocks, ShardCount shards, const Sizing& sizing);  // `rocks` outlives it
+  RocksStore(RocksDb& rocks, ShardCount shards);  // `rocks` outlives it
   ~RocksStore() override;
 
   [[nodiscard]] std::optional<std::string> get(std::string_view key) const override;
@@ -78,7 +78,6 @@ class RocksStore final : public Store {
                                         std::string& value) const;
   RocksDb& rocks_;
   const ShardCount shards_;
-  const Sizing sizing_;
 };
 
 }  // namespace chasqui::storage
