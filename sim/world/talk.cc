@@ -131,10 +131,10 @@ void Talk::send_text(Device& device, const ConversationId& conversation, std::ui
 
 // A reply, a reaction or a vote.
 void Talk::answer_last(Device& device, const ConversationId& conversation, std::uint64_t bits) {
-  constexpr client::About::Kind kinds[] = {client::About::REPLY, client::About::REACTION, client::About::VOTE};
+  constexpr client::About::Kind answers[] = {client::About::REPLY, client::About::REACTION, client::About::VOTE};
   ++device.messages;
   client::Payload payload;
-  payload.mutable_about()->set_kind(kinds[below(bits, 3)]);
+  payload.mutable_about()->set_kind(answers[below(bits, 3)]);
   payload.mutable_about()->set_seq(std::max<std::uint64_t>(1, device.client->taken(conversation).value()));
   const std::string name = absl::StrCat("message ", device.messages, " of device ", device.index, " ");
   if (payload.about().kind() == client::About::REPLY) {
