@@ -172,7 +172,6 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
   if (!conversation->has_direct_member(request->user) && !CHASQUI_CANARY("history_unchecked")) {
     return node.refuse(now, request->asker, client::PERMISSION_DENIED, not_a_member, out);
   }
-  constexpr std::uint64_t usual_limit = 50;
   RangeRead events;
   events.rows_max =
       std::min<std::uint64_t>(asked_for.limit() == 0 ? usual_limit : asked_for.limit(), node.limits().page_events_max);
