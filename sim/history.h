@@ -584,6 +584,11 @@ struct GroupChanged {
   bool is_committed = false;
 };
 
+struct ReplicaMade {  // its node has learnt from the map that it shall hold the shard
+  std::uint32_t node = 0;
+  ShardId shard;
+};
+
 struct ReplicaErased {
   std::uint32_t node = 0;
   ShardId shard;
@@ -607,7 +612,7 @@ using FactKinds =
                  CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed,
                  PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
                  SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown,
-                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased>;
+                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased, ReplicaMade>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

@@ -100,9 +100,16 @@ void Available::see(Time at, const Fact& fact) {
     Shard& shard = shards_[static_cast<std::size_t>(lost->shard.value())];
     if (lost->on) shard.lost.insert(lost->node);
     if (!lost->on && shard.lost.erase(lost->node) != 0) shard.heard_since = at;
-  } else if (std::holds_alternative<ShardPlaced>(fact)) {
+  } else if (const auto* placed = std::get_if<ShardPlaced>(&fact)) {
     shape_.see(fact);
-    if (shards_.size() < shape_.replicas.size()) shards_.emplace_back().heard_since = at;
+    if (shards_.size() < shape_.replicas.size()) {
+      Shard& founded = shards_.emplace_back();
+      founded.heard_since = at;
+      founded.unaware.insert(placed->wanted.begin(), placed->wanted.end());
+    }
+  } else if (const auto* made = std::get_if<ReplicaMade>(&fact)) {
+    const auto number = static_cast<std::size_t>(made->shard.value());
+    if (number < shards_.size() && shards_[number].unaware.erase(made->node) != 0) shards_[number].heard_since = at;
   } else if (const auto* changed = std::get_if<GroupChanged>(&fact)) {
     look(changed->shard, at);
     shape_.see(fact);
@@ -165,11 +172,25 @@ void Available::look(Time at) {
 void Available::look(ShardId id, Time at) {
   const auto number = static_cast<std::uint32_t>(id.value());
   Shard& shard = shards_[number];
+  if (!shard.unaware.empty()) count_those_in_reach(number, at);
   if (judge(number, shard, at) || shard.told) return;
   shard.told = true;
   check(false, at, [&] {
     return absl::StrCat("shard ", number, " has had no leader for ", (at - shard.led_at) / millisecond,
                         " ms, although a majority of its replicas has been up and connected for 10 s");
+  });
+}
+
+// Who could have heard of the shard for long enough is not excused by not having made its replica.
+void Available::count_those_in_reach(std::uint32_t number, Time at) {
+  Shard& shard = shards_[number];
+  if (shard.silent || at - shard.heard_since < settled) return;
+  const std::vector<std::uint32_t> aware = replicas_of(number);
+  std::erase_if(shard.unaware, [&](std::uint32_t node) {
+    return std::ranges::any_of(aware, [&](std::uint32_t other) {
+      const Time since = together_since(node, other, at);
+      return since != never && at - since >= settled;
+    });
   });
 }
 
@@ -188,11 +209,13 @@ void Available::look_at_succession(std::uint32_t number, std::uint32_t leader, T
   });
 }
 
-// Those that have not stopped for good, and have the store that they began with or were taken in with.
+// Those that know of the shard, have not stopped for good, and have the store that they began with or were taken in
+// with.
 std::vector<std::uint32_t> Available::replicas_of(std::uint32_t number) const {
   std::vector<std::uint32_t> replicas = shape_.sure_voters(number);
   std::erase_if(replicas, [&](std::uint32_t node) {
-    return shards_[number].stopped.contains(node) || shards_[number].lost.contains(node);
+    const Shard& shard = shards_[number];
+    return shard.unaware.contains(node) || shard.stopped.contains(node) || shard.lost.contains(node);
   });
   return replicas;
 }

@@ -61,10 +61,12 @@ class Available : public Invariant {
     std::set<std::uint32_t> installing;
     std::set<std::uint32_t> lost;     // with their nodes' stores
     std::set<std::uint32_t> stopped;  // replicas that found themselves wrong, until their node starts anew
+    std::set<std::uint32_t> unaware;  // of a shard that was founded where they could not hear of it
     bool told = false;
   };
   void look(Time at);
   void look(ShardId id, Time at);
+  void count_those_in_reach(std::uint32_t number, Time at);
   void look_at_owed(Time at);
   void look_at_heirs(std::uint32_t node, Time at);  // of a node that ends, as planned
   void look_at_succession(std::uint32_t number, std::uint32_t leader, Time at);
