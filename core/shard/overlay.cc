@@ -34,6 +34,7 @@ std::string to_bytes(const RowValue& row) {
 
 Overlay::Cell& Overlay::at(const std::string& key) {
   if (const Cells::iterator* found = index_.find(key)) {
+    CHASQUI_ASSERT(!(*found)->is_lent, "nobody reads a row that is lent");
     cells_.splice(cells_.begin(), cells_, *found);
     return cells_.front();
   }
@@ -84,6 +85,7 @@ void Overlay::remove(const std::string& key) {
 }
 
 void Overlay::change(Cell& cell) {
+  if (std::exchange(cell.is_lent, false)) --rows_lent_;
   cell.parsed = true;
   cell.bytes.reset();
   in_entry_.emplace(cell.key, &cell);
@@ -112,6 +114,11 @@ std::vector<Overlay::Changed> Overlay::entry_changes() {
     changes.push_back({key, cell->bytes ? &*cell->bytes : nullptr});
   }
   return changes;
+}
+
+void Overlay::entry_ends() {
+  CHASQUI_ASSERT(rows_lent_ == 0, "what a command has borrowed is among its effects");
+  in_entry_.clear();
 }
 
 void Overlay::take_changes(WriteBatch& batch, std::uint64_t kept_bytes_max) {

@@ -5,7 +5,8 @@
 //
 // Invariants: (1) the store, with take_changes() written to it, holds the rows as they are here; (2) a row is parsed
 // once while it stays here, and serialized once for each entry that changes it; (3) what an entry has changed is told
-// in the order of its keys, each once; (4) a pointer from find() is good until that row is changed or entry_ends().
+// in the order of its keys, each once; (4) a pointer from find() is good until that row is lent or changed, or
+// entry_ends().
 //
 // A row that does not parse is not ours: the store's checksums have caught what rots on a disk, and its format version
 // what another program wrote, so it is the author's error, and asserted.
@@ -52,6 +53,16 @@ class Overlay {
     cell.parsed = true;
     return cell.row ? &std::get<Message>(*cell.row) : nullptr;
   }
+  // The row itself instead of a copy, for who changes it: it is put() again before anybody asks for it, and within the
+  // entry. nullopt: no such row.
+  template <class Message>
+  [[nodiscard]] std::optional<Message> lend(const std::string& key) {
+    if (find<Message>(key) == nullptr) return std::nullopt;
+    Cell& cell = cells_.front();
+    cell.is_lent = true;
+    ++rows_lent_;
+    return std::move(std::get<Message>(*cell.row));
+  }
   // A row that the store cannot have, since only the entry under way can have begun it; it is not looked for there.
   template <class Message>
   [[nodiscard]] const Message* find_begun(const std::string& key) {
@@ -72,7 +83,7 @@ class Overlay {
   };
   // What the entry under way has changed, good until the next change here.
   [[nodiscard]] std::vector<Changed> entry_changes();
-  void entry_ends() { in_entry_.clear(); }
+  void entry_ends();
 
   // Appends what the store lacks; it has it from now on. Then at most `kept_bytes_max` stay here, those used last.
   void take_changes(WriteBatch& batch, std::uint64_t kept_bytes_max);
@@ -92,6 +103,7 @@ class Overlay {
     Stored stored = Stored::Unknown;
     std::uint64_t size = 0;  // counted in bytes_, and while the store lacks it in changed_bytes_
     bool is_ahead = false;   // changed since take_changes(), and so in ahead_
+    bool is_lent = false;    // `row` is hollow
   };
   using Cells = std::list<Cell>;  // used last first
 
@@ -109,6 +121,7 @@ class Overlay {
   absl::btree_map<std::string_view, Cell*> ahead_;      // changed and not yet given to the store; never evicted
   std::uint64_t bytes_ = 0;                             // the sum of Cell::size over cells_
   std::uint64_t changed_bytes_ = 0;                     // the same over ahead_
+  std::size_t rows_lent_ = 0;
 };
 
 // Equal messages give equal bytes.

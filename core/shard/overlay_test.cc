@@ -172,5 +172,33 @@ RC_GTEST_PROP(OverlayLaw, the_store_ends_as_if_each_change_had_been_written_at_o
   for (const auto& [key, value] : model) RC_ASSERT(store.rows.get(key) == serialize(row(value)));
 }
 
+TEST(Overlay, a_row_that_is_lent_comes_back_changed_and_is_not_read_again) {
+  Counting store;
+  Overlay overlay(store);
+  EXPECT_FALSE(overlay.lend<state::Handle>("a"));
+  overlay.put("a", row(1));
+  EXPECT_EQ(overlay.entry_changes().size(), 1U);
+  overlay.entry_ends();
+  write_out(overlay, store);
+
+  state::Handle lent = overlay.lend<state::Handle>("a").value();
+  lent.set_user(lent.user() + 1);
+  overlay.put("a", std::move(lent));
+  EXPECT_EQ(overlay.entry_changes().size(), 1U);
+  overlay.entry_ends();
+  write_out(overlay, store);
+  EXPECT_EQ(store.rows.get("a"), serialize(row(2)));
+  EXPECT_EQ(store.gets, 1);
+}
+
+TEST(Overlay, a_row_that_is_lent_is_neither_read_nor_forgotten) {
+  Counting store;
+  Overlay overlay(store);
+  overlay.put("a", row(1));
+  EXPECT_TRUE(overlay.lend<state::Handle>("a"));
+  EXPECT_DEATH(static_cast<void>(overlay.find<state::Handle>("a")), "nobody reads a row that is lent");
+  EXPECT_DEATH(overlay.entry_ends(), "what a command has borrowed");
+}
+
 }  // namespace
 }  // namespace chasqui::shard

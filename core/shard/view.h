@@ -1,7 +1,7 @@
 // What a command may see: the shard's rows as the commands before it have left them, and the entry's place and time.
 //
-// Read only; the rows of commands earlier in the same entry are seen. Pointers are good until the command's effects are
-// written. Time comes from the log, never from a clock.
+// Read only, but for borrow_header(); the rows of commands earlier in the same entry are seen. Pointers are good until
+// the command's effects are written. Time comes from the log, never from a clock.
 #pragma once
 
 #include <cstdint>
@@ -47,6 +47,11 @@ class ShardView {
   // nullptr: there is none.
   [[nodiscard]] const state::Header* header(const ConversationId& conversation) const {
     return overlay_.find<state::Header>(keys::header(shard(), conversation));
+  }
+  // For a command that is sure to put it among its effects, and spares a copy of up to 64 answers for each device.
+  // Pointers into the header end here.
+  [[nodiscard]] std::optional<state::Header> borrow_header(const ConversationId& conversation) const {
+    return overlay_.lend<state::Header>(keys::header(shard(), conversation));
   }
   // A copy; nullopt: there is none.
   [[nodiscard]] std::optional<client::Event> event(const ConversationId& conversation, Seq seq) const {

@@ -53,18 +53,19 @@ Effects mark(const ShardView& view, const log::Mark& command) {
 
   Effects effects;
   const ToldMarks told_before = told_of(*stored, *conversation, user, conversation->other_than(user));
-  state::Header header = *stored;
+  const std::uint64_t read_before = before->read();
+  state::Header header = *view.borrow_header(*conversation);
   state::DirectMember& after = member(header, *conversation, user);
   after.set_read(read);
   after.set_delivered(delivered);
   after.set_read_told(read_told);
   marks_moved(header, *conversation, user, told_before, view.time(), effects);
-  if (read > before->read()) {
+  if (read > read_before) {
     // With how many messages there are: what is withheld from the user counts as read, and no head has told of it.
     const Standing standing = CHASQUI_CANARY("withheld_unread_again") ? standing_of(view, *conversation, header)
                                                                       : standing_of(view, *conversation, header, user);
     count_from(standing, nullptr, Seq(read), *after.mutable_counts());
-    const std::uint64_t read_there = CHASQUI_CANARY("read_not_indexed") ? before->read() : read;
+    const std::uint64_t read_there = CHASQUI_CANARY("read_not_indexed") ? read_before : read;
     effects.owe(user, *conversation, {0, read_there, told_counts(after.counts(), header.messages())});
   }
   effects.put(keys::header(view.shard(), *conversation), std::move(header));

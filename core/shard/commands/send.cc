@@ -121,7 +121,7 @@ Effects send(const ShardView& view, const log::Send& command) {
   if (number > next) return leaves_a_gap(number, next);
 
   Effects effects;
-  state::Header header = header_or_new(stored, *conversation);
+  state::Header header = stored == nullptr ? header_or_new(nullptr, *conversation) : *view.borrow_header(*conversation);
   if (command.has_recipient() && !CHASQUI_CANARY("block_forgotten")) {
     learn_stance(view, header, *conversation, conversation->other_than(sender), command.recipient().stance(),
                  command.recipient().version(), effects);
@@ -136,7 +136,6 @@ Effects send(const ShardView& view, const log::Send& command) {
   if (!refused) refused = refuse_blobs(view, *conversation, command);
   if (refused) {
     CHASQUI_MARK("content_turned_down");
-    if (CHASQUI_CANARY("refusal_keeps_number")) return Effects::only(kept_refusal(*refused, number.next(), {}));
     if (CHASQUI_CANARY("refused_but_fed")) store(view, *conversation, command, std::nullopt, header, effects);
     answer.set_code(*refused);
     effects.reply = kept_refusal(answer.code(), number.next(), {});
@@ -144,7 +143,9 @@ Effects send(const ShardView& view, const log::Send& command) {
     store(view, *conversation, command, std::move(target), header, effects);
     answer.set_seq(header.head());
   }
-  take(member(header, *conversation, sender), device, std::move(answer));
+  if (!refused || !CHASQUI_CANARY("refusal_keeps_number")) {
+    take(member(header, *conversation, sender), device, std::move(answer));
+  }
   effects.put(keys::header(view.shard(), *conversation), std::move(header));
   return effects;
 }
