@@ -208,11 +208,18 @@ test('a_journal_becomes_short_again_and_loses_nothing', limits, async () => {
   await Promise.all(texts.map((text) => conversation.send(text).until('accepted')));
   const bytes = (): number => statSync(join(server.store('erik'), 'journal')).size;
   assert(bytes() > 400_000);
+  // What has not come back as an event and been shown is kept by a short journal, too.
+  const hasAll = async (): Promise<boolean> =>
+    (await erik.ask('overview')).conversations.some(({ taken }) => taken === texts.length);
+  while (!(await hasAll())) await sleep(20);
   await erik.close();
+  // It may have been shortened amid the events, and up to 256 KiB it is left as it is.
+  const longBytes = 256 * 1024;
+  const shortBytes = bytes() > longBytes ? 100_000 : longBytes;
   const again = await server.open('erik');
   await (await again.conversation('erik')).send('the last').until('accepted');
-  for (let i = 0; i < 100 && bytes() > 100_000; i++) await sleep(50);
-  assert(bytes() < 100_000, `${String(bytes())} bytes of journal`);
+  for (let i = 0; i < 100 && bytes() > shortBytes; i++) await sleep(50);
+  assert(bytes() < shortBytes, `${String(bytes())} bytes of journal`);
   await again.close();
   const third = await server.open('erik');
   const all = (await (await third.conversation('erik')).history()).map(({ text }) => text);
