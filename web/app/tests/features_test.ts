@@ -219,7 +219,19 @@ test('who_looks_elsewhere_is_notified_and_sees_what_is_unread', async () => {
   await page.getByLabel('Notifications').check();
   await page.keyboard.press('Escape');
   await page.evaluate(() => void (document.hasFocus = () => false)); // without a screen every page has it
+  // Chromium may drop a notification from its list if the list is read while it is being shown: read it afterwards.
+  const showing = await page.evaluateHandle(async () => {
+    const worker = await navigator.serviceWorker.ready;
+    const show = worker.showNotification.bind(worker);
+    const showing = { isDone: false };
+    worker.showNotification = async (...notification) => {
+      await show(...notification);
+      showing.isDone = true;
+    };
+    return showing;
+  });
   withAna.send('look here');
+  await until(() => showing.evaluate(({ isDone }) => isDone));
   const told = await until(() =>
     page.evaluate(async () => {
       const [one] = await (await navigator.serviceWorker.ready).getNotifications();
