@@ -29,5 +29,6 @@ if(wanted AND TARGET core_client)
   set_tests_properties(web.from_git PROPERTIES LABELS slow TIMEOUT 1200)
   if(CHASQUI_WEB)
     web_test(app ${CMAKE_CURRENT_SOURCE_DIR}/app/check ${CMAKE_BINARY_DIR}/bin)
+    set_tests_properties(web.app PROPERTIES TIMEOUT 600)  # all files of tests, one after the other
   endif()
 endif()
