@@ -19,6 +19,8 @@ using Seqs = google::protobuf::RepeatedField<std::uint64_t>;
 std::uint64_t messages_up_to(const Standing& now, Seq seq) {
   if (!seq) return 0;
   if (seq >= now.head) return now.messages - std::min(now.messages, now.withheld);
+  // While every event is a message that the reader sees, the store need not be asked.
+  if (now.messages == now.head.value() && now.withheld == 0) return seq.value();
   const std::optional<client::Event> event = now.view.event(now.conversation, seq);
   if (!event) return 0;
   const std::uint64_t withheld = now.reader ? withheld_up_to(*event, now.conversation, now.reader) : 0;

@@ -316,6 +316,27 @@ TEST(Counts, what_is_withheld_is_not_unread_however_much_it_is) {
   expect_unread(0, 0);
 }
 
+TEST(Counts, no_event_is_read_while_all_are_messages) {
+  const testing::MemStore without_events;
+  Overlay overlay(without_events);
+  const Place place{};
+  const state::Shard numbers;
+  const ShardView shard(overlay, place, numbers);
+  state::MemberCounts counts;
+  count_from({shard, pair, Seq(10), 10, UserId(1), 0}, nullptr, Seq(3), counts);
+  EXPECT_EQ(counts.messages_read(), 3U);
+}
+
+TEST(Counts, a_reaction_below_the_read_mark_is_no_message) {
+  World world;
+  world.say(pair, 2, true, {});
+  world.say(pair, 2, false, {});
+  for (int i = 0; i < 3; ++i) world.say(pair, 2, true, {});
+  world.read(pair, 1, 3);
+  for (const log::Notify& notify : world.owed) world.tell(notify);
+  EXPECT_EQ(world.told(pair, 1).unread(), 2U);
+}
+
 TEST(Counts, of_mentions_the_last_256_are_counted) {
   World world;
   const std::uint64_t most = bounds::mentions_unread_kept;
