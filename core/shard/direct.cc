@@ -13,13 +13,17 @@ int place_of(const ConversationId& conversation, UserId user) {
 
 }  // namespace
 
-state::Header header_or_new(const state::Header* stored, const ConversationId& conversation) {
+state::Header new_header(const ConversationId& conversation) {
   CHASQUI_ASSERT(!conversation.is_group(), "a group's members are in a row of their own");
-  if (stored != nullptr) return *stored;
   state::Header header;
   header.add_members();
   if (conversation.lower() != conversation.higher()) header.add_members();
   return header;
+}
+
+state::Header header_or_new(const state::Header* stored, const ConversationId& conversation) {
+  CHASQUI_ASSERT(!conversation.is_group(), "a group's members are in a row of their own");
+  return stored != nullptr ? *stored : new_header(conversation);
 }
 
 state::DirectMember& member(state::Header& header, const ConversationId& conversation, UserId user) {

@@ -8,7 +8,9 @@
 
 namespace chasqui::shard {
 
-// The header as stored, or that of a conversation in which nothing has happened yet.
+// The header of a conversation in which nothing has happened yet.
+[[nodiscard]] state::Header new_header(const ConversationId& conversation);
+// The header as stored, or a new one.
 [[nodiscard]] state::Header header_or_new(const state::Header* stored, const ConversationId& conversation);
 
 // Of a member: has_direct_member(user) holds.

@@ -34,7 +34,7 @@ std::string to_bytes(const RowValue& row) {
 
 Overlay::Cell& Overlay::at(const std::string& key) {
   if (const Cells::iterator* found = index_.find(key)) {
-    CHASQUI_ASSERT(!(*found)->is_lent, "nobody reads a row that is lent");
+    CHASQUI_ASSERT(!(*found)->is_borrowed, "nobody reads a row that is borrowed");
     cells_.splice(cells_.begin(), cells_, *found);
     return cells_.front();
   }
@@ -85,7 +85,7 @@ void Overlay::remove(const std::string& key) {
 }
 
 void Overlay::change(Cell& cell) {
-  if (std::exchange(cell.is_lent, false)) --rows_lent_;
+  if (std::exchange(cell.is_borrowed, false)) --rows_borrowed_;
   cell.parsed = true;
   cell.bytes.reset();
   in_entry_.emplace(cell.key, &cell);
@@ -117,7 +117,7 @@ std::vector<Overlay::Changed> Overlay::entry_changes() {
 }
 
 void Overlay::entry_ends() {
-  CHASQUI_ASSERT(rows_lent_ == 0, "what a command has borrowed is among its effects");
+  CHASQUI_ASSERT(rows_borrowed_ == 0, "what a command has borrowed is among its effects");
   in_entry_.clear();
 }
 

@@ -5,7 +5,7 @@
 //
 // Invariants: (1) the store, with take_changes() written to it, holds the rows as they are here; (2) a row is parsed
 // once while it stays here, and serialized once for each entry that changes it; (3) what an entry has changed is told
-// in the order of its keys, each once; (4) a pointer from find() is good until that row is lent or changed, or
+// in the order of its keys, each once; (4) a pointer from find() is good until that row is borrowed or changed, or
 // entry_ends().
 //
 // A row that does not parse is not ours: the store's checksums have caught what rots on a disk, and its format version
@@ -43,25 +43,18 @@ class Overlay {
   // nullptr: no such row. Each key is always asked for with the same type.
   template <class Message>
   [[nodiscard]] const Message* find(const std::string& key) {
-    Cell& cell = at(key);
-    if (!cell.parsed && cell.bytes) {
-      Message row;
-      CHASQUI_ASSERT(row.ParseFromString(*cell.bytes), "a row of the store is one that this machine wrote");
-      cell.row = std::move(row);
-      cell.bytes.reset();
-    }
-    cell.parsed = true;
-    return cell.row ? &std::get<Message>(*cell.row) : nullptr;
+    return row_of<Message>(at(key));
   }
   // The row itself instead of a copy, for who changes it: it is put() again before anybody asks for it, and within the
   // entry. nullopt: no such row.
   template <class Message>
-  [[nodiscard]] std::optional<Message> lend(const std::string& key) {
-    if (find<Message>(key) == nullptr) return std::nullopt;
-    Cell& cell = cells_.front();
-    cell.is_lent = true;
-    ++rows_lent_;
-    return std::move(std::get<Message>(*cell.row));
+  [[nodiscard]] std::optional<Message> borrow(const std::string& key) {
+    Cell& cell = at(key);
+    auto* row = row_of<Message>(cell);
+    if (row == nullptr) return std::nullopt;
+    cell.is_borrowed = true;
+    ++rows_borrowed_;
+    return std::move(*row);
   }
   // A row that the store cannot have, since only the entry under way can have begun it; it is not looked for there.
   template <class Message>
@@ -101,12 +94,23 @@ class Overlay {
     std::optional<RowValue> row;       // as it is now; nullopt and parsed: there is none
     bool parsed = false;               // `row` is current; else `bytes` is
     Stored stored = Stored::Unknown;
-    std::uint64_t size = 0;  // counted in bytes_, and while the store lacks it in changed_bytes_
-    bool is_ahead = false;   // changed since take_changes(), and so in ahead_
-    bool is_lent = false;    // `row` is hollow
+    std::uint64_t size = 0;    // counted in bytes_, and while the store lacks it in changed_bytes_
+    bool is_ahead = false;     // changed since take_changes(), and so in ahead_
+    bool is_borrowed = false;  // `row` is hollow
   };
   using Cells = std::list<Cell>;  // used last first
 
+  template <class Message>
+  [[nodiscard]] static Message* row_of(Cell& cell) {
+    if (!cell.parsed && cell.bytes) {
+      Message row;
+      CHASQUI_ASSERT(row.ParseFromString(*cell.bytes), "a row of the store is one that this machine wrote");
+      cell.row = std::move(row);
+      cell.bytes.reset();
+    }
+    cell.parsed = true;
+    return cell.row ? &std::get<Message>(*cell.row) : nullptr;
+  }
   [[nodiscard]] Cell& at(const std::string& key);  // reads it if it is not here
   [[nodiscard]] Cell& cell_of(std::string key);    // without reading
   void change(Cell& cell);
@@ -121,7 +125,7 @@ class Overlay {
   absl::btree_map<std::string_view, Cell*> ahead_;      // changed and not yet given to the store; never evicted
   std::uint64_t bytes_ = 0;                             // the sum of Cell::size over cells_
   std::uint64_t changed_bytes_ = 0;                     // the same over ahead_
-  std::size_t rows_lent_ = 0;
+  std::size_t rows_borrowed_ = 0;
 };
 
 // Equal messages give equal bytes.

@@ -172,18 +172,18 @@ RC_GTEST_PROP(OverlayLaw, the_store_ends_as_if_each_change_had_been_written_at_o
   for (const auto& [key, value] : model) RC_ASSERT(store.rows.get(key) == serialize(row(value)));
 }
 
-TEST(Overlay, a_row_that_is_lent_comes_back_changed_and_is_not_read_again) {
+TEST(Overlay, a_row_that_is_borrowed_comes_back_changed_and_is_not_read_again) {
   Counting store;
   Overlay overlay(store);
-  EXPECT_FALSE(overlay.lend<state::Handle>("a"));
+  EXPECT_FALSE(overlay.borrow<state::Handle>("a"));
   overlay.put("a", row(1));
   EXPECT_EQ(overlay.entry_changes().size(), 1U);
   overlay.entry_ends();
   write_out(overlay, store);
 
-  state::Handle lent = overlay.lend<state::Handle>("a").value();
-  lent.set_user(lent.user() + 1);
-  overlay.put("a", std::move(lent));
+  state::Handle borrowed = overlay.borrow<state::Handle>("a").value();
+  borrowed.set_user(borrowed.user() + 1);
+  overlay.put("a", std::move(borrowed));
   EXPECT_EQ(overlay.entry_changes().size(), 1U);
   overlay.entry_ends();
   write_out(overlay, store);
@@ -191,12 +191,12 @@ TEST(Overlay, a_row_that_is_lent_comes_back_changed_and_is_not_read_again) {
   EXPECT_EQ(store.gets, 1);
 }
 
-TEST(Overlay, a_row_that_is_lent_is_neither_read_nor_forgotten) {
+TEST(Overlay, a_row_that_is_borrowed_is_neither_read_nor_forgotten) {
   Counting store;
   Overlay overlay(store);
   overlay.put("a", row(1));
-  EXPECT_TRUE(overlay.lend<state::Handle>("a"));
-  EXPECT_DEATH(static_cast<void>(overlay.find<state::Handle>("a")), "nobody reads a row that is lent");
+  EXPECT_TRUE(overlay.borrow<state::Handle>("a"));
+  EXPECT_DEATH(static_cast<void>(overlay.find<state::Handle>("a")), "nobody reads a row that is borrowed");
   EXPECT_DEATH(overlay.entry_ends(), "what a command has borrowed");
 }
 

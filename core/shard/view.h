@@ -51,7 +51,7 @@ class ShardView {
   // For a command that is sure to put it among its effects, and spares a copy of up to 64 answers for each device.
   // Pointers into the header end here.
   [[nodiscard]] std::optional<state::Header> borrow_header(const ConversationId& conversation) const {
-    return overlay_.lend<state::Header>(keys::header(shard(), conversation));
+    return overlay_.borrow<state::Header>(keys::header(shard(), conversation));
   }
   // A copy; nullopt: there is none.
   [[nodiscard]] std::optional<client::Event> event(const ConversationId& conversation, Seq seq) const {

@@ -57,6 +57,29 @@ bool goes_with_withheld(const client::Event& event, const std::optional<client::
   return event.about().kind() != client::About::REPLY && event.about().kind() != client::About::DELETION;
 }
 
+// Rules 2 and 3. nullopt: the command has the next number.
+std::optional<Effects> out_of_turn(const ShardView& view, const ConversationId& conversation, const log::Send& command,
+                                   std::uint64_t digest) {
+  const OutboxSeq number(command.outbox_seq());
+  const state::Header* stored = view.header(conversation);
+  const state::DirectMember* before = member(stored, conversation, UserId(command.sender()));
+  const state::SenderRow* row = before == nullptr ? nullptr : find_sender(*before, DeviceId(command.device()));
+  OutboxSeq next = next_outbox_seq(row);
+  if (CHASQUI_CANARY("sent_rows_off")) next = number;
+  if (CHASQUI_CANARY("outbox_gap")) next = std::max(next, number);
+  if (number < next) {
+    Effects again = repeated_answer(*row, number, digest, {});
+    if (CHASQUI_CANARY("partial_batch")) {
+      state::Header skipped = *stored;
+      skipped.set_head(skipped.head() + 1);
+      again.put(keys::header(view.shard(), conversation), std::move(skipped));
+    }
+    return again;
+  }
+  if (number > next) return leaves_a_gap(number, next);
+  return std::nullopt;
+}
+
 // Rule 5.
 void store(const ShardView& view, const ConversationId& conversation, const log::Send& command,
            std::optional<client::Event> target, state::Header& header, Effects& effects) {
@@ -103,25 +126,11 @@ Effects send(const ShardView& view, const log::Send& command) {
   const DeviceId device(command.device());
   const OutboxSeq number(command.outbox_seq());
   const std::uint64_t digest = command_digest("send", *conversation, command.digest());
-  const state::Header* stored = view.header(*conversation);
-  const state::DirectMember* before = member(stored, *conversation, sender);
-  const state::SenderRow* row = before == nullptr ? nullptr : find_sender(*before, device);
-  OutboxSeq next = next_outbox_seq(row);
-  if (CHASQUI_CANARY("sent_rows_off")) next = number;
-  if (CHASQUI_CANARY("outbox_gap")) next = std::max(next, number);
-  if (number < next) {
-    Effects again = repeated_answer(*row, number, digest, {});
-    if (CHASQUI_CANARY("partial_batch")) {
-      state::Header skipped = *stored;
-      skipped.set_head(skipped.head() + 1);
-      again.put(keys::header(view.shard(), *conversation), std::move(skipped));
-    }
-    return again;
-  }
-  if (number > next) return leaves_a_gap(number, next);
+  if (auto early = out_of_turn(view, *conversation, command, digest)) return std::move(*early);
 
   Effects effects;
-  state::Header header = stored == nullptr ? header_or_new(nullptr, *conversation) : *view.borrow_header(*conversation);
+  std::optional<state::Header> stored = view.borrow_header(*conversation);
+  state::Header header = stored ? std::move(*stored) : new_header(*conversation);
   if (command.has_recipient() && !CHASQUI_CANARY("block_forgotten")) {
     learn_stance(view, header, *conversation, conversation->other_than(sender), command.recipient().stance(),
                  command.recipient().version(), effects);
