@@ -24,6 +24,7 @@ if(wanted AND TARGET core_client)
   set_tests_properties(web.core_units PROPERTIES LABELS slow TIMEOUT 900)  # to compile them
   web_test(lint ${CMAKE_CURRENT_SOURCE_DIR}/lint)
   web_test(sdk ${CMAKE_CURRENT_SOURCE_DIR}/sdk/check ${CMAKE_BINARY_DIR}/bin)
+  web_test(released_sdk ${CMAKE_SOURCE_DIR}/tests/released/check ${CMAKE_BINARY_DIR}/bin sdk)
   web_test(from_git ${CMAKE_COMMAND} -E env CHASQUI_FROM_GIT=1 CHASQUI_BIN_DIR=${CMAKE_BINARY_DIR}/bin
     node --test sdk/dist/tests/docs_test.js)
   set_tests_properties(web.from_git PROPERTIES LABELS slow TIMEOUT 1200)

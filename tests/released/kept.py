@@ -12,6 +12,12 @@ import world
 LEFT_OUT = {"listen", "admin", "lock", "LOCK", "LOG", "socket", "ballast"}
 OF_A_RUN = {"homes", "address", "released"}  # names of places that are others each time
 
+# The archive that each case opens, and the transcript that creates each archive.
+ARCHIVES = {
+    "kept": "kept", "commands": "kept", "frames": "kept", "killed": "killed", "cluster": "cluster", "sdk": "sdk",
+}
+STORIES = {"story": "kept", "cluster_story": "cluster", "sdk_story": "sdk"}
+
 
 def pack(archive: pathlib.Path, people: world.World, folders: list[str]) -> None:
     kept_ms = int(time.time() * 1000)
@@ -19,6 +25,10 @@ def pack(archive: pathlib.Path, people: world.World, folders: list[str]) -> None
     with lzma.open(archive, "wb", preset=9) as file, tarfile.open(fileobj=file, mode="w") as tar:
         for folder in folders:
             tar.add(people.folder / folder, folder, filter=_plain)
+    packed = lzma.decompress(archive.read_bytes())
+    for path in (people.folder, archive.parent):
+        if bytes(path) in packed:
+            raise SystemExit(f"{archive.name} contains the path {path}: send files as /proc/self/cwd/NAME (README.md)")
     text = json.dumps({"kept_ms": kept_ms, "names": names}, indent=1)
     archive.with_name(archive.name.replace(".tar.xz", ".json")).write_text(text + "\n")
 

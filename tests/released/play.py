@@ -16,7 +16,8 @@ ANSWER_AFTER_FINDING_S_MAX = 3.0  # the same, once something was wrong: it may h
 PAUSE_S = 0.1
 SETTLED_S = 0.7  # an answer that is the same after this long stays so
 
-QUESTIONS = {"history", "conversations", "requests", "log", "receipts", "presence"}
+QUESTIONS = {"history", "conversations", "requests", "log", "receipts", "presence", "export"}
+QUERIES = (["group", "show"], ["cluster", "status"], ["devices", "--json"])  # read-only forms of other commands
 
 
 def record(people: world.World, steps: list[transcript.Step]) -> list[transcript.Step]:
@@ -66,5 +67,7 @@ def _is_inbox(step: transcript.Step) -> bool:
 
 def _is_question(step: transcript.Step) -> bool:
     words = step.line.split()
+    if step.who == "nodes":
+        return words[0] == "metrics"
     is_told = len(words) > 1 and words[0] == "chasqui"
-    return is_told and (words[1] in QUESTIONS or words[1:3] == ["group", "show"])
+    return is_told and (words[1] in QUESTIONS or words[1:3] in QUERIES)

@@ -32,7 +32,15 @@ def differences(was: list[str], now: list[str], kept_ms: int) -> list[str]:
 
 def _by_conversation(lines: list[str]) -> list[str]:
     """In each the order stays. Among them it is that of ids, which are drawn."""
-    return sorted(lines, key=lambda line: json.loads(line).get("conversation", "") if line.startswith("{") else "")
+    return sorted(lines, key=_conversation_of)
+
+
+def _conversation_of(line: str) -> str:
+    members = json.loads(line) if line.startswith("{") else {}
+    for wrapper in ("conversation", "message"):  # `chasqui export` nests each object in one member
+        if isinstance(members.get(wrapper), dict):
+            members = members[wrapper]
+    return str(members.get("conversation", ""))
 
 
 def _line(was: str, now: str, kept_ms: int) -> list[str]:

@@ -10,12 +10,15 @@
 A step is a command as bash would read it (quotes, $'two\\nlines', <<< for stdin), and what was printed, up to an empty
 line. NAME = keeps the first link, conversation or user of the answer; {NAME} stands for it from then on, everywhere.
 Before the $ stands whose home it is, or `server` (start, stop), `home` (copy FROM TO), `http` (METHOD PATH BODY).
+README.md lists all kinds of steps.
 """
 
 import dataclasses
+import json
 import pathlib
 import re
 import shlex
+from typing import Any
 
 _COMMAND = re.compile(r"^(?:(?P<name>[\w-]+) = )?(?P<who>\w+)\$ (?P<line>.*)$")
 _ESCAPE = re.compile(r"\\(?:u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|(.))")
@@ -82,6 +85,23 @@ def words(line: str) -> tuple[list[str], str]:
         return all_words, ""
     at = all_words.index("<<<")
     return all_words[:at], all_words[at + 1] + "\n"
+
+
+def split_varying(command: list[str]) -> tuple[list[str], list[str]]:
+    """Splits `COMMAND |varying MEMBER...` into the command and the JSON members that differ from run to run."""
+    at = command.index("|varying") if "|varying" in command else len(command)
+    return command[:at], command[at + 1 :]
+
+
+def mask(line: str, varying: list[str]) -> str:
+    """Replaces the values of the `varying` members of a JSON line, at any depth, with the names of their types."""
+
+    def masked(members: dict[str, Any]) -> dict[str, Any]:
+        return {key: f"<{type(value).__name__}>" if key in varying else value for key, value in members.items()}
+
+    if not varying or not line.startswith("{"):
+        return line
+    return json.dumps(json.loads(line, object_hook=masked), ensure_ascii=False, separators=(",", ":"))
 
 
 def _unescaped(text: str) -> str:

@@ -1,0 +1,45 @@
+"""HTTP steps: http$ METHOD PATH [BODY] [--home HOME] [-H 'NAME: VALUE']... [--show HEADER...]
+
+--home sends the bearer token of that CLI home. In a request header, base64(TEXT) is replaced with the encoded text.
+The output is the status and content type, the response headers named by --show as one JSON object, and the body.
+"""
+
+import argparse
+import base64
+import http.client
+import json
+import pathlib
+import re
+
+RESPONSE_S_MAX = 60
+
+
+def request(address: str, folder: pathlib.Path, arguments: list[str]) -> list[str]:
+    options = _parse(arguments)
+    headers = {"Content-Type": "application/json"} if options.body else {}
+    if options.home:
+        login = json.loads((folder / options.home / "credentials.json").read_text())
+        headers["Authorization"] = f"Bearer {login['user']}.{login['device']}.{login['secret']}"
+    for header in options.headers:
+        name, _, value = header.partition(": ")
+        headers[name] = re.sub(r"base64\((.*?)\)", lambda match: base64.b64encode(match[1].encode()).decode(), value)
+    connection = http.client.HTTPConnection(address, timeout=RESPONSE_S_MAX)
+    connection.request(options.method, options.path, options.body.encode(), headers)
+    response = connection.getresponse()
+    body = response.read()
+    connection.close()
+    lines = [f"{response.status} {response.getheader('Content-Type', '')}".strip()]
+    if options.show:
+        lines.append(json.dumps({name: response.getheader(name) for name in options.show}))
+    return lines + [line for line in body.decode().splitlines() if line]
+
+
+def _parse(arguments: list[str]) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="http$")
+    parser.add_argument("method")
+    parser.add_argument("path")
+    parser.add_argument("body", nargs="?", default="")
+    parser.add_argument("--home")
+    parser.add_argument("-H", dest="headers", action="append", default=[])
+    parser.add_argument("--show", nargs="+")
+    return parser.parse_args(arguments)

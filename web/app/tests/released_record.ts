@@ -1,0 +1,49 @@
+// Records the archive that released_test.ts opens: ana's browser storage, the server's store and beto's CLI home.
+// The web client is the one built into the chasquid in CHASQUI_BIN_DIR. tests/released/README.md has the command.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+import { Server } from '../../sdk/tests/server.js';
+import { dumpStorage } from './browser_storage.js';
+import { laptop, openBrowser, Visitor } from './people.js';
+
+const archive = process.argv[2];
+assert(archive, 'pass the path of the archive to write');
+
+const server = await Server.start();
+const browser = await openBrowser();
+try {
+  server.chasqui('beto', 'register', 'beto');
+  const ana = await Visitor.arrive(browser, `${server.url}/#@beto`, { ...laptop, serviceWorkers: 'block' });
+  await ana.register('ana');
+  await ana.write('hola, beto');
+  await ana.seesTick('hola, beto', 'accepted');
+  server.chasqui('beto', 'send', 'ana', 'at the beech');
+  server.chasqui('beto', 'edit', 'ana', '2', 'at the beach');
+  server.chasqui('beto', 'send', 'ana', 'a mistake');
+  server.chasqui('beto', 'delete', 'ana', '4');
+  server.chasqui('beto', 'react', 'ana', '1', '👍');
+  await ana.page.locator('.reactions', { hasText: '👍' }).waitFor();
+
+  await server.kill();
+  await ana.write('unsent text');
+  await ana.seesTick('unsent text', 'sending');
+  const file = { name: 'queued.txt', mimeType: 'text/plain', buffer: Buffer.from('stored in the browser') };
+  await ana.page.locator('input[type=file]').setInputFiles(file);
+  await ana.write('unsent file');
+  await ana.seesTick('unsent file', 'sending');
+  await ana.field.fill('a draft');
+  await sleep(2000); // the page does not signal when its writes are stored
+
+  await ana.page.route('**/blank', (route) => route.fulfill({ contentType: 'text/html', body: '' }));
+  await ana.page.goto(`${server.url}/blank`);
+  writeFileSync(server.store('browser.json'), await ana.page.evaluate(dumpStorage));
+  const excluded = ['listen', '*.sock', 'lock', 'LOCK', 'LOG*', 'BALLAST'].map((name) => `--exclude=${name}`);
+  const flags = ['--owner=0', '--group=0', '--numeric-owner', ...excluded];
+  execFileSync('tar', ['cJf', archive, ...flags, '-C', server.folder, 'browser.json', 'data', 'home-beto']);
+} finally {
+  await browser.close();
+  await server.stop();
+}

@@ -1,0 +1,58 @@
+// The current web client opens the browser storage of each released version, as recorded by released_record.ts.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+
+import { Server } from '../../sdk/tests/server.js';
+import { restoreStorage } from './browser_storage.js';
+import { laptop, openBrowser, Visitor } from './people.js';
+
+const released = fileURLToPath(new URL('../../../tests/released/', import.meta.url));
+const archiveOf = (format: string): string => join(released, format, 'browser.tar.xz');
+const formats = readdirSync(released).filter((format) => existsSync(archiveOf(format)));
+assert.notDeepEqual(formats, [], `no browser.tar.xz under ${released}`);
+
+for (const format of formats) {
+  test(`the_database_of_format_${format}_opens_and_its_unsent_messages_are_sent_once`, async (context) => {
+    const server = new Server();
+    context.after(() => server.stop());
+    execFileSync('tar', ['xJf', archiveOf(format), '-C', server.folder]);
+    await server.start();
+    const browser = await openBrowser();
+    context.after(() => browser.close());
+    // /healthz has the client's origin but does not run the client.
+    const ana = await Visitor.arrive(browser, `${server.url}/healthz`, { ...laptop, serviceWorkers: 'block' });
+    await ana.page.evaluate(restoreStorage, readFileSync(server.store('browser.json'), 'utf8'));
+
+    // Without a connection, the page can show only the contents of its database.
+    await ana.page.routeWebSocket('**/v1/connect', (socket) => socket.close());
+    await ana.page.route('**/v1/**', (route) => route.abort());
+    await ana.page.goto(`${server.url}/#@beto`);
+    await ana.sees('hola, beto');
+    await ana.sees('at the beach');
+    await ana.sees('deleted');
+    await ana.page.locator('.reactions', { hasText: '👍' }).waitFor();
+    await ana.seesTick('unsent text', 'sending');
+    await ana.seesTick('unsent file', 'sending');
+    assert.equal(await ana.field.inputValue(), 'a draft');
+    assert.deepEqual(ana.faults, []);
+    await ana.page.close();
+
+    // A new tab is not subject to the routes above, so it connects.
+    const page = await ana.page.context().newPage();
+    await page.goto(`${server.url}/#@beto`);
+    await page.locator('.bubble', { hasText: 'unsent file' }).locator('.tick.is-accepted').waitFor();
+    server.chasqui('beto', 'send', 'ana', 'both arrived');
+    await page.locator('.bubble', { hasText: 'both arrived' }).waitFor();
+    const history = server.chasqui('beto', 'history', 'ana', '--after', '6', '--json').trim().split('\n');
+    const texts = history
+      .map((line) => JSON.parse(line) as { text: string | null; caption?: string })
+      .map(({ text, caption }) => text ?? caption);
+    assert.deepEqual(texts, ['unsent text', 'unsent file', 'both arrived']);
+    server.chasqui('beto', 'save', 'ana', '8', '--out', server.folder);
+    assert.equal(readFileSync(server.store('queued.txt'), 'utf8'), 'stored in the browser');
+  });
+}
