@@ -21,6 +21,7 @@ option(CHASQUI_SANITIZE "comma list for -fsanitize=, e.g. address,undefined" "")
 option(CHASQUI_FUZZ "build the libFuzzer targets alone, and for speed (clang only)" OFF)
 option(CHASQUI_SLOW_ASSERTS "checks beyond O(1): dev, sim and fuzz builds" OFF)
 option(CHASQUI_POINTS "the core has the simulator's points (core/base/points.h), in programs and tests too" OFF)
+option(CHASQUI_COVERAGE "instrument core/ for source-based coverage (clang only): see ci/coverage" OFF)
 set(web_by_default ON)
 if(CHASQUI_SANITIZE OR CHASQUI_FUZZ)
   set(web_by_default OFF)
@@ -98,6 +99,14 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CHASQUI_SANITIZE MATCHES address)
     # By the option's older name, which is the one that ccache 4.7 knows.
     target_compile_options(chasqui_options INTERFACE -fsanitize-blacklist=${CMAKE_SOURCE_DIR}/cmake/unchecked.txt)
   endif()
+endif()
+
+if(CHASQUI_COVERAGE)
+  # Counter relocation keeps the counters in a mapped file, so forked children that call _exit() are counted too.
+  set(in_core "$<PATH:IS_PREFIX,${CMAKE_SOURCE_DIR}/core,$<TARGET_PROPERTY:SOURCE_DIR>>")
+  target_compile_options(chasqui_options INTERFACE
+    "$<${in_core}:-fprofile-instr-generate;-fcoverage-mapping;-mllvm=-runtime-counter-relocation>")
+  target_link_options(chasqui_options INTERFACE -fprofile-instr-generate)
 endif()
 
 if(CHASQUI_WITHOUT)
