@@ -8,6 +8,7 @@ namespace chasqui::sim {
 
 void Files::see(Time at, const Fact& fact) {
   shape_.see(fact);
+  see_membership(at, fact);
   if (const auto* moved = std::get_if<BlobMoved>(&fact)) {
     if (moved->is_here) {
       held_[moved->node].insert(moved->hash);
@@ -18,6 +19,10 @@ void Files::see(Time at, const Fact& fact) {
   } else if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
     for (const LoggedCommand& command : committed->entry.commands) {
       if (const auto* blob = std::get_if<LoggedBlob>(&command)) stored(at, *committed, *blob);
+      const auto* due = std::get_if<LoggedDueBlob>(&command);
+      if (due != nullptr && !model_.blobs().contains({due->conversation, due->hash})) {
+        stored_at_.erase({due->conversation, due->hash});
+      }
     }
   } else if (const auto* asked = std::get_if<FileAsked>(&fact)) {
     asked_[{asked->node, asked->call}] = {*asked, may_have(*asked)};
@@ -39,12 +44,8 @@ void Files::see(Time at, const Fact& fact) {
 void Files::stored(Time at, const EntryCommitted& fact, const LoggedBlob& blob) {
   if (!model_.blobs().contains({blob.conversation, blob.hash})) return;  // not taken: of an old level
   const std::uint32_t shard = static_cast<std::uint32_t>(fact.entry.shard.shard.value());
-  const auto has_it = [&](std::uint32_t node) {
-    const auto destroyed = destroyed_at_.find({node, blob.hash});
-    if (destroyed != destroyed_at_.end() && destroyed->second + word_counts_for > at) return true;
-    const auto held = held_.find(node);
-    return held != held_.end() && held->second.contains(blob.hash);
-  };
+  stored_at_.try_emplace({blob.conversation, blob.hash}, at);
+  const auto has_it = [&](std::uint32_t node) { return held_after(node, blob.hash, at - word_counts_for); };
   const std::vector<std::uint32_t> replicas =
       shape_.is_cluster() ? shape_.replicas[shard] : std::vector<std::uint32_t>{fact.node};
   const auto holders = static_cast<std::size_t>(std::ranges::count_if(replicas, has_it));
@@ -59,6 +60,57 @@ void Files::stored(Time at, const EntryCommitted& fact, const LoggedBlob& blob) 
     return absl::StrCat("shard ", shard, " calls a file stored that ", holders, " of its ", replicas.size(),
                         " replicas hold");
   });
+}
+
+bool Files::held_after(std::uint32_t node, const std::string& hash, Time since) const {
+  const auto destroyed = destroyed_at_.find({node, hash});
+  if (destroyed != destroyed_at_.end() && destroyed->second > since) return true;
+  const auto held = held_.find(node);
+  return held != held_.end() && held->second.contains(hash);
+}
+
+void Files::see_membership(Time at, const Fact& fact) {
+  if (const auto* placed = std::get_if<ShardPlaced>(&fact)) {
+    const auto shard = static_cast<std::uint32_t>(placed->shard.value());
+    for (const std::uint32_t node : placed->newcomers) {
+      const bool votes =
+          std::ranges::count(shape_.replicas[shard], node) + std::ranges::count(shape_.logged(shard), node) > 0;
+      if (!votes) moving_in_[{placed->shard, node}] = at;
+    }
+  } else if (const auto* lost = std::get_if<ReplicaLost>(&fact)) {
+    if (!lost->on) return check_promotion(at, lost->shard, lost->node, rebuilding_);
+    rebuilding_[{lost->shard, lost->node}] = at;
+  } else if (const auto* changed = std::get_if<GroupChanged>(&fact); changed != nullptr && changed->is_committed) {
+    for (const std::uint32_t node : changed->voters) check_promotion(at, changed->shard, node, moving_in_);
+    check_voters(at, *changed);
+  }
+}
+
+// Half is enough: every majority of the voters then includes a holder.
+void Files::check_voters(Time at, const GroupChanged& fact) {
+  for (const auto& [file, stored_at] : stored_at_) {
+    if (shard_of(file.first, shards_) != fact.shard) continue;
+    std::size_t holders = 0;
+    for (const std::uint32_t node : fact.voters) {
+      if (held_after(node, file.second, stored_at - word_counts_for)) ++holders;
+    }
+    check(2 * holders >= fact.voters.size(), at, [&] {
+      return absl::StrCat("the voters of shard ", fact.shard.value(), " changed, and only ", holders, " of ",
+                          fact.voters.size(), " hold one of its files");
+    });
+  }
+}
+
+void Files::check_promotion(Time at, ShardId shard, std::uint32_t node, Candidates& candidates) {
+  const auto assigned = candidates.extract({shard, node});
+  if (!assigned) return;
+  for (const auto& [file, stored_at] : stored_at_) {
+    if (shard_of(file.first, shards_) != shard || stored_at >= assigned.mapped()) continue;
+    check(held_after(node, file.second, assigned.mapped()), at, [&, age = at - stored_at] {
+      return absl::StrCat("node ", node, " became a voter of shard ", shard.value(), " without a file that was stored ",
+                          age / millisecond, " ms earlier");
+    });
+  }
 }
 
 bool Files::may_have(const FileAsked& asked) const {
