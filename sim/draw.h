@@ -57,6 +57,9 @@ enum class Concern : std::uint32_t {
   Files = 100,
   Narrow = 101,
   Operators = 102,
+  AccountCalls = 110,
+  OwnGroups = 111,
+  LateCommands = 112,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -527,6 +527,33 @@ struct LoginAnswered {
   bool counts_guesses = false;  // it is refused since there were too many wrong passwords
 };
 
+// An HTTP request for an account that exists or has existed. In the simulator, a credential equals its password.
+struct AccountCallMade {
+  enum class Kind : std::uint8_t { Register, Login, ChangePassword, DryRunDelete, Delete };
+  std::uint32_t node = 0;
+  CallId call;
+  Kind kind{};
+  UserId user;
+  std::string password;
+  std::string new_secret = {};  // the new password, or the new device's secret hash; unique in a run
+  DeviceId target = {};         // the device that a login replaces or a password change keeps; 0: none
+};
+struct AccountCallAnswered {
+  std::uint32_t node = 0;
+  CallId call;
+  client::Code code{};
+};
+struct AccountRowFound {  // on an up-to-date replica, at the end of the run
+  std::uint32_t node = 0;
+  UserId user;
+  const state::Account* row = nullptr;  // nullptr: there is no row
+};
+struct InvalidPayloadSent {  // the protocol requires the server to refuse it
+  std::uint32_t node = 0;
+  std::string digest;
+  std::string defect;
+};
+
 // A file comes to be on a node's disk, or is lost there.
 struct BlobMoved {
   std::uint32_t node = 0;
@@ -553,6 +580,10 @@ struct BlobListed {  // that a replica's rows name, once all has settled
   bool is_here = false;
   std::string hash = {};
   std::uint64_t names = 0;  // events that name it, as the row says
+};
+struct BlobRowMissing {  // an up-to-date replica has no row for a file of the model
+  std::uint32_t node = 0;
+  ConversationId conversation;
 };
 
 struct NodeStopped {  // as it was told to, at the end of its time
@@ -612,7 +643,8 @@ using FactKinds =
                  CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed,
                  PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
                  SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown,
-                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased, ReplicaMade>;
+                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased, ReplicaMade, AccountCallMade, AccountCallAnswered,
+                 AccountRowFound, InvalidPayloadSent, BlobRowMissing>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

@@ -40,6 +40,8 @@
 #include "sim/invariants/i37_files.h"
 #include "sim/invariants/i38_guesses.h"
 #include "sim/invariants/i39_cut_off.h"
+#include "sim/invariants/i40_accounts.h"
+#include "sim/invariants/i41_validation.h"
 
 namespace chasqui::sim {
 
@@ -118,6 +120,8 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<Files>(model_, shape, shards));
   invariants_.push_back(std::make_unique<Guesses>(limits));
   if (is_replicated) invariants_.push_back(std::make_unique<CutOff>(limits, shape.process_of));
+  invariants_.push_back(std::make_unique<AccountChanges>(model_.accounts()));
+  invariants_.push_back(std::make_unique<Validation>());
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

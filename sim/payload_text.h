@@ -3,6 +3,7 @@
 // unknown parts are seen to pass untouched.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,8 @@
 namespace chasqui::sim {
 
 constexpr int name_field = 1'000;
+// Hostile clients put this user id into the fields of a group change that only the server may set (I41).
+constexpr std::uint64_t forged_user = 0xF0'F0F0'F0F0;
 
 template <class Message>
 void set_name(Message& message, std::string name) {

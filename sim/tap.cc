@@ -212,6 +212,10 @@ void Tap::session_over(SessionId session, std::vector<Fact>& facts) {
   facts.push_back(SessionOver{node_, session});
 }
 
+void Tap::revoked(UserId user, DeviceId device, std::vector<Fact>& facts) {
+  if (gone_->insert({user, device}).second) facts.push_back(DeviceRevoked{node_, user, device});
+}
+
 void Tap::step_over() {
   for (const SessionId session : answered_) {
     const auto it = unanswered_.find(session);

@@ -38,6 +38,8 @@ class Tap {
   // The node has closed it, or takes it that the other side has.
   void session_over(SessionId session, std::vector<Fact>& facts);
   void node_crashed(AppendId survived, std::vector<Fact>& facts);
+  // Records that an HTTP request has logged the device out.
+  void revoked(UserId user, DeviceId device, std::vector<Fact>& facts);
   void step_over();
   // From now on each frame of an honest session is a fact.
   void idle() { idle_ = true; }

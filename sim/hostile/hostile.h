@@ -35,7 +35,8 @@ struct Scene {
   std::uint64_t requests = 0;
   std::uint64_t generation = 0;
   std::uint64_t renewals = 0;
-  std::string renewed_secret;  // that it has asked for
+  std::string renewed_secret;                  // that it has asked for
+  std::map<std::string, std::string> defects;  // of the invalid payloads in the current volley, by digest
 
   static constexpr std::size_t old_max = 64;
   static constexpr std::size_t sends_max = 256;

@@ -8,6 +8,7 @@
 #include "core/base/digest.h"
 #include "proto/client.pb.h"
 #include "sim/hostile/group_tricks.h"
+#include "sim/hostile/own_group.h"
 
 namespace chasqui::sim {
 namespace {
@@ -45,6 +46,7 @@ class Speaker {
         {ItemKind::Flood, &Speaker::flood},
         {ItemKind::Pings, &Speaker::pings},
         {ItemKind::GroupTricks, &Speaker::group_tricks},
+        {ItemKind::OwnGroup, &Speaker::own_group},
     };
     for (const Row& row : rows) {
       if (row.trick == session_.trick) (this->*row.how)();
@@ -359,6 +361,12 @@ class Speaker {
 
   void group_tricks() {
     for (std::uint64_t i = 0; i < 1 + session_.size / 8; ++i) fill_group_frame(scene_, dice_, add());
+    flush();
+  }
+
+  void own_group() {
+    for (std::uint64_t i = 0; i < session_.size; ++i)
+      fill_own_group_send(session_, scene_, dice_, *add().mutable_send());
     flush();
   }
 

@@ -87,6 +87,11 @@ void Theirs::see(Time at, const Fact& fact) {
       if (const auto* privacy = std::get_if<LoggedPrivacy>(&command)) changed_at_[privacy->user] = at;
       if (const auto* gate = std::get_if<LoggedGate>(&command)) changed_at_[gate->user] = at;
       if (const auto* profile = std::get_if<LoggedProfile>(&command)) profile_changed_at_[profile->user] = at;
+      const auto* account = std::get_if<LoggedAccount>(&command);
+      if (account != nullptr && account->what == LoggedAccount::What::Delete &&
+          !model_.accounts().all().contains(account->user)) {
+        deleted_at_.try_emplace(account->user, at);
+      }
       if (const auto* mark = std::get_if<LoggedMark>(&command)) {
         std::vector<Read>& moves = read_[{mark->conversation, mark->user}];
         const Seq read = model_.marks(mark->conversation, mark->user).read;
@@ -234,7 +239,14 @@ std::string Theirs::fault(const Reader& reader, const client::SyncPage& page) co
   return {};
 }
 
+// A response that is still in flight may have been read before the deletion.
+bool Theirs::was_just_deleted(UserId user) const {
+  const auto deleted = deleted_at_.find(user);
+  return deleted != deleted_at_.end() && now_ <= deleted->second + answered_after;
+}
+
 std::string Theirs::fault(const Reader& reader, const client::Devices& devices) const {
+  if (was_just_deleted(reader.user)) return {};
   const auto account = model_.accounts().all().find(reader.user);
   if (account == model_.accounts().all().end()) return "there is no such user";
   for (const client::DeviceInfo& one : devices.devices()) {
@@ -443,6 +455,7 @@ bool Theirs::has_written_to(UserId user, UserId other) const {
 // he lets see them; whom he has blocked he does not.
 std::string Theirs::fault(const Reader& reader, const client::Profile& profile) const {
   const UserId of(profile.user());
+  if (was_just_deleted(of)) return {};
   const AccountsModel& accounts = model_.accounts();
   const auto account = accounts.all().find(of);
   if (account == accounts.all().end() || account->second.handle != profile.handle()) return "that is another's handle";

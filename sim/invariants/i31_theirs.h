@@ -68,6 +68,7 @@ class Theirs : public Invariant {
   [[nodiscard]] std::string fault_of_counts(const Reader& reader, const std::string& conversation,
                                             const client::ReceiptCounts& counts) const;
   [[nodiscard]] bool is_there(const Reader& reader, const ConversationId& conversation, UserId user) const;
+  [[nodiscard]] bool was_just_deleted(UserId user) const;
   [[nodiscard]] bool may_see_presence(UserId reader, UserId of) const;
   [[nodiscard]] bool has_written_to(UserId user, UserId other) const;
   [[nodiscard]] bool reads_privately(const Reader& reader) const;
@@ -89,6 +90,7 @@ class Theirs : public Invariant {
   std::map<std::pair<Session, Writer>, std::uint64_t> writing_told_;
   std::map<UserId, Time> changed_at_;          // when a user changed last whom they let know that they are there
   std::map<UserId, Time> profile_changed_at_;  // likewise, what they show
+  std::map<UserId, Time> deleted_at_;
 };
 
 }  // namespace chasqui::sim

@@ -28,6 +28,9 @@ void Files::see(Time at, const Fact& fact) {
     asked_[{asked->node, asked->call}] = {*asked, may_have(*asked)};
   } else if (const auto* answer = std::get_if<FileGiven>(&fact)) {
     given(at, *answer);
+  } else if (const auto* missing = std::get_if<BlobRowMissing>(&fact)) {
+    violated(at, absl::StrCat("node ", missing->node, " collected a file of conversation ", missing->conversation.hex(),
+                              " that was not due"));
   } else if (const auto* listed = std::get_if<BlobListed>(&fact)) {
     check(listed->is_here, at, [&] {
       return absl::StrCat("node ", listed->node, " lacks a file of conversation ", listed->conversation.hex(),

@@ -62,5 +62,9 @@ TEST_F(FileReplication, a_rebuilt_replica_must_fetch_its_files_before_it_votes) 
             1U);
 }
 
+TEST_F(FileReplication, a_file_must_not_be_collected_early) {
+  EXPECT_EQ(violations_after({BlobRowMissing{0, conversation_}}), 1U);
+}
+
 }  // namespace
 }  // namespace chasqui::sim::i37_files_test

@@ -7,8 +7,6 @@
 namespace chasqui::sim {
 namespace {
 
-constexpr std::ptrdiff_t devices_of_user_most = 10;
-
 LogTime to_the_hour(LogTime time) {
   constexpr std::int64_t hour_ms = 3'600'000;
   return {time.ms / hour_ms * hour_ms};
@@ -26,7 +24,7 @@ void AccountsModel::add(Account& account, const std::string& name, const std::st
 
 // log.proto: "refused if the handle or the id is taken", "idempotent by secret_hash", "RESOURCE_EXHAUSTED at 10
 // devices"; a renewal is "in one step: remove `device`, add another in its place"; "seen, to the hour".
-void AccountsModel::apply(const LoggedAccount& command, LogTime now) {
+void AccountsModel::apply(const LoggedAccount& command, LogTime now, std::uint32_t level, std::uint64_t device_limit) {
   const auto known = accounts_.find(command.user);
   if (command.what == LoggedAccount::What::Create) {
     if (known != accounts_.end() || handles_.contains(command.handle)) return;
@@ -48,6 +46,9 @@ void AccountsModel::apply(const LoggedAccount& command, LogTime now) {
     if (old != account.devices.end()) old->second.seen = std::max(old->second.seen, to_the_hour(now));
     return;
   }
+  const bool adds_device =
+      command.what == LoggedAccount::What::AddDevice || command.what == LoggedAccount::What::RenewDevice;
+  if (!adds_device && level < 4) return;  // the next three commands need feature level 4
   if (command.what == LoggedAccount::What::NameDevice) {
     if (old != account.devices.end() && !old->second.is_out) old->second.name = command.name;
     return;
@@ -71,9 +72,10 @@ void AccountsModel::apply(const LoggedAccount& command, LogTime now) {
     old->second.is_out = true;
     return add(account, old->second.name, command.secret_hash, now);
   }
+  if (level >= 3 && old != account.devices.end()) old->second.is_out = true;  // AddDevice.ends_device
   const auto standing =
       std::count_if(account.devices.begin(), account.devices.end(), [](const auto& one) { return !one.second.is_out; });
-  if (standing < devices_of_user_most) add(account, command.name, command.secret_hash, now);
+  if (std::cmp_less(standing, device_limit)) add(account, command.name, command.secret_hash, now);
 }
 
 void AccountsModel::apply(const LoggedPrivacy& command) {

@@ -46,7 +46,10 @@ class AccountsModel {
     Profile profile;
   };
 
-  void apply(const LoggedAccount& command, LogTime now);
+  static constexpr std::uint64_t devices_max = 10;
+
+  // `level` is the shard's feature level. `device_limit` is devices_max, unless the plan lowers it.
+  void apply(const LoggedAccount& command, LogTime now, std::uint32_t level, std::uint64_t device_limit);
   void apply(const LoggedPrivacy& command);
   void apply(const LoggedProfile& command);
   void apply(const LoggedGate& command) { stances_[{command.user, command.other}] = command.stance; }

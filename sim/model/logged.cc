@@ -56,7 +56,8 @@ std::optional<LoggedAccount> decode_account(const log::Command& command) {
   }
   if (command.has_add_device()) {
     const log::AddDevice& added = command.add_device();
-    return LoggedAccount{AddDevice, UserId(added.user()), DeviceId(), {}, added.secret_hash(), added.device_name()};
+    return LoggedAccount{AddDevice, UserId(added.user()), DeviceId(added.ends_device()),
+                         {},        added.secret_hash(),  added.device_name()};
   }
   if (command.has_remove_device()) {
     return LoggedAccount{RemoveDevice, UserId(command.remove_device().user()),

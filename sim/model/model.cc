@@ -105,6 +105,9 @@ void Model::apply_to_group(const LoggedEntry& entry, const LoggedSend& send) {
   Conversation** known = by_id_.find(send.conversation);
   std::uint32_t refusal = send.refused;
   if (refusal == 0 && change != nullptr) refusal = group.refuses(send.sender, entry.time, *change);
+  if (refusal == 0 && change != nullptr && change->edit().has_picture() && lacks_blob(send)) {
+    refusal = client::FAILED_PRECONDITION;
+  }
   if (refusal == 0 && change != nullptr && group.must_be_let_in(send.sender, entry.time, *change)) {
     group.ask(send.sender);
     refusal = client::FAILED_PRECONDITION;

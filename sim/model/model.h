@@ -197,7 +197,9 @@ class Model {
   void apply(const LoggedEntry& entry, const LoggedLevel& raised);
   void apply(const LoggedEntry&, const LoggedCheck&) {}
   void apply(const LoggedEntry&, const LoggedStores&) {}
-  void apply(const LoggedEntry& entry, const LoggedAccount& command) { accounts_.apply(command, entry.time); }
+  void apply(const LoggedEntry& entry, const LoggedAccount& command) {
+    accounts_.apply(command, entry.time, level_, at_most(AccountsModel::devices_max));
+  }
   void apply(const LoggedEntry& /*entry*/, const LoggedPrivacy& command) { accounts_.apply(command); }
   void apply(const LoggedEntry& /*entry*/, const LoggedProfile& command) { accounts_.apply(command); }
   [[nodiscard]] std::optional<client::GroupChange> change_of(const LoggedEntry& entry, const LoggedSend& send) const;

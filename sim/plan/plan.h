@@ -113,7 +113,11 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(Drain, "drain", "an operator says once that node `subject` is to be drained; size 1: that it is not")              \
   X(Remove, "remove", "node `subject` is drained, removed and switched off; size 1: its operator forgets the first")   \
   X(Move, "move", "an operator says once that the `size`-th replica of shard `object` goes to node `subject`")         \
-  X(Vanish, "vanish", "the machine of node `subject` is gone for good, if each shard can do without it")
+  X(Vanish, "vanish", "the machine of node `subject` is gone for good, if each shard can do without it")               \
+  X(AccountCall, "account_call", "an account request of hostile user `subject`, by `object`; hashing takes `length`")  \
+  X(OwnGroup, "own_group",                                                                                             \
+    "hostile user `subject` runs a group with valid and invalid requests; fields as for a trick")                      \
+  X(Reupload, "reupload", "device `subject` uploads its `object`-th spare file, which no message references")
 
 enum class ItemKind : std::uint8_t {
 #define CHASQUI_SIM_ITEM(name, word, meaning) name,
@@ -175,6 +179,7 @@ struct Item {
   X(unserved_s, 0, "after which a device leaves a node that can do nothing for one that lets it in; 0: it stays")      \
   X(mistype_ppm, 0, "of the logins: first with a wrong password")                                                      \
   X(busy_s, 0, "from the start, in which most logins and some connections are told to come again")                     \
+  X(late_scan_ms, 0, "maximum extra delay of a scan for expired messages or unreferenced files")                       \
   X(few, 0, "most that is kept where a bound of the core (CHASQUI_FEW) allows more; 0: as much as the bound")
 
 struct Knobs {

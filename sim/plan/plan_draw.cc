@@ -13,6 +13,7 @@
 #include "sim/plan/plan_gates.h"
 #include "sim/plan/plan_groups.h"
 #include "sim/plan/plan_hostile.h"
+#include "sim/plan/plan_requests.h"
 #include "sim/plan/plan_stops.h"
 #include "sim/plan/time_left.h"
 #include "sim/plan/windows.h"
@@ -371,6 +372,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_cluster_faults(plan, overrides);
   draw_audits(plan);
   leave_time(plan);
+  draw_rare_requests(plan);
   if (!overrides.seconds) draw_last_words(plan);
   std::stable_sort(plan.items.begin(), plan.items.end(), [](const Item& a, const Item& b) { return a.at < b.at; });
   return plan;

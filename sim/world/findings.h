@@ -37,6 +37,7 @@ class Findings : public Part {
   [[nodiscard]] std::vector<const VirtualNode*> holders_of(ShardId shard) const;
   void list_rows() const;
   void list_files() const;
+  void list_accounts() const;
   void list_levels() const;
   void list_index(Time known_after) const;
 

@@ -24,7 +24,9 @@ void Parts::happens(const Event& event) {
     case EventKind::LogSynced:
       if (of_this_life()) nodes.log_synced(node());
       return;
-    case EventKind::ReadServed: return nodes.read_served(node(), event.object);
+    case EventKind::ReadServed:
+      if (!late_scans.postpone(node(), event.object)) nodes.read_served(node(), event.object);
+      return;
     case EventKind::StreamServed: return streams.served(node(), event.object);
     case EventKind::BlobArrives: return blobs.arrives(node(), event.object);
     case EventKind::UploadEnds: return transfers.upload_ends(event.object);

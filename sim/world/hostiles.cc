@@ -143,6 +143,9 @@ void Hostiles::acts(Connection& connection) {
     Dice dice(plan_.seed, Concern::Hostile, mix(session.entity, golden) + ++session.volleys);
     if (session.trick == ItemKind::SlowRead) connection.device_reads = false;
     for (const std::string& bytes : volley(session, hostile.scene, dice)) say(hostile, connection, bytes);
+    for (const auto& [digest, defect] : std::exchange(hostile.scene.defects, {})) {
+      see(InvalidPayloadSent{connection.node, digest, defect});
+    }
     if (session.trick == ItemKind::WrongToken) session.token_is_out = true;
   }
   push(std::min(session.until, now() + session.gap), EventKind::HostileActs, hostile.scene.index, connection.id);

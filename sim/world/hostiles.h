@@ -16,6 +16,7 @@ class Hostiles : public Part, public Many<std::unique_ptr<Hostile>> {
 
   void trick(const Item& item);  // an item of the plan
   void has_account(Device& device);
+  void join_anew(Hostile& hostile);
   void leave();
 
   // Of connections of theirs.
@@ -28,7 +29,6 @@ class Hostiles : public Part, public Many<std::unique_ptr<Hostile>> {
   [[nodiscard]] Hostile& of(const Connection& connection) const { return *all_[connection.device - hostile_base]; }
   void connect(Hostile& hostile, HostileSession session);
   void say(Hostile& hostile, Connection& connection, const std::string& bytes);
-  void join_anew(Hostile& hostile);
 };
 
 }  // namespace chasqui::sim

@@ -67,6 +67,9 @@ void Items::start(const Item& item) {
     case ItemKind::Break: return world_.connections.cut_that_of(device, 200 * millisecond);
     case ItemKind::BreakAll: return world_.connections.cut_all_of(node);
     case ItemKind::Audit: return world_.auditors.ask(device.person, item.object);
+    case ItemKind::Reupload: return world_.transfers.reupload(device, item);
+    case ItemKind::AccountCall: return world_.account_calls.start(item);
+    case ItemKind::OwnGroup:
 #define CHASQUI_SIM_TRICK(name, word, meaning) case ItemKind::name:
       CHASQUI_SIM_TRICKS(CHASQUI_SIM_TRICK)
 #undef CHASQUI_SIM_TRICK

@@ -35,6 +35,7 @@ void Logins::call_due(Device& device, Time meant) {
   }
   VirtualNode& node = *world_.nodes[device.node];
   const bool hostile = is_hostile(device.index);
+  if (hostile && !device.first && !model().accounts().all().contains(device.credentials.user)) return;  // deleted
   const bool too_early = !device.first && !hostile && !world_.people[device.person];
   if (!node.up() || too_early) {
     world_.devices.next_server(device);
@@ -78,6 +79,7 @@ void Logins::guess(VirtualNode& node, const Guesser& guesser) {
 }
 
 void Logins::hash(VirtualNode& node, Time at, const PasswordWork& work) const {
+  if (world_.account_calls.hash(node, at, work)) return;
   const auto caller = node.caller_of.find(work.call.value());
   const std::uint64_t token = course_.next_token();
   PasswordHashed& hashed = node.passwords[token];
@@ -86,7 +88,7 @@ void Logins::hash(VirtualNode& node, Time at, const PasswordWork& work) const {
   const std::string right = auditor ? absl::StrCat("password of person ", *auditor)
                             : caller == node.caller_of.end()
                                 ? std::string("?")
-                                : absl::StrCat("password of person ", world_.devices.at(caller->second).person);
+                                : world_.account_calls.password_of(world_.devices.at(caller->second));
   const bool is_mistyped = caller != node.caller_of.end() && world_.devices.at(caller->second).mistypes;
   const std::uint64_t bits = noise(Concern::Password, node.index, token);
   const bool is_busy =
@@ -110,6 +112,7 @@ void Logins::hashed(VirtualNode& node, std::uint64_t token) const {
 }
 
 void Logins::answered(VirtualNode& node, Time at, const HttpAnswer& answer) {
+  if (world_.account_calls.answered(node, answer)) return;
   if (const auto guessed = guesses_.find({node.index, answer.call.value()}); guessed != guesses_.end()) {
     const Guesser guesser = guessed->second;
     guesses_.erase(guessed);

@@ -118,6 +118,7 @@ void Nodes::crashes(VirtualNode& node, Time down, std::optional<std::size_t> sur
   see_all(facts);
   world_.auditors.node_crashed(node);
   world_.logins.node_crashed(node);
+  world_.account_calls.node_crashed(node);
   world_.transfers.node_crashed(node);
   const std::map<std::uint64_t, std::uint32_t> callers = node.caller_of;
   node.kill();

@@ -5,6 +5,7 @@
 // part that it befalls, or in a part of its own, which has a row here.
 #pragma once
 
+#include "sim/world/account_calls.h"
 #include "sim/world/asks.h"
 #include "sim/world/auditors.h"
 #include "sim/world/blobs.h"
@@ -18,6 +19,7 @@
 #include "sim/world/hardware.h"
 #include "sim/world/hostiles.h"
 #include "sim/world/items.h"
+#include "sim/world/late_scans.h"
 #include "sim/world/logins.h"
 #include "sim/world/nodes.h"
 #include "sim/world/operators.h"
@@ -53,6 +55,7 @@ struct Parts {
   Peers peers{course, *this};
   Silences silences{course, *this};
   Streams streams{course, *this};
+  LateScans late_scans{course, *this};
   Blobs blobs{course, *this};
 
   // People, their devices, and what passes between these and nodes.
@@ -61,6 +64,7 @@ struct Parts {
   Phones phones{course, *this};
   Connections connections{course, *this};
   Logins logins{course, *this};
+  AccountCalls account_calls{course, *this};
   Talk talk{course, *this};
   Groups groups{course, *this};
   Gates gates{course, *this};

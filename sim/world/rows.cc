@@ -71,7 +71,21 @@ void Findings::list_files() const {
       state::Blob kept;
       if (row && kept.ParseFromString(*row) && is_up_to_date(*node, shard)) {
         see(BlobListed{node->index, named.first, node->blobs.contains(named.second), named.second, kept.names()});
+      } else if (!row && plan_.clusters() == 1 && is_up_to_date(*node, shard)) {
+        see(BlobRowMissing{node->index, named.first});
       }
+    }
+  }
+}
+
+void Findings::list_accounts() const {
+  for (const auto& [handle, user] : model().accounts().handles()) {
+    const ShardId shard = shard_of(user, ShardCount{plan_.shards});
+    for (const VirtualNode* node : holders_of(shard)) {
+      const bool is_of_other_cluster = plan_.clusters() > 1 && !node->store.get(keys::handle(shard, handle));
+      if (is_of_other_cluster || !is_up_to_date(*node, shard)) continue;
+      const auto account = row_of<state::Account>(*node, keys::account(shard, user));
+      see(AccountRowFound{node->index, user, account ? &*account : nullptr});
     }
   }
 }

@@ -127,6 +127,20 @@ void Transfers::upload_answered(std::uint64_t token, const absl::Status& status)
   world_.devices.carry_out(device, outputs);
 }
 
+// The responses are ignored: I37 checks the resulting log entries and rows.
+void Transfers::reupload(const Device& device, const Item& item) {
+  VirtualNode& node = *world_.nodes[device.node];
+  const UserId other = world_.people[plan_.contacts[device.person].front()];
+  if (!device.has_account || !other || !node.up() || node.is_stopping) return;
+  const ConversationId conversation = ConversationId::direct(device.credentials.user, other);
+  world_.nodes.feed(node, FileCall{CallId(++node.last_call), proof_of(device), UploadCall{conversation, blob_bytes}});
+  if (!world_.blobs.has_room(node)) return;
+  const std::string hash(view(blake2b_256(absl::StrCat("spare file ", item.object, " of device ", device.index))));
+  world_.blobs.write(node, hash);
+  world_.nodes.feed(node,
+                    FileCall{CallId(++node.last_call), proof_of(device), KeepCall{conversation, hash, blob_bytes}});
+}
+
 // Mostly a file of whom the device knows; now and then one whose hash it can only have heard of.
 void Transfers::fetch(Device& device, const Item& item) {
   if (!device.has_account || sent_.empty()) return;

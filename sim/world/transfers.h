@@ -21,6 +21,7 @@ class Transfers : public Part {
   // Items of the plan.
   void send(Device& device, const Item& item);
   void fetch(Device& device, const Item& item);
+  void reupload(const Device& device, const Item& item);
 
   void begin_upload(const Device& device, const client::FileWanted& file);
   void upload_ends(std::uint64_t token);

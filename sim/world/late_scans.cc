@@ -1,0 +1,24 @@
+#include "sim/world/late_scans.h"
+
+#include <string>
+
+#include "core/base/keys.h"
+
+namespace chasqui::sim {
+
+bool LateScans::postpone(const VirtualNode& node, std::uint64_t token) {
+  if (plan_.knobs.late_scan_ms == 0 || postponed_.erase(token) != 0 || healed()) return false;
+  const auto read = node.reads.find(token);
+  if (read == node.reads.end() || read->second.asked.ranges.size() != 1) return false;
+  const std::string& begin = read->second.asked.ranges.front().begin;
+  for (std::uint32_t shard = 0; shard < plan_.shards; ++shard) {
+    if (begin != keys::expiry_begin(ShardId(shard)) && begin != keys::unnamed_blob_begin(ShardId(shard))) continue;
+    const std::uint64_t delay_ms = below(noise(Concern::LateCommands, node.index + 1, token), plan_.knobs.late_scan_ms);
+    postponed_.insert(token);
+    push(now() + static_cast<Time>(delay_ms) * millisecond, EventKind::ReadServed, node.index, token);
+    return true;
+  }
+  return false;
+}
+
+}  // namespace chasqui::sim
