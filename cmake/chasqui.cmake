@@ -300,7 +300,7 @@ function(chasqui_test name)
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 300)  # so that one that takes half a minute passes on a slow machine beside others
   endif()
-  set(prefix)
+  set(prefix ${CHASQUI_TEST_PREFIX})
   if(CHASQUI_TESTS STREQUAL threads)
     set(prefix tsan.)
   endif()

@@ -1,7 +1,13 @@
 # The node's disk: store and log on RocksDB, and the few files beside it.
-find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
-chasqui_library(storage PRECOMPILED DEPS core_base proto absl::status absl::statusor absl::strings absl::span ${ROCKSDB_LIBRARY}
-  TEST_DEPS storage_writer)
+include(rocksdb)
+# The dev build tests the system's RocksDB. The release build repeats these tests if it links another one.
+set(labels)
+if(CHASQUI_TESTS STREQUAL release AND NOT rocksdb_prefix STREQUAL system)
+  set(labels release)
+  set(CHASQUI_TEST_PREFIX pinned_rocksdb.)
+endif()
+chasqui_library(storage PRECOMPILED DEPS core_base proto absl::status absl::statusor absl::strings absl::span chasqui_rocksdb
+  TEST_DEPS storage_writer TEST_LABELS ${labels})
 
 # A process that crash_test.cc kills.
 add_library(storage_writer STATIC crash_writer/writer.cc crash_writer/fill_disk.cc)

@@ -2,8 +2,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/base/keys.h"
 #include "storage/log_rows.h"
 #include "storage/rocks_db.h"
+#include "storage/scan.h"
 
 namespace chasqui::storage {
 namespace {
@@ -50,26 +52,48 @@ absl::Status read_numbers(const RocksDb& rocks, ReplicaImage& image, LogTail& ta
   return absl::OkStatus();
 }
 
-absl::Status read_entries(rocksdb::Iterator& at, ReplicaImage& image, LogTail& tail) {
-  // Below first_index there may be rows that were dropped and not yet compacted away: they are stepped over.
-  RaftIndex expected = image.first_index;
-  RaftIndex index;
-  for (at.Seek(log_rows::entry_key(image.shard, expected));
-       at.Valid() && log_rows::is_entry_key(view_of(at.key()), image.shard, index); at.Next()) {
-    if (index != expected) {
-      return damaged(image.shard,
-                     absl::StrCat("entry ", expected.value(), " is missing, ", index.value(), " is there"));
-    }
-    auto parsed = log_rows::parse_entry(image.shard, index, view_of(at.value()));
-    if (!parsed.ok()) return parsed.status();
-    if (!tail.entries.empty() && parsed->crc_before != tail.entries.back().crc) {
-      return damaged(image.shard, absl::StrCat("entry ", index.value(), " was not written behind the one before it"));
-    }
-    tail.entries.push_back({parsed->entry.term, parsed->crc});
-    image.entries.push_back(std::move(parsed->entry));
-    expected = expected.next();
+absl::Status scan_log(const RocksDb& rocks, const std::string& begin, const std::string& end, const RowVisitor& visit) {
+  return from_rocksdb("cannot read the log", scan(rocks.db(), rocks.log(), {}, {begin, end}, visit));
+}
+
+// Whether any shard from `first` to `last` has a row in the log.
+absl::StatusOr<bool> has_rows(const RocksDb& rocks, ShardId first, ShardId last) {
+  bool found = false;
+  const absl::Status status =
+      scan_log(rocks, log_rows::shard_prefix(first), keys::shard_end(last), [&](std::string_view, std::string_view) {
+        found = true;
+        return false;
+      });
+  if (!status.ok()) return status;
+  return found;
+}
+
+absl::Status add_entry(RaftIndex index, std::string_view value, ReplicaImage& image, LogTail& tail) {
+  if (const RaftIndex expected = tail.last().next(); index != expected) {
+    return damaged(image.shard, absl::StrCat("entry ", expected.value(), " is missing, ", index.value(), " is there"));
   }
-  return at.status().ok() ? absl::OkStatus() : from_rocksdb("cannot read the log", at.status());
+  auto parsed = log_rows::parse_entry(image.shard, index, value);
+  if (!parsed.ok()) return parsed.status();
+  if (!tail.entries.empty() && parsed->crc_before != tail.entries.back().crc) {
+    return damaged(image.shard, absl::StrCat("entry ", index.value(), " was not written behind the one before it"));
+  }
+  tail.entries.push_back({parsed->entry.term, parsed->crc});
+  image.entries.push_back(std::move(parsed->entry));
+  return absl::OkStatus();
+}
+
+absl::Status read_entries(const RocksDb& rocks, ReplicaImage& image, LogTail& tail) {
+  absl::Status added;
+  const auto add = [&](std::string_view key, std::string_view value) {
+    RaftIndex index;
+    if (!log_rows::is_entry_key(key, image.shard, index)) return false;
+    added = add_entry(index, value, image, tail);
+    return added.ok();
+  };
+  // Below first_index there may be rows that were dropped and not yet compacted away: they are stepped over.
+  const absl::Status scanned =
+      scan_log(rocks, log_rows::entry_key(image.shard, image.first_index), keys::shard_end(image.shard), add);
+  return scanned.ok() ? added : scanned;
 }
 
 // The law between the two families: the log leads from a point that the state has reached to one at or past its end.
@@ -115,32 +139,28 @@ absl::Status check_state(const RocksStore& store, ShardId shard, const LogTail* 
 
 absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store, ShardCount shards) {
   LoadedLog loaded;
-  rocksdb::ReadOptions options;
-  options.fill_cache = false;
-  options.readahead_size = 1 << 20;
-  const std::unique_ptr<rocksdb::Iterator> at(rocks.db().NewIterator(options, rocks.log()));
   for (std::uint64_t number = 0; number < raft_groups_most(shards); ++number) {
     const ShardId shard(number);
-    at->Seek(log_rows::shard_prefix(shard));
-    if (!at->status().ok()) return from_rocksdb("cannot read the log", at->status());
-    const bool there = at->Valid() && view_of(at->key()).substr(0, 2) == log_rows::shard_prefix(shard);
+    const absl::StatusOr<bool> found = has_rows(rocks, shard, shard);
+    if (!found.ok()) return found.status();
+    const bool there = *found;
     if (there) {
       ReplicaImage image;
       image.shard = shard;
       LogTail& tail = loaded.tails[shard];
       if (auto status = read_numbers(rocks, image, tail); !status.ok()) return status;
-      if (auto status = read_entries(*at, image, tail); !status.ok()) return status;
+      if (auto status = read_entries(rocks, image, tail); !status.ok()) return status;
       loaded.images.push_back(std::move(image));
     }
     if (auto status = check_state(store, shard, there ? &loaded.tails.at(shard) : nullptr); !status.ok()) return status;
   }
   if (raft_groups_most(shards) < 65'536) {
-    at->Seek(log_rows::shard_prefix(ShardId(raft_groups_most(shards))));
-    if (at->Valid()) {
+    const absl::StatusOr<bool> found = has_rows(rocks, ShardId(raft_groups_most(shards)), ShardId(65'535));
+    if (!found.ok()) return found.status();
+    if (*found) {
       return absl::DataLossError(absl::StrCat("the log has rows of shards above the ", shards.value,
                                               " of this store: it is not the log that belongs to FORMAT"));
     }
-    if (!at->status().ok()) return from_rocksdb("cannot read the log", at->status());
   }
   CHASQUI_ASSERT(loaded.images.size() == loaded.tails.size(), "every shard that was found has both");
   return loaded;

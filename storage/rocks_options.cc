@@ -4,6 +4,7 @@
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 
 namespace chasqui::storage {
 namespace {
@@ -17,6 +18,7 @@ rocksdb::ColumnFamilyOptions family(const Sizing& sizing, const rocksdb::BlockBa
   options.target_file_size_base = sizing.table_file_bytes;
   options.max_bytes_for_level_base = sizing.level_1_bytes;
   options.max_compaction_bytes = sizing.compaction_bytes_max;
+  options.level_compaction_dynamic_level_bytes = false;  // sizing.h assumes fixed levels; the default changed in 8.4
   options.compression = rocksdb::kLZ4Compression;
   options.bottommost_compression = rocksdb::kLZ4Compression;
   options.paranoid_file_checks = true;  // a table just written is read again before the WAL that covers it goes
@@ -50,7 +52,10 @@ RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes
   db.max_subcompactions = 1;  // so that one compaction's room is all that is needed (sizing.h)
   db.max_open_files = 512;
   db.bytes_per_sync = 1 << 20;  // dirty pages trickle out, instead of in front of the log's next sync
-  db.max_manifest_file_size = 1 << 20;
+  // Before 7.10, a WAL sync during a manifest rollover can make a healthy store fail to open, so rollovers are rare
+  // there.
+  constexpr bool is_rollover_safe = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 710;
+  db.max_manifest_file_size = is_rollover_safe ? 1 << 20 : 2 * sizing.table_file_bytes;
   db.manifest_preallocation_size = 64 << 10;
   db.stats_dump_period_sec = 0;  // an idle node burns no CPU
   db.stats_persist_period_sec = 0;
@@ -61,7 +66,7 @@ RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.cache_index_and_filter_blocks = true;  // so that the cache's bound is the bound
   table.pin_l0_filter_and_index_blocks_in_cache = true;
-  table.format_version = 5;
+  table.format_version = 5;  // the newest that 7.8.3 reads: builds with either library open the same store
   table.checksum = rocksdb::kXXH3;
   table.verify_compression = true;
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/keys.h"
+#include "storage/scan.h"
 
 namespace chasqui::storage {
 namespace {
@@ -71,22 +72,32 @@ RangeResult RocksStore::read(const ReadSnapshot& snapshot, const RangeRead& rang
     if (get_row(options, range.begin, value).ok()) result.rows.push_back({range.begin, std::move(value)});
     return result;
   }
-  const rocksdb::Slice lower = slice(range.begin);
-  const rocksdb::Slice upper = slice(range.end);
-  options.iterate_lower_bound = &lower;
-  options.iterate_upper_bound = &upper;
-  const std::unique_ptr<rocksdb::Iterator> at(rocks_.db().NewIterator(options, rocks_.state()));
+  absl::StatusOr<RangeResult> rows = scan_rows(options, range);
+  if (!rows.ok()) rocks_.fail(rows.status());
+  return *std::move(rows);
+}
+
+absl::StatusOr<RangeResult> RocksStore::read_in_bulk(const ReadSnapshot& snapshot, const RangeRead& range) const {
+  if (range.begin >= range.end) return RangeResult();
+  rocksdb::ReadOptions options;
+  options.snapshot = snapshot.get();
+  options.fill_cache = false;
+  return scan_rows(options, range);
+}
+
+absl::StatusOr<RangeResult> RocksStore::scan_rows(const rocksdb::ReadOptions& options, const RangeRead& range) const {
+  RangeResult result;
   std::uint64_t bytes = 0;
-  range.backwards ? at->SeekToLast() : at->SeekToFirst();
-  for (; at->Valid(); range.backwards ? at->Prev() : at->Next()) {
-    if (result.rows.size() >= range.rows_max || (bytes >= range.bytes_max && !result.rows.empty())) {
-      result.more = true;
-      break;
-    }
-    result.rows.push_back({std::string(view_of(at->key())), std::string(view_of(at->value()))});
-    bytes += at->key().size() + at->value().size();
-  }
-  if (!at->status().ok()) rocks_.fail(from_rocksdb("cannot read a range of the store", at->status()));
+  const auto collect = [&](std::string_view key, std::string_view value) {
+    result.more = result.rows.size() >= range.rows_max || (bytes >= range.bytes_max && !result.rows.empty());
+    if (result.more) return false;
+    result.rows.push_back({std::string(key), std::string(value)});
+    bytes += key.size() + value.size();
+    return true;
+  };
+  const rocksdb::Status status =
+      scan(rocks_.db(), rocks_.state(), options, {range.begin, range.end, range.backwards}, collect);
+  if (!status.ok()) return from_rocksdb("cannot read a range of the store", status);
   return result;
 }
 

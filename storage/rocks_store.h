@@ -55,6 +55,9 @@ class RocksStore final : public Store {
   // Taken on the node's thread when a Read output is handed out, read wherever there is time.
   [[nodiscard]] std::shared_ptr<const ReadSnapshot> snapshot() const;
   [[nodiscard]] RangeResult read(const ReadSnapshot& snapshot, const RangeRead& range) const;
+  // For scrubs and copies of a shard. It does not fill the cache, and it returns a read error instead of ending the
+  // process.
+  [[nodiscard]] absl::StatusOr<RangeResult> read_in_bulk(const ReadSnapshot& snapshot, const RangeRead& range) const;
 
   // Writes all that is in memory to the disk and waits for it.
   void flush_state() const;
@@ -76,6 +79,8 @@ class RocksStore final : public Store {
  private:
   [[nodiscard]] rocksdb::Status get_row(const rocksdb::ReadOptions& options, std::string_view key,
                                         std::string& value) const;
+  [[nodiscard]] absl::StatusOr<RangeResult> scan_rows(const rocksdb::ReadOptions& options,
+                                                      const RangeRead& range) const;
   RocksDb& rocks_;
   const ShardCount shards_;
 };

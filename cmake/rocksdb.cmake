@@ -1,0 +1,60 @@
+# Defines the target chasqui_rocksdb. CHASQUI_ROCKSDB selects the library:
+#   auto     conda-forge's pinned build if micromamba can install it, otherwise the system's library
+#   system   the system's library (7.8.3 on Debian 12, for which storage/scan.cc has a workaround)
+#   PATH     a prefix that contains include/rocksdb/ and lib/librocksdb.a
+# The environment variable of the same name sets the default. Sanitizer builds use the system's library, so that
+# `./dev test` runs the storage tests against both.
+
+# The newest conda-forge build that links with Debian 12's libstdc++. 10.9 and later need the one of GCC 14.
+set(rocksdb_version 10.2.1)
+set(rocksdb_build ha25f284_0_default)
+
+set(rocksdb_default auto)
+if(CHASQUI_SANITIZE)
+  set(rocksdb_default system)
+elseif(NOT "$ENV{CHASQUI_ROCKSDB}" STREQUAL "")
+  set(rocksdb_default $ENV{CHASQUI_ROCKSDB})
+endif()
+set(CHASQUI_ROCKSDB ${rocksdb_default} CACHE STRING "which RocksDB to link: auto, system, or an installation prefix")
+
+# Sets RESULT to the prefix of the pinned build, or to "system" if it cannot be installed.
+function(chasqui_install_rocksdb result)
+  set(prefix ${CMAKE_SOURCE_DIR}/.cache/rocksdb-${rocksdb_version})
+  find_program(MICROMAMBA micromamba)
+  if(MICROMAMBA AND NOT EXISTS ${prefix}/installed)
+    file(REMOVE_RECURSE ${prefix})
+    execute_process(COMMAND ${MICROMAMBA} create --quiet --yes --no-deps --prefix ${prefix} --override-channels
+      --channel conda-forge rocksdb=${rocksdb_version}=${rocksdb_build} RESULT_VARIABLE failed TIMEOUT 300)
+    if(failed)
+      message(WARNING "micromamba cannot install RocksDB ${rocksdb_version}; this build uses the system's library")
+      set_property(CACHE CHASQUI_ROCKSDB PROPERTY VALUE system)
+    else()
+      file(TOUCH ${prefix}/installed)
+    endif()
+  endif()
+  if(NOT EXISTS ${prefix}/installed)
+    set(prefix system)
+  endif()
+  set(${result} ${prefix} PARENT_SCOPE)
+endfunction()
+
+set(rocksdb_prefix ${CHASQUI_ROCKSDB})
+if(rocksdb_prefix STREQUAL auto)
+  chasqui_install_rocksdb(rocksdb_prefix)
+endif()
+
+add_library(chasqui_rocksdb INTERFACE)
+if(rocksdb_prefix STREQUAL system)
+  find_library(ROCKSDB_LIBRARY rocksdb REQUIRED)
+  target_link_libraries(chasqui_rocksdb INTERFACE ${ROCKSDB_LIBRARY})
+elseif(EXISTS ${rocksdb_prefix}/lib/librocksdb.a)
+  # Only RocksDB's own headers are exposed: the prefix may also contain another Protobuf or OpenSSL.
+  file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/rocksdb-include)
+  file(CREATE_LINK ${rocksdb_prefix}/include/rocksdb ${CMAKE_BINARY_DIR}/rocksdb-include/rocksdb SYMBOLIC)
+  target_include_directories(chasqui_rocksdb SYSTEM INTERFACE ${CMAKE_BINARY_DIR}/rocksdb-include)
+  target_link_libraries(chasqui_rocksdb INTERFACE ${rocksdb_prefix}/lib/librocksdb.a snappy lz4 zstd z bz2
+    Threads::Threads ${CMAKE_DL_LIBS})
+else()
+  message(FATAL_ERROR "CHASQUI_ROCKSDB: ${rocksdb_prefix}/lib/librocksdb.a does not exist. "
+    "Set it to auto, system, or the absolute path of a prefix that contains the static library.")
+endif()
