@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/replica/raft_group.h"
@@ -82,10 +83,14 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
       append->set_sent_at(Lease::stamp(now_.mono));
       raft_index match = 0;
       if (raft_match_index(&raft_, message.server_id, &match) == 0) append->set_stored(match);
+      std::uint64_t bytes = 0;
       for (unsigned i = 1; i <= message.append_entries.n_entries; ++i) {
         const RaftIndex index(message.append_entries.prev_log_index + i);
         if (!tail_.has_payload(index)) return;  // released: as if lost on the way
         const LogEntry& entry = tail_.at(index);
+        // Rule 27: the remaining entries count as lost, and the library sends them again.
+        bytes += entry.payload ? entry.payload->size() : 0;
+        if (i > 1 && bytes > bounds::peer_frame_bytes_max * 3 / 4) break;
         auto* filled = append->add_entries();
         filled->set_term(entry.term.value());
         filled->set_type(to_peer(entry.type));

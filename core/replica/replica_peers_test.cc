@@ -64,6 +64,7 @@ class ThreeVoters : public testing::Test {
     while (!messages_.empty()) {
       const peer::RaftMessage message = std::move(messages_.front());
       messages_.pop_front();
+      EXPECT_LT(message.ByteSizeLong(), bounds::peer_frame_bytes_max);
       if (dead_ == message.to() || dead_ == message.from()) continue;
       act(message.to(), [&](Outputs& out) { members_[message.to()].replica->receive(now(), message, out); });
     }
@@ -105,6 +106,21 @@ TEST_F(ThreeVoters, bootstrap_one_group_and_elect) {
     EXPECT_EQ(*member.committed.back().payload, "a");
     EXPECT_EQ(*member.disk.appends()[0].entries[0].payload, *members_[1].disk.appends()[0].entries[0].payload);
   }
+}
+
+TEST_F(ThreeVoters, a_follower_catches_up_on_more_entries_than_fit_into_a_frame) {
+  pass(1'500);
+  const std::uint64_t follower = dead_ = leader() % 3 + 1;
+  RaftIndex index;
+  for (int i = 0; i < 12; ++i) {
+    act(leader(), [&](Outputs& out) {
+      ASSERT_TRUE(members_[leader()].replica->propose(now(), std::string(900'000, 'x'), index, out).ok());
+    });
+    pass(10);
+  }
+  dead_ = 0;
+  pass(2'000);
+  EXPECT_EQ(members_[follower].committed.size(), index.value());
 }
 
 // A state that came as a stream may be ahead of the log. A replica that gives up the next install must not take that
