@@ -96,6 +96,15 @@ struct InputLine {
   std::string operator()(const RaiseLevelCall& in) const { return absl::StrCat("raise_level call=", in.call.value()); }
   std::string operator()(const ChangeMapCall& in) const { return absl::StrCat("change_map call=", in.call.value()); }
   std::string operator()(const ClusterMapKept& in) const { return absl::StrCat("map_kept version=", in.version); }
+  std::string operator()(const VerifyCall&) const { return "verify"; }
+  std::string operator()(const ConfirmClockCall&) const { return "confirm_clock"; }
+  std::string operator()(const RepairRequested& in) const {
+    return absl::StrCat("repair node=", in.replacement.node.value());
+  }
+  std::string operator()(const DiskChecked& in) const {
+    return absl::StrCat("disk_checked damaged=", in.is_store_damaged ? 1 : 0);
+  }
+  std::string operator()(const TrimLogs&) const { return "trim_logs"; }
 };
 
 struct OutputLine {
@@ -163,6 +172,10 @@ struct OutputLine {
     return absl::StrCat("map_answer call=", out.call.value(), " ", text(name(static_cast<client::Code>(out.code))));
   }
   std::string operator()(const FlushStore& /*out*/) const { return "flush_store"; }
+  std::string operator()(const CheckDisk&) const { return "check_disk"; }
+  std::string operator()(const LogsTrimmed& out) const {
+    return absl::StrCat("logs_trimmed complete=", out.is_complete ? 1 : 0);
+  }
   std::string operator()(const RefuseOlder& out) const {
     return absl::StrCat("refuse_older level=", out.level, out.at == RefuseOlder::At::Store ? " store" : " links");
   }
@@ -338,6 +351,17 @@ std::string_view name(NoteKind kind) {
     case NoteKind::ReplicaErased: return "replica_erased";
     case NoteKind::HealingHeldBack: return "healing_held_back";
     case NoteKind::StoreIsOld: return "store_is_old";
+    case NoteKind::ScrubFinished: return "scrub_finished";
+    case NoteKind::ReplicaDamaged: return "replica_damaged";
+    case NoteKind::SharedGap: return "shared_gap";
+    case NoteKind::CopyRejected: return "copy_rejected";
+    case NoteKind::ScanIncomplete: return "scan_incomplete";
+    case NoteKind::RepairBlocked: return "repair_blocked";
+    case NoteKind::StoreRetired: return "store_retired";
+    case NoteKind::RepairStarted: return "repair_started";
+    case NoteKind::RepairFinished: return "repair_finished";
+    case NoteKind::ClockUnconfirmed: return "clock_unconfirmed";
+    case NoteKind::ClockConfirmed: return "clock_confirmed";
     case NoteKind::LoginRefused: return "login_refused";
     case NoteKind::PeerFrameDropped: return "peer_frame_dropped";
     case NoteKind::PressureChanged: return "pressure_changed";

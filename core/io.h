@@ -2,7 +2,7 @@
 //
 // Input: told by the owner (the reactor in production, the world in the simulator). Every input is legal at any time.
 // Output: to be carried out by the owner, in any order but for those to one session, to one peer, and log appends,
-// which keep theirs. Note: something worth a log line or a counter; never content, tokens or passwords.
+// which keep theirs.
 // Each of them as one line of text: describe.h.
 #pragma once
 
@@ -15,6 +15,7 @@
 #include "core/base/levels.h"
 #include "core/base/now.h"
 #include "core/log_image.h"
+#include "core/note.h"
 #include "core/store.h"
 
 namespace chasqui {
@@ -173,6 +174,7 @@ struct Drain {  // the process is about to stop: send the sessions away, take no
 struct StreamRowsRead {
   StreamId stream;
   RangeResult result;
+  bool is_unreadable = false;  // the store reported corruption; `result` is empty
 };
 struct StreamRowsWritten {
   StreamId stream;
@@ -184,11 +186,33 @@ struct OlderRefused {  // no program that applies less opens this node's store f
   std::uint32_t level = 0;
 };
 
+// From an operator: verify all shards and disks of the cluster, unless that is already running. Node::verification()
+// returns the progress.
+struct VerifyCall {};
+// From an operator: this node's wall clock is right.
+struct ConfirmClockCall {};
+// Another node has quarantined its damaged store, and asks to join with this new one. The owner repeats this input
+// every second or two for as long as that node is refused.
+struct RepairRequested {
+  NodeStore replacement;
+};
+// The response to CheckDisk, or the result of a check that the owner has run on its own schedule.
+struct DiskChecked {
+  bool was_requested = false;
+  bool is_complete = true;
+  bool is_store_damaged = false;
+  std::uint64_t bad_files = 0;  // attachments that are damaged or missing
+};
+// Removes all applied entries from the logs on disk, because they may contain deleted content. The response is
+// LogsTrimmed.
+struct TrimLogs {};
+
 using Input =
     std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, SessionClosed, HttpCall, PasswordHashed,
                  CallAbandoned, PeerFrame, PeerReachable, PeerUnreachable, LogAppended, ReadDone, StoreFlushed,
                  Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested, OlderRefused, FileCall, BlobHere,
-                 BlobsHere, ReplaceStoresCall, ClusterMapKept, ChangeMapCall, RaiseLevelCall>;
+                 BlobsHere, ReplaceStoresCall, ClusterMapKept, ChangeMapCall, RaiseLevelCall, VerifyCall,
+                 ConfirmClockCall, RepairRequested, DiskChecked, TrimLogs>;
 
 // --------------------------------------------------------------------------------------------------------- outputs
 
@@ -304,58 +328,15 @@ struct MapAnswer {  // to ReplaceStoresCall, ChangeMapCall and RaiseLevelCall
   std::string message;     // of a refusal
 };
 struct FlushStore {};  // all that was written to it so far, soon: answered with StoreFlushed
-
-enum class NoteKind : std::uint8_t {
-  ShardLeads,        // shard; a: term
-  ShardFollows,      // shard; a: term
-  ReplicaStopped,    // shard; a: code: its log and its state contradict each other, it serves no more
-  EntryApplied,      // shard; a: index, b: commands
-  MalformedEntry,    // shard; a: index
-  SessionLoggedIn,   // session; a: user, b: device
-  SessionRefused,    // session; a: code
-  SessionEnded,      // session; a: GoAway reason
-  SessionBehind,     // session
-  SessionCaughtUp,   // session
-  BadFrame,          // session
-  CommandRefused,    // shard; a: code
-  CommandExpired,    // shard
-  FeedResent,        // shard; a: rows
-  FeedParked,        // shard; a: marks for shards that are silent
-  FeedUnparked,      // shard; a: of those, told
-  CursorMoved,       // shard; a: index
-  AccountCreated,    // a: user
-  DeviceAdded,       // a: user, b: device
-  LoginRefused,      // a: code
-  PeerFrameDropped,  // a: node, b: reason
-  PressureChanged,   // a: disk, b: store behind
-  AppendsWaiting,    // a: bytes uncommitted
-  Draining,          // a: sessions
-  SnapshotServed,    // shard; a: node, b: parts
-  SnapshotLost,      // shard; a: node, b: parts: it stood still, or the log grew past what may be kept back for it
-  SnapshotWanted,    // shard; a: node, b: index
-  SnapshotTaken,     // shard; a: index, b: parts
-  SnapshotGivenUp,   // shard; a: node: no part came in time; it is offered anew
-  DiskSlow,          // a: ms that the oldest append waits, b: shards led: they are handed over
-  ReplicaDiffers,    // shard; a: index: its state is not what the log makes of it elsewhere, it serves no more
-  PasswordChanged,   // a: user
-  AccountDeleted,    // a: user
-  ReplicaMade,       // shard: the cluster map has put it here
-  ReplicaErased,     // shard: it lies elsewhere now
-  HealingHeldBack,   // a: processes that cannot be reached: too many for their shards to move without an operator
-  StoreIsOld,        // shard: its log lacks what it has confirmed. The node must end, and not start on this store again
+struct CheckDisk {};   // verify the checksums of all of the node's files; one at a time, answered with DiskChecked
+struct LogsTrimmed {
+  bool is_complete = true;  // false: some replica was not ready in time, so try again later
 };
 
-struct Note {
-  NoteKind kind{};
-  ShardId shard;
-  SessionId session;
-  std::uint64_t a = 0;
-  std::uint64_t b = 0;
-};
-
-using Output = std::variant<SessionSend, SessionClose, SessionRead, PasswordWork, HttpAnswer, PeerSend, LogAppend, Read,
-                            Note, StreamOpen, StreamRead, StreamWrite, StreamIngest, StreamClose, RefuseOlder,
-                            FileAnswer, BlobWanted, CompareBlobs, BlobFrame, KeepClusterMap, MapAnswer, FlushStore>;
+using Output =
+    std::variant<SessionSend, SessionClose, SessionRead, PasswordWork, HttpAnswer, PeerSend, LogAppend, Read, Note,
+                 StreamOpen, StreamRead, StreamWrite, StreamIngest, StreamClose, RefuseOlder, FileAnswer, BlobWanted,
+                 CompareBlobs, BlobFrame, KeepClusterMap, MapAnswer, FlushStore, CheckDisk, LogsTrimmed>;
 using Outputs = std::vector<Output>;
 
 }  // namespace chasqui

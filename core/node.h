@@ -38,6 +38,9 @@ struct NodeConfig {
   Limits limits;
   std::uint32_t level = levels::newest;  // it runs as a program that applies no higher one (core/base/levels.h)
   bool confirms_upgrades = false;        // the level rises only after a RaiseLevelCall, at any node
+  ClockRecord clock;                     // the last NodeWatch::clock that the owner has saved
+  bool repairs = true;                   // a damaged store is replaced without an operator (core/node/repair.h)
+  std::string rebuilt_store;  // the ID of this node's store if it replaces a quarantined one; otherwise empty
 };
 
 struct AppliedEntry {
@@ -74,6 +77,7 @@ class Node {
   // Likewise.
   [[nodiscard]] NodeWatch watch(Now now) const;
   [[nodiscard]] ShardStanding standing(ShardId shard) const;
+  [[nodiscard]] VerificationStatus verification() const;
   // Where this user has sessions; known to the leader of their shard alone.
   [[nodiscard]] std::vector<NodeId> nodes_of(UserId user) const;
   // Gives the store what it lacks of what was applied: for an owner that reads there itself.

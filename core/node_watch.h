@@ -6,14 +6,59 @@
 
 #include "core/base/ids.h"
 #include "core/base/latencies.h"
+#include "core/base/now.h"
 
 namespace chasqui {
+
+// What a node must remember about its clock across restarts (core/node/clock_guard.h). An outdated record is safe.
+struct ClockRecord {
+  std::int64_t trusted_ms = 0;    // the time that has certainly been reached; 0: there is no record
+  std::int64_t claimed_ms = 0;    // the time according to an unconfirmed clock; 0: the clock is confirmed
+  std::int64_t remaining_ms = 0;  // the uptime until that claim is trusted
+};
+
+// The conditions under which the owner may delete files (core/media/retention.h).
+struct ErasurePermit {
+  WallTime time;  // the time that has certainly been reached
+  bool is_clock_confirmed = false;
+  bool are_replicas_current = false;  // every replica here is an intact voter that follows a leader
+};
+
+// The progress of the last VerifyCall.
+struct VerificationStatus {
+  struct Problem {
+    enum class Kind : std::uint8_t {
+      DamagedReplica,     // shard, node
+      UnverifiedReplica,  // shard, node
+      SharedGap,          // shard, count
+      UnavailableShard,   // shard
+      DamagedStore,       // node
+      BadFiles,           // node, count
+      UncheckedDisk,      // node
+    } kind{};
+    ShardId shard;
+    NodeId node;
+    std::uint64_t count = 0;
+  };
+  std::uint64_t shards = 0;
+  std::uint64_t shards_done = 0;
+  std::uint64_t disks = 0;
+  std::uint64_t disks_done = 0;
+  std::vector<Problem> problems;
+};
 
 struct NodeWatch {
   const Latencies& accepted;   // from a Send of a session here to its Accepted
   const Latencies& delivered;  // from an event's log time to its push to a session here; one in 16 is measured
   std::uint64_t shards_without_leader = 0;
-  std::uint64_t replicas_behind = 0;  // of this node: that hear no leader, or take another's state in
+  std::uint64_t replicas_behind = 0;    // of this node: that hear no leader, or take another's state in
+  std::uint64_t scrubbed_bytes = 0;     // since the start
+  std::uint64_t shards_unverified = 0;  // led here, and not verified on all voters within twice scrub_interval_ms
+  std::uint64_t shards_with_gaps = 0;   // according to the scrubs since the start
+  bool is_store_damaged = false;
+  bool is_rebuilding = false;
+  ErasurePermit permit = {};
+  ClockRecord clock = {};
 };
 
 struct ShardStanding {

@@ -10,6 +10,7 @@
 
 #include "core/base/check.h"
 #include "core/shard/apply.h"
+#include "core/shard/state_verifier.h"
 #include "core/testing/mem_store.h"
 #include "fuzz/input.h"
 #include "fuzz/quiet.h"
@@ -53,7 +54,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     // Now and then: what lies in memory is as good as what lies in the store.
     if (index.value() % 3 == 0) write_out(machine, store);
     CHASQUI_ASSERT(machine.applied_index() == index, "the index moves by one");
-    CHASQUI_ASSERT(machine.log_time() >= before, "log time never goes back");
+    CHASQUI_ASSERT(machine.log_time() >= before || decoded.corrects_time(), "log time goes back only by a correction");
     before = machine.log_time();
 
     shard::Machine other(ShardId(0), ShardCount{1}, other_store);
@@ -66,5 +67,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   write_out(machine, store);
   CHASQUI_ASSERT(store.rows() == other_store.rows(), "two replicas hold the same rows, byte for byte");
+
+  // A damaged disk or a peer can pair any of these keys with any value.
+  shard::StateVerifier verifier;
+  fuzz::Input values(data, size);
+  for (const auto& [key, value] : store.rows())
+    verifier.add(key, values.empty() ? value : values.piece(values.number()));
+  (void)verifier.finish();
   return 0;
 }

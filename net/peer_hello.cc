@@ -37,6 +37,7 @@ std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGener
     peer::PeerStore& one = *hello.add_stores();
     one.set_node(node.value());
     one.set_store(store);
+    if (self.quarantined.contains(node)) one.set_replaces(self.quarantined.at(node));
   }
   if (!yours.stores().empty()) {
     *hello.mutable_yours() = std::move(yours);
@@ -90,6 +91,7 @@ PeerChecked check_hello(const peer::PeerHello& hello, const PeerIdentity& self,
       return refused("garbage", absl::StrCat(who, " sent a hello that makes no sense"));
     }
     checked.identity.stores[NodeId(store.node())] = store.store();
+    if (store.replaces().size() == id_bytes) checked.identity.quarantined[NodeId(store.node())] = store.replaces();
   }
   const std::map<NodeId, std::string>& stores = checked.identity.stores;
   const bool same = static_cast<std::size_t>(hello.stores_size()) == known->second.size() &&

@@ -37,10 +37,11 @@ struct PeerIdentity {
   ProcessId process;
   std::string cluster;  // 16 bytes
   ShardCount shards;
-  std::map<NodeId, std::string> stores;          // 16 bytes each: one for each node of the process
-  std::uint32_t feature_level = levels::newest;  // that its program applies (core/base/levels.h)
-  std::uint32_t level_in_force = levels::first;  // of the shards here: who applies less is refused
-  std::uint64_t zones_hash = 0;                  // of which processes share a zone; 0: the cluster has no zones
+  std::map<NodeId, std::string> stores;            // 16 bytes each: one for each node of the process
+  std::uint32_t feature_level = levels::newest;    // that its program applies (core/base/levels.h)
+  std::uint32_t level_in_force = levels::first;    // of the shards here: who applies less is refused
+  std::uint64_t zones_hash = 0;                    // of which processes share a zone; 0: the cluster has no zones
+  std::map<NodeId, std::string> quarantined = {};  // the damaged stores that some of `stores` replace
 };
 
 // Why a link is refused: one word for throttling the log, one sentence for whoever reads it.

@@ -6,7 +6,7 @@ foreach(name ${protos})
     OUTPUT ${CMAKE_BINARY_DIR}/proto/${name}.pb.cc ${CMAKE_BINARY_DIR}/proto/${name}.pb.h
     COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR} proto/${name}.proto
     DEPENDS ${CMAKE_SOURCE_DIR}/proto/client.proto ${CMAKE_SOURCE_DIR}/proto/${name}.proto
-            ${CMAKE_SOURCE_DIR}/proto/state.proto
+            ${CMAKE_SOURCE_DIR}/proto/state.proto ${CMAKE_SOURCE_DIR}/proto/log.proto
     COMMENT "protoc ${name}.proto")
   list(APPEND generated ${CMAKE_BINARY_DIR}/proto/${name}.pb.cc)
 endforeach()

@@ -67,6 +67,13 @@ std::optional<ChangeOrder> change_order(std::vector<std::string> words) {
   using Kind = ChangeOrder::Kind;
   const std::map<std::string, Kind> kinds{{"drain", Kind::Drain}, {"undrain", Kind::Undrain}, {"remove", Kind::Remove},
                                           {"move", Kind::Move},   {"upgrade", Kind::Upgrade}, {"rescue", Kind::Rescue}};
+  const std::map<std::string, Kind> plain{
+      {"verify", Kind::Verify}, {"verify-status", Kind::VerifyStatus}, {"confirm-clock", Kind::ConfirmClock}};
+  if (words.size() == 1 && plain.contains(words[0])) {
+    ChangeOrder order;
+    order.kind = plain.at(words[0]);
+    return order;
+  }
   if (!words.empty() && words[0] == "invite") {
     return invite_order({words.begin() + 1, words.end()});
   }
@@ -172,7 +179,8 @@ class AdminConnection : public std::enable_shared_from_this<AdminConnection> {
       wanted_ = 0;
       out_ +=
           "error the commands are: provision N PREFIX, stats, why CONVERSATION [SEQ], cluster, "
-          "replace N [dry-run], invite, drain N, undrain N, remove N, move SHARD FROM TO, upgrade, rescue\n";
+          "replace N [dry-run], invite, drain N, undrain N, remove N, move SHARD FROM TO, upgrade, rescue, verify, "
+          "verify-status, confirm-clock\n";
     }
     write();
     read();

@@ -11,6 +11,8 @@
 //   invite [address=HOST:PORT] [zone=NAME], drain N, undrain N, remove N, move SHARD FROM TO, upgrade, rescue; all
 //                        but the first also with dry-run: one JSON object (process_changes.cc). "error": as above;
 //                        "why": not yet
+//   verify, verify-status  starts a verification of the cluster, or only reports its progress: one JSON object
+//   confirm-clock        confirms that the clock of this machine is right: one JSON object
 // Anything else: "error ...". Bounded: 8 connections, lines of 1 KiB, 64 users under way for each.
 #pragma once
 
@@ -38,7 +40,18 @@ struct ReplaceOrder {
 };
 
 struct ChangeOrder {
-  enum class Kind : std::uint8_t { Invite, Drain, Undrain, Remove, Move, Upgrade, Rescue } kind = Kind::Invite;
+  enum class Kind : std::uint8_t {
+    Invite,
+    Drain,
+    Undrain,
+    Remove,
+    Move,
+    Upgrade,
+    Rescue,
+    Verify,
+    VerifyStatus,
+    ConfirmClock
+  } kind = Kind::Invite;
   ProcessId process;  // of a move: from which
   ProcessId to;
   std::uint32_t shard = 0;

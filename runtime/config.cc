@@ -181,6 +181,10 @@ const std::vector<KeyRow>& rows() {
                  &Config::disk_bytes_max, 0, bytes_max),
       number_row("storage.block_cache_bytes", "Memory for rows that were read.", &Config::block_cache_bytes, 1 << 20,
                  bytes_max),
+      bool_row("storage.auto_repair",
+               "In a cluster of three or more, set a damaged store aside and rebuild it from the other replicas. If "
+               "false, a node that cannot read its store exits with 74.",
+               &Config::auto_repair),
       string_row(
           "media.object_store",
           "Where files go that nobody has asked for lately: \"https://HOST:PORT/BUCKET\", of anything that speaks "

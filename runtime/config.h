@@ -52,6 +52,7 @@ struct Config {
   std::uint64_t ballast_bytes_max = std::uint64_t{2} << 30;
   std::uint64_t disk_bytes_max = 0;
   std::uint64_t block_cache_bytes = 64 << 20;
+  bool auto_repair = true;
 
   std::string object_store;  // empty: files stay here
   std::string object_store_keys;

@@ -73,15 +73,15 @@ struct Keeping {
 };
 
 std::uint64_t hour_of(const std::string& hash) {
-  return (static_cast<std::uint8_t>(hash[0]) * 256U + static_cast<std::uint8_t>(hash[1])) % (14 * 24);
+  return (static_cast<std::uint8_t>(hash[0]) * 256U + static_cast<std::uint8_t>(hash[1])) % (6 * 24);
 }
 
-TEST(FileKeeper, what_rots_unread_is_found_within_two_weeks_and_taken_from_others) {
+TEST(FileKeeper, what_rots_unread_is_found_within_six_days_and_taken_from_others) {
   Keeping t;
   const std::string hash = t.keep(std::string(200'000, 'x'));
   std::fstream(t.path_of(hash), std::ios::in | std::ios::out | std::ios::binary).seekp(150'000).put('y');
   EXPECT_EQ(t.look(hour_of(hash) + 1), std::vector<std::string>()) << "its turn comes at another hour";
-  EXPECT_EQ(t.look(hour_of(hash) + 14 * 24), std::vector{hash});
+  EXPECT_EQ(t.look(hour_of(hash) + 6 * 24), std::vector{hash});
   EXPECT_FALSE(t.files.blobs->has(hash));
 }
 

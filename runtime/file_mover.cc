@@ -24,7 +24,6 @@ namespace {
 constexpr std::uint64_t moved_at_once = 1 << 20;
 constexpr std::uint64_t object_bytes_max =
     std::uint64_t{5'000'000'000};  // what S3 takes in one piece, and a little less
-constexpr std::size_t over_max = 100'000;
 constexpr std::int64_t hour_ns = std::int64_t{3'600} * 1'000'000'000;
 
 constexpr Duration looked_again_each = seconds(60);  // or as often as files are looked at, if that is more often
@@ -52,7 +51,11 @@ struct FileMover::Source {
 };
 
 FileMover::FileMover(const FileStore& files, const FileRows& rows, Options options)
-    : files_(files), objects_(*files.objects), rows_(rows), options_(std::move(options)) {}
+    : files_(files),
+      objects_(*files.objects),
+      rows_(rows),
+      options_(std::move(options)),
+      collector_(Duration{static_cast<std::int64_t>(options_.keep_objects_h) * hour_ns}) {}
 
 void FileMover::start() {
   thread_ = std::thread([this] {
@@ -220,13 +223,15 @@ void FileMover::look_again() {
   looked_again_at_ = now;
   const Duration window = {2 * looked_each(options_.keep_local_h).ns + stored_within.ns};
   files_.blobs->for_each_moved(clock_ns(CLOCK_REALTIME) - window.ns, [this](const std::string& hash) {
-    const absl::StatusOr<storage::MovedBlob> moved = files_.blobs->moved(hash);
-    const std::vector<FileRow> rows = moved.ok() ? rows_.of(hash) : std::vector<FileRow>();
-    const bool has_all = std::ranges::all_of(rows, [&](const FileRow& row) {
-      return std::ranges::find(moved->objects, name_of(row)) != moved->objects.end();
-    });
+    const bool has_all =
+        std::ranges::all_of(rows_.of(hash), [this](const FileRow& row) { return has_own_object(row); });
     if (!has_all) objects_.bring_back(hash, [] {});
   });
+}
+
+bool FileMover::has_own_object(const FileRow& row) const {
+  const absl::StatusOr<storage::MovedBlob> moved = files_.blobs->moved(row.hash);
+  return moved.ok() && std::ranges::count(moved->objects, name_of(row)) > 0;
 }
 
 absl::Status FileMover::learn(const std::string& hash) {
@@ -263,9 +268,9 @@ void FileMover::collect() {
 
 void FileMover::collect(std::size_t node, ShardId shard) {
   const std::string begin = absl::StrCat(options_.begin, shard.value(), "/");
-  std::map<std::string, MonoTime> over;
+  std::set<media::ObjectCollector::Object> candidates;
   absl::StatusOr<std::vector<std::string>> names;
-  for (std::string after; goes_on(); after = names->back()) {
+  for (std::string after; goes_on() && candidates.size() < media::candidates_max; after = names->back()) {
     names = objects_.store().list(begin, after);
     if (!names.ok()) return tell(names.status());
     if (names->empty() || names->back() <= after) break;  // the latter: a store that does not go on where it is told
@@ -274,18 +279,17 @@ void FileMover::collect(std::size_t node, ShardId shard) {
       std::uint64_t stored = 0;
       const bool is_ours = parts.size() == 2 && parts[0].size() == 2 * bounds::digest_bytes &&
                            absl::SimpleAtoi(parts[1], &stored) && stored != 0;
-      if (!is_ours || !rows_.is_over(node, shard, absl::HexStringToBytes(parts[0]), RaftIndex(stored))) continue;
-      const auto known = over_since_.find(name);
-      const MonoTime since = known == over_since_.end() ? mono_now() : known->second;
-      const bool is_due = mono_now() - since >= Duration{static_cast<std::int64_t>(options_.keep_objects_h) * hour_ns};
-      if (!is_due && over.size() < over_max) over[name] = since;
-      if (!is_due) continue;
-      if (const absl::Status removed = objects_.store().remove(name); !removed.ok()) return tell(removed);
-      ++objects_.counts().removed;
+      if (!is_ours) continue;
+      const std::string hash = absl::HexStringToBytes(parts[0]);
+      if (!rows_.has_row(node, shard, hash, RaftIndex(stored))) candidates.emplace(hash, RaftIndex(stored));
     }
   }
-  over_since_.erase(over_since_.lower_bound(begin), over_since_.lower_bound(begin + '\x7f'));
-  over_since_.merge(over);
+  if (!goes_on()) return;
+  for (const auto& [hash, stored] : collector_.pass(mono_now(), shard, std::move(candidates), rows_.snapshot(node))) {
+    const absl::Status removed = objects_.store().remove(name_of({node, shard, hash, 0, stored}));
+    if (!removed.ok()) return tell(removed);
+    ++objects_.counts().removed;
+  }
 }
 
 // Once for each cause, not for each file.

@@ -53,6 +53,9 @@ class FileMover {
   // A file that is missing here is in the object store, and from now on known to be. NotFound: it is not. Any other
   // error: nobody knows. Any thread.
   [[nodiscard]] absl::Status learn(const std::string& hash);
+  // Whether the record of a moved file lists the object of this row. If it lists only the objects of other rows, the
+  // file becomes unreadable when those rows are deleted. Any thread.
+  [[nodiscard]] bool has_own_object(const FileRow& row) const;
 
  private:
   struct Source;
@@ -83,10 +86,10 @@ class FileMover {
   std::string told_;               // the failure that was logged last; empty: all is well
   std::uint64_t files_moved_ = 0;  // in this look
   std::uint64_t bytes_moved_ = 0;
-  MonoTime looked_again_at_;                    // last
-  MonoTime collected_at_;                       // likewise
-  std::uint64_t turn_ = 0;                      // of looks for objects that can go
-  std::map<std::string, MonoTime> over_since_;  // objects without a row, by name: when that was first seen
+  MonoTime looked_again_at_;  // last
+  MonoTime collected_at_;     // likewise
+  std::uint64_t turn_ = 0;    // of looks for objects that can go
+  media::ObjectCollector collector_;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::atomic<bool> is_stopping_{false};

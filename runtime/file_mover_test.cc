@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <future>
 #include <map>
 #include <memory>
 #include <string>
@@ -16,6 +17,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/meta/placement.h"
+#include "runtime/file_keeper.h"
 #include "runtime/running_digest.h"
 #include "storage/testing.h"
 
@@ -251,6 +253,41 @@ TEST(FileMover, an_object_goes_once_a_replica_is_past_its_row) {
   t.forget_row(hash, 2, 9);
   t.look();
   EXPECT_EQ(t.objects->all.size(), 1U);
+}
+
+// The file has moved for conversation 2. A snapshot then adds conversation 3, whose object another replica has
+// uploaded, and conversation 2 deletes the file.
+std::string forward_by_snapshot(Moving& t) {
+  std::string hash = t.keep("hola");
+  t.store_row(hash, 4, 2, 7);
+  t.look();
+  t.objects->all[t.name(hash, 8)] = t.objects->all.at(t.name(hash, 7));
+  t.store_row(hash, 4, 3, 8);
+  t.forget_row(hash, 2, 9);
+  t.objects->all.erase(t.name(hash, 7));
+  return hash;
+}
+
+TEST(FileMover, a_replica_that_arrives_by_snapshot_learns_its_own_objects) {
+  Moving t;
+  const std::string hash = forward_by_snapshot(t);
+  FileMover mover(t.files, t.rows, t.options);
+  SharedPlacement placement;
+  placement.set(meta::Placement({{NodeId(1), 1}}));
+  std::promise<void> has_all;
+  FileKeeper keeper(t.files, t.rows, &mover, {{NodeId(1), nullptr, [&](ShardId) { has_all.set_value(); }}}, placement);
+  keeper.look_at(0, shard, true);
+  ASSERT_EQ(has_all.get_future().wait_for(std::chrono::seconds(20)), std::future_status::ready);
+  EXPECT_EQ(t.files.read(hash)->read(0, 4).value_or("unreadable"), "hola");
+}
+
+TEST(FileMover, a_read_that_misses_a_deleted_object_finds_the_one_of_another_reference) {
+  Moving t;
+  const std::string hash = forward_by_snapshot(t);
+  EXPECT_FALSE(t.files.read(hash)->read(0, 4).ok());
+  FileMover mover(t.files, t.rows, t.options);
+  t.files.objects->on_missing_object([&](const std::string& missing) { return mover.learn(missing).ok(); });
+  EXPECT_EQ(t.files.read(hash)->read(0, 4).value_or("unreadable"), "hola");
 }
 
 }  // namespace

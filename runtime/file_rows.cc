@@ -29,15 +29,12 @@ std::string FileRows::page(const storage::ReadSnapshot& snapshot, std::size_t no
   return found.more ? found.rows.back().key + '\0' : std::string();
 }
 
-// Nothing is held back in the store while `visit` takes its time.
-void FileRows::for_each(std::size_t node, ShardId shard, const std::function<bool(const FileRow&)>& visit) const {
-  std::vector<FileRow> rows;
-  for (std::string begin = keys::blob_begin(shard); !begin.empty(); rows.clear()) {
-    begin = page(*stores_[node]->store().snapshot(), node, shard, begin, file_rows_at_once, rows);
-    for (const FileRow& row : rows) {
-      if (!visit(row)) return;
-    }
-  }
+media::ReadRows FileRows::snapshot(std::size_t node) const {
+  const storage::RocksStore& store = stores_[node]->store();
+  return [&store, snapshot = store.snapshot()](const RangeRead& range) {
+    absl::StatusOr<RangeResult> rows = store.read_in_bulk(*snapshot, range);
+    return rows.ok() ? std::optional(*std::move(rows)) : std::nullopt;
+  };
 }
 
 // Most have one or none: so first one is read.
@@ -68,17 +65,10 @@ bool FileRows::is_named(const std::string& hash) const {
   return !of(hash).empty();
 }
 
-bool FileRows::is_over(std::size_t node, ShardId shard, const std::string& hash, RaftIndex stored) const {
-  const storage::RocksStore& store = stores_[node]->store();
-  const auto snapshot = store.snapshot();
-  const RangeResult found = store.read(*snapshot, RangeRead::row(keys::numbers(shard)));
-  state::Shard numbers;
-  const bool is_here = !found.rows.empty() && numbers.ParseFromString(found.rows[0].value);
-  if (!is_here || numbers.applied_index() < stored.value()) return false;
+bool FileRows::has_row(std::size_t node, ShardId shard, const std::string& hash, RaftIndex stored) const {
   std::vector<FileRow> rows;
-  add(*snapshot, node, shard, hash, rows);
-  return std::ranges::none_of(
-      rows, [stored](const FileRow& row) { return row.stored == stored || row.stored == RaftIndex(); });
+  add(*stores_[node]->store().snapshot(), node, shard, hash, rows);
+  return std::ranges::count(rows, stored, &FileRow::stored) > 0;
 }
 
 }  // namespace chasqui

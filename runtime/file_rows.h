@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/media/retention.h"
 #include "storage/node_store.h"
 
 namespace chasqui {
@@ -28,14 +29,13 @@ class FileRows {
 
   [[nodiscard]] std::size_t nodes() const { return stores_.size(); }
   [[nodiscard]] std::uint32_t shards() const { return stores_.front()->format().shards.value; }
-  // All of that node's replica of a shard, until `visit` says false. Without a replica there are none.
-  void for_each(std::size_t node, ShardId shard, const std::function<bool(const FileRow&)>& visit) const;
+  // Reads from a snapshot of that node's store, taken now.
+  [[nodiscard]] media::ReadRows snapshot(std::size_t node) const;
   // All that name this file, at all nodes.
   [[nodiscard]] std::vector<FileRow> of(const std::string& hash) const;
   [[nodiscard]] bool is_named(const std::string& hash) const;
-  // That node's replica of the shard is past the entry `stored`, and has no row of this file that it made: so there
-  // will never be one, wherever the other replicas are.
-  [[nodiscard]] bool is_over(std::size_t node, ShardId shard, const std::string& hash, RaftIndex stored) const;
+  // Whether a lookup finds the row that the entry `stored` created. A deletion needs more: core/media/retention.h.
+  [[nodiscard]] bool has_row(std::size_t node, ShardId shard, const std::string& hash, RaftIndex stored) const;
 
  private:
   // Adds rows from `begin` on; where to go on: empty, if those are all.

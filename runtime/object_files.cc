@@ -71,6 +71,10 @@ absl::StatusOr<ObjectFiles::Piece> ObjectFiles::piece(const std::string& hash, c
     }
   }
   absl::StatusOr<Piece> fetched = fetch(hash, blob, number);
+  if (absl::IsNotFound(fetched.status()) && refresh_ && refresh_(hash)) {
+    if (const auto current = blobs_.moved(hash); current.ok())
+      fetched = fetch(hash, {blob.sums, current->objects}, number);
+  }
   if (!fetched.ok()) {
     const std::lock_guard lock(mutex_);
     if (const auto known = pieces_.find(key); known != pieces_.end()) {

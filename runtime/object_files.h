@@ -41,6 +41,9 @@ class ObjectFiles {
 
   [[nodiscard]] ObjectStore& store() { return *store_; }
   [[nodiscard]] ObjectCounts& counts() { return counts_; }
+  // `refresh` is called if no object in the record of a moved file exists, and returns true if it has updated the
+  // record. Set it before the first read.
+  void on_missing_object(std::function<bool(const std::string& hash)> refresh) { refresh_ = std::move(refresh); }
 
   // One that has moved; nullptr: it has not. Its reads wait for the network: in jobs that are submitted here.
   [[nodiscard]] std::shared_ptr<const storage::BlobReader> reader(const std::string& hash);
@@ -69,6 +72,7 @@ class ObjectFiles {
   const storage::BlobFiles& blobs_;
   const std::string folder_;
   ObjectCounts counts_;
+  std::function<bool(const std::string&)> refresh_;
   std::mutex mutex_;
   std::map<Key, Kept> pieces_;
   std::list<Key> recent_;  // the last one wanted first

@@ -70,8 +70,18 @@ void PeerExchange::share_generations() {
   generations_->keep(is_wanted);
   generations_timer_.expires_after(generations_shared_every);
   generations_timer_.async_wait([this, alive = std::weak_ptr<int>(alive_)](ErrorCode cancelled) {
-    if (!cancelled && !alive.expired()) share_generations();
+    if (cancelled || alive.expired()) return;
+    request_repairs();
+    share_generations();
   });
+}
+
+void PeerExchange::request_repairs() {
+  for (const auto& [process, peer] : refused_) {
+    for (const auto& [node, store] : peer.stores) {
+      if (on_repair_ && memory_.awaits_repair(peer, node)) on_repair_({{node, store}});
+    }
+  }
 }
 
 void PeerExchange::stop() {

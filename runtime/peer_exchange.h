@@ -42,6 +42,8 @@ class PeerExchange final : private PeerLinksOwner {
   void stop();
   // Of a process that was refused lately since its stores are not those that it had; nullptr: none was.
   [[nodiscard]] const PeerIdentity* refused_with(ProcessId process) const;
+  // `callback` is called every two seconds for each refused store that replaces a quarantined one.
+  void on_repair(std::function<void(RepairRequested)> callback) { on_repair_ = std::move(callback); }
 
   // Thread of reactor `from`.
   void send(std::size_t from, std::vector<PeerSend> sends);
@@ -59,6 +61,7 @@ class PeerExchange final : private PeerLinksOwner {
   bool put(Box& box, PeerMail mail);
   void drain_outbox();
   void share_generations();  // now, and again and again
+  void request_repairs();
   void tell(ProcessId process, PeerMail::Word word, std::uint32_t level = levels::first);
 
   void on_peer_frame(NodeId from, NodeId to, std::string frame) override;
@@ -81,6 +84,7 @@ class PeerExchange final : private PeerLinksOwner {
   ClusterPlan plan_;  // its others and neighbours: first reactor's thread
   std::function<void(const peer::Join&, Welcomed)> join_;
   PeerMemory& memory_;
+  std::function<void(RepairRequested)> on_repair_;
   boost::asio::io_context& io_;
   std::function<void(std::size_t)> wake_;
   std::vector<std::unique_ptr<Box>> inboxes_;      // by the node's place in the process

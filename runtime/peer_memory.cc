@@ -129,10 +129,21 @@ absl::Status PeerMemory::decide(std::uint64_t nodes, const std::string& zones) {
   return absl::OkStatus();
 }
 
+bool PeerMemory::awaits_repair(const PeerIdentity& peer, NodeId node) const {
+  return peer.quarantined.contains(node) && stores_.contains(node) &&
+         stores_.at(node).store == peer.quarantined.at(node);
+}
+
 absl::Status PeerMemory::check(const PeerIdentity& peer) const {
   for (const auto& [node, store] : peer.stores) {
     const auto known = stores_.find(node);
     if (known != stores_.end() && known->second.store != store) {
+      if (awaits_repair(peer, node)) {
+        return absl::FailedPreconditionError(
+            absl::StrCat("node ", node.value(),
+                         " has quarantined a damaged store: it is admitted once the other replicas are a verified "
+                         "majority (chasqui cluster verify)"));
+      }
       return absl::FailedPreconditionError(absl::StrCat(
           "node ", node.value(), " came back with another store (wiped or cloned): if the one that it had is lost for ",
           "good, say so by chasqui cluster replace ", process_of(node).value()));

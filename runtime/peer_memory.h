@@ -38,6 +38,8 @@ class PeerMemory {
 
   // FailedPrecondition: a node of it was met with another store.
   [[nodiscard]] absl::Status check(const PeerIdentity& peer) const;
+  // Whether the peer has quarantined exactly the store that is known for `node`, and so asks for a repair.
+  [[nodiscard]] bool awaits_repair(const PeerIdentity& peer, NodeId node) const;
   // Durable when it returns OK. Nothing new: writes nothing.
   [[nodiscard]] absl::Status remember(const PeerIdentity& peer);
 

@@ -6,8 +6,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <fcntl.h>
 #include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "net/address.h"
 #include "runtime/logging.h"
@@ -55,6 +60,28 @@ absl::Status check_exposure(const Config& config) {
     logging::log(logging::Level::Warn, "running as root: a user of its own would be safer");
   }
   return absl::OkStatus();
+}
+
+void restart_process() {
+  std::vector<std::string> arguments;
+  std::ifstream command_line("/proc/self/cmdline");
+  for (std::string argument; std::getline(command_line, argument, '\0');) arguments.push_back(argument);
+  if (arguments.empty()) return;
+  std::vector<char*> argv;
+  for (std::string& argument : arguments) argv.push_back(argument.data());
+  argv.push_back(nullptr);
+
+  std::error_code error;
+  for (std::filesystem::directory_iterator file("/proc/self/fd", error), end; file != end; file.increment(error)) {
+    int fd = 0;
+    if (absl::SimpleAtoi(file->path().filename().string(), &fd) && fd > STDERR_FILENO) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
+  }
+  sigset_t none;
+  sigemptyset(&none);
+  pthread_sigmask(SIG_SETMASK, &none, nullptr);
+  // The real path keeps the process's name. It does not exist if a package upgrade has replaced the program.
+  ::execv(std::filesystem::read_symlink("/proc/self/exe", error).c_str(), argv.data());
+  ::execv("/proc/self/exe", argv.data());
 }
 
 }  // namespace chasqui

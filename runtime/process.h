@@ -13,4 +13,8 @@ namespace chasqui {
 // FailedPrecondition: plain text or root where other machines reach it. Warns of root on loopback.
 [[nodiscard]] absl::Status check_exposure(const Config& config);
 
+// Replaces this process with a new run of the same program and arguments, under the same process ID. Nothing is flushed
+// or shut down first, as in a crash. Any thread may call it. It returns only if that fails.
+void restart_process();
+
 }  // namespace chasqui

@@ -67,6 +67,9 @@ peer::MapWish wish_of(const ChangeOrder& order) {
       break;
     case ChangeOrder::Kind::Rescue: wish.mutable_rescue()->set_is_trial(order.is_trial); break;
     case ChangeOrder::Kind::Invite:
+    case ChangeOrder::Kind::Verify:
+    case ChangeOrder::Kind::VerifyStatus:
+    case ChangeOrder::Kind::ConfirmClock:
     case ChangeOrder::Kind::Upgrade: break;
   }
   return wish;
@@ -102,6 +105,9 @@ void ProcessNodes::on_change(ChangeOrder order, std::function<void(std::string)>
     });
   }
   if (order.kind == ChangeOrder::Kind::Rescue) return rescue(order, std::move(done));
+  if (order.kind == ChangeOrder::Kind::Verify) return done(verify(true));
+  if (order.kind == ChangeOrder::Kind::VerifyStatus) return done(verify(false));
+  if (order.kind == ChangeOrder::Kind::ConfirmClock) return confirm_clock(std::move(done));
   const peer::MapWish wished = wish_of(order);
   const json::object said{
       {"done", !order.is_trial}, {"process", order.process.value()}, {"holds", shards_held()[order.process]}};

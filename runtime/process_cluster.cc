@@ -20,12 +20,12 @@
 #include "proto/client.pb.h"
 #include "runtime/logging.h"
 #include "runtime/process_nodes.h"
+#include "storage/quarantine.h"
 
 namespace chasqui {
 
 namespace json = boost::json;
 using logging::Level;
-using logging::log;
 
 namespace {
 
@@ -115,11 +115,14 @@ void ProcessNodes::make_exchange() {
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     self.stores[plan_.nodes[place]] = stores_[place]->format().store;
     own[plan_.nodes[place]] = stores_[place].get();
+    if (const auto damaged = storage::quarantined_store(store_directory(place)))
+      self.quarantined[plan_.nodes[place]] = *damaged;
   }
   exchange_ = std::make_unique<PeerExchange>(plan_, std::move(self), peer_tls_, *memory_, reactors_[0]->io(),
                                              [this](std::size_t place) { reactors_[place]->wake(); });
   exchange_->watch(std::make_unique<StoreGenerations>(config_.data_dir, std::move(own)));
   exchange_->on_join([this](const peer::Join& join, PeerLinksOwner::Welcomed done) { on_join(join, std::move(done)); });
+  exchange_->on_repair([this](RepairRequested request) { reactors_[0]->step_now(std::move(request)); });
   for (const auto& reactor : reactors_) reactor->set_exchange(exchange_.get());
   follow_map();
 }
@@ -127,6 +130,7 @@ void ProcessNodes::make_exchange() {
 void ProcessNodes::follow_map() {
   const bool is_map = !memory_ || map_.ParseFromString(memory_->map());
   CHASQUI_ASSERT(is_map, "what is kept is what a node gave out to be kept");
+  update_may_repair();
   const ShardCount shards = stores_[0]->format().shards;
   const std::vector<Member> alone{{plan_.nodes.front(), plan_.process.value()}};
   placement_.set({map_, plan_.members.empty() ? alone : plan_.members, shards});
@@ -154,10 +158,10 @@ void ProcessNodes::keep_cluster_map(std::size_t place, KeepClusterMap keep) {
     }
     CHASQUI_ASSERT(memory_ && exchange_, "nothing is wished of the map where there can be no peer");
     if (const absl::Status status = memory_->keep_map(keep.map); !status.ok()) {
-      return log(Level::Error, "the cluster map was not kept: start this process again",
-                 {{"reason", std_view(status.message())}});
+      return logging::log(Level::Error, "the cluster map was not kept: start this process again",
+                          {{"reason", std_view(status.message())}});
     }
-    log(Level::Info, "the cluster map has changed", {{"version", keep.version}});
+    logging::log(Level::Info, "the cluster map has changed", {{"version", keep.version}});
     follow_map();
     exchange_->links().check_stores();
     for (const auto& reactor : reactors_) {
@@ -215,6 +219,7 @@ json::array ProcessNodes::processes_told(const std::map<ProcessId, std::uint64_t
                       {"address", address},
                       {"leads", leads.contains(process) ? leads.at(process) : 0},
                       {"holds", held[process]}};
+    if (state == "new_store" && !exchange_->refused_with(process)->quarantined.empty()) told["awaits_repair"] = true;
     const auto entry = std::ranges::find(config_.peers, process.value(), &PeerEntry::node);
     if (entry != config_.peers.end() && !entry->zone.empty()) {
       told["zone"] = entry->zone;
@@ -248,6 +253,10 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
     std::uint64_t incomplete = 0;
     std::uint32_t level = 0;  // the highest here: a replica that has just come has none yet
     bool is_first = true;
+    bool is_damaged = false;
+    bool is_rebuilding = false;
+    bool is_clock_unconfirmed = false;
+    std::uint64_t with_gaps = 0;
   };
   const auto seen = std::make_shared<Seen>();
   const std::uint32_t shards = stores_[0]->format().shards.value;
@@ -274,6 +283,11 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
       }
     }
     seen->is_first = false;
+    const NodeWatch watch = reactor.watch();
+    seen->is_damaged |= watch.is_store_damaged;
+    seen->is_rebuilding |= watch.is_rebuilding;
+    seen->is_clock_unconfirmed |= !watch.permit.is_clock_confirmed;
+    seen->with_gaps += watch.shards_with_gaps;
   };
   at_each(visit, [this, seen, shards, done = std::move(done)] {
     const auto placement = placement_.get();
@@ -297,7 +311,11 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
                                       {"shards", shards},
                                       {"without_leader", seen->without_leader},
                                       {"held_here", seen->held_here},
-                                      {"incomplete", seen->incomplete}}));
+                                      {"incomplete", seen->incomplete},
+                                      {"store_damaged", seen->is_damaged},
+                                      {"store_rebuilding", seen->is_rebuilding},
+                                      {"clock_unconfirmed", seen->is_clock_unconfirmed},
+                                      {"shards_with_gaps", seen->with_gaps}}));
   });
 }
 

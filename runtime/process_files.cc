@@ -49,14 +49,25 @@ void ProcessNodes::begin_to_keep_files() {
     FileMover::Options options{object_names_begin(config_, stores_[0]->format().cluster), plan_.nodes, &placement_,
                                config_.keep_local_h, config_.keep_objects_h};
     file_mover_ = std::make_unique<FileMover>(files_, *file_rows_, std::move(options));
+    files_.objects->on_missing_object([this](const std::string& hash) { return file_mover_->learn(hash).ok(); });
   }
-  file_keeper_ = std::make_unique<FileKeeper>(files_, *file_rows_, file_mover_.get(), std::move(kept), placement_);
+  file_keeper_ =
+      std::make_unique<FileKeeper>(files_, *file_rows_, file_mover_.get(), std::move(kept), placement_, config_.limits);
 }
 
 void ProcessNodes::keep_files() {
   constexpr std::int64_t hour_ms = 3'600'000;
-  file_keeper_->look(static_cast<std::uint64_t>(now().wall.ms / hour_ms));
-  files_timer_->expires_after(std::chrono::hours(1));
+  // The nodes of a process share its files, so each of them must permit a deletion.
+  const auto permit = std::make_shared<ErasurePermit>(ErasurePermit{now().wall, true, true});
+  const auto narrow = [permit](Reactor& reactor) {
+    const ErasurePermit own = reactor.watch().permit;
+    permit->time = std::min(permit->time, own.time);
+    permit->is_clock_confirmed &= own.is_clock_confirmed;
+    permit->are_replicas_current &= own.are_replicas_current;
+  };
+  at_each(narrow, [this, permit] { file_keeper_->look(static_cast<std::uint64_t>(now().wall.ms / hour_ms), *permit); });
+  files_timer_->expires_after(
+      std::chrono::milliseconds(std::clamp<std::uint64_t>(config_.limits.file_sweep_ms, 100, hour_ms)));
   files_timer_->async_wait([this](boost::system::error_code cancelled) {
     if (!cancelled) {
       keep_files();

@@ -17,7 +17,6 @@ namespace chasqui {
 
 namespace json = boost::json;
 using logging::Level;
-using logging::log;
 
 ProcessNodes::ProcessNodes(const Config& config, std::shared_ptr<TlsContext> tls, std::shared_ptr<PeerTls> peer_tls,
                            std::function<void(const absl::Status&)> failed)
@@ -40,6 +39,7 @@ absl::Status ProcessNodes::open() {
   if (absl::Status status = open_plan(); !status.ok()) {
     return status;
   }
+  update_may_repair();
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     if (absl::Status status = open_store(place); !status.ok()) {
       return status;
@@ -57,7 +57,11 @@ absl::Status ProcessNodes::open() {
 }
 
 std::string ProcessNodes::store_directory(std::size_t place) const {
-  return config_.data_dir + "/store" + (place == 0 ? "" : absl::StrCat("-", place + 1));
+  return store_directory_in(config_.data_dir, place);
+}
+
+std::string store_directory_in(const std::string& data_dir, std::size_t place) {
+  return data_dir + "/store" + (place == 0 ? "" : absl::StrCat("-", place + 1));
 }
 
 absl::Status ProcessNodes::open_store(std::size_t place) {
@@ -69,14 +73,17 @@ absl::Status ProcessNodes::open_store(std::size_t place) {
   options.now_ms = now().wall.ms;
   options.block_cache_bytes = std::max<std::uint64_t>(config_.block_cache_bytes / nodes, 1 << 20);
   options.disk = {config_.ballast_bytes_max / nodes, config_.disk_bytes_max / nodes, nodes};
-  options.fatal = failed_;
-  auto store = storage::NodeStore::open(std::move(options));
+  options.fatal = [this, place](const absl::Status& failure) { store_failed(place, failure); };
+  auto store = storage::NodeStore::open(options);
+  if (quarantine_store(place, store.status())) {
+    store = storage::NodeStore::open(options);
+  }
   if (!store.ok()) {
     return store.status();
   }
   stores_.push_back(*std::move(store));
   if (const std::uint64_t bytes = stores_.back()->torn_bytes(); bytes > 0) {
-    log(Level::Info, "the end of the log was never wholly written, and is cut off", {{"bytes", bytes}});
+    logging::log(Level::Info, "the end of the log was never wholly written, and is cut off", {{"bytes", bytes}});
   }
   return absl::OkStatus();
 }
@@ -177,12 +184,12 @@ bool ProcessNodes::refuse_older(std::size_t place, const RefuseOlder& refuse) {
   }
   format.version = refuse.level;
   if (const absl::Status status = storage::write_format(store_directory(place), format); !status.ok()) {
-    log(Level::Error, "the feature level cannot rise until this process is started again",
-        {{"reason", std_view(status.message())}});
+    logging::log(Level::Error, "the feature level cannot rise until this process is started again",
+                 {{"reason", std_view(status.message())}});
     return false;
   }
-  log(Level::Info, "older versions of chasquid cannot open this store any more",
-      {{"store", store_directory(place)}, {"feature_level", refuse.level}});
+  logging::log(Level::Info, "older versions of chasquid cannot open this store any more",
+               {{"store", store_directory(place)}, {"feature_level", refuse.level}});
   return true;
 }
 
@@ -198,16 +205,16 @@ void ProcessNodes::announce() {
   // For scripts and tests: a port 0 is only known here.
   const absl::Status written = storage::write_file(config_.data_dir, "listen", address + "\n");
   if (!written.ok()) {
-    log(Level::Warn, "cannot write the file listen", {{"reason", std_view(written.message())}});
+    logging::log(Level::Warn, "cannot write the file listen", {{"reason", std_view(written.message())}});
   }
-  log(Level::Info, absl::StrCat("ready on ", address),
-      {{"address", address},
-       {"tls", config_.tls_certificate.empty() ? std::string_view("no") : std::string_view("yes")},
-       {"limits", config_.limits_profile},
-       {"shards", stores_[0]->format().shards.value},
-       {"nodes", plan_.nodes.size()},
-       {"peers", peers()},
-       {"ms", static_cast<std::uint64_t>((mono_now() - started_).ns / 1'000'000)}});
+  logging::log(Level::Info, absl::StrCat("ready on ", address),
+               {{"address", address},
+                {"tls", config_.tls_certificate.empty() ? std::string_view("no") : std::string_view("yes")},
+                {"limits", config_.limits_profile},
+                {"shards", stores_[0]->format().shards.value},
+                {"nodes", plan_.nodes.size()},
+                {"peers", peers()},
+                {"ms", static_cast<std::uint64_t>((mono_now() - started_).ns / 1'000'000)}});
   sd_notify(0, "READY=1");  // nothing is said where no service manager listens
 }
 
@@ -221,10 +228,11 @@ void ProcessNodes::on_signal_stop() {
 void ProcessNodes::on_reload() {
   const auto told = [](const absl::Status& status, std::string_view what) {
     if (!status.ok()) {
-      log(Level::Error, absl::StrCat(text(what), " was not reloaded"), {{"reason", std_view(status.message())}});
+      logging::log(Level::Error, absl::StrCat(text(what), " was not reloaded"),
+                   {{"reason", std_view(status.message())}});
       return false;
     }
-    log(Level::Info, absl::StrCat(text(what), " was reloaded"));
+    logging::log(Level::Info, absl::StrCat(text(what), " was reloaded"));
     return true;
   };
   if (!config_.tls_certificate.empty()) {
@@ -257,7 +265,7 @@ void add_stats(json::object& total, const json::object& node) {
     } else if (value.is_number() && sum.is_number()) {
       const auto a = sum.to_number<std::int64_t>();
       const auto b = value.to_number<std::int64_t>();
-      sum = key == "uptime_ms" || key == "disk" ? std::max(a, b) : a + b;
+      sum = key == "uptime_ms" || key == "purge_age_ms" || key == "disk" ? std::max(a, b) : a + b;
     }
   }
 }
@@ -279,6 +287,7 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
             for (std::size_t place = 0; place < all->size(); place++) {
               (*all)[place]["node"] = plan_.nodes[place].value();
             }
+            (*all)[0]["files_missing"] = file_keeper_->missing();
             if (files_.objects) {
               ObjectCounts& counts = files_.objects->counts();
               (*all)[0]["object_store"] = {{"moved", counts.moved.load()},
@@ -345,7 +354,7 @@ absl::Status ProcessNodes::listen_for_metrics() {
     return metrics.status();
   }
   metrics_ = *std::move(metrics);
-  log(Level::Info, "metrics", {{"port", metrics_->port()}});
+  logging::log(Level::Info, "metrics", {{"port", metrics_->port()}});
   return storage::write_file(config_.data_dir, "metrics", absl::StrCat(metrics_->port(), "\n"));
 }
 

@@ -63,6 +63,9 @@ class ProcessNodes final : private ReactorOwner {
   void compare_files(std::size_t place, CompareBlobs compare) override {
     file_keeper_->look_at(place, compare.shard, compare.is_question);
   }
+  [[nodiscard]] std::uint64_t check_attachments(IoThrottle& throttle) override {
+    return file_keeper_->check_all(throttle);
+  }
   void on_node_done(std::size_t place) override;
   [[nodiscard]] bool are_others_done() const override { return done_ + 1 >= reactors_.size(); }
   void on_signal_stop() override;
@@ -95,6 +98,14 @@ class ProcessNodes final : private ReactorOwner {
   [[nodiscard]] absl::Status open_peer_port(const std::string& address);
   [[nodiscard]] std::string own_address() const;  // for peers; empty: it has none
   [[nodiscard]] peer::Welcome welcome_for(ProcessId process, const std::string& address) const;
+
+  // process_integrity.cc
+  void update_may_repair();
+  // Returns true if the store failed to open because of damage, and has been set aside.
+  [[nodiscard]] bool quarantine_store(std::size_t place, const absl::Status& failure);
+  void store_failed(std::size_t place, const absl::Status& failure);  // does not return; any thread
+  [[nodiscard]] std::string verify(bool begins);
+  void confirm_clock(std::function<void(std::string)> done);
 
   [[nodiscard]] std::string store_directory(std::size_t place) const;
   [[nodiscard]] absl::Status open_store(std::size_t place);
@@ -132,6 +143,7 @@ class ProcessNodes final : private ReactorOwner {
   std::vector<std::thread> threads_;  // of all but the first
   std::atomic<std::size_t> ready_{0};
   std::atomic<std::size_t> done_{0};
+  std::atomic<bool> may_repair_{false};  // the other processes can be a majority
 };
 
 // It may work in a moment: a shard has no leader just now, or the level at which it can be done is on its way.
@@ -139,5 +151,8 @@ class ProcessNodes final : private ReactorOwner {
 
 // Adds one node's figures to those of the process: numbers are summed, but times and states, where the largest counts.
 void add_stats(boost::json::object& total, const boost::json::object& node);
+
+// The directory of the store of the node at `place` in its process.
+[[nodiscard]] std::string store_directory_in(const std::string& data_dir, std::size_t place);
 
 }  // namespace chasqui

@@ -11,12 +11,12 @@
 #include "net/clock.h"
 #include "runtime/logging.h"
 #include "runtime/peer_exchange.h"
+#include "storage/quarantine.h"
 
 namespace chasqui {
 
 namespace asio = boost::asio;
 using logging::Level;
-using logging::log;
 
 namespace {
 
@@ -41,12 +41,14 @@ NodeConfig node_config(const Config& config, const NodeSeat& seat, const storage
   node.version = "chasqui/0.1.0";
   node.limits = config.limits;
   node.confirms_upgrades = config.confirms_upgrades;
+  node.clock = saved_clock(store);
+  node.repairs = config.auto_repair;
+  if (storage::quarantined_store(store.directory())) node.rebuilt_store = store.format().store;
   return node;
 }
 
 // Until the state is flushed a kill -9 has each entry applied again, small ones as well: 64 MiB are 60,000 of these.
 constexpr std::uint64_t replay_bytes = 1'024;
-constexpr auto log_look_interval = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -78,9 +80,14 @@ Reactor::Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store,
                   [&store] { return store.log().gap_due(); }, [&store] { return store.log().close_gap(); }},
           [this](AppendId id) { on_synced(id); }, [&store](const absl::Status& status) { store.fail(status); }),
       pressure_watch_(
-          store, flush_bytes_for(store.disk().disk_bytes()), [this](Pressure pressure) { post(pressure); }, failed_) {}
+          store, flush_bytes_for(store.disk().disk_bytes()), [this](Pressure pressure) { post(pressure); }, failed_),
+      maintenance_(
+          io_, config_.limits, store, node_,
+          {[this](Input input) { inputs_.push_back(std::move(input)); },
+           [this](IoThrottle& throttle) { return seat_.place == 0 ? owner_.check_attachments(throttle) : 0; }}) {}
 
 Reactor::~Reactor() {
+  maintenance_.stop();
   store_.store().set_on_flushed(nullptr);
   pressure_watch_.stop();
   log_thread_.stop();
@@ -113,6 +120,7 @@ void Reactor::run() {
   inputs_.emplace_back(pressure_ = pressure_watch_.start());
   inputs_.emplace_back(Tick{});
   turn();
+  maintenance_.start();
   constexpr int handlers_max = 1'024;  // so that a flood of what is ready cannot keep the node from stepping
   while (!is_done_) {
     io_.run_one();
@@ -129,7 +137,7 @@ void Reactor::run() {
 
 void Reactor::on_session_opened(SessionId session, const Address& address) {
   if (logging::is_on(Level::Debug)) {
-    log(Level::Debug, "session opened", {{"session", session.value()}, {"from", network_of(address)}});
+    logging::log(Level::Debug, "session opened", {{"session", session.value()}, {"from", network_of(address)}});
   }
   inputs_.emplace_back(SessionOpened{session, address});
 }
@@ -206,7 +214,7 @@ void Reactor::on_provision(CallId call, ProvisionCall body) {
 }
 
 void Reactor::on_net_event(std::string what) {
-  log(Level::Info, what);
+  logging::log(Level::Info, what);
 }
 
 void Reactor::post(Input input) {
@@ -300,6 +308,8 @@ void Reactor::carry_out(Now now) {
                    [this](StreamIngest& ingest) { stream_files_.carry_out(ingest); },
                    [this](const StreamClose& close) { stream_files_.carry_out(close); },
                    [this](FlushStore) { stream_files_.flush_store(); },
+                   [this](CheckDisk) { maintenance_.check(true); },
+                   [this](const LogsTrimmed& trimmed) { maintenance_.logs_trimmed(trimmed); },
                    [this](KeepClusterMap& keep) { owner_.keep_cluster_map(seat_.place, std::move(keep)); },
                    [this](const MapAnswer& answer) {
                      if (const auto asked = map_calls_.extract(answer.call.value())) {
@@ -342,7 +352,7 @@ void Reactor::hand_over_reads() {
   const std::shared_ptr<const storage::ReadSnapshot> snapshot = store_.store().snapshot();
   for (Read& read : reads_) {
     if (!read_pool_.submit(snapshot, std::move(read))) {
-      log(Level::Error, "more reads wait than the node may ask for");
+      logging::log(Level::Error, "more reads wait than the node may ask for");
     }
   }
   reads_.clear();
@@ -367,26 +377,6 @@ void Reactor::arm_deadline() {
     if (!cancelled) {
       deadline_armed_ = MonoTime::never();
     }
-  });
-}
-
-// Counts its own looks, not the clock's seconds: those run on while the process or its machine stands still.
-void Reactor::watch_log() {
-  if (log_watched_) {
-    return;
-  }
-  log_watched_ = true;
-  log_timer_.expires_after(log_look_interval);
-  log_timer_.async_wait([this](ErrorCode cancelled) {
-    log_watched_ = false;
-    if (cancelled || log_thread_.bytes_in_flight() == 0) {
-      return;
-    }
-    if (stuck_write_.look(log_thread_.busy_since())) {
-      failed_(absl::InternalError("a write to the log has not come back for 20 s: the disk hangs"));
-      return;
-    }
-    watch_log();
   });
 }
 

@@ -21,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "core/node.h"
+#include "net/clock.h"
 #include "net/server.h"
 #include "proto/peer.pb.h"
 #include "runtime/admin.h"
@@ -32,6 +33,7 @@
 #include "runtime/password.h"
 #include "runtime/pressure.h"
 #include "runtime/read_pool.h"
+#include "runtime/store_maintenance.h"
 #include "runtime/stream_files.h"
 #include "runtime/why.h"
 #include "runtime/worker.h"
@@ -59,8 +61,10 @@ class ReactorOwner {
   // Answered to all nodes of the process, once it is kept. Any thread.
   virtual void keep_cluster_map(std::size_t place, KeepClusterMap keep) = 0;
   virtual void compare_files(std::size_t place, CompareBlobs compare) = 0;  // any thread
-  [[nodiscard]] virtual bool are_others_done() const = 0;                   // than the first; any thread
-  [[nodiscard]] virtual bool are_all_ready() const = 0;                     // any thread
+  // Reads all attachments, and returns how many are damaged or missing. Any thread.
+  [[nodiscard]] virtual std::uint64_t check_attachments(IoThrottle& throttle) = 0;
+  [[nodiscard]] virtual bool are_others_done() const = 0;  // than the first; any thread
+  [[nodiscard]] virtual bool are_all_ready() const = 0;    // any thread
   virtual void on_signal_stop() = 0;
   virtual void on_reload() = 0;
   virtual void on_stats(std::function<void(std::string)> done) = 0;
@@ -102,6 +106,9 @@ class Reactor final : public ServerOwner, public AdminOwner {
   [[nodiscard]] boost::json::object stats();
   [[nodiscard]] NodeId node_id() const { return seat_.node; }
   [[nodiscard]] ShardStanding standing(ShardId shard) const { return node_.standing(shard); }
+  [[nodiscard]] NodeWatch watch() const { return node_.watch(now()); }
+  [[nodiscard]] VerificationStatus verification() const { return node_.verification(); }
+  void step_now(Input input);  // instead of in the next turn, so that its effect can be read immediately
   void replace_stores(std::vector<NodeStore> stores, std::function<void(const MapAnswer&)> done);
   void raise_level(bool is_trial, std::function<void(const MapAnswer&)> done);
   void change_map(const peer::MapWish& wish, std::function<void(const MapAnswer&)> done);
@@ -206,6 +213,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   PasswordPool passwords_pool_;
   LogThread log_thread_;
   PressureWatch pressure_watch_;
+  StoreMaintenance maintenance_;
   Worker format_writer_{1, 64};  // a disk that hangs must not keep this thread from noticing it
 };
 

@@ -14,11 +14,11 @@
 namespace chasqui {
 
 using logging::Level;
-using logging::log;
 
 namespace {
 
 constexpr auto stop_after = std::chrono::milliseconds(4'000);  // of the 5 s; the rest is for the log and the store
+constexpr auto log_look_interval = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -44,6 +44,15 @@ void Reactor::take(const Note& note, Now now) {
   notes_.take(note, now.mono);
   if (note.kind == NoteKind::StoreIsOld) {
     store_.fail(old_copy_status());
+  } else if (note.kind == NoteKind::ScanIncomplete) {
+    store_.fail(absl::DataLossError(
+        absl::StrCat("the store is damaged: a scan of shard ", note.shard.value(), " skipped a row")));
+  } else if (note.kind == NoteKind::StoreRetired) {
+    store_.fail(absl::DataLossError("the store is damaged, and the other replicas are a verified majority"));
+  } else if (note.kind == NoteKind::RepairFinished) {
+    maintenance_.end_quarantine(note.a == 0);
+  } else if (note.kind == NoteKind::ClockUnconfirmed || note.kind == NoteKind::ClockConfirmed) {
+    maintenance_.save();
   }
 }
 
@@ -61,7 +70,7 @@ void Reactor::on_signal(int number) {
     return owner_.on_reload();
   }
   if (is_stopping_) {
-    log(Level::Warn, "stopping at once");
+    logging::log(Level::Warn, "stopping at once");
     _exit(0);  // crash-only: nothing accepted is lost by that
   }
   owner_.on_signal_stop();
@@ -71,7 +80,7 @@ void Reactor::stop() {
   if (std::exchange(is_stopping_, true)) {
     return;
   }
-  log(Level::Info, "stopping", {{"sessions", server_.sessions()}});
+  logging::log(Level::Info, "stopping", {{"sessions", server_.sessions()}});
   server_.stop_accepting();
   inputs_.emplace_back(Drain{});
   stop_timer_.expires_after(stop_after);
@@ -100,6 +109,13 @@ void Reactor::add_watch(boost::json::object& stats) {
   const NodeWatch watch = node_.watch(now());
   stats["shards_without_leader"] = watch.shards_without_leader;
   stats["replicas_behind"] = watch.replicas_behind;
+  stats["scrubbed_bytes"] = watch.scrubbed_bytes;
+  stats["shards_unverified"] = watch.shards_unverified;
+  stats["shards_with_gaps"] = watch.shards_with_gaps;
+  stats["store_damaged"] = watch.is_store_damaged;
+  stats["store_rebuilding"] = watch.is_rebuilding;
+  stats["clock_unconfirmed"] = !watch.permit.is_clock_confirmed;
+  stats["purge_age_ms"] = std::max<std::int64_t>(now().wall.ms - maintenance_.record().purged_ms(), 0);
   stats["accepted_ms"] = counted(watch.accepted);
   stats["delivered_ms"] = counted(watch.delivered);
   const NodeSizes sizes = node_.sizes();
@@ -145,6 +161,26 @@ boost::json::object Reactor::stats() {
   }
   stats["notes"] = std::move(counts);
   return stats;
+}
+
+// Counts its own looks, not the clock's seconds: those run on while the process or its machine stands still.
+void Reactor::watch_log() {
+  if (log_watched_) {
+    return;
+  }
+  log_watched_ = true;
+  log_timer_.expires_after(log_look_interval);
+  log_timer_.async_wait([this](ErrorCode cancelled) {
+    log_watched_ = false;
+    if (cancelled || log_thread_.bytes_in_flight() == 0) {
+      return;
+    }
+    if (stuck_write_.look(log_thread_.busy_since())) {
+      failed_(absl::InternalError("a write to the log has not come back for 20 s: the disk hangs"));
+      return;
+    }
+    watch_log();
+  });
 }
 
 }  // namespace chasqui

@@ -42,4 +42,10 @@ void Reactor::change_map(const peer::MapWish& wish, std::function<void(const Map
   inputs_.emplace_back(ChangeMapCall{call, wish.SerializeAsString()});
 }
 
+void Reactor::step_now(Input input) {
+  const Now time = now();
+  node_.step(time, std::move(input), outputs_);
+  carry_out(time);
+}
+
 }  // namespace chasqui

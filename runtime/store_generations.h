@@ -1,8 +1,5 @@
-// Finds out that a store is an old copy of itself, before its node votes (R3 f).
-//
-// A store's generation rises in each second in which its log is written. A process tells those of its stores to its
-// neighbours, which keep them in the file GENERATIONS and say them back in the hello of each link. Whoever found less
-// at its start than it had told has forgotten what it promised.
+// Connects stale-store detection (core/meta/stale_stores.h) to the stores of this process, and keeps the generations
+// of its neighbours in the file GENERATIONS.
 //
 // The file is a peer.StoreGenerations (net/checked_message.h). It is evidence, not a promise: without
 // it, or with an older one, less is found out, and nothing else changes.
@@ -17,6 +14,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "core/meta/stale_stores.h"
 #include "net/peer_hello.h"
 #include "runtime/worker.h"
 #include "storage/node_store.h"
@@ -45,15 +43,15 @@ class StoreGenerations {
   void keep(const std::function<bool(ProcessId)>& is_wanted);
 
  private:
-  void read();
+  [[nodiscard]] peer::StoreGenerations read() const;
+  [[nodiscard]] peer::StoreGenerations own_generations(bool at_start) const;
   [[nodiscard]] std::string to_bytes() const;
   void write(const std::string& bytes) const;
 
   const std::string directory_;
   const std::map<NodeId, storage::NodeStore*> own_;
   std::uint64_t sum_taken_ = 0;  // of the own generations
-  std::set<ProcessId> met_;      // since the start: what they remember may be of this life
-  std::map<NodeId, peer::StoreGenerations::Store> heard_;
+  meta::StaleStores stale_;
   bool has_heard_ = false;  // anything since the start
   bool is_file_behind_ = false;
   Worker writer_{1, 1};  // last: its thread must be gone before what it uses

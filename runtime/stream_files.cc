@@ -1,4 +1,6 @@
 #include "runtime/stream_files.h"
+#include "core/base/text.h"
+#include "runtime/logging.h"
 
 #include <utility>
 
@@ -34,7 +36,11 @@ void StreamFiles::carry_out(StreamRead& read) {
     return;
   }
   submit(reader_, [this, snapshot = snapshot->second, read = std::move(read)] {
-    done_(StreamRowsRead{read.stream, store_.store().read(*snapshot, read.range)});
+    absl::StatusOr<RangeResult> rows = store_.store().read_in_bulk(*snapshot, read.range);
+    if (rows.ok()) return done_(StreamRowsRead{read.stream, *std::move(rows)});
+    if (!absl::IsDataLoss(rows.status())) store_.fail(rows.status());
+    logging::log(logging::Level::Error, "the store is damaged", {{"reason", std_view(rows.status().message())}});
+    done_(StreamRowsRead{read.stream, {}, true});
   });
 }
 
@@ -66,7 +72,7 @@ void StreamFiles::flush_store() {
 }
 
 void StreamFiles::carry_out(const StreamClose& close) {
-  snapshots_.erase(close.stream.value());
+  if (snapshots_.erase(close.stream.value()) != 0) return;  // it was only read, so nothing is staged
   submit(writer_, [this, stream = close.stream] { store_.staging().drop(stream); });
 }
 

@@ -4,7 +4,7 @@
 # Elsewhere the files that have points are compiled once more, for sim_core, which is linked whole and before the rest of
 # the core. chasqui-sim-plain has chasquid's core: that both give the same hashes shows that the points change nothing
 # while they are off.
-set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_node)
+set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_media core_node)
 add_library(sim_core INTERFACE)
 if(NOT CHASQUI_POINTS)
   set(with_points)

@@ -60,6 +60,7 @@ enum class Concern : std::uint32_t {
   AccountCalls = 110,
   OwnGroups = 111,
   LateCommands = 112,
+  Integrity = 120,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -322,6 +322,15 @@ struct ShardSilenced {  // its replicas do not hear each other from now on, or d
   ShardId shard;
   bool silent = false;
 };
+// A decision of the core about damage or deletion, compared with what is really on the disks.
+struct DecisionCompared {
+  std::uint32_t node = 0;
+  bool is_right = true;
+  const char* mistake = "";  // what the node has done otherwise
+};
+struct LoneClockJumped {  // at a node that has fewer than two other processes to compare its clock with
+  std::uint32_t node = 0;
+};
 struct StateRotted {  // what this node's store says of the shard is another than it wrote; it does not run now
   std::uint32_t node = 0;
   ShardId shard;
@@ -643,8 +652,8 @@ using FactKinds =
                  CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed,
                  PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
                  SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown,
-                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased, ReplicaMade, AccountCallMade, AccountCallAnswered,
-                 AccountRowFound, InvalidPayloadSent, BlobRowMissing>;
+                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared, LoneClockJumped,
+                 AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent, BlobRowMissing>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

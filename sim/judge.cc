@@ -42,6 +42,7 @@
 #include "sim/invariants/i39_cut_off.h"
 #include "sim/invariants/i40_accounts.h"
 #include "sim/invariants/i41_validation.h"
+#include "sim/invariants/i42_integrity.h"
 
 namespace chasqui::sim {
 
@@ -122,6 +123,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   if (is_replicated) invariants_.push_back(std::make_unique<CutOff>(limits, shape.process_of));
   invariants_.push_back(std::make_unique<AccountChanges>(model_.accounts()));
   invariants_.push_back(std::make_unique<Validation>());
+  invariants_.push_back(std::make_unique<Integrity>(limits, shape));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }
@@ -134,6 +136,7 @@ std::uint64_t Judge::accepted_due() const {
 
 void Judge::see(Time at, const Fact& fact) {
   if (std::holds_alternative<MessageSent>(fact)) ++sent_;
+  if (std::holds_alternative<LoneClockJumped>(fact)) model_.allow_hiding();
   if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
     const bool in_order = model_.apply(committed->entry);
     CHASQUI_ASSERT(in_order, "the tap leaves out no entry");

@@ -93,12 +93,15 @@ struct VirtualNode {
     std::uint64_t version = 0;  // of the store
   };
   std::optional<Image> image;
-  bool damaged = false;     // a record of its log is
-  std::string lost;         // what it had acknowledged and its disk has no more
-  bool refused = false;     // it has said DATA_LOSS, or its disk was emptied and the others refuse it
-  bool is_outside = false;  // of its cluster: it starts once it has joined
-  bool wiped = false;       // its disk is empty when it starts next
-  SimLog former_log;        // of the disk that was emptied last
+  bool damaged = false;      // a record of its log is
+  std::string lost;          // what it had acknowledged and its disk has no more
+  bool refused = false;      // it has said DATA_LOSS, or its disk was emptied and the others refuse it
+  bool is_outside = false;   // of its cluster: it starts once it has joined
+  bool wiped = false;        // its disk is empty when it starts next
+  bool keeps_blobs = false;  // although it is wiped
+  ClockRecord saved_clock;
+  Time clock_saved_at = 0;
+  SimLog former_log;  // of the disk that was emptied last
 
   // As a node of a cluster.
   struct Wrote {  // in the step under way

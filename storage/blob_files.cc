@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <sodium.h>
 #include <algorithm>
 #include <cerrno>
 #include <ctime>
@@ -24,7 +25,7 @@ namespace chasqui::storage {
 namespace {
 
 constexpr char sums_end[] = ".sums";
-constexpr std::int64_t day_ns = std::int64_t{24} * 3'600 * 1'000'000'000;  // that one is kept whom nobody wants
+constexpr char damaged_end[] = ".damaged";
 constexpr std::uint64_t sums_bytes_max = std::uint64_t{64} << 20;
 
 constexpr char moved_end[] = ".moved";
@@ -42,6 +43,10 @@ std::int64_t changed_ns(const std::string& path) {
   struct stat info{};
   if (::lstat(path.c_str(), &info) != 0) return 0;
   return std::int64_t{info.st_mtim.tv_sec} * 1'000'000'000 + info.st_mtim.tv_nsec;
+}
+
+std::int64_t last_changed_ns(const std::string& path) {
+  return std::max({changed_ns(path), changed_ns(path + moved_end), changed_ns(path + damaged_end)});
 }
 
 absl::StatusOr<BlobSums> read_sums(const std::string& path) {
@@ -116,6 +121,7 @@ absl::Status BlobFiles::keep(PartialBlob& blob) const {
     const std::lock_guard lock(moving_);
     if (::rename(blob.path().c_str(), path.c_str()) != 0) return io_error("cannot rename to", path, errno);
     ::unlink((path + moved_end).c_str());
+    ::unlink((path + damaged_end).c_str());
   }
   return sync_directory(folder);
 }
@@ -123,6 +129,7 @@ absl::Status BlobFiles::keep(PartialBlob& blob) const {
 void BlobFiles::discard(std::string_view hash) const {
   const std::string path = path_of(hash);
   ::unlink((path + moved_end).c_str());
+  ::unlink((path + damaged_end).c_str());
   ::unlink(path.c_str());
   ::unlink((path + sums_end).c_str());
 }
@@ -143,17 +150,42 @@ void BlobFiles::for_each(const std::function<void(const std::string& hash)>& vis
   visit_all("", [&](const std::string& hash, std::int64_t) { visit(hash); });
 }
 
-std::uint64_t BlobFiles::sweep(const std::function<bool(const std::string& hash)>& wants) const {
-  std::uint64_t removed = 0;
-  const std::int64_t now = now_ns();
-  const auto look = [&](const std::string& hash, std::int64_t time) {
-    if (time + day_ns > now || wants(hash)) return;
-    discard(hash);
-    ++removed;
-  };
-  visit_all("", look);
-  visit_all(moved_end, look);
-  return removed;
+void BlobFiles::for_each_with_time(const std::function<void(const std::string& hash, std::int64_t time)>& visit) const {
+  for (const char* end : {"", moved_end, damaged_end}) {
+    visit_all(end, [&](const std::string& hash, std::int64_t time) {
+      if (time == last_changed_ns(path_of(hash))) visit(hash, time);
+    });
+  }
+}
+
+bool BlobFiles::remove_if_unchanged(std::string_view hash, std::int64_t time) const {
+  const std::lock_guard lock(moving_);
+  if (last_changed_ns(path_of(hash)) != time) return false;
+  discard(hash);
+  return true;
+}
+
+absl::Status BlobFiles::verify(std::string_view hash, const std::function<bool(std::uint64_t)>& throttle) const {
+  constexpr std::uint64_t chunk_bytes = 256 << 10;
+  const auto reader = read(hash);
+  if (!reader.ok()) return reader.status();
+  crypto_generichash_state state{};
+  crypto_generichash_init(&state, nullptr, 0, bounds::digest_bytes);
+  for (std::uint64_t at = 0; at < (*reader)->size_bytes(); at += chunk_bytes) {
+    const absl::StatusOr<std::string> bytes = (*reader)->read(at, chunk_bytes);
+    if (!bytes.ok()) return bytes.status();
+    if (!throttle(bytes->size())) return absl::CancelledError("the check was cancelled");
+    crypto_generichash_update(&state, reinterpret_cast<const unsigned char*>(bytes->data()), bytes->size());
+  }
+  std::string found(bounds::digest_bytes, '\0');
+  crypto_generichash_final(&state, reinterpret_cast<unsigned char*>(found.data()), found.size());
+  return found == hash ? absl::OkStatus()
+                       : absl::DataLossError(absl::StrCat(path_of(hash), " does not match its hash"));
+}
+
+void BlobFiles::set_aside(std::string_view hash) const {
+  const std::string path = path_of(hash);
+  if (::rename(path.c_str(), (path + damaged_end).c_str()) != 0 && errno != ENOENT) ::unlink(path.c_str());
 }
 
 // ----------------------------------------------------------------------------------------------------- what has moved

@@ -35,6 +35,8 @@ class BlobFiles {
  public:
   // `disk`: on which it lies, and which outlives it; nullptr: there is always room.
   static absl::StatusOr<std::unique_ptr<BlobFiles>> open(std::string directory, DiskSpace* disk = nullptr);
+  // Unlike open(), this does not create the directory.
+  BlobFiles(std::string directory, DiskSpace* disk) : directory_(std::move(directory)), disk_(disk) {}
 
   // Before so many bytes are written to a file that will be kept here. ResourceExhausted: messages need that room.
   [[nodiscard]] absl::Status room_for(std::uint64_t bytes) const;
@@ -48,11 +50,18 @@ class BlobFiles {
   [[nodiscard]] absl::StatusOr<std::shared_ptr<const BlobReader>> read(std::string_view hash) const;
   // Takes the file over, under the name of its hash.
   absl::Status keep(PartialBlob& blob) const;
-  // One that is damaged: it can be taken from elsewhere then.
+  // Removes all of its files.
   void discard(std::string_view hash) const;
   void for_each(const std::function<void(const std::string& hash)>& visit) const;
-  // Removes what nobody `wants` and was not held for a day; how many.
-  std::uint64_t sweep(const std::function<bool(const std::string& hash)>& wants) const;
+  // Visits every local or moved blob with the time at which it was last held or moved, in ns since the Unix epoch.
+  void for_each_with_time(const std::function<void(const std::string& hash, std::int64_t time)>& visit) const;
+  // Removes the blob unless it has been held or moved again since for_each_with_time() reported `time`.
+  [[nodiscard]] bool remove_if_unchanged(std::string_view hash, std::int64_t time) const;
+  // Reads the whole blob, and checks its checksums and its hash. Returns DataLoss if it is damaged, and Cancelled if
+  // `throttle`, which receives the size of each chunk, returns false.
+  [[nodiscard]] absl::Status verify(std::string_view hash, const std::function<bool(std::uint64_t)>& throttle) const;
+  // Renames a damaged blob to HASH.damaged. That file is removed when an intact copy arrives or the blob is swept.
+  void set_aside(std::string_view hash) const;
 
   [[nodiscard]] bool has_moved(std::string_view hash) const;
   // NotFound: it has not moved.
@@ -65,7 +74,6 @@ class BlobFiles {
   void for_each_moved(std::int64_t since, const std::function<void(const std::string& hash)>& visit) const;
 
  private:
-  BlobFiles(std::string directory, DiskSpace* disk) : directory_(std::move(directory)), disk_(disk) {}
   [[nodiscard]] std::string folder_of(std::string_view hash) const;
   [[nodiscard]] std::string path_of(std::string_view hash) const;
   // `end`: of the names of their files. With the time of each file's last change.

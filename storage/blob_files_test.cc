@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <map>
 
 #include "absl/strings/escaping.h"
 #include "core/base/digest.h"
@@ -133,19 +134,31 @@ TEST(BlobFiles, without_its_sums_nothing_is_read) {
   EXPECT_TRUE(absl::IsDataLoss(t.blobs->read(hash).status()));
 }
 
-TEST(BlobFiles, what_nobody_wants_goes_after_a_day) {
+std::map<std::string, std::int64_t> listed(const Files& t) {
+  std::map<std::string, std::int64_t> times;
+  t.blobs->for_each_with_time([&](const std::string& hash, std::int64_t time) { times[hash] = time; });
+  return times;
+}
+
+TEST(BlobFiles, a_file_that_is_held_during_a_sweep_is_not_removed) {
   Files t;
-  const std::string wanted = stored(t, "wanted");
   const std::string held = stored(t, "held");
   const std::string old = stored(t, "old");
-  const auto wants = [&](const std::string& hash) { return hash == wanted; };
-  EXPECT_EQ(t.blobs->sweep(wants), 0U);
-  make_old(t.folder / "files");
+  const auto times = listed(t);
   EXPECT_TRUE(t.blobs->hold(held));
-  EXPECT_EQ(t.blobs->sweep(wants), 1U);
-  EXPECT_TRUE(t.blobs->hold(wanted));
-  EXPECT_TRUE(t.blobs->hold(held));
-  EXPECT_FALSE(t.blobs->hold(old));
+  EXPECT_FALSE(t.blobs->remove_if_unchanged(held, times.at(held)));
+  EXPECT_TRUE(t.blobs->remove_if_unchanged(old, times.at(old)));
+  EXPECT_TRUE(t.blobs->has(held));
+  EXPECT_FALSE(t.blobs->has(old));
+}
+
+TEST(BlobFiles, a_damaged_file_is_kept_aside_until_it_is_swept) {
+  Files t;
+  const std::string hash = stored(t, "hola");
+  t.blobs->set_aside(hash);
+  EXPECT_FALSE(t.blobs->has(hash));
+  EXPECT_TRUE(t.blobs->remove_if_unchanged(hash, listed(t).at(hash)));
+  EXPECT_TRUE(listed(t).empty());
 }
 
 TEST(BlobFiles, what_has_moved_is_known_until_its_bytes_come_back) {
@@ -191,11 +204,7 @@ TEST(BlobFiles, what_has_moved_is_forgotten_like_what_is_here) {
   Files t;
   const std::string hash = stored(t, "hola");
   ASSERT_TRUE(t.blobs->move_out(hash, {"one"}, t.blobs->held_since(hash)).ok());
-  const auto wants_none = [](const std::string&) { return false; };
-  EXPECT_EQ(t.blobs->sweep(wants_none), 0U);
-  make_old(t.folder / "files");
-  EXPECT_EQ(t.blobs->sweep([](const std::string&) { return true; }), 0U);
-  EXPECT_EQ(t.blobs->sweep(wants_none), 1U);
+  EXPECT_TRUE(t.blobs->remove_if_unchanged(hash, listed(t).at(hash)));
   EXPECT_FALSE(t.blobs->has_moved(hash));
 }
 

@@ -20,6 +20,9 @@ namespace chasqui::storage {
 constexpr int exit_suspect = 74;  // EX_IOERR; the unit has RestartPreventExitStatus=74
 constexpr int exit_no_room = 75;  // EX_TEMPFAIL
 
+// A DataLoss status with this payload never leads to an automatic repair (quarantine.h).
+inline constexpr char needs_operator[] = "chasqui/needs-operator";
+
 // What the process should exit with because of `status`; 1 for what neither of the two above covers.
 [[nodiscard]] int exit_code(const absl::Status& status);
 

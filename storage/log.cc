@@ -116,7 +116,10 @@ void Log::append(const LogAppend& a, Batch& batch) {
       index = index.next();
     }
   }
-  if (a.drop_below) drop(a.shard, tail, a.drop_below, batch);
+  if (a.drop_below) {
+    const bool only_drops = a.entries.empty() && !a.hard_state && !a.snapshot;  // a purge: nothing may stay behind
+    drop(a.shard, tail, a.drop_below, only_drops ? 1 : drop_entries_min, batch);
+  }
 }
 
 void Log::erase(ShardId shard, Batch& batch) {
@@ -132,7 +135,7 @@ void Log::truncate(ShardId shard, LogTail& tail, RaftIndex from, Batch& batch) {
   tail.entries.resize(from.value() - tail.first.value());
 }
 
-void Log::drop(ShardId shard, LogTail& tail, RaftIndex below, Batch& batch) {
+void Log::drop(ShardId shard, LogTail& tail, RaftIndex below, std::uint64_t entries_min, Batch& batch) {
   // Whatever the replica says, an entry stays until the state that it made survives a crash, and until a snapshot
   // descriptor stands in for it.
   const RaftIndex covered = std::min(store_.flushed_applied(shard), tail.snapshot_index).next();
@@ -142,7 +145,7 @@ void Log::drop(ShardId shard, LogTail& tail, RaftIndex below, Batch& batch) {
     below = covered;
   }
   below = std::min(below, tail.last().next());
-  if (below.value() < tail.first.value() + drop_entries_min) return;
+  if (below.value() < tail.first.value() + entries_min) return;
   batch.remove_entries(shard, tail.first, below);
   tail.entries.erase(tail.entries.begin(),
                      tail.entries.begin() + static_cast<std::ptrdiff_t>(below.value() - tail.first.value()));

@@ -68,7 +68,7 @@ class Log {
   void append(const LogAppend& append, Batch& batch);
   void truncate(ShardId shard, LogTail& tail, RaftIndex from, Batch& batch);
   void erase(ShardId shard, Batch& batch);
-  void drop(ShardId shard, LogTail& tail, RaftIndex below, Batch& batch);
+  void drop(ShardId shard, LogTail& tail, RaftIndex below, std::uint64_t entries_min, Batch& batch);
   absl::Status lower_guard(std::span<const LogAppend> appends);
   [[nodiscard]] LogEnds ends() const;
 

@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include <unistd.h>
 #include <cerrno>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "core/base/check.h"
 #include "storage/durable_file.h"
 #include "storage/log_read.h"
+#include "storage/quarantine.h"
 #include "storage/sizing.h"
 #include "storage/suspect.h"
 #include "storage/wal_tail.h"
@@ -19,6 +21,11 @@ namespace {
 bool exists(const std::string& path) {
   struct stat info{};
   return ::lstat(path.c_str(), &info) == 0;
+}
+
+void mark_failed(const std::string& directory, const absl::Status& status) {
+  absl::IsDataLoss(status) && !status.GetPayload(needs_operator) ? mark_damaged(directory, status)
+                                                                 : mark_suspect(directory, status);
 }
 
 // FORMAT is the first thing made in a new store: rows without it are the rest of one that was taken apart.
@@ -84,6 +91,7 @@ absl::StatusOr<std::unique_ptr<NodeStore>> NodeStore::open(Options options) {
   auto lock = DirectoryLock::take(options.directory);
   if (!lock.ok()) return lock.status();
   if (auto status = check_not_suspect(options.directory); !status.ok()) return status;
+  ::unlink((options.directory + "/DAMAGED").c_str());  // an operator has removed SUSPECT
   auto disk = DiskSpace::open(options.directory, options.disk);
   if (!disk.ok()) return disk.status();
   const Sizing sizing = sizing_for((*disk)->disk_bytes());
@@ -93,8 +101,9 @@ absl::StatusOr<std::unique_ptr<NodeStore>> NodeStore::open(Options options) {
   if (!format.ok()) return format.status();
   std::unique_ptr<NodeStore> node(new NodeStore(*std::move(lock), *std::move(format)));
   node->disk_ = *std::move(disk);
+  node->directory_ = options.directory;
   if (auto status = node->open_rows(options); !status.ok()) {
-    if (absl::IsDataLoss(status) || absl::IsInternal(status)) mark_suspect(options.directory, status);
+    if (absl::IsDataLoss(status) || absl::IsInternal(status)) mark_failed(options.directory, status);
     return status;
   }
   return node;
@@ -120,8 +129,9 @@ absl::Status NodeStore::open_rows(const Options& options) {
   rocks_options.block_cache_bytes = options.block_cache_bytes;
   rocks_options.create = is_new;
   rocks_options.on_failure = [directory = options.directory](const absl::Status& status) {
-    mark_suspect(directory, status);
+    mark_failed(directory, status);
   };
+  rocks_options.compacts = options.compacts;
   rocks_options.fatal = options.fatal;
   rocks_options.env = options.env;
   if (auto status = make_directory(db_directory); !status.ok()) return status;

@@ -38,15 +38,18 @@ class NodeStore {
     DiskSpace::Options disk;
     FatalHandler fatal;           // failure.h
     rocksdb::Env* env = nullptr;  // of RocksDB's files, for tests; nullptr: the operating system's
+    bool compacts = true;         // false for a copy that is only inspected
   };
   static absl::StatusOr<std::unique_ptr<NodeStore>> open(Options options);
   ~NodeStore();
 
+  [[nodiscard]] const std::string& directory() const { return directory_; }
   [[nodiscard]] const Format& format() const { return format_; }
-  [[nodiscard]] RocksStore& store() { return *store_; }   // the node's thread; reads from any
-  [[nodiscard]] Log& log() { return *log_; }              // the log thread
-  [[nodiscard]] DiskSpace& disk() { return *disk_; }      // any thread
-  [[nodiscard]] Staging& staging() { return *staging_; }  // one thread of the runtime's
+  [[nodiscard]] RocksStore& store() { return *store_; }           // the node's thread; reads from any
+  [[nodiscard]] Log& log() { return *log_; }                      // the log thread
+  [[nodiscard]] DiskSpace& disk() { return *disk_; }              // any thread
+  [[nodiscard]] Staging& staging() { return *staging_; }          // one thread of the runtime's
+  [[nodiscard]] const RocksDb& rocks() const { return *rocks_; }  // for maintenance.h
   // What the log held at open. Once.
   [[nodiscard]] std::vector<ReplicaImage> take_log() { return std::move(images_); }
   // So many bytes at the end of the log were never wholly written, and were cut off at open (wal_tail.h).
@@ -62,6 +65,7 @@ class NodeStore {
 
   DirectoryLock lock_;  // first in, last out
   Format format_;
+  std::string directory_;
   std::unique_ptr<DiskSpace> disk_;
   std::unique_ptr<RocksDb> rocks_;
   std::unique_ptr<RocksStore> store_;

@@ -55,6 +55,7 @@ absl::StatusOr<std::unique_ptr<RocksDb>> RocksDb::open(const Options& options) {
   settings.db.listeners.push_back(rocks->listener_);
   settings.db.info_log = std::make_shared<RocksLog>(options.directory);
   if (options.env != nullptr) settings.db.env = options.env;
+  settings.log.disable_auto_compactions = settings.state.disable_auto_compactions = !options.compacts;
   const std::vector<rocksdb::ColumnFamilyDescriptor> families = {
       {rocksdb::kDefaultColumnFamilyName, rocksdb::ColumnFamilyOptions()},
       {"log", settings.log},

@@ -46,6 +46,7 @@ class RocksDb {
     std::function<void(const absl::Status&)> on_failure;  // before the fatal handler: marks the store
     FatalHandler fatal;
     rocksdb::Env* env = nullptr;  // instead of the operating system's files: for tests. Outlives the store
+    bool compacts = true;
   };
 
   // DataLoss: the store is damaged; the message says where.

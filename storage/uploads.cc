@@ -83,14 +83,13 @@ void Uploads::remove(const std::string& id) {
   ::unlink((path_of(id) + ".part").c_str());
 }
 
-std::uint64_t Uploads::sweep() {
+std::uint64_t Uploads::sweep(std::time_t now) {
   {
     const std::lock_guard lock(mutex_);
     recent_.clear();
   }
   std::uint64_t removed = 0;
   std::error_code ignored;
-  const std::time_t now = std::time(nullptr);
   for (const auto& entry : std::filesystem::recursive_directory_iterator(directory_, ignored)) {
     struct stat info{};
     if (entry.is_directory(ignored)) continue;

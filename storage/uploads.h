@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <ctime>
 #include <deque>
 #include <map>
 #include <memory>
@@ -42,7 +43,7 @@ class Uploads {
   // NotFound: there is no such upload (any more).
   [[nodiscard]] absl::StatusOr<UploadAbout> about(const std::string& id) const;
   void remove(const std::string& id);
-  std::uint64_t sweep();  // those at which nothing has come for a day
+  std::uint64_t sweep(std::time_t now = std::time(nullptr));  // those at which nothing has come for a day
 
   // One that is being written.
   class Writing {

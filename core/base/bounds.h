@@ -153,6 +153,18 @@
   X(gone_after_ms, 300000, 300000, "ms", "that a node cannot be reached; then: its shards are copied to others")     \
   X(log_tails_bytes_max, 268435456, 268435456, "bytes",                                                              \
     "of log kept in memory by one node for followers; above: each shard keeps its share, and streams lose")          \
+  X(scrub_interval_ms, 172800000, 172800000, "ms",                                                                   \
+    "time from the end of one background scrub of a shard or disk to the start of the next")                         \
+  X(scrub_bytes_per_s, 8388608, 8388608, "bytes per s",                                                              \
+    "read rate of a node's scrub of shards, and separately of its disk check and purge")                             \
+  X(purge_interval_ms, 172800000, 172800000, "ms",                                                                   \
+    "time between two purges, which remove deleted content from a node's logs and tables")                           \
+  X(file_sweep_ms, 3600000, 3600000, "ms",                                                                           \
+    "time between two sweeps of a process's files, at most an hour; two in a row must find a file unreferenced")     \
+  X(clock_jump_ms_max, 300000, 300000, "ms",                                                                         \
+    "largest clock jump or downtime that is trusted immediately; a larger one delays erasure")                       \
+  X(clock_confirm_ms, 86400000, 86400000, "ms",                                                                      \
+    "uptime after which a larger clock jump is trusted without a peer or an operator")                               \
   X(overlay_write_ms, 1000, 1000, "ms", "that changed rows stay in memory before the store is given them")           \
   X(overlay_unwritten_bytes_max, 4194304, 4194304, "bytes",                                                          \
     "of changed rows in the memory of one node; above: the store is given them at once")                             \
@@ -183,6 +195,7 @@ constexpr std::uint64_t outbox_window = 64;          // numbers that a conversat
 constexpr std::uint64_t client_unanswered_max = 64;  // sends of a device into one conversation, not yet answered
 constexpr std::uint64_t edits_per_message_max = 64;  // so that a deletion, which erases them all, stays short
 constexpr std::int64_t edit_window_ms = 15 * 60 * 1'000;  // of log time, after the message
+constexpr std::uint64_t scrub_deleted_groups_max = 256;   // scheduled for erasure by one scrub
 constexpr std::uint64_t reaction_bytes_max = 64;          // the longest emoji of keyboards has 35
 constexpr std::uint64_t sealed_reaction_bytes_max = 256;
 constexpr std::uint64_t mentions_max = 50;   // in one message

@@ -15,6 +15,7 @@
 //   5  a node whose disk was lost comes back with another one; a device keeps the network that it came from last
 //   6  apply is as before; the nodes of a large cluster beat with few others (core/node/neighbours.h)
 //   7  the cluster map says which processes there are, and where shards lie
+//   8  a shard keeps checksums of its rows; log time can be corrected; the messages of a deleted group are erased
 #pragma once
 
 #include <cstdint>
@@ -32,6 +33,9 @@ constexpr std::uint32_t new_stores = 5;
 constexpr std::uint32_t device_networks = 5;
 constexpr std::uint32_t few_links = 6;
 constexpr std::uint32_t moves = 7;
-constexpr std::uint32_t newest = moves;  // that this program applies
+constexpr std::uint32_t checksums = 8;
+constexpr std::uint32_t time_corrections = 8;
+constexpr std::uint32_t group_erasure = 8;
+constexpr std::uint32_t newest = checksums;  // that this program applies
 
 }  // namespace chasqui::levels

@@ -15,6 +15,10 @@ struct Duration {
 [[nodiscard]] constexpr Duration milliseconds(std::int64_t ms) {
   return {ms * 1'000'000};
 }
+// For a limit in milliseconds. Values above 100 years are clamped, so that no configured value overflows.
+[[nodiscard]] constexpr Duration limit_ms(std::uint64_t ms) {
+  return milliseconds(static_cast<std::int64_t>(std::min<std::uint64_t>(ms, 3'155'760'000'000)));
+}
 [[nodiscard]] constexpr Duration seconds(std::int64_t s) {
   return {s * 1'000'000'000};
 }
@@ -41,7 +45,7 @@ struct WallTime {
   friend constexpr auto operator<=>(WallTime, WallTime) = default;
 };
 
-// Milliseconds since the Unix epoch, from the log: never goes back within a shard.
+// Milliseconds since the Unix epoch, from the log: within a shard it decreases only to correct a wrong clock.
 struct LogTime {
   std::int64_t ms = 0;
   friend constexpr auto operator<=>(LogTime, LogTime) = default;

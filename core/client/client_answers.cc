@@ -230,6 +230,7 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
 
 bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) {
   clock_.on_time({now, own_wall_}, hello.time_ms());
+  clock_.on_log_time({now, own_wall_}, hello.unconfirmed_time_ms());
   sync_.note_clock(clock_.ahead_ms());
   epoch_ = HistoryEpoch(hello.history_epoch());
   absl::StatusOr<SyncRun::Started> started = sync_.on_hello(epoch_, hello.sync());
@@ -288,7 +289,7 @@ bool ClientImpl::on_accepted(MonoTime now, const Request& request, const Accepte
       answer.seq() == 0) {
     return false;
   }
-  if (!answer.again()) clock_.on_time({now, own_wall_}, answer.time_ms());
+  if (!answer.again()) clock_.on_unconfirmed_time({now, own_wall_}, answer.time_ms());
   outbox_.on_accepted(request.conversation, request.ticket, Seq(answer.seq()), answer.again(),
                       OutboxSeq(answer.next_outbox_seq()));
   identity_.on_send_accepted();

@@ -27,9 +27,16 @@ class ServerClock {
     heard_at_ = now.mono;
     ahead_ms_ = now.wall.ms - server_ms;
   }
+  // The server has just dated a message with `log_ms`. Its clock may have jumped, so a large step forward is followed
+  // only if the device's own clock has reached it too.
+  void on_unconfirmed_time(Now now, std::int64_t log_ms) {
+    const std::int64_t known_ms = at(now).ms;
+    const std::int64_t plausible_ms = std::max(known_ms, now.wall.ms);
+    on_time(now, !is_heard_ || log_ms <= plausible_ms + jump_ms_max ? log_ms : known_ms);
+  }
   // It is at least that late: an event has this log time.
   void on_log_time(Now now, std::int64_t log_ms) {
-    if (is_heard_ && log_ms > at(now).ms) on_time(now, log_ms);
+    if (is_heard_ && log_ms > at(now).ms) on_unconfirmed_time(now, log_ms);
   }
 
   [[nodiscard]] WallTime at(Now now) const {
@@ -47,6 +54,7 @@ class ServerClock {
 
  private:
   static constexpr std::int64_t little_ms = 5'000;
+  static constexpr std::int64_t jump_ms_max = 300'000;
   bool is_heard_ = false;                    // a server has told its time since the start
   std::int64_t heard_ms_ = 0;                // that time, since the Unix epoch
   MonoTime heard_at_{};                      // when it was told

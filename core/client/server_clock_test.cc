@@ -18,8 +18,18 @@ TEST(ServerClock, what_a_server_said_counts_whatever_becomes_of_the_devices_cloc
   EXPECT_EQ(clock.at(at(3'000, 9 * day_ms)).ms, 2 * day_ms + 2'000) << "somebody has set it";
   clock.on_log_time(at(3'000, 0), 2 * day_ms);
   EXPECT_EQ(clock.at(at(3'000, 0)).ms, 2 * day_ms + 2'000) << "an old event says nothing";
-  clock.on_log_time(at(3'000, 0), 3 * day_ms);
-  EXPECT_EQ(clock.at(at(3'000, 0)).ms, 3 * day_ms);
+  clock.on_log_time(at(3'000, 0), 2 * day_ms + 60'000);
+  EXPECT_EQ(clock.at(at(3'000, 0)).ms, 2 * day_ms + 60'000);
+}
+
+TEST(ServerClock, a_jump_of_the_servers_clock_counts_only_if_the_devices_clock_agrees) {
+  ServerClock clock;
+  clock.on_time(at(0, 3 * day_ms), day_ms);
+  clock.on_log_time(at(0, 3 * day_ms), 365 * day_ms);
+  clock.on_unconfirmed_time(at(0, 3 * day_ms), 365 * day_ms);
+  EXPECT_EQ(clock.at(at(0, 3 * day_ms)).ms, day_ms);
+  clock.on_log_time(at(0, 3 * day_ms), 3 * day_ms);
+  EXPECT_EQ(clock.at(at(0, 3 * day_ms)).ms, 3 * day_ms) << "the server was down for two days";
 }
 
 TEST(ServerClock, before_a_server_is_heard_the_own_clock_counts_as_it_was_off_last) {

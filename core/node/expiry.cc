@@ -46,6 +46,13 @@ void Expiry::applied(Shard& shard) {
 void Expiry::propose_due(Shard& shard, Now now) {
   log::Command expire;
   if (shard.leading->expiry.take(*expire.mutable_expire()->mutable_events())) {
+    // Seq 0 stands for a deleted group, and Expire ignores it. The row stays due until the whole group is erased.
+    for (const log::DueEvent& due : expire.expire().events()) {
+      if (due.seq() != 0) continue;
+      log::Command erase;
+      erase.mutable_erase_group()->set_conversation(due.conversation());
+      (void)node_.enqueue(shard, erase, nullptr, now, MonoTime::never(), false);
+    }
     propose(shard, &Leading::expiry, expire, now);
   }
   log::Command forget;
@@ -82,7 +89,7 @@ void Expiry::read_due(Shard& shard, Now now, Outputs& out) {
 template <class Row>
 void Expiry::read(Shard& shard, Due<Row> due, RangeRead range, Now now, Outputs& out) {
   fanout::DueRows<Row>& rows = (*shard.leading).*due;
-  if (!rows.wants_rows(now, entry_time(shard, now))) return;
+  if (!rows.wants_rows(now, due_time(shard, now))) return;
   range.rows_max = fanout::DueRows<Row>::rows_max;
   const RaftTerm term = shard.replica.term();
   const bool asked = node_.read(
@@ -94,7 +101,7 @@ void Expiry::read(Shard& shard, Due<Row> due, RangeRead range, Now now, Outputs&
         for (const chasqui::Row& row : done.results[0].rows) {
           if (const auto key = keys::parse(row.key)) put(*key, found.emplace_back());
         }
-        ((*reader.leading).*due).rows_read(found, entry_time(reader, then));
+        ((*reader.leading).*due).rows_read(found, due_time(reader, then));
         shards_.touch(id);
       },
       out);
@@ -106,8 +113,12 @@ void Expiry::read(Shard& shard, Due<Row> due, RangeRead range, Now now, Outputs&
   }
 }
 
-MonoTime Expiry::next_deadline(const Shard& shard, Now now) {
-  const LogTime log_time = entry_time(shard, now);
+LogTime Expiry::due_time(const Shard& shard, Now now) const {
+  return {std::min(entry_time(shard, now).ms, node_.clock().erasure_time(now).ms)};
+}
+
+MonoTime Expiry::next_deadline(const Shard& shard, Now now) const {
+  const LogTime log_time = due_time(shard, now);
   return std::min(shard.leading->expiry.next_deadline(now, log_time),
                   shard.leading->unnamed_blobs.next_deadline(now, log_time));
 }

@@ -19,7 +19,7 @@ class Expiry {
   void applied(Shard& shard);  // an entry, whatever it held
   void propose_due(Shard& shard, Now now);
   void read_due(Shard& shard, Now now, Outputs& out);
-  [[nodiscard]] static MonoTime next_deadline(const Shard& shard, Now now);
+  [[nodiscard]] MonoTime next_deadline(const Shard& shard, Now now) const;
   static void check_invariants(const Shard& shard);  // one that is led here
 
  private:
@@ -29,6 +29,9 @@ class Expiry {
   void propose(Shard& shard, Due<Row> due, const log::Command& command, Now now);
   template <class Row>
   void read(Shard& shard, Due<Row> due, RangeRead range, Now now, Outputs& out);
+
+  // Rows up to this time are due: both the log and the confirmed clock have reached it (R7).
+  [[nodiscard]] LogTime due_time(const Shard& shard, Now now) const;
 
   Shards& shards_;
   Service& node_;

@@ -131,6 +131,14 @@ void FeatureLevel::store_is_lost(NodeId node) {
   if (node != config_.node && lost_.insert(node).second) agree();
 }
 
+// The whole process is refused until the new store is in the map, and that may need a higher level first.
+void FeatureLevel::process_is_rebuilt(NodeId node) {
+  const auto rebuilt = std::ranges::find(config_.members, node, &Member::node);
+  for (const Member& member : config_.members) {
+    if (rebuilt != config_.members.end() && member.domain == rebuilt->domain) store_is_lost(member.node);
+  }
+}
+
 void FeatureLevel::agree() {
   const std::uint32_t agreed = neighbours_.is_large() ? std::min(store_level_, level_heard_) : of_all_stores();
   if (agreed <= level_agreed_) return;
@@ -173,8 +181,12 @@ void FeatureLevel::see(Shard& shard, Outputs& out) {
 
 bool FeatureLevel::is_older(NodeId peer) const {
   if (oldest_program_ >= level_in_force_) return false;  // it is asked for each frame
+  return runs_below(peer, level_in_force_);
+}
+
+bool FeatureLevel::runs_below(NodeId peer, std::uint32_t level) const {
   const auto program = program_levels_.find(peer);
-  return program != program_levels_.end() && program->second < level_in_force_;
+  return program != program_levels_.end() && program->second < level;
 }
 
 void FeatureLevel::check_invariants() const {

@@ -58,9 +58,11 @@ class FeatureLevel {
   // An operator says that its store is lost: no program starts on that any more. Else a node that is lost while its
   // cluster is upgraded could never be replaced, since that is something that all must apply.
   void store_is_lost(NodeId node);
+  void process_is_rebuilt(NodeId node);  // the same for all nodes in the process of `node`
   [[nodiscard]] const std::set<NodeId>& lost() const { return lost_; }
   void stores_are_known() { lost_.clear(); }       // it has another, which counts again
   [[nodiscard]] bool is_older(NodeId peer) const;  // its program, than the level that is in force here
+  [[nodiscard]] bool runs_below(NodeId peer, std::uint32_t level) const;  // its program is known not to apply `level`
 
   void propose(Shard& shard, Now now);   // a higher one, if all can apply it
   void see(Shard& shard, Outputs& out);  // whenever it may have moved: at a start, by an entry, with another's state

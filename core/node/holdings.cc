@@ -120,7 +120,8 @@ void Holdings::make_anew(Now now, ShardId id, Outputs& out) {
   CHASQUI_ASSERT(!shard.machine.applied_index() && !shard.led(), "a new replica begins with nothing");
   CHASQUI_MARK("replica_comes_here");
   shard.replica = replica_of(id, {}, RaftIndex());
-  shard.has_stopped = false;
+  shard.has_stopped = shard.is_damaged = false;
+  shard.flushed = shard.trimmed = RaftIndex();
   shard.appends_synced = 0;
   shards_.hold(id);
   out.push_back(Note{NoteKind::ReplicaMade, id, {}, 0, 0});

@@ -8,6 +8,7 @@
 //   peers.cc     frames of other nodes, links that come and go, the beat
 //   leaders.cc   who leads what
 //   map_in_force.cc  nodes and replicas that come and go
+//   integrity.cc  inputs about damage, verification and the clock
 //
 // A part is a class in a header of its own, which says what it is for. Requests that only read, propose and answer are
 // functions in requests/.
@@ -28,6 +29,7 @@
 #include "core/node.h"
 #include "core/node/accounts.h"
 #include "core/node/asks.h"
+#include "core/node/clock_guard.h"
 #include "core/node/ephemeral.h"
 #include "core/node/expiry.h"
 #include "core/node/feature_level.h"
@@ -38,6 +40,7 @@
 #include "core/node/holdings.h"
 #include "core/node/leader_news.h"
 #include "core/node/leadership.h"
+#include "core/node/log_trim.h"
 #include "core/node/map_changes.h"
 #include "core/node/membership.h"
 #include "core/node/neighbours.h"
@@ -45,14 +48,17 @@
 #include "core/node/peer_outbox.h"
 #include "core/node/proposals.h"
 #include "core/node/receipts.h"
+#include "core/node/repair.h"
 #include "core/node/replay.h"
 #include "core/node/rows.h"
+#include "core/node/scrub.h"
 #include "core/node/sends.h"
 #include "core/node/service.h"
 #include "core/node/sessions.h"
 #include "core/node/shards.h"
 #include "core/node/state_check.h"
 #include "core/node/state_transfer.h"
+#include "core/node/verifications.h"
 #include "core/router/router.h"
 
 namespace chasqui {
@@ -71,6 +77,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   [[nodiscard]] NodeWatch watch(Now now) const;
   void write_all_rows() { rows_.write_all(); }
   [[nodiscard]] ShardStanding standing(ShardId shard) const;
+  [[nodiscard]] VerificationStatus verification() const { return verifications_.status(operator_ticket_); }
   [[nodiscard]] std::vector<NodeId> nodes_of(UserId user) const;
   [[nodiscard]] const std::vector<AppliedEntry>& applied() const { return applied_; }
 
@@ -96,7 +103,6 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void input(Now now, LogAppended& in, Outputs& out);
   void input(Now now, ReadDone& in, Outputs& out);
   void input(Now now, StoreFlushed& in, Outputs& out);
-  void input(Now now, StreamRowsRead& in, Outputs& out);
   void input(Now now, StreamRowsWritten& in, Outputs& out);
   void input(Now now, StreamIngested& in, Outputs& out);
   void input(Now now, OlderRefused& in, Outputs& out);
@@ -112,6 +118,15 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void move_replicas(Now now, Outputs& out);
   void start_replica(Shard& shard, Now now, Outputs& out);
   void forget_replica(Shard& shard, Outputs& out);
+
+  // integrity.cc
+  void input(Now now, StreamRowsRead& in, Outputs& out);
+  void input(Now now, VerifyCall& in, Outputs& out);
+  void input(Now now, ConfirmClockCall& in, Outputs& out);
+  void input(Now now, RepairRequested& in, Outputs& out);
+  void input(Now now, DiskChecked& in, Outputs& out);
+  void input(Now now, TrimLogs& in, Outputs& out);
+  void replica_is_damaged(Shard& shard, bool is_outvoted, Outputs& out);
 
   // turns.cc
   void settle(Now now, Outputs& out);
@@ -180,6 +195,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   }
   [[nodiscard]] const Limits& limits() const override { return config_.limits; }
   [[nodiscard]] const router::Router& router() const override { return router_; }
+  [[nodiscard]] const ClockGuard& clock() const override { return clock_; }
 
   meta::Placement placement_;  // as the map in force says
   NodeConfig config_;          // its members likewise
@@ -190,6 +206,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Shards shards_;
   PeerOutbox peers_;
   Pressure pressure_;
+  ClockGuard clock_{config_, placement_};
 
   // The loop's own.
   bool started_ = false;
@@ -229,6 +246,11 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Expiry expiry_;
   Files files_;
   Accounts accounts_;
+  Scrub scrub_;
+  Verifications verifications_;
+  Verifications::Ticket operator_ticket_ = 0;  // of the last VerifyCall
+  Repair repair_;
+  LogTrim log_trim_;
 };
 
 }  // namespace chasqui

@@ -32,7 +32,6 @@ constexpr Duration cut_before_transfer = seconds(3);
 constexpr Duration missed_for = seconds(12);
 constexpr Duration reachable_before_missed = seconds(8);
 constexpr std::size_t knocks_without_majority = 64;  // each second; else one
-constexpr std::int64_t clock_off_ms_max = 10'000;
 // architecture.md, Leaders: what a leader's disk keeps waiting, all who send to its shards wait for.
 constexpr Duration disk_slow_after = seconds(2);
 constexpr Duration disk_slow_rest = seconds(10);  // and it leads again when it has been quick for so long
@@ -105,11 +104,11 @@ void Leadership::told(Now now, NodeId from, const peer::Clock& clock, Outputs& o
 }
 
 // One that replays its log is given no leadership: it could not act on it.
-void Leadership::tell_clock(Now now) {
+void Leadership::tell_clock(Now now, NodeId only) {
   const bool is_unfit_now = is_unfit() || !replay_.is_over_where_led(now, watched_since_, shards_);
   forget_what_is_stale(now);
   for (const NodeId node : neighbours_.all()) {
-    if (!is_reachable(node)) continue;
+    if ((only && node != only) || !is_reachable(node)) continue;
     peer::Clock& clock = *peers_.to(node).others.emplace_back().mutable_clock();
     clock.set_wall_ms(now.wall.ms);
     clock.set_unfit(is_unfit_now);

@@ -10,6 +10,7 @@
 
 #include "core/io.h"
 #include "core/meta/placement.h"
+#include "core/node/clock_guard.h"
 #include "core/node/shard.h"
 #include "proto/peer.pb.h"
 
@@ -28,13 +29,14 @@ class Shards;
 class Leadership {
  public:
   Leadership(const NodeConfig& config, const meta::Placement& placement, Neighbours& neighbours, const LeaderNews& news,
-             const Pressure& pressure, const Replay& replay, const FeatureLevel& feature_level,
+             const Pressure& pressure, const ClockGuard& clock, const Replay& replay, const FeatureLevel& feature_level,
              const NodeStores& stores, Shards& shards, Proposals& proposals, PeerOutbox& peers)
       : config_(config),
         placement_(placement),
         neighbours_(neighbours),
         news_(news),
         pressure_(pressure),
+        clock_(clock),
         replay_(replay),
         feature_level_(feature_level),
         stores_(stores),
@@ -48,7 +50,7 @@ class Leadership {
   void reachable(Now now, NodeId node) { reachable_[node] = now.mono; }
   void unreachable(Now now, NodeId node);
   void told(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
-  void tell_clock(Now now);
+  void tell_clock(Now now, NodeId only = {});  // to all neighbours, or only to that one
   // Each second, where there is no link: a replica says nothing there, so nobody might ever dial again.
   void knock(Now now);
   void is_missed_by(Now now, NodeId node, NodeId by);  // as that one says
@@ -60,13 +62,14 @@ class Leadership {
 
   // This one.
   void drains();
+  void store_is_damaged() { is_store_damaged_ = true; }
   [[nodiscard]] bool is_draining() const { return draining_; }
   [[nodiscard]] MonoTime disk_due() const;  // when it is to be looked at, unless a beat does so anyway
   void judge_disk(Now now, Outputs& out);
 
   // A shard that it leads.
   void leads(Now now, Shard& shard);  // from now on
-  [[nodiscard]] bool may_propose(const Shard& shard) const { return clock_agrees_ && !shard.leading->handing_to; }
+  [[nodiscard]] bool may_propose(const Shard& shard) const { return is_clock_usable() && !shard.leading->handing_to; }
   void hand_over(Now now, Shard& shard, Outputs& out);  // if it is to be
   void balance(Now now, Outputs& out);                  // all of them
   [[nodiscard]] bool handed_over() const;               // none is led that could be given away
@@ -78,8 +81,10 @@ class Leadership {
     std::size_t cut_off = 0;  // nodes that reach it, and miss this one
   };
   [[nodiscard]] bool is_alone() const;
+  [[nodiscard]] bool is_clock_usable() const { return clock_agrees_ && !clock_.is_ahead_of_peers(); }
   [[nodiscard]] bool is_unfit() const {
-    return draining_ || !clock_agrees_ || now_ < disk_slow_until_ || pressure_.disk == Pressure::Disk::NoWrites;
+    return draining_ || is_store_damaged_ || !is_clock_usable() || now_ < disk_slow_until_ ||
+           pressure_.disk == Pressure::Disk::NoWrites;
   }
   void judge_clock();
   void forget_what_is_stale(Now now);
@@ -97,6 +102,7 @@ class Leadership {
   Neighbours& neighbours_;
   const LeaderNews& news_;
   const Pressure& pressure_;
+  const ClockGuard& clock_;
   const Replay& replay_;
   const FeatureLevel& feature_level_;
   const NodeStores& stores_;
@@ -106,6 +112,7 @@ class Leadership {
   MonoTime now_;            // of the last step
   MonoTime watched_since_;  // since when steps have come as they should
   bool draining_ = false;
+  bool is_store_damaged_ = false;
   MonoTime disk_slow_until_;                                // it kept an append waiting for too long not long ago
   bool clock_agrees_ = true;                                // with the median of the peers' (R7)
   std::map<NodeId, MonoTime> reachable_;                    // since when

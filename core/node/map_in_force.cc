@@ -79,6 +79,8 @@ void Node::Impl::forget_replica(Shard& shard, Outputs& out) {
   rows_.write(shard);
   replay_.forget(shard.id);
   state_check_.forget(shard);
+  scrub_.forget(shard.id, out);
+  log_trim_.forget(shard.id);
   state_transfer_.forget(shard.id, out);
   files_.forget(shard.id);
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/base/points.h"
 #include "core/node/impl.h"
@@ -82,13 +83,13 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       shards_(config.shards),
       stores_(map_of(config), placement_, config.shards, peers_),
       rows_(config_.limits, store, shards_),
-      proposals_(config_.limits, pressure_, shards_, router_, stores_, peers_,
+      proposals_(config_.limits, pressure_, clock_, shards_, router_, stores_, peers_,
                  [this](Shard& shard, const replica::Install& install, Outputs& out) {
                    state_transfer_.begin(Now{now_, {}}, shard, install, out);
                  }),
       feature_level_(config_, neighbours_, shards_, peers_, *this,
                      [this](Shard& shard, const absl::Status& why, Outputs& out) { proposals_.stop(shard, why, out); }),
-      leadership_(config_, placement_, neighbours_, news_, pressure_, replay_, feature_level_, stores_, shards_,
+      leadership_(config_, placement_, neighbours_, news_, pressure_, clock_, replay_, feature_level_, stores_, shards_,
                   proposals_, peers_),
       news_(config.node, placement_, neighbours_, leadership_, router_, peers_),
       membership_(config_, placement_, stores_, neighbours_, leadership_, files_, shards_, proposals_, state_transfer_,
@@ -96,6 +97,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       state_transfer_(config_.limits, pressure_, store, random_, shards_, rows_, proposals_,
                       [this](Shard& shard, Outputs& out) {
                         feature_level_.see(shard, out);
+                        scrub_.forget(shard.id, out);
                         stores_.see(shard, out);
                         if (!shards_.is_of_map(shard.id)) out.emplace_back(CompareBlobs{shard.id, false});
                       }),
@@ -107,7 +109,10 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
                  [this](Shard& shard, Outputs& out) { forget_replica(shard, out); }}),
       map_changes_(config_, placement_, neighbours_, leadership_, stores_, shards_, peers_, *this),
       state_check_(config_, shards_, *this,
-                   [this](Shard& shard, const absl::Status& why, Outputs& out) { proposals_.stop(shard, why, out); }),
+                   [this](Shard& shard, const absl::Status& why, Outputs& out) {
+                     proposals_.stop(shard, why, out);
+                     replica_is_damaged(shard, false, out);
+                   }),
       fresh_reads_(shards_, proposals_, *this),
       asks_(config_, shards_, router_, gateway_, sessions_, peers_, *this, random_.next_64() >> 1),
       sessions_(config_, shards_, router_, gateway_, peers_, *this, random_.next_64() >> 16),
@@ -118,13 +123,26 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       feed_(config_, shards_, router_, sessions_, peers_, *this),
       expiry_(shards_, *this),
       files_(config_, placement_, shards_, peers_, *this),
-      accounts_(*this, random_, config.limits.rate_entries_max) {
+      accounts_(*this, random_, config.limits.rate_entries_max),
+      scrub_(config_, leadership_, feature_level_, shards_, rows_, state_transfer_, peers_, *this,
+             [this](Shard& shard, bool is_outvoted, Outputs& out) { replica_is_damaged(shard, is_outvoted, out); }),
+      verifications_(config.node, router_, shards_, scrub_, peers_, first_8(view(blake2b_256(view(seed)))) >> 1),
+      repair_(config_, placement_, stores_, shards_, leadership_, verifications_,
+              [this](Now now, const NodeStore& store, Outputs& out) {
+                feature_level_.process_is_rebuilt(store.node);
+                ReplaceStoresCall call{CallId(), {store}};
+                input(now, call, out);
+              }),
+      log_trim_(shards_, rows_, proposals_, state_transfer_) {
   CHASQUI_ASSERT(config.shards.value > 0 && config.shards.value <= bounds::shards_max, "1 to 65,536 shards");
   holdings_.open(std::move(log));
 }
 
 void Node::Impl::start(Now now, Outputs& out) {
   started_ = true;
+  LogTime newest;
+  for (const Shard* shard : shards_.held()) newest = std::max(newest, shard->machine.log_time());
+  clock_.start(now, newest);
   for (Shard* shard : shards_.held()) {
     start_replica(*shard, now, out);
     // One that comes or goes may be told nothing for long, and nobody is served by that of the map.
@@ -154,7 +172,11 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
     sessions_.doubt(now, out);
     asks_.look_at_waiting(now, out);
   }
+  clock_.observe(now, out);
   std::visit([&](auto& in) { input(now, in, out); }, input_value);
+  if (clock_.take_resumed()) {
+    for (const Shard* shard : shards_.held()) shards_.touch(shard->id);
+  }
   // Whatever came in, timers that are due are served: a late Tick must not delay what another input shows to be due.
   while (!timers_.empty() && timers_.begin()->first <= now.mono) {
     Shard& shard = shards_.at(timers_.begin()->second);
@@ -192,7 +214,7 @@ void Node::Impl::set_timer(Shard& shard, Now now) {
     next = earlier(next, leading.feed.next_deadline());
     next = earlier(next, leading.watchers.next_deadline());
     next = earlier(next, leading.receipts.next_deadline());
-    next = earlier(next, Expiry::next_deadline(shard, now));
+    next = earlier(next, expiry_.next_deadline(shard, now));
     if (!leading.cursor_proposed) next = earlier(next, leading.cursor_due);
     if (!leading.unfresh.empty()) next = earlier(next, leading.unfresh_due);
     next = earlier(next, leading.batch.next_deadline());
@@ -211,7 +233,8 @@ MonoTime Node::Impl::next_deadline() const {
   const MonoTime of_shards = timers_.empty() ? MonoTime::never() : timers_.begin()->first;
   return std::min({of_shards, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, moves_due_,
                    leadership_.disk_due(), state_transfer_.next_deadline(), state_check_.next_deadline(),
-                   rows_.next_deadline(), news_.next_deadline()});
+                   rows_.next_deadline(), news_.next_deadline(), scrub_.next_deadline(), verifications_.next_deadline(),
+                   repair_.next_deadline(), log_trim_.next_deadline()});
 }
 
 std::uint64_t Node::Impl::memory_bytes() const {
@@ -300,9 +323,6 @@ void Node::Impl::input(Now now, ReadDone& in, Outputs& out) {
 }
 void Node::Impl::input(Now now, StoreFlushed& in, Outputs& out) {
   state_transfer_.flushed(now, in, out);
-}
-void Node::Impl::input(Now now, StreamRowsRead& in, Outputs& out) {
-  state_transfer_.rows_read(now, in, out);
 }
 void Node::Impl::input(Now now, StreamRowsWritten& in, Outputs& out) {
   state_transfer_.rows_written(now, in, out);

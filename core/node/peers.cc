@@ -71,7 +71,12 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
       if (!neighbours_.is_large()) break;
       return feature_level_.told(in.from, frame.levels(), out);
     case peer::PeerFrame::kClusterMap: return stores_.told(frame.cluster_map(), out);
+    case peer::PeerFrame::kScrub: return scrub_.frame(now, in.from, frame.scrub());
+    case peer::PeerFrame::kVerifyRequest: return verifications_.requested(now, in.from, frame.verify_request(), out);
+    case peer::PeerFrame::kVerifyResponse: return verifications_.responded(now, in.from, frame.verify_response());
     case peer::PeerFrame::kSnapshotPull:
+      if (frame.snapshot_pull().rejected()) scrub_.request(now, ShardId(frame.snapshot_pull().shard()), true);
+      [[fallthrough]];
     case peer::PeerFrame::kSnapshotChunk:
     case peer::PeerFrame::kSnapshotRefusal: return state_transfer_.frame(now, in.from, frame, out);
     case peer::PeerFrame::kShardHash: return state_check_.told(in.from, frame.shard_hash(), out);
@@ -122,6 +127,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::Clock& clock, Outputs& o
     for (const std::uint64_t lost : clock.lost()) feature_level_.store_is_lost(NodeId(lost));
   }
   news_.clock_says(from, clock.news_number());
+  clock_.peer_clock(now, from, {clock.wall_ms()});
   leadership_.told(now, from, clock, out);
 }
 
@@ -146,6 +152,8 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
   leadership_.reachable(now, in.node);
   neighbours_.reachable(in.node, in.level);
   news_.linked(in.node);
+  if (neighbours_.contains(in.node)) repair_.peer_returned(now);
+  if (neighbours_.contains(in.node)) leadership_.tell_clock(now, in.node);  // before it can win an election (R7)
   for (Shard* shard : shards_.held()) {
     shard->replica.link(stores_.replica_of(shard->id, in.node), true);
     if (shard->led()) announce(shard->id, in.node);
@@ -157,6 +165,7 @@ void Node::Impl::input(Now now, PeerUnreachable& in, Outputs& out) {
   if (!is_peer(in.node)) return;
   state_transfer_.unreachable(now, in.node, in.is_dead, out);
   leadership_.unreachable(now, in.node);
+  clock_.forget_peer(now, in.node);
   neighbours_.unreachable(now, in.node);
   router_.lost(in.node);
   asks_.lost(in.node);

@@ -8,6 +8,7 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/points.h"
+#include "core/node/clock_guard.h"
 #include "core/node/node_stores.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/service.h"
@@ -18,6 +19,8 @@ namespace {
 
 // While one entry is being synced the next is already with the log thread; what comes meanwhile shares the one after.
 constexpr std::size_t entries_ahead_max = 2;
+// Log time that is further ahead of a confirmed clock was written by a wrong one.
+constexpr std::int64_t log_time_ahead_ms_max = 60'000;
 
 }  // namespace
 
@@ -88,10 +91,12 @@ void Proposals::propose(Shard& shard, Now now, Outputs& out) {
 
 void Proposals::propose_entry(Shard& shard, Now now, Outputs& out) {
   Leading& leading = *shard.leading;
-  const LogTime time = entry_time(shard, now);
-  CHASQUI_ASSERT(time.ms >= shard.machine.log_time().ms, "log time does not go back (R7)");
+  LogTime time = entry_time(shard, now);
+  const bool corrects_time = time.ms - now.wall.ms > log_time_ahead_ms_max && now.wall.ms > 0 &&
+                             shard.machine.level() >= levels::time_corrections && clock_.may_correct_log_time();
+  if (corrects_time) time = {now.wall.ms};
   InFlight entry;
-  std::string payload = leading.batch.take_entry(time.ms, entry.proposers);
+  std::string payload = leading.batch.take_entry(time.ms, entry.proposers, corrects_time);
   entry.bytes = payload.size();
   entry.until = now.mono + milliseconds(static_cast<std::int64_t>(limits_.deadline_ms_max));
   entry.term = shard.replica.term();
@@ -123,8 +128,8 @@ void Proposals::follows(ShardId shard, Leading& former, Now now, Outputs& out) {
 
 LogTime entry_time(const Shard& shard, Now now) {
   const LogTime before = shard.leading->proposed_time;
-  const std::int64_t least = std::max(shard.machine.log_time().ms, before.ms);
-  if (before.ms == 0) return {std::max(least, now.wall.ms)};
+  const std::int64_t least = before.ms == 0 ? shard.machine.log_time().ms : before.ms;
+  if (before.ms == 0 || shard.machine.level() >= levels::time_corrections) return {std::max(least, now.wall.ms)};
   const std::int64_t elapsed_ms = (now.mono - shard.leading->proposed_at).ns / 1'000'000;
   const std::int64_t most = before.ms + elapsed_ms + 60'000;
   return {std::max(least, std::min(now.wall.ms, most))};

@@ -26,6 +26,7 @@ namespace chasqui {
 struct Leading;
 struct Limits;
 struct Shard;
+class ClockGuard;
 class NodeStores;
 class PeerOutbox;
 class Shards;
@@ -34,10 +35,11 @@ class Proposals {
  public:
   using BeginInstall = std::function<void(Shard&, const replica::Install&, Outputs&)>;
   // `pressure`: on this node, as of now.
-  Proposals(const Limits& limits, const Pressure& pressure, Shards& shards, const router::Router& router,
-            const NodeStores& stores, PeerOutbox& peers, BeginInstall begin_install)
+  Proposals(const Limits& limits, const Pressure& pressure, const ClockGuard& clock, Shards& shards,
+            const router::Router& router, const NodeStores& stores, PeerOutbox& peers, BeginInstall begin_install)
       : limits_(limits),
         pressure_(pressure),
+        clock_(clock),
         shards_(shards),
         router_(router),
         stores_(stores),
@@ -89,6 +91,7 @@ class Proposals {
 
   const Limits& limits_;
   const Pressure& pressure_;
+  const ClockGuard& clock_;
   Shards& shards_;
   const router::Router& router_;
   const NodeStores& stores_;
@@ -101,8 +104,8 @@ class Proposals {
   std::uint64_t bytes_in_flight_ = 0;                             // proposed and not yet applied, all shards
 };
 
-// Which log time an entry of this shard has that is proposed now. R7: within a leadership one entry advances it by at
-// most a minute beyond the steady time that has passed.
+// The log time of an entry that is proposed now: the wall clock, but not less than the previous entry. Below level 8,
+// where log time cannot be corrected, it gains at most a minute per entry within a leadership (R7).
 [[nodiscard]] LogTime entry_time(const Shard& shard, Now now);
 
 }  // namespace chasqui

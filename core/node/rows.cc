@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/points.h"
+#include "core/node/scan_check.h"
 #include "core/node/shards.h"
 
 namespace chasqui {
@@ -91,6 +92,14 @@ void Rows::begin(std::vector<RangeRead> ranges, Continuation then, Outputs& out)
     if (shards_.at(*shard).machine.is_ahead_in(range.begin, range.end)) write(shards_.at(*shard));
   }
   CHASQUI_ASSERT(then != nullptr, "somebody waits for each read");
+  const ScanCheck check(ranges);
+  if (check.is_needed()) {
+    then = [this, check, verified = std::move(then)](Now now, ReadDone& done, Outputs& outputs) {
+      const std::optional<ShardId> incomplete = check.find_skipped(store_, done);
+      if (!incomplete) return verified(now, done, outputs);
+      outputs.push_back(Note{NoteKind::ScanIncomplete, *incomplete, {}, 0, 0});
+    };
+  }
   last_read_ = last_read_.next();
   reads_.insert(last_read_, std::move(then));
   out.push_back(Read{last_read_, std::move(ranges)});

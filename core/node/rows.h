@@ -32,6 +32,7 @@ class Rows {
   void write_due(Now now);  // in each step
   void write(Shard& shard);
   void write_all();
+  [[nodiscard]] const Store& store() const { return store_; }
   [[nodiscard]] bool is_ahead(ShardId shard) const { return ahead_.contains(shard); }
 
   // False: too many reads are under way, and `then` is not kept.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/node/answers.h"
+#include "core/node/clock_guard.h"
 #include "core/node/outcome.h"
 #include "core/node/shard.h"
 #include "core/router/router.h"
@@ -61,6 +62,7 @@ class Service {
 
   [[nodiscard]] virtual const Limits& limits() const = 0;
   [[nodiscard]] virtual const router::Router& router() const = 0;
+  [[nodiscard]] virtual const ClockGuard& clock() const = 0;
 
  protected:
   ~Service() = default;

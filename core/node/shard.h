@@ -138,6 +138,9 @@ struct Shard {
   bool is_touched = false;             // it is to have a turn in this step (shards.h)
   bool doubts_next_flush = false;      // which may be of the state that was erased
   bool has_stopped = false;            // its replica, and that was noted
+  bool is_damaged = false;             // its rows here are unreadable or wrong, so they are not copied to other nodes
+  RaftIndex flushed;                   // its state is durable up to this entry
+  RaftIndex trimmed;                   // the last TrimLogs removed its log on disk up to this entry
   std::uint64_t appends_synced = 0;    // of its replica's
   MonoTime timer = MonoTime::never();  // as it stands in the node's
   std::uint64_t last_feed_batch = 0;   // of earlier leaderships here

@@ -25,13 +25,27 @@ StateTransfer::StateTransfer(const Limits& limits, const Pressure& pressure, Sto
       proposals_(proposals),
       arrived_(std::move(arrived)),
       source_(limits),
-      sink_(limits) {}
+      sink_(limits, [this](const peer::SnapshotChunk& chunk) { return verify(chunk); }) {}
+
+// A copy is installed only if its rows prove that it is complete. The replica can vote, and the replica that it
+// replaces is erased, only after the installation.
+bool StateTransfer::verify(const peer::SnapshotChunk& chunk) {
+  // These injected bugs damage a copy in order to test the simulator's checkers.
+  if (CHASQUI_CANARY("snapshot_no_outbox") || CHASQUI_CANARY("snapshot_no_cursor") ||
+      CHASQUI_CANARY("stream_begins_amid"))
+    return true;
+  const ShardId id(chunk.shard());
+  if (chunk.part() == 0) verifiers_.erase(id);
+  shard::StateVerifier& verifier = verifiers_[id];
+  for (const auto& row : chunk.rows()) verifier.add(row.key(), row.value());
+  return !chunk.last() || shard::is_complete_copy(verifiers_.extract(id).mapped().finish());
+}
 
 void StateTransfer::frame(Now now, NodeId from, peer::PeerFrame& frame, Outputs& out) {
   if (frame.has_snapshot_pull()) {
     const peer::SnapshotPull& pull = frame.snapshot_pull();
     Shard* shard = shards_.find(ShardId(pull.shard()));
-    if (shard == nullptr) return replica::SnapshotSource::send_elsewhere(from, pull, out);
+    if (shard == nullptr || shard->is_damaged) return replica::SnapshotSource::send_elsewhere(from, pull, out);
     rows_.write(*shard);
     source_.pull(now, from, pull, shard->machine.applied_index(), last_stream_, out);
   } else if (frame.has_snapshot_chunk()) {
@@ -65,6 +79,7 @@ void StateTransfer::move(Now now, Outputs& out) {
     Shard& shard = shards_.at(id);
     if (!shard.replica.can_ingest()) continue;
     sink_.drop(id);
+    verifiers_.erase(id);
     replica::Outputs outputs;
     const auto origin = CHASQUI_CANARY("ingested_forgotten") ? std::nullopt : origin_of(id);
     shard.replica.give_up_install(now, shard.machine.applied_index(), origin, outputs);
@@ -106,9 +121,9 @@ void StateTransfer::flushed(Now now, const StoreFlushed& in, Outputs& out) {
     Shard& shard = *found;
     replica::Outputs outputs;
     const RaftIndex applied = shard.machine.applied_index();
+    shard.flushed = std::min(flushed.applied, applied);
     const bool past_flush = CHASQUI_CANARY("compact_past_flush");
-    shard.replica.flushed(now, past_flush ? applied : std::min(flushed.applied, applied), log_kept(now, shard, tails),
-                          outputs);
+    shard.replica.flushed(now, past_flush ? applied : shard.flushed, log_kept(now, shard, tails), outputs);
     proposals_.take(shard, outputs, out);
     shards_.touch(shard.id);
   }
@@ -133,6 +148,7 @@ replica::Replica::Keep StateTransfer::log_kept(Now now, const Shard& shard, std:
   replica::Replica::Keep keep;
   const std::uint64_t most = limits_.log_tails_bytes_max;
   if (tails_bytes > most) keep.bytes_max = std::min<std::uint64_t>(keep.bytes_max, most / 2 / shards_.count());
+  keep.none_up_to = shard.trimmed;
   keep.above = source_.holds(shard.id);
   if (!keep.above && tails_bytes <= most) keep.above = source_.holds_for_served(shard.id, now.mono);
   return keep;

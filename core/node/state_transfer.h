@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 
 #include "core/base/random.h"
@@ -12,6 +13,7 @@
 #include "core/replica/replica.h"
 #include "core/replica/snapshot_sink.h"
 #include "core/replica/snapshot_source.h"
+#include "core/shard/state_verifier.h"
 #include "core/store.h"
 #include "proto/peer.pb.h"
 
@@ -47,13 +49,18 @@ class StateTransfer {
 
   // What the node's owner has done with the store for a stream.
   void rows_read(Now now, StreamRowsRead& in, Outputs& out) { source_.rows_read(now, in, out); }
+  [[nodiscard]] std::optional<ShardId> shard_sent_by(StreamId stream) const { return source_.shard_of(stream); }
   void rows_written(Now now, StreamRowsWritten& in, Outputs& out) { sink_.rows_written(now, in, out); }
   void ingested(Now now, StreamIngested& in, Outputs& out);
 
   // All that is applied up to there survives a crash: the logs may be cut.
   void flushed(Now now, const StoreFlushed& in, Outputs& out);
+  [[nodiscard]] replica::Replica::Keep log_kept(Now now, const Shard& shard) const {
+    return log_kept(now, shard, tails_bytes());
+  }
 
  private:
+  [[nodiscard]] bool verify(const peer::SnapshotChunk& chunk);
   [[nodiscard]] std::uint64_t tails_bytes() const;
   void bound_tails(Now now, std::uint64_t tails_bytes, Outputs& out);
   [[nodiscard]] replica::Replica::Keep log_kept(Now now, const Shard& shard, std::uint64_t tails_bytes) const;
@@ -69,6 +76,7 @@ class StateTransfer {
   StreamId last_stream_;
   replica::SnapshotSource source_;
   replica::SnapshotSink sink_;
+  std::map<ShardId, shard::StateVerifier> verifiers_;  // of the copies that are arriving
 };
 
 }  // namespace chasqui

@@ -40,6 +40,10 @@ void Node::Impl::settle(Now now, Outputs& out) {
   apply_some(now, out);
   state_transfer_.move(now, out);
   state_check_.propose(now);
+  repair_.move(now, out);
+  verifications_.move(now, out);
+  scrub_.move(now, out);
+  log_trim_.move(now, out);
   const auto pump_touched = [&] {
     while (shards_.any_touched()) {
       Shard& shard = shards_.take_touched();
@@ -124,6 +128,7 @@ void Node::Impl::leads(Shard& shard, Now now, Outputs& out) {
   router_.leads(shard.id, config_.node, shard.replica.term());
   shard.leading->feed.lead(shard.replica.term(), RaftIndex(shard.machine.numbers().feed_cursor()), applied);
   expiry_.leads(shard);
+  scrub_.reschedule(now);
   announce(shard.id);
   leader_known(now, shard.id, out);
 }
@@ -171,6 +176,7 @@ void Node::Impl::apply(Shard& shard, const replica::Committed& entry, Now now, O
   std::string otherwise;
   if (CHASQUI_CANARY("local_clock")) said = otherwise = at_own_clock(bytes, now);
   const std::uint64_t unwritten = shard.machine.unwritten_bytes();
+  const std::uint32_t level = shard.machine.level();
   shard::Applied applied = shard.machine.apply(entry.index, entry.term, is_command, said);
   CHASQUI_ASSERT(shard.machine.applied_index() == entry.index, "applying cannot fail (R6)");
   rows_.changed(shard, unwritten, now);
@@ -183,6 +189,8 @@ void Node::Impl::apply(Shard& shard, const replica::Committed& entry, Now now, O
   for (std::size_t i = 0; i < proposers.size(); ++i) Proposals::tell(proposers[i], applied.replies[i], now, out);
   state_check_.applied(shard, applied, now, out);
   files_.applied(shard, applied, out);
+  if (shard.machine.level() != level) scrub_.reschedule(now);
+  if (scrub_.applied(shard, applied, now, out)) applied_then_ = commands_per_step_max;
   const auto moves_map = [](const auto& one) { return std::holds_alternative<shard::ClusterMapMoved>(one); };
   if (std::ranges::any_of(applied.consequences, moves_map)) stores_.see(shard, out);
   if (shard.led()) consequences(shard, entry.index, applied, now, out);
@@ -197,6 +205,8 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       expiry_.stored(shard, event->expires_ms);
       events.push_back(
           {event->conversation, event->seq, std::move(event->event), std::move(event->audience), event->messages});
+    } else if (auto* erasure = std::get_if<shard::ErasureScheduled>(&consequence)) {
+      expiry_.stored(shard, erasure->expires_ms);
     } else if (auto* owed = std::get_if<shard::FeedOwed>(&consequence)) {
       CHASQUI_ASSERT(owed->index == index, "an entry owes under its own index");
       leading.feed.add(index, owed->feed, events);

@@ -12,6 +12,9 @@ NodeWatch Node::watch(Now now) const {
 ShardStanding Node::standing(ShardId shard) const {
   return impl_->standing(shard);
 }
+VerificationStatus Node::verification() const {
+  return impl_->verification();
+}
 std::vector<NodeId> Node::nodes_of(UserId user) const {
   return impl_->nodes_of(user);
 }
@@ -28,6 +31,14 @@ NodeWatch Node::Impl::watch(Now now) const {
     if (shard == nullptr || shard->led()) continue;
     if (shard->replica.installing() || !shard->replica.hears_leader(now)) ++watch.replicas_behind;
   }
+  if (!started_) return watch;
+  scrub_.report(now, watch);
+  watch.is_store_damaged = repair_.is_damaged();
+  watch.is_rebuilding = repair_.is_rebuilding();
+  watch.clock = clock_.record(now);
+  const bool is_current = replay_.is_over() && watch.replicas_behind == 0 && repair_.do_all_replicas_vote();
+  watch.permit = {clock_.erasure_time(now), clock_.is_confirmed(),
+                  is_current && !watch.is_store_damaged && !watch.is_rebuilding};
   return watch;
 }
 

@@ -50,10 +50,11 @@ class Batch {
   }
 
   // One log.Entry with as many commands as fit, serialized; their origins in the same order. Not if empty().
-  std::string take_entry(std::int64_t log_time_ms, std::vector<Origin>& origins) {
+  std::string take_entry(std::int64_t log_time_ms, std::vector<Origin>& origins, bool corrects_time = false) {
     CHASQUI_ASSERT(!waiting_.empty(), "an entry has at least one command");
     log::Entry head;
     head.set_log_time_ms(log_time_ms);
+    head.set_corrects_time(corrects_time);
     std::string entry = head.SerializeAsString();
     while (!waiting_.empty() && origins.size() < limits_.raft_entry_commands_max) {
       Waiting& next = waiting_.front();

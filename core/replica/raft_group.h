@@ -101,6 +101,8 @@ class RaftGroup {
   // The state up to `index` is on disk: writes a descriptor, and when that is synced forgets the entries up to
   // `index - trailing`. False, and nothing is done: rule 23 forbids it, or a descriptor is under way.
   bool compact(Now now, RaftIndex index, std::uint64_t trailing, Outputs& out);
+  // Removes all entries up to the snapshot from the log on disk. The trailing entries in memory are not affected.
+  void drop_from_disk(Outputs& out);
 
   // An entry of its own that says nothing: when it is handed out in this term, nobody else led when this was called.
   absl::Status barrier(Now now, RaftIndex& index, Outputs& out);

@@ -174,6 +174,11 @@ void RaftGroup::feed_configuration(RaftIndex index, Outputs& out) {
   CHASQUI_ASSERT(rv == 0, "a configuration fails only without memory");
 }
 
+void RaftGroup::drop_from_disk(Outputs& out) {
+  drop_below_ = snapshot_.index.next();
+  give_write(new_append(out));
+}
+
 LogAppend& RaftGroup::new_append(Outputs& out) {
   LogAppend& append = out.appends.emplace_back();
   append.shard = settings_.shard;

@@ -1,3 +1,4 @@
+// Over 400 lines because half of them forward calls to Replica::Impl, which hides libraft from the header.
 #include "core/replica/replica.h"
 
 #include <algorithm>
@@ -163,6 +164,18 @@ class Replica::Impl {
     enter(out, [&] { group_->compact(now, index, kept, out); });
   }
 
+  bool trim_log(Now now, RaftIndex index, const Keep& keep, Outputs& out) {
+    if (index <= RaftIndex(1)) return true;  // the first entry is only a configuration
+    if (!group_->running() || group_->installing() || index > group_->delivered()) return false;
+    if (group_->snapshot_index() >= index) {
+      group_->drop_from_disk(out);
+      return true;
+    }
+    if (!keep.above || keep.above >= index)
+      enter(out, [&] { group_->compact(now, index, trailing(index, keep), out); });
+    return false;
+  }
+
   // How many entries up to `index` are worth keeping. An only server has nobody to keep them for, and has let go of
   // their payloads.
   std::uint64_t trailing(RaftIndex index, const Keep& keep) const {
@@ -171,7 +184,7 @@ class Replica::Impl {
     const LogTail& tail = group_->tail();
     std::uint64_t count = 0;
     RaftIndex from = index;
-    while (count < limits_.log_trailing_entries && from > tail.base()) {
+    while (count < limits_.log_trailing_entries && from > std::max(tail.base(), keep.none_up_to)) {
       from = RaftIndex(from.value() - 1);
       if (tail.bytes_between(from, index) > keep.bytes_max) break;
       ++count;
@@ -345,6 +358,10 @@ void Replica::give_up_install(Now now, RaftIndex applied, std::optional<Ingested
 
 void Replica::flushed(Now now, RaftIndex applied, const Keep& keep, Outputs& out) {
   impl_->flushed(now, applied, keep, out);
+}
+
+bool Replica::trim_log(Now now, RaftIndex index, const Keep& keep, Outputs& out) {
+  return impl_->trim_log(now, index, keep, out);
 }
 
 bool Replica::leads() const {

@@ -140,9 +140,13 @@ class Replica {
   struct Keep {
     RaftIndex above;
     std::uint64_t bytes_max = 8 * 1024 * 1024;
+    RaftIndex none_up_to = {};  // entries up to this one are too old to keep: they may contain deleted content
   };
   // The store's state up to `applied` survives a crash: the log may be compacted up to it.
   void flushed(Now now, RaftIndex applied, const Keep& keep, Outputs& out);
+  // Takes one step towards removing all entries up to `index` from the log on disk. The store's state must be durable
+  // up to `index`. Returns true once the last append for this is in `out`; until then, call it again later.
+  [[nodiscard]] bool trim_log(Now now, RaftIndex index, const Keep& keep, Outputs& out);
 
   [[nodiscard]] bool leads() const;               // is leader and has committed an entry of its own term
   [[nodiscard]] bool reads_fresh(Now now) const;  // no newer leader can have committed anything (R5)

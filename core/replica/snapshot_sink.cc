@@ -19,6 +19,15 @@ void send(NodeId to, const peer::SnapshotPull& pull, chasqui::Outputs& out) {
   out.push_back(PeerSend{to, frame.SerializeAsString()});
 }
 
+void send_done(NodeId to, ShardId shard, std::uint64_t stream, bool is_rejected, chasqui::Outputs& out) {
+  peer::SnapshotPull done;
+  done.set_shard(static_cast<std::uint32_t>(shard.value()));
+  done.set_stream(stream);
+  done.set_done(true);
+  done.set_rejected(is_rejected);
+  send(to, done, out);
+}
+
 }  // namespace
 
 void SnapshotSink::install(Now now, ShardId shard, NodeId from, Snapshot descriptor, Random& random,
@@ -100,6 +109,11 @@ void SnapshotSink::chunk(Now now, NodeId from, peer::SnapshotChunk& chunk, Rando
     CHASQUI_MARK("chunk_unsound");
     begin_anew(now, *stream, ms(limits_.stream_answer_ms), out);
     return begin_some(now, random, last_stream, out);
+  }
+  if (verify_ && !verify_(chunk)) {
+    out.push_back(Note{NoteKind::CopyRejected, shard, {}, from.value(), 0});
+    send_done(from, shard, stream->drawn, true, out);
+    return give_up(shard, *stream, out);
   }
   stream->applied = applied;
   stream->upto = std::move(*chunk.mutable_upto());
@@ -271,11 +285,7 @@ std::optional<SnapshotSink::Done> SnapshotSink::ingested(const StreamIngested& a
     CHASQUI_ASSERT(stream.ingests > 0, "each ingest is answered once");
     if (--stream.ingests > 0) return std::nullopt;
     out.push_back(StreamClose{stream.local});
-    peer::SnapshotPull done;
-    done.set_shard(static_cast<std::uint32_t>(shard.value()));
-    done.set_stream(stream.drawn);
-    done.set_done(true);
-    send(stream.from, done, out);
+    send_done(stream.from, shard, stream.drawn, false, out);
     out.push_back(Note{NoteKind::SnapshotTaken, shard, {}, stream.descriptor.index.value(), stream.part});
     Done result{shard, {stream.descriptor, stream.applied}};
     streams_.erase(it);

@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
@@ -25,7 +26,11 @@ namespace chasqui::replica {
 
 class SnapshotSink {
  public:
-  explicit SnapshotSink(const Limits& limits) : limits_(limits) {}  // outlive it
+  // Sees each part of a stream once and in order; part 0 begins a new attempt. If it returns false, the stream is
+  // abandoned and its source is notified.
+  using Verify = std::function<bool(const peer::SnapshotChunk&)>;
+  // `limits` outlive it.
+  explicit SnapshotSink(const Limits& limits, Verify verify = nullptr) : limits_(limits), verify_(std::move(verify)) {}
 
   void install(Now now, ShardId shard, NodeId from, Snapshot descriptor, Random& random, StreamId& last_stream,
                chasqui::Outputs& out);
@@ -99,6 +104,7 @@ class SnapshotSink {
   [[nodiscard]] Duration ms(std::uint64_t value) const { return milliseconds(static_cast<std::int64_t>(value)); }
 
   const Limits& limits_;
+  Verify verify_;
   Streams streams_;
 };
 

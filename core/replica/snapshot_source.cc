@@ -146,6 +146,13 @@ void SnapshotSource::rows_read(Now now, StreamRowsRead& read, chasqui::Outputs& 
   read_some(now, out);
 }
 
+std::optional<ShardId> SnapshotSource::shard_of(StreamId stream) const {
+  for (const auto& [where, open] : streams_) {
+    if (open.local == stream) return where.second;
+  }
+  return std::nullopt;
+}
+
 void SnapshotSource::tick(Now now, chasqui::Outputs& out) {
   for (auto it = streams_.begin(); it != streams_.end();) {
     const bool idle =

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
@@ -26,6 +27,7 @@ class SnapshotSource {
             chasqui::Outputs& out);
   static void send_elsewhere(NodeId from, const peer::SnapshotPull& pull, chasqui::Outputs& out);  // it is not here
   void rows_read(Now now, StreamRowsRead& read, chasqui::Outputs& out);
+  [[nodiscard]] std::optional<ShardId> shard_of(StreamId stream) const;  // nullopt: it is not open here
   void tick(Now now, chasqui::Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const;
 

@@ -110,7 +110,8 @@ void erase_message(const ShardView& view, const ConversationId& conversation, cl
                    state::Header& header, Effects& effects) {
   for (Seq edit(message.edited_by()); edit && !CHASQUI_CANARY("payload_kept");) {
     std::optional<client::Event> one = view.event(conversation, edit);
-    CHASQUI_ASSERT(one.has_value() && one->edited_before() < one->seq(), "an edit names one before it, or none");
+    if (!one) break;  // a gap, which the scrub reports
+    CHASQUI_ASSERT(one->edited_before() < one->seq(), "an edit names one before it, or none");
     edit = Seq(one->edited_before());
     erase(view, conversation, *one, by, effects);
   }

@@ -18,6 +18,7 @@
 #include "core/shard/feed.h"
 #include "core/shard/overlay.h"
 #include "core/shard/view.h"
+#include "core/wire/row_checksums.h"
 
 namespace chasqui::shard {
 namespace {
@@ -60,6 +61,8 @@ Effects run(const ShardView& view, const log::Command& command) {
     case log::Command::kRaiseLevel: return raise_level(view, command.raise_level());
     case log::Command::kReplaceStores: return replace_stores(view, command.replace_stores());
     case log::Command::kChangeMap: return change_map(view, command.change_map());
+    case log::Command::kScrub: return scrub(view, command.scrub());
+    case log::Command::kEraseGroup: return erase_group(view, command.erase_group());
     case log::Command::BODY_NOT_SET: break;
   }
   return unknown_command();
@@ -82,6 +85,11 @@ void write(Effects& effects, Overlay& overlay, state::Shard& numbers, OwedMarks&
   if (effects.level) numbers.set_feature_level(std::max(numbers.feature_level(), *effects.level));
   numbers.set_expiries(numbers.expiries() + static_cast<std::uint64_t>(effects.expiries));  // modulo 2^64: may shrink
   numbers.set_unnamed_blobs(numbers.unnamed_blobs() + static_cast<std::uint64_t>(effects.unnamed_blobs));
+  if (effects.scrubbed_ms) numbers.set_scrubbed_ms(*effects.scrubbed_ms);
+  if (effects.checksums_correction != nullptr) {
+    wire::add_checksums(*effects.checksums_correction, 1, *numbers.mutable_checksums());
+    numbers.set_checksums_generation(numbers.checksums_generation() + 1);
+  }
   applied.replies.push_back(std::move(effects.reply));
 }
 
@@ -99,21 +107,13 @@ void write_feed(RaftIndex index, const OwedMarks& owed, Overlay& overlay, ShardI
 
 // Chained over all entries: two replicas with the same hash have been fed the same entries and made the same rows.
 std::uint64_t rolling_hash(std::uint64_t before, const std::vector<Overlay::Changed>& rows, std::string_view numbers) {
-  const auto chained = [](std::uint64_t hash, std::uint64_t link) {
-    std::array<char, 16> bytes;
-    for (std::size_t i = 0; i < 8; ++i) {
-      bytes[i] = static_cast<char>(hash >> (8 * i));
-      bytes[8 + i] = static_cast<char>(link >> (8 * i));
-    }
-    return xxh3_64({bytes.data(), bytes.size()});
-  };
   std::uint64_t hash = before;
   for (const Overlay::Changed& row : rows) {
-    hash = chained(hash, xxh3_64(row.key));
-    hash = chained(hash, row.bytes != nullptr ? 1 : 0);
-    if (row.bytes != nullptr) hash = chained(hash, xxh3_64(*row.bytes));
+    hash = wire::hash_pair(hash, xxh3_64(row.key));
+    hash = wire::hash_pair(hash, row.bytes != nullptr ? 1 : 0);
+    if (row.bytes != nullptr) hash = wire::hash_pair(hash, row.hash);
   }
-  return chained(hash, xxh3_64(numbers));
+  return wire::hash_pair(hash, xxh3_64(numbers));
 }
 
 // False: the bytes are no entry.
@@ -160,8 +160,10 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
   check_hashes(entry, applied);
   numbers_.set_applied_index(index.value());
   numbers_.set_applied_term(term.value());
+  const bool is_first_command = numbers_.log_time_ms() == 0 && entry.log_time_ms() > 0;
   if (is_command && !applied.malformed) {
-    numbers_.set_log_time_ms(std::max(numbers_.log_time_ms(), entry.log_time_ms()));
+    const bool may_decrease = entry.corrects_time() && level() >= levels::time_corrections;
+    numbers_.set_log_time_ms(std::max(may_decrease ? 1 : numbers_.log_time_ms(), entry.log_time_ms()));
   }
   const Place place{shard_, shards_, index, log_time(), level(), level_max_};
   const ShardView view(overlay, place, numbers_);
@@ -181,7 +183,13 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
   CHASQUI_ASSERT(applied.replies.size() == static_cast<std::size_t>(entry.commands_size()), "each command is answered");
   CHASQUI_ASSERT(numbers_.feed_cursor() < index.value(), "what this entry owes is not settled yet");
 
-  numbers_.set_rolling_hash(rolling_hash(numbers_.rolling_hash(), overlay.entry_changes(), serialize(numbers_)));
+  const bool has_checksums = level() >= levels::checksums;
+  if (has_checksums && is_first_command) {  // there are no earlier rows for a scrub to add
+    numbers_.set_checksums_generation(1);
+    numbers_.set_scrubbed_ms(numbers_.log_time_ms());
+  }
+  const auto changes = overlay.entry_changes(has_checksums ? numbers_.mutable_checksums() : nullptr);
+  numbers_.set_rolling_hash(rolling_hash(numbers_.rolling_hash(), changes, serialize(numbers_)));
   overlay.entry_ends();
   is_ahead_ = true;
   hashes_.push_back(numbers_.rolling_hash());

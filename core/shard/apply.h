@@ -130,8 +130,14 @@ struct DeviceGone {  // its sessions end at once
   UserId user;
   DeviceId device;
 };
+struct ScrubApplied {  // every replica acts on this, whoever leads
+  log::Scrub command;
+};
+struct ErasureScheduled {  // of a deleted group
+  std::int64_t expires_ms = 0;
+};
 using Consequence = std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved,
-                                 PresenceMoved, BlobStored, ClusterMapMoved>;
+                                 PresenceMoved, BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled>;
 
 // A CheckHash that does not fit: this replica's state is not what the leader's was at that index.
 struct HashDiffers {

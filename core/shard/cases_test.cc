@@ -28,6 +28,7 @@
 //   store CONVERSATION WORD [size=N] [by=NAME]: a blob, whose bytes are that word     forget CONVERSATION WORD due=MS
 //     send ... [blobs=WORD,WORD]: which it names
 //   level NUMBER: the shard's feature level rises     program LEVEL: from here on applied by one that knows no higher
+//   scrub: starts one     scrub GROUP ...: a result that lists these as deleted     erase GROUP
 // A group is named NAME#NUMBER after who may create it: ana#1.
 //   show CONVERSATION | show NAME | show feed | show parked | show blobs      restart: a new machine on the same store
 // A reply a line, then what the leader must do because of it, indented. Of over 8 replies only the last is shown.
@@ -362,6 +363,10 @@ std::string describe(const Consequence& consequence) {
       return absl::StrCat("blob ", blob_name(c.hash), " of ", c.size_bytes);
     }
     std::string operator()(const ClusterMapMoved& c) const { return absl::StrCat("map ", c.version); }
+    std::string operator()(const ScrubApplied& c) const {
+      return c.command.has_result() ? "scrub ends" : "scrub starts";
+    }
+    std::string operator()(const ErasureScheduled& c) const { return absl::StrCat("erasure at ", c.expires_ms); }
     std::string operator()(const PresenceMoved& c) const { return absl::StrCat("presence of ", name_of(c.user)); }
     std::string operator()(const DeviceGone& c) const {
       return absl::StrCat("gone ", name_of(c.user), "/", c.device.value());
@@ -529,6 +534,12 @@ class World {
       std::uint64_t index = 0;
       EXPECT_TRUE(absl::SimpleAtoi(line.word(1), &index)) << line.word(1);
       command.mutable_move_cursor()->set_index(index);
+    } else if (what == "scrub") {
+      auto& body = *command.mutable_scrub();
+      for (std::size_t i = 1; i < line.words.size(); ++i)
+        body.mutable_result()->add_deleted_groups(conversation_bytes(line.word(i)));
+    } else if (what == "erase") {
+      command.mutable_erase_group()->set_conversation(conversation_bytes(line.word(1)));
     } else if (what == "level") {
       std::uint32_t level = 0;
       EXPECT_TRUE(absl::SimpleAtoi(line.word(1), &level)) << line.word(1);

@@ -37,8 +37,10 @@ struct Effects {
     std::string hash;
     int count = 0;
   };
-  std::vector<Naming> namings;         // core/shard/blobs.h makes changes of them
-  std::optional<std::uint32_t> level;  // the shard's, from the next entry on
+  std::vector<Naming> namings;                             // core/shard/blobs.h makes changes of them
+  std::optional<std::uint32_t> level;                      // the shard's, from the next entry on
+  std::optional<std::int64_t> scrubbed_ms;                 // the new value of state.Shard.scrubbed_ms
+  const state::Checksums* checksums_correction = nullptr;  // points into the command
   Reply reply = Done{};
 
   [[nodiscard]] static Effects only(Reply reply) {

@@ -17,6 +17,7 @@
 #include "core/base/points.h"
 #include "core/shard/about.h"
 #include "core/shard/blobs.h"
+#include "core/shard/commands/commands.h"
 #include "core/shard/counts.h"
 #include "core/shard/direct.h"
 #include "core/shard/group.h"
@@ -120,6 +121,9 @@ void store_change(const Changer& by, const log::Send& command, client::GroupChan
   client::Event event = next_event(by.view, command, header);
   std::vector<UserId> gone;
   state::Group group = carry_out_change(by, change, header, gone, effects);
+  if (change.has_delete_group() && by.view.level() >= levels::group_erasure) {
+    schedule_erasure(by.view, by.conversation, group, effects);
+  }
   *event.mutable_change() = std::move(change);
   store_event(by.view, by.conversation, event, audience_of(group, gone), effects);
   effects.put(keys::group(by.view.shard(), by.conversation), std::move(group));

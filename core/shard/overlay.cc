@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/shard/row_rules.h"
+#include "core/wire/row_checksums.h"
 
 namespace chasqui::shard {
 namespace {
@@ -41,6 +42,7 @@ Overlay::Cell& Overlay::at(const std::string& key) {
   Cell& cell = cell_of(key);
   cell.bytes = store_->get(key);
   cell.stored = cell.bytes ? Stored::Yes : Stored::No;
+  set_hash(cell, cell.bytes);
   resize(cell, cell.bytes ? cell.bytes->size() : 0);
   return cell;
 }
@@ -103,7 +105,12 @@ void Overlay::resize(Cell& cell, std::uint64_t bytes) {
   cell.size = size;
 }
 
-std::vector<Overlay::Changed> Overlay::entry_changes() {
+void Overlay::set_hash(Cell& cell, const std::optional<std::string>& bytes) {
+  cell.is_hashed = true;
+  cell.hash = bytes ? std::optional(xxh3_64(*bytes)) : std::nullopt;
+}
+
+std::vector<Overlay::Changed> Overlay::entry_changes(state::Checksums* sums) {
   std::vector<Changed> changes;
   changes.reserve(in_entry_.size());
   for (const auto& [key, cell] : in_entry_) {
@@ -111,7 +118,11 @@ std::vector<Overlay::Changed> Overlay::entry_changes() {
       cell->bytes = to_bytes(*cell->row);
       resize(*cell, cell->bytes->size());
     }
-    changes.push_back({key, cell->bytes ? &*cell->bytes : nullptr});
+    if (sums != nullptr && !cell->is_hashed && cell->stored != Stored::No) set_hash(*cell, store_->get(key));
+    if (sums != nullptr && cell->hash) wire::count_row(key, *cell->hash, -1, *sums);
+    set_hash(*cell, cell->bytes);
+    if (sums != nullptr && cell->hash) wire::count_row(key, *cell->hash, 1, *sums);
+    changes.push_back({key, cell->bytes ? &*cell->bytes : nullptr, cell->hash.value_or(0)});
   }
   return changes;
 }

@@ -73,9 +73,11 @@ class Overlay {
   struct Changed {
     std::string_view key;
     const std::string* bytes;  // nullptr: removed
+    std::uint64_t hash;        // xxh3_64() of `bytes`
   };
   // What the entry under way has changed, good until the next change here.
-  [[nodiscard]] std::vector<Changed> entry_changes();
+  // Also applies these changes to `sums`, if given; that reads any row which was overwritten without being read.
+  [[nodiscard]] std::vector<Changed> entry_changes(state::Checksums* sums = nullptr);
   void entry_ends();
 
   // Appends what the store lacks; it has it from now on. Then at most `kept_bytes_max` stay here, those used last.
@@ -94,9 +96,11 @@ class Overlay {
     std::optional<RowValue> row;       // as it is now; nullopt and parsed: there is none
     bool parsed = false;               // `row` is current; else `bytes` is
     Stored stored = Stored::Unknown;
-    std::uint64_t size = 0;    // counted in bytes_, and while the store lacks it in changed_bytes_
-    bool is_ahead = false;     // changed since take_changes(), and so in ahead_
-    bool is_borrowed = false;  // `row` is hollow
+    bool is_hashed = false;             // `hash` is known
+    std::optional<std::uint64_t> hash;  // of the value before the current entry; nullopt: there was no row
+    std::uint64_t size = 0;             // counted in bytes_, and while the store lacks it in changed_bytes_
+    bool is_ahead = false;              // changed since take_changes(), and so in ahead_
+    bool is_borrowed = false;           // `row` is hollow
   };
   using Cells = std::list<Cell>;  // used last first
 
@@ -114,6 +118,7 @@ class Overlay {
   [[nodiscard]] Cell& at(const std::string& key);  // reads it if it is not here
   [[nodiscard]] Cell& cell_of(std::string key);    // without reading
   void change(Cell& cell);
+  static void set_hash(Cell& cell, const std::optional<std::string>& bytes);
   void resize(Cell& cell, std::uint64_t bytes);
   void drop(Cells::iterator cell);
   void check_invariants() const;  // before each write to the store, in dev, simulator and fuzz builds

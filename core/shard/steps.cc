@@ -10,6 +10,11 @@ namespace chasqui::shard {
 void note_step(state::Steps& steps, std::uint64_t to, LogTime time) {
   if (!steps.seqs().empty() && steps.seqs(steps.seqs_size() - 1) >= to) return;
   const auto second = static_cast<std::uint32_t>(std::clamp<std::int64_t>(time.ms / 1'000, 0, 0xffff'ffff));
+  // After a clock correction, steps that were dated in the future merge into this one.
+  while (!steps.times_s().empty() && *steps.times_s().rbegin() > second) {
+    steps.mutable_times_s()->RemoveLast();
+    steps.mutable_seqs()->RemoveLast();
+  }
   if (!steps.times_s().empty() && steps.times_s(steps.times_s_size() - 1) == second) {  // nothing is lost by that
     steps.set_seqs(steps.seqs_size() - 1, to);
     return;

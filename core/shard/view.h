@@ -43,6 +43,7 @@ class ShardView {
   [[nodiscard]] std::uint32_t level_max() const { return place_.level_max; }
   [[nodiscard]] HistoryEpoch history_epoch() const { return HistoryEpoch(numbers_.history_epoch()); }
   [[nodiscard]] RaftIndex feed_cursor() const { return RaftIndex(numbers_.feed_cursor()); }
+  [[nodiscard]] std::uint32_t checksums_generation() const { return numbers_.checksums_generation(); }
 
   // nullptr: there is none.
   [[nodiscard]] const state::Header* header(const ConversationId& conversation) const {

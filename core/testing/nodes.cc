@@ -33,6 +33,7 @@ void Nodes::start(std::size_t node) {
   config.node = NodeId(node);
   config.level = machine.level;
   config.cluster_map = machine.map;
+  if (machine.has_quarantined) config.rebuilt_store = store_id(node);
   Seed seed{};
   seed[0] = static_cast<std::uint8_t>(node);
   seed[1] = ++machine.incarnation;
@@ -110,7 +111,9 @@ bool Nodes::run_until_ready(Duration most) {
 void Nodes::step(std::size_t node, Input in) {
   if (at(node).is_stopped) return at(node).inputs.push_back(std::move(in));
   Outputs outputs;
-  at(node).node->step(now_, std::move(in), outputs);
+  if (auto* read = std::get_if<StreamRowsRead>(&in); read != nullptr && on_stream_read) on_stream_read(node, *read);
+  if (auto* read = std::get_if<ReadDone>(&in); read != nullptr && on_read) on_read(node, *read);
+  at(node).node->step({now_.mono, {now_.wall.ms + clock_ahead_ms[node]}}, std::move(in), outputs);
   carry_out(node, outputs);
 }
 
@@ -165,6 +168,8 @@ void Nodes::carry_out(std::size_t node, Outputs& outputs) {
       keep_map(node, *keep);
     } else if (auto* replaced = std::get_if<MapAnswer>(&output)) {
       replaced_[replaced->call] = std::move(*replaced);
+    } else if (std::holds_alternative<CheckDisk>(output)) {
+      machine.inputs.push_back(DiskChecked{.was_requested = true});
     } else if (std::holds_alternative<FlushStore>(output)) {
       flush(node);
     } else if (const auto* refuse = std::get_if<RefuseOlder>(&output)) {

@@ -63,6 +63,7 @@ class Nodes {
   // Its process dies, and its disk with it. restart() gives it an empty one, with which the others know it only once an
   // operator has said so.
   void lose_store(std::size_t node, bool keeps_map = false);
+  void quarantine_store(std::size_t node);  // like lose_store(), but the node knows that it is being rebuilt
   // A copy of its disk as it is now. Called, it kills the node and puts that back.
   [[nodiscard]] std::function<void()> image_of(std::size_t node);
   [[nodiscard]] std::string store_id(std::size_t node) const;
@@ -73,6 +74,7 @@ class Nodes {
   std::size_t join(std::size_t at = 1);  // one more node is invited there, admitted and started: its number
   [[nodiscard]] meta::Placement placement(std::size_t node) const;  // by the map that it has kept
   [[nodiscard]] bool has_log(std::size_t node, ShardId shard) const { return machines_[node - 1].log.contains(shard); }
+  [[nodiscard]] const ReplicaImage& log_of(std::size_t node, ShardId shard) { return at(node).log.at(shard); }
   void flush(std::size_t node);            // its state survives a crash from now on
   void cut(std::size_t a, std::size_t b);  // both ways; both are told
   void mend(std::size_t a, std::size_t b);
@@ -100,6 +102,9 @@ class Nodes {
   std::map<std::pair<std::size_t, std::size_t>, std::size_t> frames_sent;
   std::function<bool(std::size_t from, std::size_t to, const std::string& frame)> is_dropped;  // as by a full queue
 
+  std::function<void(std::size_t node, StreamRowsRead&)> on_stream_read;  // may falsify the result
+  std::function<void(std::size_t node, ReadDone&)> on_read;               // may falsify the result
+  std::map<std::size_t, std::int64_t> clock_ahead_ms;                     // by node
   Duration link_time = milliseconds(1);
   bool files_travel = true;  // from node to node
 
@@ -120,6 +125,7 @@ class Nodes {
     std::map<StreamId, MemStore::Rows> frozen;    // what is kept for others
     std::map<StreamId, std::vector<Row>> staged;  // and what came of theirs
     std::uint64_t stores_lost = 0;
+    bool has_quarantined = false;
     std::string map;  // the cluster map that it has kept
     std::uint8_t incarnation = 0;
     std::uint64_t link_incarnation = 0;

@@ -61,6 +61,11 @@ void Nodes::lose_store(std::size_t node, bool keeps_map) {
   machine.store_level = levels::first;
 }
 
+void Nodes::quarantine_store(std::size_t node) {
+  lose_store(node);
+  at(node).has_quarantined = true;
+}
+
 std::function<void()> Nodes::image_of(std::size_t node) {
   return [this, node, rows = at(node).flushed, log = at(node).log] {
     kill(node);

@@ -124,11 +124,12 @@ void add_cluster_command(CLI::App& grammar, Options& options) {
                    "status; invite, which gives a word for: join ADDRESS WORD, said at the new machine; drain N, whose "
                    "shards go to the others; remove N, once it has none; move SHARD FROM TO; replace N, whose disk is "
                    "lost, and which was started with an empty one; upgrade, where node.confirm_upgrades is set; rescue "
-                   "the map, if most of the nodes that keep it are lost; or "
+                   "the map, if most of the nodes that keep it are lost; verify, which checks all replicas and disks "
+                   "now; confirm-clock, which resumes erasure after a clock jump; or "
                    "init-certs, which makes an authority, and a certificate for each node")
       ->required()
-      ->check(CLI::IsMember(
-          {"status", "invite", "join", "drain", "remove", "move", "replace", "upgrade", "rescue", "init-certs"}));
+      ->check(CLI::IsMember({"status", "invite", "join", "drain", "remove", "move", "replace", "upgrade", "rescue",
+                             "verify", "confirm-clock", "init-certs"}));
   cluster->add_option("OPERANDS", options.operands, "of that action");
   cluster
       ->add_option("--address", options.address, "join, and invite at a single server: where peers reach this machine")

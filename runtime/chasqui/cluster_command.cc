@@ -17,6 +17,7 @@
 #include "runtime/chasqui/admin_line.h"
 #include "runtime/chasqui/channel.h"
 #include "runtime/chasqui/cluster_join.h"
+#include "runtime/chasqui/cluster_verify.h"
 #include "runtime/chasqui/commands.h"
 #include "runtime/chasqui/outcome.h"
 
@@ -82,8 +83,10 @@ void print_status(const json::object& status) {
     const bool has_map = std::ranges::count(with_map, number) > 0;
     if (has_map && (state == "here" || state == "linked")) ++up_with_map;
     std::printf("node %llu  %s%s  %s%s\n", number, string_at(process, "address").c_str(), zone.c_str(),
-                state == "here"        ? absl::StrCat("this one, ", leads).c_str()
-                : state == "linked"    ? absl::StrCat("up, ", leads).c_str()
+                state == "here"     ? absl::StrCat("this one, ", leads).c_str()
+                : state == "linked" ? absl::StrCat("up, ", leads).c_str()
+                : flag_at(process, "awaits_repair")
+                    ? "has a damaged store: it is rebuilt once the other nodes are verified"
                 : state == "new_store" ? absl::StrCat("has a new disk: if the old one is lost for good, say chasqui "
                                                       "cluster replace ",
                                                       number)
@@ -104,6 +107,16 @@ void print_status(const json::object& status) {
         absl::StrJoin(with_map, ", ").c_str());
   }
   if (flag_at(status, "awaits_upgrade")) std::puts("what is new in this version waits for: chasqui cluster upgrade");
+  const auto warn = [](bool applies, const char* warning) {
+    if (applies) std::fprintf(stderr, "warning: %s; see docs/durability.md\n", warning);
+  };
+  std::fflush(stdout);
+  warn(flag_at(status, "store_damaged"), "this node's store is damaged");
+  warn(flag_at(status, "store_rebuilding"), "this node is rebuilding a damaged store");
+  warn(status.contains("shards_with_gaps") && number_at(status, "shards_with_gaps") > 0,
+       "a shard lacks rows on all replicas");
+  warn(flag_at(status, "clock_unconfirmed"),
+       "this node's clock is unconfirmed, so erasure of expired content is delayed");
 }
 
 // In a cluster that was just upgraded, or is short of a leader, it takes a moment until that can be done.
@@ -139,6 +152,7 @@ std::string joined(const Options& options, const json::object& answer) {
 std::string sentence(const Options& options, const json::object& answer) {
   if (options.who == "invite") return invited(answer);
   if (options.who == "join") return joined(options, answer);
+  if (options.who == "confirm-clock") return "the clock is confirmed: content that has expired by it is now erased";
   const bool would = options.is_trial;
   if (options.who == "upgrade") {
     return absl::StrCat("all nodes run this version: what is new in it ", would ? "would begin" : "begins",
@@ -172,8 +186,8 @@ std::string sentence(const Options& options, const json::object& answer) {
 }
 
 absl::StatusOr<std::string> line_for(const Options& options) {
-  const bool is_asked =
-      options.who == "status" || options.who == "invite" || options.who == "upgrade" || options.who == "rescue";
+  const bool is_asked = options.who == "status" || options.who == "invite" || options.who == "upgrade" ||
+                        options.who == "rescue" || options.who == "verify" || options.who == "confirm-clock";
   const std::size_t numbers = is_asked ? 0 : options.who == "move" ? 3 : 1;
   const absl::Status usage =
       usage_error(numbers == 1   ? absl::StrCat("say which node: chasqui cluster ", options.who, " N")
@@ -196,7 +210,8 @@ absl::StatusOr<std::string> line_for(const Options& options) {
 
 absl::StatusOr<json::object> act_on_cluster(const Options& options) {
   if (options.is_undone && options.who != "drain") return usage_error("--undo is of chasqui cluster drain alone");
-  if (options.is_trial && (options.who == "invite" || options.who == "join")) {
+  if (options.is_trial &&
+      (options.who == "invite" || options.who == "join" || options.who == "verify" || options.who == "confirm-clock")) {
     return usage_error("--dry-run is of drain, remove, move, replace, upgrade and rescue");
   }
   if (!options.zone.empty() && !is_cluster_name(options.zone)) {
@@ -218,6 +233,7 @@ int run_cluster(const Options& as_typed) {
   absl::AsciiStrToLower(&options.zone);
   const absl::StatusOr<json::object> answer = act_on_cluster(options);
   if (!answer.ok()) return refuse(answer.status());
+  if (options.who == "verify") return await_verification(options, *answer);
   if (options.json) {
     std::printf("%s\n", json::serialize(*answer).c_str());
   } else if (options.who == "status") {

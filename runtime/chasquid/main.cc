@@ -26,10 +26,12 @@
 #include "runtime/limits_text.h"
 #include "runtime/logging.h"
 #include "runtime/metrics.h"
+#include "runtime/offline_check.h"
 #include "runtime/open_object_store.h"
 #include "runtime/process.h"
 #include "runtime/process_nodes.h"
 #include "storage/node_store.h"
+#include "storage/scan.h"
 
 namespace chasqui {
 namespace {
@@ -188,10 +190,23 @@ int main_with(int argc, char** argv) {
                    "provision N PREFIX, stats, why CONVERSATION [SEQ], cluster, or replace N [dry-run]")
       ->required()
       ->expected(1, 3);
+  CLI::App* check = app.add_subcommand(
+      "check", "Verifies the data of a stopped server without changing it. Exits with 74 if it finds damage.");
+  check->add_option("--data-dir", options.admin_data_dir, "Data directory of the stopped server")
+      ->type_name("DIR")
+      ->required();
   try {
     app.parse(argc, argv);
+  } catch (const CLI::CallForVersion&) {
+    std::cout << version << std::endl;  // scripts read this line, so it stays the only one on stdout
+    std::cerr << "RocksDB " << storage::rocksdb_version() << "\n";
+    return 0;
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;
+  }
+  if (check->parsed()) {
+    const absl::Status prepared = prepare_process();
+    return prepared.ok() ? run_offline_check(options.admin_data_dir) : refuse(1, prepared);
   }
   options.is_config_empty = config->count() != 0 && options.config_file.empty();
   return admin->parsed() ? run_admin_command(options.admin_data_dir, options.admin_words) : run(options);

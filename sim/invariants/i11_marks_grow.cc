@@ -32,9 +32,11 @@ void MarksGrow::see(Time at, const Fact& fact) {
     heard_.erase(crashed->device);
   } else if (const auto* replaced = std::get_if<JournalReplaced>(&fact)) {
     heard_.erase(replaced->device);
+  } else if (const auto* step = std::get_if<OperatorStep>(&fact)) {
+    was_clock_wrong_ = was_clock_wrong_ || step->step == "wall_jump" || step->step == "frozen_clock";
   } else if (const auto* seen = std::get_if<EventSeen>(&fact)) {
     auto& [seq, time] = times_[{seen->device, seen->conversation}];
-    check(seen->seq <= seq || seen->time >= time, at, [&] {
+    check(seen->seq <= seq || seen->time >= time || was_clock_wrong_, at, [&] {
       return absl::StrCat(seen->conversation.hex(), ": log time goes back from ", time.ms, " at seq ", seq.value(),
                           " to ", seen->time.ms, " at seq ", seen->seq.value());
     });

@@ -32,7 +32,7 @@ void Available::see(Time at, const Fact& fact) {
   if (const auto* started = std::get_if<NodeStarted>(&fact)) {
     nodes_[started->node].up = true;
     nodes_[started->node].since = at;
-    nodes_[started->node].is_stopping = false;
+    nodes_[started->node].is_stopping = nodes_[started->node].is_damaged = false;
     for (Shard& shard : shards_) shard.stopped.erase(started->node);
   } else if (const auto* stopped_as_planned = std::get_if<NodeStopped>(&fact)) {
     look_at_heirs(stopped_as_planned->node, at);
@@ -57,6 +57,7 @@ void Available::see(Time at, const Fact& fact) {
   } else if (const auto* step = std::get_if<OperatorStep>(&fact)) {
     if (step->step == "pause") pause_at_ = at;
     if (step->step == "stop") nodes_[step->node].is_stopping = true;
+    if (step->step == "damage_found") nodes_[step->node].is_damaged = true;
     if ((step->step == "wall_jump" || step->step == "frozen_clock") && step->node < nodes_.size()) {
       // All of its process.
       for (std::uint32_t node = 0; node < nodes_.size(); ++node) {
@@ -288,7 +289,7 @@ void Available::look_at_heirs(std::uint32_t node, Time at) {
     if (majority == never || at - majority < settled) continue;
     for (const std::uint32_t heir : replicas_of(number)) {
       const bool is_away = shape_.process_of[heir] == shape_.process_of[node] || nodes_[heir].is_stopping ||
-                           nodes_[heir].full_until > at || shard.installing.contains(heir);
+                           nodes_[heir].is_damaged || nodes_[heir].full_until > at || shard.installing.contains(heir);
       const Time since = is_away ? never : together_since(node, heir, at);
       check(since == never || at - since < settled, at, [&] {
         return absl::StrCat("node ", node, " was to stop and kept shard ", number, ", which node ", heir,

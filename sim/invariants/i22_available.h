@@ -44,6 +44,7 @@ class Available : public Invariant {
     Time full_until = 0;
     bool clock_right = true;
     bool is_stopping = false;
+    bool is_damaged = false;  // it knows so, and accepts no leadership
   };
   struct Path {
     bool open = true;

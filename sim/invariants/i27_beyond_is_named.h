@@ -27,6 +27,8 @@ class BeyondIsNamed : public Invariant {
             [&] { return absl::StrCat("node ", started->node, " has started after it had said DATA_LOSS"); });
     } else if (const auto* refused = std::get_if<NodeRefused>(&fact)) {
       refused_.insert(refused->node);
+    } else if (const auto* step = std::get_if<OperatorStep>(&fact)) {
+      if (step->step == "corrupt") corrupt_.insert(step->node);
     } else if (const auto* rotten = std::get_if<StateRotted>(&fact)) {
       rotten_.rotted(*rotten);
     } else if (const auto* path = std::get_if<PathChanged>(&fact)) {
@@ -41,7 +43,7 @@ class BeyondIsNamed : public Invariant {
                                   " goes on with a state that its disk has changed"));
       }
     } else if (const auto* stopped = std::get_if<ReplicaStopped>(&fact)) {
-      check(!rotten_.stopped(*stopped), at, [&] {
+      check(!rotten_.stopped(*stopped) || corrupt_.contains(stopped->node), at, [&] {
         return absl::StrCat("node ", stopped->node, " has stopped its replica of shard ", stopped->shard.value(),
                             ", whose state was right");
       });
@@ -54,6 +56,7 @@ class BeyondIsNamed : public Invariant {
 
  private:
   std::set<std::uint32_t> refused_;
+  std::set<std::uint32_t> corrupt_;  // nodes whose scans are wrong
   RottenReplicas rotten_;
 };
 

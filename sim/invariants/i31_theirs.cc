@@ -392,7 +392,9 @@ std::int64_t Theirs::read_ms(const ConversationId& conversation, UserId user, Se
   const auto moves = read_.find({conversation, user});
   if (moves == read_.end()) return 0;
   const auto passing = std::ranges::find_if(moves->second, [seq](const Read& read) { return read.up_to >= seq; });
-  return passing == moves->second.end() ? 0 : passing->at.ms;
+  // After a clock correction, a later mark replaces the dates that are in its future.
+  const auto earliest = std::ranges::min_element(passing, moves->second.end(), {}, &Read::at);
+  return earliest == moves->second.end() ? 0 : earliest->at.ms;
 }
 
 std::string Theirs::fault(const Reader& reader, const client::HiddenEvents& hidden) const {

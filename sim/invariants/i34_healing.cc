@@ -55,6 +55,7 @@ void Healing::see(Time at, const Fact& fact) {
   } else if (const auto* over = std::get_if<SessionOver>(&fact)) {
     has_version_.erase({over->node, over->session});
   }
+  if (const auto* step = std::get_if<OperatorStep>(&fact)) was_trimmed_ = was_trimmed_ || step->step == "trim_logs";
   if (const auto* registered = std::get_if<SessionsRegistered>(&fact)) registers(at, *registered);
   if (std::holds_alternative<PathChanged>(fact) || std::holds_alternative<TellsLost>(fact)) broken_at_ = at;
   if (const auto* crashed = std::get_if<NodeCrashed>(&fact)) {
@@ -142,7 +143,7 @@ void Healing::installed(Time at, const ReplicaInstalls& fact) {
 void Healing::installs(Time at, const ReplicaInstalls& fact) {
   installing_.try_emplace({fact.node, fact.shard}, quiet_.calm());
   const RaftIndex committed = committed_[fact.shard];
-  const bool is_held = committed.value() <= limits_.log_trailing_entries && !began_alone_;
+  const bool is_held = committed.value() <= limits_.log_trailing_entries && !began_alone_ && !was_trimmed_;
   check(!is_held || rotten_.contains({fact.node, fact.shard}), at, [&] {
     return absl::StrCat("node ", fact.node, " takes the whole state of shard ", fact.shard.value(),
                         ", and the log holds all of its ", committed.value(), " entries");

@@ -41,6 +41,7 @@ class Healing : public Invariant {
   Limits limits_;
   ClusterShape shape_;
   bool began_alone_ = shape_.is_cluster() && shape_.replicas.front().size() == 1;  // and kept no log for others
+  bool was_trimmed_ = false;                                                       // some log was, by a purge
   std::map<std::uint32_t, std::set<Id>> ids_;                                      // of each device of the world
   std::set<Id> honest_;
   std::set<Id> doubtful_;  // somebody else may have used them

@@ -139,7 +139,9 @@ void Files::given(Time at, const FileGiven& fact) {
     return check(may || asked.might_have, at, [&] { return who + " is given a file of a message that is not theirs"; });
   }
   const bool is_denied = fact.code == client::NOT_FOUND || fact.code == client::PERMISSION_DENIED;
-  check(!is_denied || !may || !asked.might_have, at, [&] { return who + " is refused a file of a message they see"; });
+  const bool is_hidden = may && model_.may_hide(*model_.event(asked.fact.conversation, asked.fact.seq));
+  check(!is_denied || !may || !asked.might_have || is_hidden, at,
+        [&] { return who + " is refused a file of a message they see"; });
 }
 
 }  // namespace chasqui::sim

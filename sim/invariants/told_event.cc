@@ -141,7 +141,7 @@ class Comparison {
 
   void body(const Model::Event& known) {
     const bool is_gone = told_.erased_by() != 0 || told_.expired();
-    holds(!is_gone || known.erased, "it says that it is erased");
+    holds(!is_gone || known.erased || (told_.expired() && model_.may_hide(known)), "it says that it is erased");
     holds(!known.erased || known.erased_as > asked_.erased || told_.payload().empty(),
           "its payload was erased before it was asked for");
     holds(!is_gone || told_.payload().empty(), "it is erased, and has its payload");

@@ -170,6 +170,15 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
       entry.commands.emplace_back(LoggedLevel{command.raise_level().level()});
     } else if (command.has_replace_stores() || command.has_change_map()) {
       entry.commands.emplace_back(LoggedStores{});
+    } else if (command.has_scrub()) {
+      LoggedScrub scrub;
+      for (const std::string& id : command.scrub().result().deleted_groups()) {
+        if (const auto group = ConversationId::parse(id)) scrub.deleted_groups.push_back(*group);
+      }
+      entry.commands.emplace_back(std::move(scrub));
+    } else if (command.has_erase_group()) {
+      const auto group = ConversationId::parse(command.erase_group().conversation());
+      if (group) entry.commands.emplace_back(LoggedGroupErasure{*group});
     } else if (command.has_check_hash()) {
       entry.commands.emplace_back(LoggedCheck{});
     } else if (auto account = decode_account(command)) {

@@ -112,6 +112,12 @@ struct LoggedUnparked {  // that has taken effect there now
 struct LoggedLevel {  // the shard's feature level is this one, from the next entry on
   std::uint32_t level = 0;
 };
+struct LoggedScrub {
+  std::vector<ConversationId> deleted_groups;
+};
+struct LoggedGroupErasure {
+  ConversationId conversation;
+};
 struct LoggedCheck {};   // replicas compare their states
 struct LoggedStores {};  // nodes have others than before
 struct LoggedAccount {   // it comes to be, changes or goes; or gets, loses, renames or uses a device
@@ -145,9 +151,10 @@ struct LoggedProfile {  // likewise
   std::optional<std::string> name = std::nullopt;
   std::optional<std::string> picture = std::nullopt;  // its bytes; empty: none
 };
-using LoggedCommand = std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked,
-                                   LoggedDue, LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy,
-                                   LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores>;
+using LoggedCommand =
+    std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked, LoggedDue,
+                 LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy, LoggedProfile, LoggedBlob,
+                 LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

@@ -124,6 +124,7 @@ void Model::apply_to_group(const LoggedEntry& entry, const LoggedSend& send) {
   }
   const Seq seq = append(entry, send);
   if (change != nullptr) group.apply(level_, send.sender, seq, *change, send.not_added);
+  schedule_erasure(entry, send.conversation);
   answers_[{send.conversation, send.sender, send.device}].push_back({client::OK, seq, entry.time});
 }
 
@@ -336,20 +337,6 @@ Seq Model::next_for(const ConversationId& id, UserId user, Seq after) const {
     if (id.is_group() || sees(id, user, next)) return next;
   }
   return Seq();
-}
-
-std::vector<UserId> Model::audience(const ConversationId& id, Seq seq) const {
-  if (!id.is_group()) {
-    std::vector<UserId> both{id.lower(), id.higher()};
-    std::erase_if(both, [&](UserId user) { return !sees(id, user, seq); });
-    return both;
-  }
-  const GroupModel* known = group(id);
-  return known == nullptr ? std::vector<UserId>() : known->who_is_told(seq);
-}
-
-bool Model::is_stranger(const ConversationId& id, UserId user, DeviceId device) const {
-  return !has_part(id, user) && !taken(id, user, device);
 }
 
 Model::Marks Model::marks(const ConversationId& id, UserId user) const {

@@ -91,6 +91,8 @@ class Model {
     std::vector<Seq> pins;
     std::uint32_t timer_s = 0;
     std::map<UserId, Marks> marks;
+    std::int64_t erase_ms = 0;  // of a deleted group: when its messages are erased
+    std::uint64_t erased_to = 0;
   };
   using Index = std::map<ConversationId, IndexEntry>;
   using Ranges = std::map<std::uint64_t, std::uint64_t>;  // from a seq to another; they do not touch
@@ -149,10 +151,14 @@ class Model {
   [[nodiscard]] bool is_hidden(UserId user, const ConversationId& id, Seq seq) const;
   [[nodiscard]] const Ranges& hidden(UserId user, const ConversationId& id) const;
   [[nodiscard]] std::uint64_t erased() const { return erased_; }  // payloads
+  // A server without peers withholds disappearing messages by its unconfirmed clock, although it does not erase them.
+  void allow_hiding() { may_hide_ = true; }
+  [[nodiscard]] bool may_hide(const Event& event) const { return may_hide_ && event.expires_ms != 0; }
   struct Blob {
     std::uint64_t size_bytes = 0;
-    UserId user;          // who brought it
-    LogTime stored = {};  // last
+    UserId user;                      // who brought it
+    LogTime stored = {};              // last
+    std::uint64_t erased_before = 0;  // erased() at that moment: log time can decrease, so it gives no order
   };
   using Blobs = std::map<std::pair<ConversationId, std::string>, Blob>;  // by their hash
   [[nodiscard]] const Blobs& blobs() const { return blobs_; }
@@ -184,6 +190,9 @@ class Model {
   void apply(const LoggedEntry& entry, const LoggedHide& hide);
   void apply(const LoggedEntry& entry, const LoggedBlob& blob);
   void apply(const LoggedEntry& entry, const LoggedDueBlob& due);
+  void apply(const LoggedEntry& entry, const LoggedScrub& scrub);
+  void apply(const LoggedEntry& entry, const LoggedGroupErasure& erasure);
+  void schedule_erasure(const LoggedEntry& entry, const ConversationId& id);
   [[nodiscard]] bool lacks_blob(const LoggedSend& send) const;
   void apply(const LoggedEntry& entry, const LoggedGate& gate);
   Conversation& conversation_at(const ConversationId& id);
@@ -224,6 +233,7 @@ class Model {
   std::map<std::pair<UserId, ConversationId>, Ranges> hidden_;
   Ranges none_;  // for who has hidden nothing
   std::uint64_t erased_ = 0;
+  bool may_hide_ = false;
   Blobs blobs_;
   std::map<LoggedShard, std::deque<std::pair<RaftIndex, Owed>>> owed_;        // above the shard's cursor
   std::map<std::tuple<LoggedShard, UserId, ConversationId>, Parked> parked_;  // by the shard that owes it

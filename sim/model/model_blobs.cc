@@ -15,6 +15,7 @@ void Model::apply(const LoggedEntry& entry, const LoggedBlob& blob) {
   if (level_ < 3 || blob.size_bytes == 0 || blob.hash.size() != 32) return;
   const auto [known, is_new] = blobs_.try_emplace({blob.conversation, blob.hash}, blob.size_bytes, blob.user);
   known->second.stored = entry.time;
+  known->second.erased_before = erased_;
 }
 
 bool Model::lacks_blob(const LoggedSend& send) const {
@@ -29,11 +30,15 @@ Model::Names Model::names(const ConversationId& id, const std::string& hash) con
   if (blob == blobs_.end()) return {};
   std::uint64_t count = 0;
   LogTime free_since = blob->second.stored;
+  std::uint64_t last_erasure = blob->second.erased_before;
   const Conversation* known = conversation(id);
   for (std::size_t i = 0; known != nullptr && i < known->events.size(); ++i) {
     const Event& event = known->events[i];
     const auto names = static_cast<std::uint64_t>(std::ranges::count(event.blobs, hash));
-    if (names > 0 && event.erased) free_since = std::max(free_since, event.erased_at);
+    if (names > 0 && event.erased && event.erased_as > last_erasure) {
+      last_erasure = event.erased_as;
+      free_since = event.erased_at;
+    }
     if (!event.erased) count += names;
   }
   return {count, count > 0 ? 0 : free_since.ms + static_cast<std::int64_t>(at_most(day_s)) * 1'000};

@@ -97,6 +97,14 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
     "time; size 1: its disk is slow, 2: it keeps one replica, which restarts again and again")                         \
   X(Wipe, "wipe",                                                                                                      \
     "node `subject` crashes, has an empty disk when it is up `length` later, and an operator tells the others")        \
+  X(Corrupt, "corrupt",                                                                                                \
+    "scrubs and copies at node `subject` silently skip rows; object 1: they fail, 2: reads of events and the feed "    \
+    "skip too")                                                                                                        \
+  X(StaleDisk, "stale_disk",                                                                                           \
+    "the disk of node `subject` is copied, and the node restarts from that copy after `length`")                       \
+  X(Verify, "verify", "an operator has the cluster verified from node `subject`")                                      \
+  X(TrimLogs, "trim_logs", "node `subject` trims its logs for a purge")                                                \
+  X(Sweep, "sweep", "node `subject` decides which files and objects to delete")                                        \
   X(LostFiles, "lost_files", "half of the files of node `subject` are gone, and missed after `length`")                \
   X(RottenFiles, "rotten_files",                                                                                       \
     "half of the files of node `subject` are damaged: noticed by who reads one, or after "                             \

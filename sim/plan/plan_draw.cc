@@ -13,6 +13,7 @@
 #include "sim/plan/plan_gates.h"
 #include "sim/plan/plan_groups.h"
 #include "sim/plan/plan_hostile.h"
+#include "sim/plan/plan_integrity.h"
 #include "sim/plan/plan_requests.h"
 #include "sim/plan/plan_stops.h"
 #include "sim/plan/time_left.h"
@@ -373,6 +374,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_audits(plan);
   leave_time(plan);
   draw_rare_requests(plan);
+  draw_integrity(plan);
   if (!overrides.seconds) draw_last_words(plan);
   std::stable_sort(plan.items.begin(), plan.items.end(), [](const Item& a, const Item& b) { return a.at < b.at; });
   return plan;

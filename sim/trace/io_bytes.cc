@@ -103,6 +103,11 @@ class IoWriter {
     }
   }
   void operator()(const ClusterMapKept& in) { put(in.version); }
+  void operator()(const VerifyCall&) {}
+  void operator()(const ConfirmClockCall&) {}
+  void operator()(const RepairRequested& in) { put(in.replacement.store); }
+  void operator()(const DiskChecked& in) { put(std::uint64_t{in.is_store_damaged}); }
+  void operator()(const TrimLogs&) {}
   void operator()(const RaiseLevelCall& in) { put(in.call.value()); }
   void operator()(const ChangeMapCall& in) {
     put(in.call.value());
@@ -119,6 +124,8 @@ class IoWriter {
     put(out.message);
   }
   void operator()(const FlushStore& /*out*/) {}
+  void operator()(const CheckDisk&) {}
+  void operator()(const LogsTrimmed& out) { put(std::uint64_t{out.is_complete}); }
   void operator()(const SessionSend& out) {
     put(out.session.value());
     put(out.bytes);

@@ -156,6 +156,7 @@ void ClusterTap::append_out(VirtualNode& node, const LogAppend& append) {
 
 void ClusterTap::note_out(VirtualNode& node, const Note& note) {
   const auto rots = [&](const Item& item) {
+    if (item.kind == ItemKind::Corrupt) return world_.repairs.is_suspect(node);
     return item.kind == ItemKind::Rot && ShardId(item.object % plan_.shards) == note.shard;
   };
   if (note.kind == NoteKind::ReplicaStopped && std::ranges::none_of(plan_.items, rots) &&

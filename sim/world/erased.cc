@@ -41,7 +41,9 @@ void Findings::search_disks() const {
   std::int64_t due_ms = !world_.settling.has_settled() ? 0 : std::numeric_limits<std::int64_t>::max();
   for (const auto& node : world_.nodes) {
     const bool is_right = node->jumped_ahead_at + jump_unseen <= now();
-    due_ms = is_right ? std::min(due_ms, node->now(now()).wall.ms - due_takes_ms) : 0;
+    WallTime time = node->now(now()).wall;
+    if (node->up() && node->wall_offset_ms != 0) time = node->node->watch(node->now(now())).permit.time;  // R7
+    due_ms = is_right ? std::min(due_ms, time.ms - due_takes_ms) : 0;
     if (!is_right) break;
   }
   Erased erased;
@@ -51,7 +53,9 @@ void Findings::search_disks() const {
       const Model::Event& event = conversation.events[i];
       const bool is_due =
           event.expires_ms != 0 && event.expires_ms <= due_ms && event.about_kind != client::About::EDIT;
-      if ((!event.erased && !is_due) || event.nonce.empty()) continue;
+      const bool is_group_due =
+          conversation.erase_ms != 0 && conversation.erase_ms <= due_ms && event.about_kind == client::About::NOTHING;
+      if ((!event.erased && !is_due && !is_group_due) || event.nonce.empty()) continue;
       erased.insert(event.nonce, {id, Seq(i + 1)});
       ++count;
     }
@@ -88,8 +92,8 @@ void Findings::search_journals(const Erased& erased, std::uint64_t count) const 
       const auto& [conversation, seq] = found;
       const Model::Event* event = model().event(conversation, seq);
       const Seq last = model().last_for(conversation, device->credentials.user);
-      return event == nullptr || event->expires_ms != 0 || last < model().head(conversation) ||
-             device->client->taken(conversation) < last ||
+      return event == nullptr || model().conversation(conversation)->erase_ms != 0 || event->expires_ms != 0 ||
+             last < model().head(conversation) || device->client->taken(conversation) < last ||
              !is_told(model(), device->credentials.user, conversation, seq);
     });
     see(std::move(searched));

@@ -50,6 +50,7 @@ void Hardware::freeze_clock(VirtualNode& node, const Item& item) const {
 
 void Hardware::jump_clock(const VirtualNode& node, const Item& item) const {
   const auto jump = static_cast<std::int64_t>(item.size);
+  if (!plan_.is_cluster() || !plan_.is_founder(2)) see(LoneClockJumped{node.index});
   for (const auto& each : world_.nodes) {
     if (plan_.process_of(each->index) != plan_.process_of(node.index)) continue;
     each->wall_offset_ms += item.object == 1 ? -jump : jump;
@@ -161,9 +162,12 @@ std::string Hardware::wiped(VirtualNode& node) const {
   if (!std::exchange(node.wiped, false)) return {};
   const bool comes_back = world_.stores.can_be_replaced() || options_.canary == "wiped_same_id";
   if (!comes_back) return "its store is new, and the others refuse it";
-  for (const std::string& hash : node.blobs) see(BlobMoved{node.index, hash, false});
-  node.blobs.clear();
-  node.rotten_blobs.clear();
+  if (!std::exchange(node.keeps_blobs, false)) {
+    for (const std::string& hash : node.blobs) see(BlobMoved{node.index, hash, false});
+    node.blobs.clear();
+    node.rotten_blobs.clear();
+  }
+  node.saved_clock = {};
   node.has_lost_blobs = true;
   node.store_level = levels::first;
   node.former_log = std::move(node.log);

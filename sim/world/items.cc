@@ -14,7 +14,7 @@ bool is_cut(ItemKind kind) {
 // A kill is told when the node was up.
 bool is_of_node(ItemKind kind) {
   return kind == ItemKind::Pause || kind == ItemKind::SlowDisk || kind == ItemKind::StuckDisk ||
-         kind == ItemKind::BreakAll || kind == ItemKind::WallJump || is_cut(kind);
+         kind == ItemKind::BreakAll || kind == ItemKind::WallJump || kind == ItemKind::Corrupt || is_cut(kind);
 }
 
 }  // namespace
@@ -92,6 +92,11 @@ void Items::start(const Item& item) {
     case ItemKind::LostSyncs: return world_.hardware.begin_to_lie(node, item);
     case ItemKind::Wipe: return world_.hardware.wipe(node, item);
     case ItemKind::Rot: return world_.hardware.rot(node, item);
+    case ItemKind::Corrupt: return world_.repairs.corrupt(node, item);
+    case ItemKind::StaleDisk: return world_.stale_disks.copy(node, item);
+    case ItemKind::Verify: return world_.nodes.feed(node, VerifyCall{});
+    case ItemKind::TrimLogs: return world_.retention.trim_logs(node);
+    case ItemKind::Sweep: return world_.retention.sweep(node);
     case ItemKind::LostFiles: return world_.blobs.lose(node, item);
     case ItemKind::RottenFiles: return world_.blobs.rot(node, item);
 
@@ -121,6 +126,8 @@ void Items::end(const Item& item) {
   if (item.kind == ItemKind::RottenFiles) return world_.blobs.read_through(node);
   if (item.kind == ItemKind::LeaderParts) return world_.partings.speak(item);
   if (item.kind == ItemKind::Wipe) return world_.stores.say_so(item);
+  if (item.kind == ItemKind::Corrupt || item.kind == ItemKind::Rot) return world_.repairs.tick();
+  if (item.kind == ItemKind::StaleDisk) return world_.stale_disks.advance(node);
   if (item.kind == ItemKind::Join || item.kind == ItemKind::Remove) return world_.operators.say(item);
   if (healed()) return;
   if (item.kind == ItemKind::Twin) return world_.phones.end_copy(item);

@@ -75,6 +75,11 @@ void Nodes::carry_out(VirtualNode& node, Time at, Outputs& outputs) {
       world_.peers.send(node, at, *peer_send);
     } else if (const auto* note = std::get_if<Note>(&output)) {
       world_.cluster_tap.note_out(node, *note);
+      world_.repairs.note(node, *note);
+    } else if (std::holds_alternative<CheckDisk>(output)) {
+      feed(node, DiskChecked{.was_requested = true});
+    } else if (const auto* trimmed = std::get_if<LogsTrimmed>(&output)) {
+      world_.retention.logs_trimmed(node, *trimmed);
     } else if (auto* wanted = std::get_if<BlobWanted>(&output)) {
       world_.blobs.pull(node, at, std::move(*wanted));
     } else if (const auto* compare = std::get_if<CompareBlobs>(&output)) {

@@ -61,10 +61,15 @@ void Nodes::rises(VirtualNode& node) {
   config.limits = plan_.limits;
   config.level = node.level;
   join_cluster(node, config);
+  config.clock = node.saved_clock;
+  world_.repairs.configure(node, config);
+  world_.stale_disks.started(node);
+  world_.retention.started(node);
   if (options_.on_node) options_.on_node(node.index, config, seed);
   node.node = std::make_unique<Node>(config, node.store, node.log.image(), seed);
   if (tracing()) trace(absl::StrCat("node ", node.index, " starts, life ", node.incarnation));
   feed(node, Tick{});
+  save_clock(node);
   world_.hardware.tell_pressure(node);
   push(now() + static_cast<Time>(plan_.knobs.flush_ms) * millisecond, EventKind::FlushDue, node.index,
        node.incarnation);
@@ -235,6 +240,13 @@ void Nodes::step(VirtualNode& node, Input input) {
   if (now() >= node.measured_at + second) measure(node);
 }
 
+// As the runtime does: at the first start, and then now and again.
+void Nodes::save_clock(VirtualNode& node) const {
+  if (now() < node.clock_saved_at + 30 * second && node.saved_clock.trusted_ms != 0) return;
+  node.saved_clock = node.node->watch(node.now(now())).clock;
+  node.clock_saved_at = now();
+}
+
 // Once a second at most: it looks at everything that the node holds.
 void Nodes::measure(VirtualNode& node) {
   node.measured_at = now();
@@ -280,6 +292,7 @@ void Nodes::log_synced(VirtualNode& node) {
   if (node.stuck_until > now()) return push(node.stuck_until, EventKind::LogSynced, node.index, node.incarnation);
   if (world_.hardware.sync_stops(node)) return;
   const AppendId id = node.log.end_sync();
+  world_.stale_disks.synced(node);
   if (plan_.plan_class == PlanClass::Beyond) node.guard.synced(now(), node.log.tails());
   while (options_.on_cause && !node.append_causes.empty() && node.append_causes.begin()->first <= id) {
     options_.on_cause(node.append_causes.begin()->second);
@@ -297,6 +310,7 @@ void Nodes::flush_soon(VirtualNode& node) {
 }
 
 void Nodes::flush_due(VirtualNode& node) {
+  save_clock(node);
   node.flush_version = node.store.version();
   node.flush_applied = node.applied(plan_.shards);
   const std::uint64_t bits = noise(Concern::Flush, node.index, static_cast<std::uint64_t>(now()));
@@ -315,6 +329,7 @@ void Nodes::read_served(VirtualNode& node, std::uint64_t token) {
   const auto it = node.reads.find(token);
   if (it == node.reads.end()) return;
   ReadDone done = it->second.done ? *std::move(it->second.done) : node.serve(it->second.asked);
+  world_.repairs.falsify(node, it->second.asked, done);
   node.reads.erase(it);
   feed(node, std::move(done));
 }

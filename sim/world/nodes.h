@@ -48,6 +48,7 @@ class Nodes : public Part, public Many<std::unique_ptr<VirtualNode>> {
 
  private:
   void join_cluster(const VirtualNode& node, NodeConfig& config) const;
+  void save_clock(VirtualNode& node) const;
   void step(VirtualNode& node, Input input);
   void put_back(VirtualNode& node);
   void set_wake(VirtualNode& node);

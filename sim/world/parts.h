@@ -29,8 +29,11 @@
 #include "sim/world/phones.h"
 #include "sim/world/processes.h"
 #include "sim/world/rare_branches.h"
+#include "sim/world/repairs.h"
+#include "sim/world/retention.h"
 #include "sim/world/settling.h"
 #include "sim/world/silences.h"
+#include "sim/world/stale_disks.h"
 #include "sim/world/stores.h"
 #include "sim/world/streams.h"
 #include "sim/world/talk.h"
@@ -57,6 +60,9 @@ struct Parts {
   Streams streams{course, *this};
   LateScans late_scans{course, *this};
   Blobs blobs{course, *this};
+  Repairs repairs{course, *this};
+  StaleDisks stale_disks{course, *this};
+  Retention retention{course, *this};
 
   // People, their devices, and what passes between these and nodes.
   People people{course, *this};

@@ -32,6 +32,7 @@ void Peers::tell(PeerLink& link, std::size_t side, Told what) {
       if (peer == node) continue;
       link.sides[side].told_level = peer->level;
       if (what == Told::Reachable) {
+        if (!world_.stale_disks.linked(*node, *peer)) continue;
         world_.nodes.feed(*node, PeerReachable{NodeId(peer->index + 1), peer->level});
       } else {
         world_.nodes.feed(*node, PeerUnreachable{NodeId(peer->index + 1), what == Told::Dead});

@@ -44,6 +44,7 @@ void Settling::heal() {
   bound_ = settle_bound_of(plan_) + backlog();
   see(Healed{backlog()});
   world_.hostiles.leave();
+  world_.repairs.heal();
   world_.nodes.heal();
   world_.peers.heal();
   world_.connections.heal();
@@ -65,6 +66,7 @@ std::string Settling::unsettled() const {
     if (!device->asked.empty()) return absl::StrCat("device ", device->index, " has questions without an answer");
   }
   if (std::string out = world_.stores.who_is_out(); !out.empty()) return out;
+  if (std::string repair = world_.repairs.unsettled(); !repair.empty()) return repair;
   if (std::string missing = course_.judge().missing(); !missing.empty()) return missing;
   return world_.operators.unsettled();
 }

@@ -20,16 +20,44 @@ Stores::Stores(Course& course, Parts& world)
 void Stores::empty(VirtualNode& node) {
   Process& process = processes_[plan_.process_of(node.index)];
   ++process.lost;
+  process.lost_at = now();
   set_map(process, "");
   for (const auto& each : world_.nodes.of_process(plan_.process_of(node.index))) {
     each->wiped = true;
-    for (std::uint32_t shard = 0; shard < course_.shape().replicas.size(); ++shard) {
-      const std::vector<std::uint32_t>& replicas = course_.shape().replicas[shard];
-      if (std::ranges::find(replicas, each->index) == replicas.end()) continue;
-      out_.insert({each->index, ShardId(shard)});
-      see(ReplicaLost{each->index, ShardId(shard), true});
-    }
+    lose_replicas(*each);
   }
+}
+
+void Stores::quarantine(VirtualNode& node) {
+  const std::uint32_t process = plan_.process_of(node.index);
+  const std::shared_ptr<const KeptMap> map = processes_[process].map;
+  empty(node);
+  if (!map->members.empty()) processes_[process].map = map;
+  for (const auto& each : world_.nodes.of_process(process)) each->keeps_blobs = true;
+}
+
+void Stores::lose_replicas(const VirtualNode& node) {
+  for (std::uint32_t shard = 0; shard < course_.shape().replicas.size(); ++shard) {
+    if (std::ranges::count(course_.shape().replicas[shard], node.index) == 0) continue;
+    out_.insert({node.index, ShardId(shard)});
+    see(ReplicaLost{node.index, ShardId(shard), true});
+  }
+}
+
+bool Stores::lacks_a_vote(std::uint32_t node) const {
+  return std::ranges::any_of(out_, [&](const auto& replica) {
+    return replica.first == node && !course_.shape().moved.contains(static_cast<std::uint32_t>(replica.second.value()));
+  });
+}
+
+bool Stores::can_spare(std::uint32_t node) const {
+  for (std::uint32_t shard = 0; shard < course_.shape().replicas.size(); ++shard) {
+    const std::vector<std::uint32_t>& voters = course_.shape().replicas[shard];
+    const auto others = std::ranges::count_if(
+        voters, [&](std::uint32_t voter) { return voter != node && !out_.contains({voter, ShardId(shard)}); });
+    if (std::ranges::count(voters, node) > 0 && 2 * others <= std::ssize(voters)) return false;
+  }
+  return true;
 }
 
 std::string Stores::who_is_out() const {
@@ -118,10 +146,16 @@ std::string Stores::store_of(std::uint32_t node) const {
 // Who has met nobody yet takes each for who it is.
 bool Stores::knows(std::uint32_t process, std::uint32_t other) const {
   if (options_.canary == "wiped_same_id") return true;
+  std::size_t named = 0;
   for (const state::ReplacedStore& store : processes_[process].map->parsed.stores()) {
     const auto node = static_cast<std::uint32_t>(store.node() - 1);
-    if (plan_.process_of(node) == other) return store.store() == store_of(node);
+    if (plan_.process_of(node) != other) continue;
+    if (store.store() != store_of(node)) return false;
+    ++named;
   }
+  if (named > 0) return named == world_.nodes.of_process(other).size();
+  if (processes_[other].lost > 0 && processes_[other].lost_at > processes_[process].lost_at)
+    return false;  // it has met the earlier one
   return processes_[other].lost == 0 || processes_[process].lost > 0;
 }
 

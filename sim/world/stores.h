@@ -23,6 +23,12 @@ class Stores : public Part {
 
   // Its process's disk is empty when it starts next. Nobody takes it in if some programs stay too old for that.
   void empty(VirtualNode& node);
+  void quarantine(VirtualNode& node);  // like empty(), but the process keeps its files and what it knows of the cluster
+  void lose_replicas(const VirtualNode& node);
+  [[nodiscard]] bool lacks_a_vote(std::uint32_t node) const;
+  [[nodiscard]] bool can_spare(std::uint32_t node) const;  // each of its shards has a majority of voters without it
+  [[nodiscard]] std::string store_of(std::uint32_t node) const;
+  [[nodiscard]] bool minds_store(std::uint32_t process, std::uint32_t other) const;  // that the other has now
   [[nodiscard]] bool can_be_replaced() const;
   void say_so(const Item& item);  // an operator, now and every few seconds
 
@@ -52,10 +58,9 @@ class Stores : public Part {
     std::uint64_t lost = 0;  // stores of each of its nodes
     std::shared_ptr<const KeptMap> map;
     std::map<std::uint32_t, std::uint64_t> asked;  // by node: the version that it wants kept
+    Time lost_at = 0;                              // the last store
   };
   void set_map(Process& process, const std::string& map);
-  [[nodiscard]] std::string store_of(std::uint32_t node) const;
-  [[nodiscard]] bool minds_store(std::uint32_t process, std::uint32_t other) const;  // that the other has now
   [[nodiscard]] bool knows(std::uint32_t process, std::uint32_t other) const;
 
   std::shared_ptr<const KeptMap> last_map_ = std::make_shared<const KeptMap>();  // all come to keep the same one

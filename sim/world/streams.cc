@@ -50,7 +50,9 @@ void Streams::served(VirtualNode& node, std::uint64_t token) {
   if (auto* read = std::get_if<StreamRead>(&job)) {
     const auto rows = node.frozen.find(read->stream);
     if (rows == node.frozen.end()) return;
-    return world_.nodes.feed(node, StreamRowsRead{read->stream, SimStore::read(rows->second, read->range)});
+    StreamRowsRead done{read->stream, SimStore::read(rows->second, read->range)};
+    if (!world_.repairs.falsify(node, done.result, rows->second)) done = {read->stream, {}, true};
+    return world_.nodes.feed(node, std::move(done));
   }
   if (auto* write = std::get_if<StreamWrite>(&job)) {
     std::vector<Row>& staged = node.staged[write->stream];

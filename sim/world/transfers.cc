@@ -98,9 +98,9 @@ void Transfers::upload_ends(std::uint64_t token) {
   if (!world_.blobs.has_room(node)) {
     return upload_answered(token, absl::ResourceExhaustedError("the server's disk is filling up"));
   }
-  // What is forwarded the node takes from the replicas of where it is.
-  if (const auto* source = source_of(upload.file);
-      source != nullptr && plan_.is_cluster() && !world_.blobs.read(node, hash)) {
+  // The node fetches a forwarded file from the source's replicas. If the source is erased, the user uploads the file.
+  const auto* source = source_of(upload.file);
+  if (source != nullptr && model().blobs().contains(*source) && plan_.is_cluster() && !world_.blobs.read(node, hash)) {
     world_.blobs.pull_from(node, shard_of(source->first, {plan_.shards}), hash);
     return push(now() + second, EventKind::UploadEnds, device.index, token);
   }

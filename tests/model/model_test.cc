@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/keys.h"
 #include "core/shard/apply.h"
+#include "core/shard/state_verifier.h"
 #include "core/testing/mem_store.h"
 #include "tests/model/command_maker.h"
 #include "tests/model/right_rows.h"
@@ -168,6 +169,10 @@ RC_GTEST_PROP(ShardModelLaw, the_machine_answers_and_keeps_what_the_model_does, 
   RC_TAG(accepted == 0 ? "nothing accepted" : accepted < 10 ? "a little accepted" : "much accepted");
   RC_ASSERT(first_difference(right_rows(right), known_part(replica.store().rows())) == "");
   RC_ASSERT(fault_of_conversations(right, replica.store()) == "");
+  shard::StateVerifier verifier;
+  for (const auto& [key, value] : replica.store().rows()) verifier.add(key, value);
+  RC_ASSERT(shard::matches_checksums(verifier.finish()));
+  RC_ASSERT(verifier.first_gap() == "");
 }
 
 RC_GTEST_PROP(ReplicaLaw, two_replicas_fed_the_same_log_are_equal_byte_for_byte, ()) {

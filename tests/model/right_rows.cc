@@ -146,6 +146,10 @@ class Writer {
     }
     if (!id.is_group()) return;
     rows_[keys::group(here, id)] = "";
+    if (conversation.erase_ms != 0 && conversation.erased_to < conversation.events.size()) {
+      rows_[keys::expiry(here, conversation.erase_ms, id, Seq())] = marker;
+      ++expiries_;
+    }
     const sim::GroupModel& group = *model_.group(id);
     state::GroupMarks row;
     for (const UserId user : group.who_knew()) {
@@ -263,6 +267,9 @@ std::string known_part(keys::Kind kind, const std::string& bytes) {
         row.clear_applied_term();
         row.clear_rolling_hash();
         row.clear_feed_last();
+        row.clear_checksums();
+        row.clear_checksums_generation();
+        row.clear_scrubbed_ms();
       });
     case keys::Kind::Device:
     case keys::Kind::Picture:

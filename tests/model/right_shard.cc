@@ -91,6 +91,8 @@ shard::Reply RightShard::answer(const log::Command& command) {
       if (!model_.blobs().contains(key)) blobs_stored_[key] = index_;  // a row that goes and comes back is another one
       break;
     }
+    case log::Command::kScrub:
+    case log::Command::kEraseGroup:
     case log::Command::kForgetBlobs: break;
     case log::Command::kRaiseLevel:
       if (command.raise_level().level() > levels::newest) return refused(client::UNIMPLEMENTED);

@@ -89,7 +89,8 @@ void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const F
         if (!sees) return node.refuse(then, asker, client::PERMISSION_DENIED, not_a_member, more);
         const auto blob = parsed<state::Blob>(done, 1);
         const client::Event event = shard::as_seen(parsed_or_empty<client::Event>(done, 0), ask.user);
-        const bool names = *sees && std::ranges::find(event.blobs(), ask.query.hash()) != event.blobs().end();
+        const bool names = *sees && !node.clock().hides(then, event.expires_ms()) &&
+                           std::ranges::find(event.blobs(), ask.query.hash()) != event.blobs().end();
         const bool is_there = names || (is_group && seq == Seq() && is_picture(done, 3, ask));
         if (!blob || !is_there) return node.refuse(then, asker, client::NOT_FOUND, no_such_file, more);
         node.respond(then, asker, FileGranted{blob->size_bytes()}, more);

@@ -72,6 +72,16 @@ void forget_later(client::Event& event, std::uint64_t last) {
   if (event.erased_by() > last) event.set_erased_by(last);
 }
 
+// While the clock is unconfirmed, expired messages are not erased, but they are not served either.
+void hide_expired(const ClockGuard& clock, Now now, client::HistoryPage& page) {
+  for (client::Event& event : *page.mutable_events()) {
+    if (event.payload().empty() || !clock.hides(now, event.expires_ms())) continue;
+    event.clear_payload();
+    event.clear_blobs();
+    event.set_expired(true);
+  }
+}
+
 void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& request, const state::Header& header,
                   const std::vector<shard::SeqRange>& seen, bool is_member, Outputs& out) {
   const client::History& asked_for = request->frame.history();
@@ -129,6 +139,7 @@ void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& 
     } else if (history.newest() && !is_empty) {
       put_hidden(seen, page.events(0).seq(), page.events(page.events_size() - 1).seq(), page);
     }
+    hide_expired(node.clock(), then, page);
     node.respond(then, request->asker, std::move(frame), outputs);
   };
   if (reads.empty()) {
@@ -216,6 +227,7 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
             }
           }
         }
+        hide_expired(node.clock(), then, page);
         node.respond(then, request->asker, std::move(frame), outputs);
       },
       out);

@@ -78,7 +78,8 @@ client::ServerFrame filled(const Service& node, Now now, const Shard& shard, Use
   client::HelloAnswer& answer = *frame.mutable_hello();
   answer = *std::move(page.hello);
   answer.set_history_epoch(static_cast<std::uint32_t>(shard.machine.history_epoch().value()));
-  answer.set_time_ms(now.wall.ms);
+  answer.set_time_ms(node.clock().erasure_time(now).ms);
+  if (answer.time_ms() < now.wall.ms) answer.set_unconfirmed_time_ms(now.wall.ms);
   if (CHASQUI_CANARY("one_stale_byte")) {
     const std::unique_ptr<const volatile char[]> stale(new char[40]);
     answer.mutable_server()->push_back(static_cast<char>('0' + (stale[33] & 7)));

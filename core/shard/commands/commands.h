@@ -36,6 +36,11 @@ inline constexpr int marks_max = 1'024;  // in one command, so that an entry of 
 [[nodiscard]] Effects change_map(const ShardView& view, const log::ChangeMap& command);
 [[nodiscard]] Effects replace_stores(const ShardView& view, const log::ReplaceStores& command);
 [[nodiscard]] Effects raise_level(const ShardView& view, const log::RaiseLevel& command);
+[[nodiscard]] Effects scrub(const ShardView& view, const log::Scrub& command);
+[[nodiscard]] Effects erase_group(const ShardView& view, const log::EraseGroup& command);
+
+// Schedules the erasure of a deleted group's messages. The caller writes `group`.
+void schedule_erasure(const ShardView& view, const ConversationId& conversation, state::Group& group, Effects& effects);
 
 // Of the commands about the cluster map. Elsewhere: shard 0 has handed it on, or its own shard has not got it yet.
 [[nodiscard]] bool may_keep_map(const ShardView& view);

@@ -1,4 +1,4 @@
-// When a device was last seen, to the hour of log time, which only grows, and where. Nothing is written if it says
+// When a device was last seen, to the hour of log time, and where. Nothing is written if it says
 // nothing new, and a device that is gone is no error: its logout may have overtaken this.
 #include "core/base/levels.h"
 #include "core/shard/commands/commands.h"
@@ -14,7 +14,7 @@ Effects touch_device(const ShardView& view, const log::TouchDevice& command) {
   if (stored == nullptr) return Effects::only(Done{});
   const bool has_moved =
       view.level() >= levels::device_networks && !command.network().empty() && command.network() != stored->network();
-  if (stored->last_seen_ms() >= seen_ms && !has_moved) return Effects::only(Done{});
+  if (stored->last_seen_ms() == seen_ms && !has_moved) return Effects::only(Done{});
 
   Effects effects;
   state::Device device = *stored;

@@ -1,0 +1,77 @@
+#include "core/media/retention.h"
+
+#include "core/base/keys.h"
+#include "core/wire/row_checksums.h"
+
+namespace chasqui::media {
+
+std::optional<RaftIndex> scan_references(ShardId shard, const ReadRows& read,
+                                         const std::function<void(const Reference&)>& visit) {
+  const std::optional<RangeResult> head = read(RangeRead::row(keys::numbers(shard)));
+  state::Shard numbers;
+  if (!head || (!head->rows.empty() && !numbers.ParseFromString(head->rows[0].value))) return std::nullopt;
+
+  state::Checksums found;
+  RangeRead range{keys::blob_begin(shard), keys::blob_end(shard), 1'000};
+  while (true) {
+    const std::optional<RangeResult> page = read(range);
+    if (!page) return std::nullopt;
+    for (const Row& row : page->rows) {
+      const std::optional<keys::Parsed> key = keys::parse(row.key);
+      state::Blob blob;
+      if (!key || !blob.ParseFromString(row.value)) return std::nullopt;
+      wire::count_row(row.key, xxh3_64(row.value), 1, found);
+      visit({key->hash, RaftIndex(blob.stored_index()), blob.size_bytes()});
+    }
+    if (!page->more || page->rows.empty()) break;
+    range.begin = page->rows.back().key + '\0';
+  }
+  // Until the shard has checksums, only the store's own error reporting protects the scan.
+  if (numbers.checksums_generation() > 0 && found.blob_hash() != numbers.checksums().blob_hash()) return std::nullopt;
+  return RaftIndex(numbers.applied_index());
+}
+
+FileSweep::Files FileSweep::pass(const ErasurePermit& permit, Files candidates, ShardCount shards,
+                                 std::span<const ReadRows> stores) {
+  const Files previous = std::exchange(unreferenced_, {});
+  if (!permit.are_replicas_current) return {};
+  std::erase_if(candidates, [&](const auto& file) {
+    const std::int64_t age_ms = permit.time.ms - file.second / 1'000'000;
+    // A file dated far after a confirmed clock was written while the clock was wrong.
+    return (permit.is_clock_confirmed ? std::abs(age_ms) : age_ms) < age_min_.ns / 1'000'000;
+  });
+  const auto keep = [&candidates](const Reference& reference) { candidates.erase(reference.hash); };
+  for (const ReadRows& read : stores) {
+    for (std::uint32_t shard = 0; shard < shards.value && !candidates.empty(); ++shard) {
+      if (!scan_references(ShardId(shard), read, keep)) return {};
+    }
+  }
+  unreferenced_ = candidates;
+  std::erase_if(candidates, [&](const auto& file) {
+    const auto before = previous.find(file.first);
+    return before == previous.end() || before->second != file.second;
+  });
+  return candidates;
+}
+
+std::vector<ObjectCollector::Object> ObjectCollector::pass(MonoTime now, ShardId shard, std::set<Object> candidates,
+                                                           const ReadRows& read) {
+  const std::map<Object, MonoTime> previous = std::exchange(unreferenced_since_[shard], {});
+  if (candidates.empty()) return {};
+  const std::optional<RaftIndex> applied = scan_references(shard, read, [&candidates](const Reference& reference) {
+    const RaftIndex last = reference.stored ? reference.stored : RaftIndex(UINT64_MAX);
+    candidates.erase(candidates.lower_bound({reference.hash, reference.stored}),
+                     candidates.upper_bound({reference.hash, last}));
+  });
+  std::vector<Object> due;
+  for (const Object& object : candidates) {
+    if (!applied || *applied < object.second) continue;
+    const auto before = previous.find(object);
+    const MonoTime since = before == previous.end() ? now : before->second;
+    unreferenced_since_[shard][object] = since;
+    if (now - since >= kept_) due.push_back(object);
+  }
+  return due;
+}
+
+}  // namespace chasqui::media

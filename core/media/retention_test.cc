@@ -1,0 +1,79 @@
+#include <gtest/gtest.h>
+
+#include "core/base/keys.h"
+#include "core/media/retention.h"
+#include "core/testing/mem_store.h"
+#include "core/wire/row_checksums.h"
+
+namespace chasqui::media::retention_test {
+namespace {
+
+constexpr std::int64_t day_ms = 86'400'000;
+const std::string used(32, 'u');
+const std::string unused(32, 'x');
+
+// A shard that has applied entry 20, and in which entry 10 stored the file `used`.
+struct Retention : ::testing::Test {
+  Retention() {
+    state::Blob blob;
+    blob.set_stored_index(10);
+    state::Shard numbers;
+    numbers.set_applied_index(20);
+    numbers.set_checksums_generation(1);
+    wire::count_row(key, xxh3_64(blob.SerializeAsString()), 1, *numbers.mutable_checksums());
+    store.set_rows({{key, blob.SerializeAsString()}, {keys::numbers(ShardId()), numbers.SerializeAsString()}});
+  }
+  FileSweep::Files pass() { return sweep.pass(permit, files, {1}, {&read, 1}); }
+  FileSweep::Files two_passes() {
+    EXPECT_TRUE(pass().empty());
+    return pass();
+  }
+
+  const std::string key = keys::blob(ShardId(), used, ConversationId::direct(UserId(1), UserId(2)));
+  testing::MemStore store;
+  bool skips = false;
+  ReadRows read = [this](const RangeRead& range) {
+    RangeResult result = store.read(range);
+    std::erase_if(result.rows, [this](const Row& row) { return skips && row.key == key; });
+    return result;
+  };
+  FileSweep sweep;
+  FileSweep::Files files{{used, 0}, {unused, 0}};
+  ErasurePermit permit{{day_ms}, true, true};
+};
+
+TEST_F(Retention, an_unreferenced_file_is_deleted_after_a_day_by_the_second_pass) {
+  permit.time.ms = day_ms - 1;
+  EXPECT_TRUE(two_passes().empty());
+  permit.time.ms = day_ms;
+  EXPECT_EQ(two_passes(), (FileSweep::Files{{unused, 0}}));
+}
+
+TEST_F(Retention, nothing_is_deleted_if_the_scan_skips_a_reference) {
+  skips = true;
+  EXPECT_TRUE(two_passes().empty());
+  EXPECT_TRUE(ObjectCollector({}).pass({}, ShardId(), {{used, RaftIndex(10)}}, read).empty());
+}
+
+TEST_F(Retention, no_file_is_deleted_while_a_replica_is_behind) {
+  permit.are_replicas_current = false;
+  EXPECT_TRUE(two_passes().empty());
+}
+
+TEST_F(Retention, a_file_dated_in_the_future_is_deleted_only_by_a_confirmed_clock) {
+  files[unused] = 365 * day_ms * 1'000'000;
+  permit.is_clock_confirmed = false;
+  EXPECT_TRUE(two_passes().empty());
+  permit.is_clock_confirmed = true;
+  EXPECT_EQ(two_passes().size(), 1U);
+}
+
+TEST_F(Retention, an_object_is_deleted_only_after_its_own_row_has_come_and_gone) {
+  ObjectCollector collector(seconds(60));
+  const std::set<ObjectCollector::Object> objects{{used, RaftIndex(5)}, {used, RaftIndex(10)}, {unused, RaftIndex(21)}};
+  EXPECT_TRUE(collector.pass({}, ShardId(), objects, read).empty());
+  EXPECT_TRUE(collector.pass(MonoTime() + seconds(60), ShardId(), objects, read) == std::vector{*objects.begin()});
+}
+
+}  // namespace
+}  // namespace chasqui::media::retention_test

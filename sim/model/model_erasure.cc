@@ -1,0 +1,33 @@
+// client.proto, DeleteGroup: "A day later the group's messages and files are erased, like disappearing messages."
+
+#include "sim/model/model.h"
+
+namespace chasqui::sim {
+
+void Model::schedule_erasure(const LoggedEntry& entry, const ConversationId& id) {
+  const Event* last = event(id, head(id));
+  if (level_ < 8 || last == nullptr || !last->change || !last->change->has_delete_group()) return;
+  Conversation& group = conversation_at(id);
+  if (group.erase_ms == 0) group.erase_ms = entry.time.ms + static_cast<std::int64_t>(at_most(86'400)) * 1'000;
+}
+
+void Model::apply(const LoggedEntry& entry, const LoggedScrub& scrub) {
+  for (const ConversationId& id : scrub.deleted_groups) schedule_erasure(entry, id);
+}
+
+// log.proto, EraseGroup: "the next 64 events of a deleted group, if its erasure is due".
+void Model::apply(const LoggedEntry& entry, const LoggedGroupErasure& erasure) {
+  using client::About;
+  Conversation** found = by_id_.find(erasure.conversation);
+  if (found == nullptr || (*found)->erase_ms == 0 || (*found)->erase_ms > entry.time.ms) return;
+  Conversation& group = **found;
+  for (int i = 0; i < 64 && group.erased_to < group.events.size(); ++i) {
+    const Event& next = group.events[group.erased_to++];
+    const std::uint32_t kind = next.about_kind;
+    const bool is_content =
+        kind == About::NOTHING || kind == About::REPLY || kind == About::REACTION || kind == About::VOTE;
+    if (is_content && !next.is_change) erase(group, Seq(group.erased_to), entry.time);
+  }
+}
+
+}  // namespace chasqui::sim

@@ -1,0 +1,60 @@
+#include "sim/world/retention.h"
+
+#include "core/base/keys.h"
+#include "sim/world/parts.h"
+
+namespace chasqui::sim {
+
+Retention::Objects Retention::referenced(const VirtualNode& node, ShardId shard) {
+  Objects objects;
+  for (const Row& row :
+       node.store.read({keys::blob_begin(shard), keys::blob_end(shard), UINT64_MAX, UINT64_MAX}).rows) {
+    state::Blob blob;
+    if (blob.ParseFromString(row.value)) objects.emplace(keys::parse(row.key)->hash, RaftIndex(blob.stored_index()));
+  }
+  return objects;
+}
+
+void Retention::sweep(const VirtualNode& node) {
+  if (!node.up()) return;
+  const media::ReadRows read = [&](const RangeRead& range) {
+    RangeResult rows = node.store.read(range);
+    const bool is_readable = range.rows_max == 1 || world_.repairs.falsify(node, rows, node.store.all());
+    return is_readable ? std::optional(std::move(rows)) : std::nullopt;
+  };
+  State& state = nodes_[node.index];
+  media::FileSweep::Files files;
+  for (const std::string& hash : node.blobs) files[hash] = wall_at_start_ms * 1'000'000;
+  files = state.files.pass(node.node->watch(node.now(now())).permit, std::move(files), {plan_.shards}, {&read, 1});
+
+  for (const StoreFlushed::Shard& replica : node.applied(plan_.shards)) {
+    const Objects needed = referenced(node, replica.shard);
+    for (const auto& [hash, stored] : needed)
+      see(DecisionCompared{node.index, !files.contains(hash), "deletes a file that is referenced"});
+    for (const auto& other : world_.nodes) bucket_[replica.shard].merge(referenced(*other, replica.shard));
+    for (const auto& object : state.objects.pass(node.now(now()).mono, replica.shard, bucket_[replica.shard], read)) {
+      see(DecisionCompared{node.index, !needed.contains(object) && object.second <= replica.applied,
+                           "deletes an object that is or will be referenced"});
+    }
+  }
+}
+
+void Retention::trim_logs(VirtualNode& node) {
+  if (!node.up() || nodes_[node.index].trimming) return;
+  see(OperatorStep{node.index, "trim_logs"});
+  nodes_[node.index].trimming = node.applied(plan_.shards);
+  world_.nodes.feed(node, TrimLogs{});
+}
+
+void Retention::logs_trimmed(const VirtualNode& node, const LogsTrimmed& trimmed) {
+  const auto applied = std::exchange(nodes_[node.index].trimming, std::nullopt);
+  if (!applied || !trimmed.is_complete || options_.lie != Lie::None) return;
+  for (const ReplicaImage& log : node.log.image()) {
+    const auto before = std::ranges::find(*applied, log.shard, &StoreFlushed::Shard::shard);
+    const bool may_be_another_replica = course_.shape().moved.contains(static_cast<std::uint32_t>(log.shard.value()));
+    if (before == applied->end() || before->applied <= RaftIndex(1) || may_be_another_replica) continue;
+    see(DecisionCompared{node.index, log.first_index > before->applied, "keeps applied entries in a trimmed log"});
+  }
+}
+
+}  // namespace chasqui::sim
