@@ -37,3 +37,38 @@ groups:
         annotations:
           summary: "One message in a hundred waits {{ $value | humanizeDuration }} at {{ $labels.instance }}"
           action: "Its disk is slow, or the links to the others are: chasqui_events_total{event=\"disk_slow\"} tells."
+      - alert: ChasquiDataDamaged
+        expr: max by (instance) (chasqui_store_damaged + chasqui_shards_with_gaps) > 0
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has damaged data that has not been repaired"
+          action: "Start all nodes and run chasqui cluster verify. See docs/durability.md."
+      - alert: ChasquiRepairUnfinished
+        expr: max by (instance) (chasqui_store_rebuilding + chasqui_files_missing) > 0
+        for: 90m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is still rebuilding a store or lacks attachments"
+          action: "Check its disk, and look for repair_blocked in the logs of the other nodes."
+      - alert: ChasquiScrubOverdue
+        expr: max by (instance) (chasqui_shards_unverified) > 0
+        for: 12h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} leads shards whose replicas have not all been verified"
+          action: "Run chasqui cluster verify. If it is slow, raise scrub_bytes_per_s."
+      - alert: ChasquiPurgeOverdue
+        expr: max by (instance) (chasqui_purge_age_seconds) > 5 * 86400
+        for: 12h
+        labels: {severity: ticket}
+        annotations:
+          summary: "Deleted content may remain on the disk of {{ $labels.instance }} for more than 7 days"
+          action: "Look for 'store maintenance did not finish' in its log, or raise scrub_bytes_per_s."
+      - alert: ChasquiClockUnconfirmed
+        expr: max by (instance) (chasqui_clock_unconfirmed) > 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} has jumped or disagrees with its peers"
+          action: "Correct the clock within 24 hours. If it is right, run chasqui cluster confirm-clock."

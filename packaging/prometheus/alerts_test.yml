@@ -54,3 +54,53 @@ tests:
             exp_annotations:
               summary: "One message in a hundred waits 1.98s at a"
               action: "Its disk is slow, or the links to the others are: chasqui_events_total{event=\"disk_slow\"} tells."
+  - interval: 1m
+    input_series:
+      - {series: 'chasqui_store_damaged{instance="a",node="1"}', values: "0+0x800 1+0x800"}
+      - {series: 'chasqui_shards_with_gaps{instance="a",node="1"}', values: "0+0x800 0+0x800"}
+      - {series: 'chasqui_store_rebuilding{instance="a",node="1"}', values: "0+0x800 1+0x800"}
+      - {series: 'chasqui_files_missing{instance="a",node="1"}', values: "0+0x800 0+0x800"}
+      - {series: 'chasqui_shards_unverified{instance="a",node="1"}', values: "0+0x800 2+0x800"}
+      - {series: 'chasqui_purge_age_seconds{instance="a",node="1"}', values: "0+0x800 500000+0x800"}
+      - {series: 'chasqui_clock_unconfirmed{instance="a",node="1"}', values: "0+0x800 1+0x800"}
+    alert_rule_test:
+      - {eval_time: 802m, alertname: ChasquiDataDamaged, exp_alerts: []}
+      - eval_time: 26h
+        alertname: ChasquiDataDamaged
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations:
+              summary: "a has damaged data that has not been repaired"
+              action: "Start all nodes and run chasqui cluster verify. See docs/durability.md."
+      - {eval_time: 802m, alertname: ChasquiRepairUnfinished, exp_alerts: []}
+      - eval_time: 26h
+        alertname: ChasquiRepairUnfinished
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a is still rebuilding a store or lacks attachments"
+              action: "Check its disk, and look for repair_blocked in the logs of the other nodes."
+      - {eval_time: 802m, alertname: ChasquiScrubOverdue, exp_alerts: []}
+      - eval_time: 26h
+        alertname: ChasquiScrubOverdue
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a leads shards whose replicas have not all been verified"
+              action: "Run chasqui cluster verify. If it is slow, raise scrub_bytes_per_s."
+      - {eval_time: 802m, alertname: ChasquiPurgeOverdue, exp_alerts: []}
+      - eval_time: 26h
+        alertname: ChasquiPurgeOverdue
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "Deleted content may remain on the disk of a for more than 7 days"
+              action: "Look for 'store maintenance did not finish' in its log, or raise scrub_bytes_per_s."
+      - {eval_time: 802m, alertname: ChasquiClockUnconfirmed, exp_alerts: []}
+      - eval_time: 26h
+        alertname: ChasquiClockUnconfirmed
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "The clock of a has jumped or disagrees with its peers"
+              action: "Correct the clock within 24 hours. If it is right, run chasqui cluster confirm-clock."
