@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -35,6 +36,8 @@ struct Settings {
   std::uint64_t text_bytes = 100;
   std::string folder;
   bool json = false;
+  std::uint64_t stored = 0;
+  bool scrub = false;
 };
 
 struct Times {
@@ -110,16 +113,9 @@ void print_row(const char* name, std::vector<double>& times) {
               percentile(times, 990), percentile(times, 999));
 }
 
-absl::Status run(const Settings& settings) {
-  const TemporaryFolder folder(settings.folder);
-  Servers servers(folder.path(), {.nodes = settings.nodes});
-  if (absl::Status started = servers.start(); !started.ok()) return started;
-  const auto users = servers.provision(2 * settings.pairs * settings.rounds, "lat");
+absl::Status play(const Servers& servers, const Settings& settings, const std::string& handle_prefix, Times& times) {
+  const auto users = servers.provision(2 * settings.pairs * settings.rounds, handle_prefix);
   if (!users.ok()) return users.status();
-
-  const DiskFigures disk = fdatasync_figures(folder.path());
-  const double ping_us = tcp_ping_pong_p50_us();
-  Times times;
   for (std::uint64_t round = 0; round < settings.rounds; ++round) {
     boost::asio::io_context io(1);
     std::uint64_t done = 0;
@@ -133,6 +129,39 @@ absl::Status run(const Settings& settings) {
     }
     io.run_for(std::chrono::seconds(120));
     if (done < settings.pairs) return absl::DeadlineExceededError("the messages were not done within 120 s");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status run(const Settings& settings) {
+  const TemporaryFolder folder(settings.folder);
+  Servers servers(folder.path(), {.nodes = settings.nodes});
+  if (absl::Status started = servers.start(); !started.ok()) return started;
+  if (settings.stored > 0) {
+    Settings fill;
+    fill.pairs = 100;
+    fill.rounds = 1;
+    fill.warm_up = 0;
+    fill.messages = settings.stored / fill.pairs;
+    Times ignored;
+    if (absl::Status filled = play(servers, fill, "old", ignored); !filled.ok()) return filled;
+  }
+
+  const DiskFigures disk = fdatasync_figures(folder.path());
+  const double ping_us = tcp_ping_pong_p50_us();
+  std::jthread verifier([&](const std::stop_token& stop) {
+    while (settings.scrub && !stop.stop_requested()) {
+      (void)servers.at(0).admin("verify");  // starts the next verification if the last one has ended
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    }
+  });
+  const Clock::time_point began = Clock::now();
+  Times times;
+  if (absl::Status played = play(servers, settings, "lat", times); !played.ok()) return played;
+  if (settings.scrub) {
+    const double mib = static_cast<double>(servers.stat("scrubbed_bytes")) / static_cast<double>(settings.nodes << 20);
+    std::fprintf(stderr, "each node scrubbed %.1f MiB of rows in %.1f s\n", mib,
+                 std::chrono::duration<double>(Clock::now() - began).count());
   }
 
   if (settings.json) {
@@ -180,6 +209,8 @@ int bench_latency(int argc, char** argv) {
   app.add_option("--pairs", settings.pairs, "at the same time (1)");
   app.add_option("--bytes", settings.text_bytes, "of text (100)");
   app.add_option("--folder", settings.folder, "where the server's data are put, for the disk that it is on");
+  app.add_option("--stored", settings.stored, "messages to store before measuring (0)");
+  app.add_flag("--scrub", settings.scrub, "verify the cluster continuously while measuring");
   app.add_flag("--json", settings.json, "one JSON object");
   CLI11_PARSE(app, argc, argv);
   const absl::Status status = chasqui::bench::latency::run(settings);

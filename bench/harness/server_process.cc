@@ -257,14 +257,14 @@ absl::StatusOr<std::vector<client::Credentials>> ServerProcess::provision(std::u
   return users;
 }
 
-std::string ServerProcess::stats() const {
+std::string ServerProcess::admin(const std::string& command) const {
   const Socket socket(AF_UNIX);
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   const std::string path = data_dir_ + "/admin.sock";
   if (path.size() >= sizeof address.sun_path) return "";
   std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
-  if (!socket.connect(reinterpret_cast<const sockaddr*>(&address), sizeof address) || !socket.send("stats\n"))
+  if (!socket.connect(reinterpret_cast<const sockaddr*>(&address), sizeof address) || !socket.send(command + "\n"))
     return "";
   return socket.receive();
 }

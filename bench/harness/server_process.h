@@ -62,7 +62,8 @@ class ServerProcess {
   [[nodiscard]] absl::StatusOr<std::vector<client::Credentials>> provision(std::uint64_t count,
                                                                            const std::string& prefix) const;
   // What its admin socket says of its inside, in one line of JSON; empty if it does not answer.
-  [[nodiscard]] std::string stats() const;
+  [[nodiscard]] std::string stats() const { return admin("stats"); }
+  [[nodiscard]] std::string admin(const std::string& command) const;  // likewise, for any command
   // User and system time so far; 0 if it does not run.
   [[nodiscard]] std::uint64_t cpu_us() const;
 
