@@ -152,8 +152,9 @@ TEST(Damage, of_the_list_of_tables_loses_nothing_in_silence) {
     damaged[at] = static_cast<char>(damaged[at] ^ 0x10);
     spill(manifest_path(copy / "store"), damaged);
     const auto node = NodeStore::open(small_options(copy / "store"));
-    refused += node.ok() ? 0 : 1;
-    if (node.ok()) EXPECT_EQ((*node)->take_log()[0].entries.size(), entries) << "byte " << at;
+    refused += node.ok() ? 0U : 1U;
+    if (!node.ok()) continue;
+    EXPECT_EQ((*node)->take_log()[0].entries.size(), entries) << "byte " << at;
   }
   EXPECT_GT(refused, 0U);
 }

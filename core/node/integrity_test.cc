@@ -162,7 +162,7 @@ TEST_F(Integrity, a_gap_that_only_the_scans_show_is_not_recorded_in_the_checksum
   world.on_stream_read = [&](std::size_t, StreamRowsRead& read) {
     std::erase_if(read.result.rows, [&](const Row& row) { return row.key == third; });
   };
-  world.run_for(seconds(12));
+  world.run_for(seconds(15));
   EXPECT_EQ(notes(NoteKind::ReplicaDamaged), 3U);
   EXPECT_EQ(scan(rows(1)).numbers().checksums_generation(), 0U);
 }

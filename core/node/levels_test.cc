@@ -76,6 +76,9 @@ struct MixedTown {
   }
   // The rolling hash is one of the rows.
   void expect_alike() {
+    // Scrubs and hash checks add entries at any time, and rows reach the store up to a second later.
+    const auto differs = [this](std::size_t node) { return world.store(1).rows() != world.store(node).rows(); };
+    for (int i = 0; i < 30 && (differs(2) || differs(3)); ++i) world.run_for(milliseconds(100));
     EXPECT_TRUE(world.store(1).rows() == world.store(2).rows());
     EXPECT_TRUE(world.store(1).rows() == world.store(3).rows());
     for (std::size_t node = 1; node <= 3; ++node) {

@@ -95,7 +95,9 @@ void Theirs::see(Time at, const Fact& fact) {
       if (const auto* mark = std::get_if<LoggedMark>(&command)) {
         std::vector<Read>& moves = read_[{mark->conversation, mark->user}];
         const Seq read = model_.marks(mark->conversation, mark->user).read;
-        if (moves.empty() || read > moves.back().up_to) moves.push_back({read, committed->entry.time});
+        // A mark that does not move may still be the first that others see, with a corrected date.
+        const LogTime time = committed->entry.time;
+        if (moves.empty() || read > moves.back().up_to || time < moves.back().at) moves.push_back({read, time});
       }
     }
   }

@@ -6,10 +6,10 @@
 #include <filesystem>
 
 #include "core/shard/apply.h"
+#include "core/shard/state_verifier.h"
 #include "core/testing/mem_store.h"
 #include "storage/testing.h"
 #include "tests/model/row_text.h"
-#include "core/shard/state_verifier.h"
 
 namespace chasqui::released_log_test {
 namespace {
@@ -53,9 +53,9 @@ TEST_P(KeptLog, makes_the_rows_that_the_released_version_made) {
     machine.write_out(batch, 0);
     made.write(batch);
     EXPECT_EQ(model::first_difference(rows_of(store, image.shard), made.rows()), "") << "shard " << image.shard.value();
-shard::StateVerifier verifier;
-for (const auto& [key, value] : made.rows()) verifier.add(key, value);
-EXPECT_EQ(verifier.finish().gaps(), 0U) << verifier.first_gap();
+    shard::StateVerifier verifier;
+    for (const auto& [key, value] : made.rows()) verifier.add(key, value);
+    EXPECT_EQ(verifier.finish().gaps(), 0U) << verifier.first_gap();
   }
   EXPECT_GT(entries, 100U);
 }
