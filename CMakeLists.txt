@@ -9,7 +9,7 @@ if(CHASQUI_FUZZ)
   set(folders proto core fuzz)  # all that the fuzz targets need
 else()
   # Ninja builds in this order. The runtime waits for web/app: later, that would leave cores idle at the end.
-  set(folders proto web/app core storage net runtime sim fuzz bench tests web ci packaging)
+  set(folders proto web/app core storage net runtime cli sim fuzz bench tests web ci packaging)
 endif()
 foreach(folder ${folders})
   if(EXISTS ${CMAKE_SOURCE_DIR}/${folder}/CMakeLists.txt)

@@ -22,8 +22,8 @@ set(readers runtime/config.cc runtime/config_check.cc runtime/config_text.cc run
 list(TRANSFORM readers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(config SOURCES config_fuzz.cc ${readers}
   DEPS proto core_base absl::status absl::statusor absl::strings Threads::Threads tomlplusplus::tomlplusplus)
-set(camera_data runtime/chasqui/camera_data.cc runtime/chasqui/camera_data_boxes.cc
-  runtime/chasqui/camera_data_pictures.cc net/file_type.cc)
+set(camera_data cli/media/camera_data.cc cli/media/camera_data_boxes.cc
+  cli/media/camera_data_pictures.cc net/file_type.cc)
 list(TRANSFORM camera_data PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(camera_data SOURCES camera_data_fuzz.cc ${camera_data} DEPS core_base absl::status absl::statusor)
 

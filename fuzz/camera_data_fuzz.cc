@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "cli/media/camera_data.h"
 #include "core/base/check.h"
-#include "runtime/chasqui/camera_data.h"
 
 namespace {
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/media/camera_data_kinds.h"
 #include "core/base/ids.h"
 #include "core/base/keys.h"
 #include "core/wire/addressed.h"
@@ -18,7 +19,6 @@
 #include "proto/client.pb.h"
 #include "proto/log.pb.h"
 #include "proto/peer.pb.h"
-#include "runtime/chasqui/camera_data_kinds.h"
 
 namespace chasqui {
 namespace {

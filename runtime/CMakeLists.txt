@@ -15,7 +15,3 @@ chasqui_cold(chasquid)  # its own file reads the arguments
 if(NOT CHASQUI_SANITIZE)  # sanitizers have an allocator of their own
   target_link_libraries(chasquid PRIVATE PkgConfig::JEMALLOC)  # docs/decisions/0015-jemalloc.md
 endif()
-
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/chasqui/CMakeLists.txt)
-  add_subdirectory(chasqui)
-endif()

@@ -1,0 +1,247 @@
+// chasqui cluster: what operators ask and do.
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/admin/admin_line.h"
+#include "cli/admin/cluster_join.h"
+#include "cli/admin/cluster_verify.h"
+#include "cli/commands/commands.h"
+#include "cli/format/outcome.h"
+#include "cli/ipc/channel.h"
+#include "core/base/text.h"
+#include "net/cluster_certificates.h"
+#include "net/peer_address.h"
+#include "net/peer_name.h"
+
+namespace chasqui::cli {
+namespace {
+
+namespace json = boost::json;
+
+constexpr int tries_max = 60;  // a second apart
+
+int refuse(const absl::Status& status) {
+  report(status);
+  return exit_code(status);
+}
+
+int make_certificates(const Options& options) {
+  if (options.cluster.empty() || options.nodes.empty() || options.out.empty()) {
+    return refuse(usage_error("say --cluster NAME, --node N for each node, and --out DIR"));
+  }
+  std::vector<ProcessId> processes;
+  for (const std::uint64_t node : options.nodes) processes.emplace_back(node);
+  if (absl::Status status = make_cluster_certificates(options.cluster, processes, options.out); !status.ok()) {
+    return refuse(absl::IsInvalidArgument(status) ? usage_error(std_view(status.message())) : status);
+  }
+  const char* out = options.out.c_str();
+  std::printf("%s/ca.pem is the authority of cluster %s; keep %s/ca.key away from the nodes\n", out,
+              options.cluster.c_str(), out);
+  for (const ProcessId process : processes) {
+    std::printf("for node %llu: %s/ca.pem, %s/node-%llu.pem and .key, good for %d days; the same call renews them\n",
+                static_cast<unsigned long long>(process.value()), out, out,
+                static_cast<unsigned long long>(process.value()), node_certificate_days);
+  }
+  return exit_done;
+}
+
+// The processes that have a replica of the cluster map.
+std::vector<std::uint64_t> map_at(const json::object& answer) {
+  std::vector<std::uint64_t> numbers;
+  if (!answer.contains("map_at")) return numbers;
+  for (const json::value& one : answer.at("map_at").as_array()) numbers.push_back(one.to_number<std::uint64_t>());
+  return numbers;
+}
+
+std::string holding(const json::object& process, bool has_map) {
+  if (!process.contains("holds")) return "";
+  const std::uint64_t holds = number_at(process, "holds");
+  const std::string standing = string_at(process, "standing");
+  if (standing == "removed") return "; removed: stop it";
+  if (standing != "drains") return absl::StrCat("; holds ", holds);
+  return holds == 0 && !has_map ? "; drained: it can be removed" : absl::StrCat("; drains, holds ", holds);
+}
+
+// One line for each process, then how the shards stand.
+void print_status(const json::object& status) {
+  const std::vector<std::uint64_t> with_map = map_at(status);
+  std::size_t up_with_map = 0;
+  for (const json::value& one : status.at("processes").as_array()) {
+    const json::object& process = one.as_object();
+    const std::string state = string_at(process, "state");
+    const auto number = static_cast<unsigned long long>(number_at(process, "process"));
+    const std::string leads = absl::StrCat("leads ", number_at(process, "leads"), " shards");
+    const std::string zone = process.contains("zone") ? " in " + string_at(process, "zone") : "";
+    const bool has_map = std::ranges::count(with_map, number) > 0;
+    if (has_map && (state == "here" || state == "linked")) ++up_with_map;
+    std::printf("node %llu  %s%s  %s%s\n", number, string_at(process, "address").c_str(), zone.c_str(),
+                state == "here"     ? absl::StrCat("this one, ", leads).c_str()
+                : state == "linked" ? absl::StrCat("up, ", leads).c_str()
+                : flag_at(process, "awaits_repair")
+                    ? "has a damaged store: it is rebuilt once the other nodes are verified"
+                : state == "new_store" ? absl::StrCat("has a new disk: if the old one is lost for good, say chasqui "
+                                                      "cluster replace ",
+                                                      number)
+                                             .c_str()
+                                       : "cannot be reached",
+                holding(process, has_map).c_str());
+  }
+  std::printf("%llu shards, %llu without a leader; of the %llu that this node holds %llu lack a whole replica\n",
+              static_cast<unsigned long long>(number_at(status, "shards")),
+              static_cast<unsigned long long>(number_at(status, "without_leader")),
+              static_cast<unsigned long long>(number_at(status, "held_here")),
+              static_cast<unsigned long long>(number_at(status, "incomplete")));
+  const std::uint64_t moving = status.contains("moving") ? number_at(status, "moving") : 0;
+  if (moving > 0) std::printf("%llu on their way to other nodes\n", static_cast<unsigned long long>(moving));
+  if (!with_map.empty() && 2 * up_with_map <= with_map.size()) {
+    std::printf(
+        "the map has no majority of the nodes %s: if they are lost for good, see chasqui cluster rescue --dry-run\n",
+        absl::StrJoin(with_map, ", ").c_str());
+  }
+  if (flag_at(status, "awaits_upgrade")) std::puts("what is new in this version waits for: chasqui cluster upgrade");
+  const auto warn = [](bool applies, const char* warning) {
+    if (applies) std::fprintf(stderr, "warning: %s; see docs/durability.md\n", warning);
+  };
+  std::fflush(stdout);
+  warn(flag_at(status, "store_damaged"), "this node's store is damaged");
+  warn(flag_at(status, "store_rebuilding"), "this node is rebuilding a damaged store");
+  warn(status.contains("shards_with_gaps") && number_at(status, "shards_with_gaps") > 0,
+       "a shard lacks rows on all replicas");
+  warn(flag_at(status, "clock_unconfirmed"),
+       "this node's clock is unconfirmed, so erasure of expired content is delayed");
+}
+
+// In a cluster that was just upgraded, or is short of a leader, it takes a moment until that can be done.
+absl::StatusOr<json::object> ask_until_done(const std::string& data_directory, const std::string& line) {
+  for (int tries = 0;; ++tries) {
+    absl::StatusOr<json::object> answer = ask_admin(data_directory, line);
+    if (!answer.ok() || !answer->contains("why")) return answer;
+    if (tries == tries_max) return absl::UnavailableError(string_at(*answer, "why"));
+    ::sleep(1);
+  }
+}
+
+std::string invited(const json::object& answer) {
+  return absl::StrCat("within ", number_at(answer, "lasts_s") / 60,
+                      " minutes, at one new machine, with its own address:\n", "  chasqui cluster join ",
+                      string_at(answer, "address"), " ", string_at(answer, "word"), " --address HOST:PORT",
+                      flag_at(answer, "has_zones") ? " --zone NAME" : "");
+}
+
+std::string joined(const Options& options, const json::object& answer) {
+  std::string text = absl::StrCat(
+      "this is node ", number_at(answer, "process"), ": start chasquid on ", options.data_directory,
+      number_at(answer, "processes") < 3 ? "; shards are copied once a third node runs" : ", and shards move to it");
+  if (number_at(answer, "nodes") > number_at(answer, "shards")) {
+    absl::StrAppend(
+        &text, "\nshards run short: ", number_at(answer, "shards"), " for ", number_at(answer, "nodes"),
+        " nodes (each process has one or more). Some lead none, and above three times as many some hold none");
+  }
+  return text;
+}
+
+// What was done, or would be.
+std::string sentence(const Options& options, const json::object& answer) {
+  if (options.who == "invite") return invited(answer);
+  if (options.who == "join") return joined(options, answer);
+  if (options.who == "confirm-clock") return "the clock is confirmed: content that has expired by it is now erased";
+  const bool would = options.is_trial;
+  if (options.who == "upgrade") {
+    return absl::StrCat("all nodes run this version: what is new in it ", would ? "would begin" : "begins",
+                        ", and no node ", would ? "could" : "can", " go back to an older one");
+  }
+  if (options.who == "rescue") {
+    const std::string nodes = absl::StrJoin(map_at(answer), ", ");
+    if (!would)
+      return absl::StrCat("the nodes ", nodes, " keep the map now: drain those that are lost, or replace their disks");
+    return absl::StrCat("nodes that are up would keep the map instead of ", nodes,
+                        ". If those are only cut off from here, what they have changed in it since would be lost. No "
+                        "shard of people gets its majority back by this");
+  }
+  const std::string node = absl::StrCat("node ", number_at(answer, "process"));
+  if (options.who == "replace") {
+    return node + (would ? " has a new disk, and can be taken in with it: what only the old one had is given up then"
+                         : " is taken in with its new disk; it copies what it lacks from the others (chasqui cluster "
+                           "status)");
+  }
+  if (options.who == "move") {
+    return absl::StrCat("shard ", options.operands[0], would ? " would move" : " moves", " from ", node, " to node ",
+                        options.operands[2], "; nothing is lost: the first erases its copy once the second votes");
+  }
+  if (options.who == "remove") {
+    return node + (would ? " holds no shard, so nothing would be lost; it could come back only by joining anew"
+                         : " is removed: stop it, and empty its data directory");
+  }
+  if (options.is_undone) return node + (would ? " would take shards again" : " takes shards again");
+  return absl::StrCat(node, would ? " would give" : " gives", " its ", number_at(answer, "holds"),
+                      " shards to the others; nothing is lost: it erases each once another node votes in its place");
+}
+
+absl::StatusOr<std::string> line_for(const Options& options) {
+  const bool is_asked = options.who == "status" || options.who == "invite" || options.who == "upgrade" ||
+                        options.who == "rescue" || options.who == "verify" || options.who == "confirm-clock";
+  const std::size_t numbers = is_asked ? 0 : options.who == "move" ? 3 : 1;
+  const absl::Status usage =
+      usage_error(numbers == 1   ? absl::StrCat("say which node: chasqui cluster ", options.who, " N")
+                  : numbers == 3 ? "say the numbers of the shard and of two nodes: chasqui cluster move SHARD FROM TO"
+                                 : absl::StrCat("nothing follows chasqui cluster ", options.who, " but options"));
+  if (options.operands.size() != numbers && options.who != "status") return usage;
+  if (options.who == "status") return "cluster";
+  std::string line = options.is_undone ? "undrain" : options.who;
+  for (const std::string& operand : options.operands) {
+    std::uint32_t number = 0;
+    if (!absl::SimpleAtoi(operand, &number) || (number == 0 && numbers == 1)) return usage;
+    absl::StrAppend(&line, " ", number);
+  }
+  if (options.who != "invite") return line + (options.is_trial ? " dry-run" : "");
+  if (options.address.empty()) return absl::StrCat(line, " zone=", options.zone);
+  const absl::Status is_address = parse_peer_endpoint(options.address).status();
+  if (!is_address.ok()) return usage_error(std_view(is_address.message()));
+  return absl::StrCat(line, " address=", options.address, " zone=", options.zone);
+}
+
+absl::StatusOr<json::object> act_on_cluster(const Options& options) {
+  if (options.is_undone && options.who != "drain") return usage_error("--undo is of chasqui cluster drain alone");
+  if (options.is_trial &&
+      (options.who == "invite" || options.who == "join" || options.who == "verify" || options.who == "confirm-clock")) {
+    return usage_error("--dry-run is of drain, remove, move, replace, upgrade and rescue");
+  }
+  if (!options.zone.empty() && !is_cluster_name(options.zone)) {
+    return usage_error("the name of a zone is 1 to 63 of a-z, 0-9 and -");
+  }
+  if (options.who == "join") return join_cluster(options);
+  const absl::StatusOr<std::string> line = line_for(options);
+  return line.ok() ? ask_until_done(options.data_directory, *line) : line.status();
+}
+
+}  // namespace
+
+int run_cluster(const Options& as_typed) {
+  if (as_typed.who == "init-certs") return make_certificates(as_typed);
+  Options options = as_typed;
+  for (std::string& operand : options.operands) absl::StripAsciiWhitespace(&operand);
+  absl::StripAsciiWhitespace(&options.address);
+  absl::StripAsciiWhitespace(&options.zone);
+  absl::AsciiStrToLower(&options.zone);
+  const absl::StatusOr<json::object> answer = act_on_cluster(options);
+  if (!answer.ok()) return refuse(answer.status());
+  if (options.who == "verify") return await_verification(options, *answer);
+  if (options.json) {
+    std::printf("%s\n", json::serialize(*answer).c_str());
+  } else if (options.who == "status") {
+    print_status(*answer);
+  } else {
+    std::printf("%s\n", sentence(options, *answer).c_str());
+  }
+  return exit_done;
+}
+
+}  // namespace chasqui::cli

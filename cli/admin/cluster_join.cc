@@ -1,0 +1,110 @@
+#include "cli/admin/cluster_join.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <filesystem>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "cli/format/outcome.h"
+#include "core/base/text.h"
+#include "net/joining.h"
+#include "proto/state.pb.h"
+
+namespace chasqui::cli {
+namespace {
+
+constexpr int join_tries_max = 60;  // a second apart, while the cluster says that it cannot just now
+constexpr int silent_tries_max = 3;
+
+absl::Status make_empty(const std::string& directory) {
+  std::error_code error;
+  if (std::filesystem::create_directories(directory, error)) ::chmod(directory.c_str(), 0700);
+  if (error) return absl::FailedPreconditionError(absl::StrCat("cannot make ", directory, ": ", error.message()));
+  if (const auto member = read_member(directory); member.ok()) {
+    return absl::AlreadyExistsError(absl::StrCat(directory, " is that of node ", member->process(),
+                                                 " already: start chasquid on it, or join with another --data-dir"));
+  }
+  if (!std::filesystem::exists(directory + "/store", error)) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "a server has run on ", directory, ", and two cannot be merged: stop it and empty the directory if nothing ",
+      "in it is needed, or join with another --data-dir"));
+}
+
+// What root has written there is for the server's user.
+absl::Status give_to_owner(const std::string& directory) {
+  struct stat info{};
+  if (::geteuid() != 0 || ::stat(directory.c_str(), &info) != 0) return absl::OkStatus();
+  for (const char* name : {"/peer.key", "/peer.pem", "/MEMBER"}) {
+    if (::lchown((directory + name).c_str(), info.st_uid, info.st_gid) == 0) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot give ", directory, name, " to the directory's owner: ", std::strerror(errno)));
+  }
+  return absl::OkStatus();
+}
+
+// Its key stays in the directory, so whoever was admitted and has not heard so is again who it was.
+absl::StatusOr<peer::Welcome> ask_until_answered(const Options& options, const PeerEndpoint& node,
+                                                 const JoinWord& word) {
+  const auto own = own_peer_tls(options.data_directory, {});
+  if (!own.ok()) return own.status();
+  peer::Join join;
+  join.set_address(options.address);
+  join.set_zone(options.zone);
+  (void)std::signal(SIGPIPE, SIG_IGN);
+  int silent = 0;
+  for (int tries = 1;; ++tries) {
+    absl::StatusOr<peer::Welcome> welcome = ask_to_join(node, word, join, **own);
+    const bool is_silent = absl::IsUnavailable(welcome.status());
+    if (!is_silent && !absl::IsAborted(welcome.status())) return welcome;
+    if (tries == join_tries_max || (is_silent && ++silent == silent_tries_max)) {
+      return absl::UnavailableError(absl::StrCat("no welcome from ", options.operands[0], ": ",
+                                                 welcome.status().message(), "; the same command may be said again"));
+    }
+    ::sleep(1);
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
+  if (options.operands.size() != 2 || options.address.empty()) {
+    return usage_error(
+        "say chasqui cluster join ADDRESS WORD --address HOST:PORT: the first two as chasqui cluster invite has given "
+        "them, the last where other nodes shall reach this one");
+  }
+  const absl::StatusOr<PeerEndpoint> node = parse_peer_endpoint(options.operands[0]);
+  const absl::StatusOr<JoinWord> word = JoinWord::parse(options.operands[1]);
+  for (const absl::Status& status : {node.status(), word.status(), parse_peer_endpoint(options.address).status()}) {
+    if (!status.ok()) return usage_error(std_view(status.message()));
+  }
+  if (word->key.empty() && !node->is_on_loopback()) {
+    return usage_error("this is half of a word, or that of a cluster on loopback: paste all of it");
+  }
+  if (absl::Status status = make_empty(options.data_directory); !status.ok()) return status;
+  const absl::StatusOr<peer::Welcome> welcome = ask_until_answered(options, *node, *word);
+  if (!welcome.ok()) return welcome.status();
+  state::ClusterMap map;
+  if (!map.ParseFromString(welcome->map())) return absl::DataLossError("the map that came makes no sense");
+  absl::Status status = write_member(options.data_directory, *welcome);
+  if (status.ok()) status = give_to_owner(options.data_directory);
+  if (!status.ok()) return status;
+  std::uint64_t nodes = 0;
+  std::uint64_t processes = 0;
+  for (const state::Process& process : map.processes()) {
+    if (process.standing() != state::Process::SERVES) continue;
+    ++processes;
+    nodes += static_cast<std::uint64_t>(process.nodes_size());
+  }
+  return boost::json::object{{"done", true},
+                             {"process", welcome->process()},
+                             {"processes", processes},
+                             {"nodes", nodes},
+                             {"shards", welcome->shards()}};
+}
+
+}  // namespace chasqui::cli

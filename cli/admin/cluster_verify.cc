@@ -1,0 +1,68 @@
+#include "cli/admin/cluster_verify.h"
+
+#include <chrono>
+#include <cstdio>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "cli/admin/admin_line.h"
+#include "cli/format/outcome.h"
+#include "cli/ipc/channel.h"
+
+namespace chasqui::cli {
+namespace {
+
+std::string describe_problem(const boost::json::object& problem) {
+  const std::string kind = string_at(problem, "kind");
+  const auto shard = [&] { return absl::StrCat("shard ", number_at(problem, "shard")); };
+  const auto node = [&] { return absl::StrCat("node ", number_at(problem, "process")); };
+  if (kind == "damaged_replica") return absl::StrCat(shard(), ": the replica on ", node(), " is damaged");
+  if (kind == "unverified_replica") return absl::StrCat(shard(), ": the replica on ", node(), " could not be verified");
+  if (kind == "shared_gap")
+    return absl::StrCat(shard(), ": rows missing on all verified replicas: ", number_at(problem, "count"));
+  if (kind == "unavailable_shard") return shard() + ": no leader responded";
+  if (kind == "damaged_store") return node() + ": a file of the store is damaged; the node's log names it";
+  if (kind == "bad_files")
+    return absl::StrCat(node(), ": damaged or missing attachments: ", number_at(problem, "count"));
+  if (kind == "unchecked_disk") return node() + ": the disk could not be checked";
+  return boost::json::serialize(problem);
+}
+
+}  // namespace
+
+int await_verification(const Options& options, boost::json::object begun) {
+  std::set<std::string> printed;
+  std::string progress;
+  absl::StatusOr<boost::json::object> status = std::move(begun);
+  for (; status.ok(); status = ask_admin(options.data_directory, "verify-status")) {
+    for (const boost::json::value& problem : status->at("problems").as_array()) {
+      const std::string line = describe_problem(problem.as_object());
+      if (!options.json && printed.insert(line).second) std::puts(line.c_str());
+    }
+    std::fflush(stdout);
+    if (flag_at(*status, "done")) break;
+    const std::string line =
+        absl::StrCat("verifying: ", number_at(*status, "shards_done"), " of ", number_at(*status, "shards"),
+                     " shards, ", number_at(*status, "disks_done"), " of ", number_at(*status, "disks"), " stores");
+    if (!options.json && std::exchange(progress, line) != line) std::fprintf(stderr, "%s\n", line.c_str());
+    std::this_thread::sleep_for(std::chrono::milliseconds(250));
+  }
+
+  absl::Status outcome = status.status();
+  if (status.ok() && number_at(*status, "problem_count") > 0) {
+    outcome = absl::FailedPreconditionError(absl::StrCat("problems found: ", number_at(*status, "problem_count"),
+                                                         ". docs/durability.md explains each one"));
+  }
+  if (status.ok() && options.json) {
+    std::puts(boost::json::serialize(*status).c_str());
+  } else if (outcome.ok()) {
+    std::puts("verified all shards and stores: no damage found");
+  }
+  if (outcome.ok()) return exit_done;
+  report(outcome);
+  return exit_code(outcome);
+}
+
+}  // namespace chasqui::cli

@@ -1,0 +1,34 @@
+// What is said of an account over HTTP. To create one, and to log a device in, is repeatable without harm, since the
+// device's secret is drawn and kept before the call leaves.
+#pragma once
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/device/credentials.h"
+#include "cli/device/home.h"
+#include "cli/terminal/password.h"
+#include "core/base/now.h"
+#include "net/client/server_list.h"
+
+namespace chasqui::cli {
+
+enum class AccountCall { Register, Login };
+
+// As the owner of an account finds this device among the others.
+[[nodiscard]] std::string device_name();
+
+// The home must be locked. `ends_device`: which is logged out by this login; 0: none. On success the login is written.
+// Errors: the server's refusal, with its code; Unavailable or DeadlineExceeded: repeat the same command.
+[[nodiscard]] absl::StatusOr<Login> call_account(const Home& home, net::ServerList servers, AccountCall call,
+                                                 const std::string& handle, const Password& password,
+                                                 std::uint32_t ends_device, Duration timeout);
+
+// `keeps`: all other devices are logged out; 0: none is.
+[[nodiscard]] absl::Status change_password(net::ServerList servers, const std::string& handle, const Password& password,
+                                           const Password& changed, DeviceId keeps, Duration timeout);
+// For good. `is_trial`: only whether the password is right.
+[[nodiscard]] absl::Status delete_account(net::ServerList servers, const std::string& handle, const Password& password,
+                                          bool is_trial, Duration timeout);
+
+}  // namespace chasqui::cli

@@ -1,0 +1,124 @@
+// register, login and logout.
+#include <boost/json.hpp>
+#include <cstdio>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "cli/commands/account.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/device_link.h"
+#include "cli/device/names.h"
+#include "cli/format/outcome.h"
+#include "cli/ipc/session.h"
+#include "core/base/text.h"
+
+namespace chasqui::cli {
+namespace {
+
+bool is_by_link(const Options& options) {
+  return options.command == Command::Login && is_device_link(options.who);
+}
+
+absl::StatusOr<Login> enter(const Options& options) {
+  auto home = open_locked_home(options);
+  if (!home.ok()) return home.status();
+  if (const auto login = read_login(*home); login.ok()) {
+    return usage_error(absl::StrCat("this home is @", login->credentials.handle, " at ", login->server,
+                                    ": run `chasqui logout` first, or say another --home"));
+  } else if (absl::IsDataLoss(login.status())) {
+    return login.status();
+  }
+  if (is_by_link(options)) {
+    if (options.ends_device != 0) return usage_error("--end needs the handle and the password, not a link");
+    return keep_device_link(options, *home);
+  }
+  auto server = choose_server(options, "", "");
+  if (!server.ok()) return server.status();
+  const bool is_new = options.command == Command::Register;
+  const std::string handle = options.who.starts_with('@') ? options.who.substr(1) : options.who;
+  auto password = ask_password(options.password_file, handle, is_new);
+  if (!password.ok()) return password.status();
+  const AccountCall call = is_new ? AccountCall::Register : AccountCall::Login;
+  auto login = call_account(*home, *server, call, handle, *password, options.ends_device, seconds(options.timeout_s));
+  // Wrong passwords are rationed: a second one is tried only where an older program may have made the account of it.
+  if (!is_new && password->had_mark() && absl::IsUnauthenticated(login.status())) {
+    login = call_account(*home, *server, call, handle, password->with_mark(), options.ends_device,
+                         seconds(options.timeout_s));
+  }
+  return login;
+}
+
+// The device says goodbye to the server, and only then forgets itself.
+absl::Status leave(Session& session, bool force) {
+  Device& device = *session.device();
+  bool ended = false;
+  const auto try_it = [&] {
+    if (!force && device.client().unsent() > 0) return;  // they leave first
+    device.transport().call([](client::Client& client, Now now, client::Outputs& out) {
+      client.log_out(now, out);
+      return 0;
+    });
+  };
+  device.subscribe([&](const client::Happening& happening) {
+    if (std::holds_alternative<client::Ended>(happening)) {
+      ended = absl::IsUnauthenticated(device.end());  // out, now or long ago
+      session.finish(device.end());
+    } else if (std::holds_alternative<client::Connected>(happening) ||
+               std::holds_alternative<client::SendAccepted>(happening) ||
+               std::holds_alternative<client::SendRefused>(happening)) {
+      try_it();
+    }
+  });
+  absl::Status status = session.run();
+  if (ended) return absl::OkStatus();
+  if (device.client().unsent() > 0 && !force) {
+    return absl::Status(status.code(), absl::StrCat(device.client().unsent(),
+                                                    " messages are not sent yet, so this device stays logged in; ",
+                                                    status.message(), "; --force forgets them"));
+  }
+  return status;
+}
+
+}  // namespace
+
+int run_account(const Options& options) {
+  auto login = enter(options);
+  if (login.ok() && is_by_link(options)) login = use_device_link(options);
+  if (!login.ok()) {
+    report(login.status());
+    const bool is_full = absl::StrContains(login.status().message(), "name one to be logged out");
+    if (is_full) std::fprintf(stderr, "That is: chasqui login %s --end NUMBER\n", options.who.c_str());
+    return exit_code(login.status());
+  }
+  const client::Credentials& me = login->credentials;
+  if (options.json) {
+    const boost::json::object object{{"user", absl::StrCat(me.user.value())},
+                                     {"device", me.device.value()},
+                                     {"handle", me.handle},
+                                     {"server", login->server}};
+    std::printf("%s\n", boost::json::serialize(object).c_str());
+  } else {
+    std::printf("@%s is %s at %s\n", me.handle.c_str(),
+                options.command == Command::Register ? "registered and logged in" : "logged in", login->server.c_str());
+  }
+  return exit_done;
+}
+
+int run_logout(const Options& options) {
+  absl::Status status;
+  {
+    auto session = Session::open(options, Session::Holding::MustHold);
+    status = session.status();
+    if (status.ok()) status = leave(**session, options.force);
+    if (status.ok()) {
+      // The lock is held until the session goes.
+      const Home& home = (*session)->home();
+      status = forget_login(home);
+    }
+  }
+  report(status);
+  if (status.ok() && !options.json) std::printf("logged out\n");
+  return exit_code(status);
+}
+
+}  // namespace chasqui::cli

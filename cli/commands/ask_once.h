@@ -1,0 +1,29 @@
+// What commands that ask one question share: a session, whose end is the command's end.
+#pragma once
+
+#include <boost/json.hpp>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "cli/args/options.h"
+#include "cli/format/outcome.h"
+#include "cli/ipc/session.h"
+
+namespace chasqui::cli {
+
+// Asker(session, options).run(request): the exit code.
+template <class Asker>
+int ask_once(const Options& options, boost::json::object request) {
+  auto session = Session::open(options, Session::Holding::Any);
+  if (!session.ok()) {
+    report(session.status());
+    return exit_code(session.status());
+  }
+  return Asker(**session, options).run(std::move(request));
+}
+
+// One question to whoever holds the home; the member `kind` of the first reply that has it.
+[[nodiscard]] absl::StatusOr<boost::json::object> ask_for(const Options& options, boost::json::object request,
+                                                          const char* kind);
+
+}  // namespace chasqui::cli

@@ -1,0 +1,66 @@
+// devices: where one is logged in. One of them can be renamed, or logged out at once; one more can be linked.
+#include <boost/json.hpp>
+#include <cstdio>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "cli/args/typed_words.h"
+#include "cli/commands/ask_once.h"
+#include "cli/commands/commands.h"
+#include "cli/commands/device_link.h"
+#include "cli/format/outcome.h"
+#include "cli/format/printable.h"
+#include "cli/ipc/channel.h"
+
+namespace chasqui::cli {
+namespace {
+
+namespace json = boost::json;
+
+void print(const json::object& device) {
+  const std::string seen =
+      flag_at(device, "online")
+          ? "online"
+          : absl::StrCat("last seen ", date_time(static_cast<std::int64_t>(number_at(device, "last_seen_ms"))));
+  const std::string network = printable(string_at(device, "network"), " ");
+  std::printf("%llu  %s: logged in %s, %s%s%s%s\n", static_cast<unsigned long long>(number_at(device, "device")),
+              printable(string_at(device, "name"), " ").c_str(),
+              date_time(static_cast<std::int64_t>(number_at(device, "created_ms"))).c_str(), seen.c_str(),
+              flag_at(device, "this") ? " (this one)" : "", network.empty() ? "" : ", from ", network.c_str());
+}
+
+absl::Status carry_out(const Options& options) {
+  const DeviceOptions& wanted = options.device;
+  if (wanted.links) {
+    if (absl::Status used = show_device_link(options); !used.ok()) return used;
+  }
+  if (wanted.ends && wanted.name) return usage_error("--end or --name, not both");
+  json::object body;
+  if (wanted.number != 0) body["device"] = wanted.number;
+  if (wanted.ends) body["end"] = true;
+  if (wanted.name) {
+    if (!is_utf8(*wanted.name)) return absl::InvalidArgumentError("the name is not UTF-8: nothing was done");
+    body["name"] = tidy_name(*wanted.name);
+  }
+  const absl::StatusOr<json::object> answer = ask_for(options, {{"devices", std::move(body)}}, "devices");
+  if (!answer.ok()) return answer.status();
+  const json::value* all = answer->if_contains("devices");
+  const bool is_list = all != nullptr && all->is_array();
+  if (!is_list) return absl::InternalError("the program that holds this home says no devices");
+  for (const json::value& one : all->get_array()) {
+    if (!one.is_object()) continue;
+    options.json ? void(std::printf("%s\n", json::serialize(one).c_str())) : print(one.get_object());
+  }
+  return std::fflush(stdout) == 0 ? absl::OkStatus() : absl::DataLossError("stdout cannot be written");
+}
+
+}  // namespace
+
+int run_devices(const Options& options) {
+  const absl::Status status = carry_out(options);
+  report(status);
+  return exit_code(status);
+}
+
+}  // namespace chasqui::cli

@@ -1,0 +1,27 @@
+// Files of messages: what `send --file` offers, and `save` fetches.
+#pragma once
+
+#include <boost/json.hpp>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/args/options.h"
+
+namespace chasqui::cli {
+
+// The files of the options as "send_files" takes them (channel.h).
+[[nodiscard]] absl::StatusOr<boost::json::array> offer_files(const Options& options);
+
+// Brings the picture that the options name to their group; its hash.
+[[nodiscard]] absl::StatusOr<std::string> bring_picture(const Options& options);
+// Saves the one that the group has.
+[[nodiscard]] absl::Status save_picture(const Options& options);
+
+// Where a file of that name can be saved: nobody's name for one leads out of the folder, hides it, or takes another's
+// place.
+[[nodiscard]] std::string free_path(const std::string& folder, const std::string& wanted);
+
+// Has the files of the message that the options forward known where it goes.
+[[nodiscard]] absl::Status copy_files(const Options& options);
+
+}  // namespace chasqui::cli

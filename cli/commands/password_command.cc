@@ -1,0 +1,107 @@
+// password and unregister: what only the account's password allows.
+#include <cstdio>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "cli/commands/account.h"
+#include "cli/commands/commands.h"
+#include "cli/format/outcome.h"
+#include "cli/ipc/session.h"
+
+namespace chasqui::cli {
+namespace {
+
+// Also while another program of this home runs.
+absl::Status change(const Options& options) {
+  const auto home = Home::open(options.home);
+  if (!home.ok()) return home.status();
+  const auto login = read_login(*home);
+  if (!login.ok()) return login.status();
+  auto server = choose_server(options, login->server, authority_of(*home, *login));
+  if (!server.ok()) return server.status();
+  const client::Credentials& me = login->credentials;
+  const auto password = ask_password(options.password_file, me.handle, false, "Present password");
+  if (!password.ok()) return password.status();
+  const auto changed = ask_password(options.new_password_file, me.handle, true, "New password");
+  if (!changed.ok()) return changed.status();
+  return change_password(*std::move(server), me.handle, *password, *changed,
+                         options.others_out ? me.device : DeviceId(), seconds(options.timeout_s));
+}
+
+// Else its groups would go on writing to somebody who is not there. A refusal: it is no member any more.
+absl::Status leave_groups(Session& session) {
+  Device& device = *session.device();
+  std::set<std::pair<ConversationId, OutboxSeq>> unanswered;
+  const auto answered = [&](const ConversationId& conversation, OutboxSeq outbox_seq) {
+    session.progress();
+    const bool was_last = unanswered.erase({conversation, outbox_seq}) == 1 && unanswered.empty();
+    if (was_last) session.finish(absl::OkStatus());
+  };
+  const int subscription = device.subscribe([&](const client::Happening& happening) {
+    if (const auto* accepted = std::get_if<client::SendAccepted>(&happening)) {
+      answered(accepted->conversation, accepted->outbox_seq);
+    } else if (const auto* refused = std::get_if<client::SendRefused>(&happening)) {
+      answered(refused->conversation, refused->outbox_seq);
+    } else if (std::holds_alternative<client::Ended>(happening)) {
+      session.finish(device.end());
+    }
+  });
+  device.when_synced([&] {
+    client::Payload leave;
+    leave.mutable_change()->mutable_leave();
+    for (const ConversationId& conversation : device.client().conversations()) {
+      if (!conversation.is_group() || device.client().is_invitation(conversation)) continue;
+      const auto number = device.transport().call([&](client::Client& client, Now now, client::Outputs& out) {
+        return client.send_payload(now, conversation, leave, out);
+      });
+      if (!number.ok()) return session.finish(number.status());
+      unanswered.emplace(conversation, *number);
+    }
+    if (unanswered.empty()) session.finish(absl::OkStatus());
+  });
+  absl::Status status = session.run();
+  device.unsubscribe(subscription);
+  return status;
+}
+
+absl::Status unregister(const Options& options) {
+  auto session = Session::open(options, Session::Holding::MustHold);
+  if (!session.ok()) return session.status();
+  const Home& home = (*session)->home();
+  const auto login = read_login(home);
+  if (!login.ok()) return login.status();
+  auto server = choose_server(options, login->server, authority_of(home, *login));
+  if (!server.ok()) return server.status();
+  const std::string& handle = login->credentials.handle;
+  if (options.password_file.empty()) {
+    std::fprintf(stderr, "This deletes @%s for good: nobody can have that name again.\n", handle.c_str());
+  }
+  const auto password = ask_password(options.password_file, handle, false);
+  if (!password.ok()) return password.status();
+  const Duration timeout = seconds(options.timeout_s);
+  // With a wrong password nobody leaves anything.
+  if (absl::Status right = delete_account(*server, handle, *password, true, timeout); !right.ok()) return right;
+  if (absl::Status left = leave_groups(**session); !left.ok()) return left;
+  if (absl::Status gone = delete_account(*server, handle, *password, false, timeout); !gone.ok()) return gone;
+  return forget_login(home);  // the lock is held until the session goes
+}
+
+}  // namespace
+
+int run_password(const Options& options) {
+  const absl::Status status = change(options);
+  report(status);
+  if (status.ok() && !options.json) std::printf("the password is changed\n");
+  return exit_code(status);
+}
+
+int run_unregister(const Options& options) {
+  const absl::Status status = unregister(options);
+  report(status);
+  if (status.ok() && !options.json) std::printf("the account is deleted\n");
+  return exit_code(status);
+}
+
+}  // namespace chasqui::cli

@@ -1,0 +1,425 @@
+// Moves files to and from a server by HTTP, and goes on after an interruption.
+//
+// Over 400 lines because uploads, copies and downloads share how they call, wait and go on.
+#include "cli/media/file_transfer.h"
+
+#include <curl/curl.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/json.hpp>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "cli/device/credentials.h"
+#include "cli/device/file.h"
+#include "cli/format/outcome.h"
+#include "cli/format/printable.h"
+#include "cli/ipc/channel.h"
+#include "core/base/bounds.h"
+#include "core/base/text.h"
+#include "net/clock.h"
+#include "net/file_type.h"
+
+namespace chasqui::cli {
+namespace {
+
+namespace json = boost::json;
+
+constexpr long ok = 200;
+constexpr long created = 201;
+constexpr long no_content = 204;
+constexpr long partial_content = 206;
+constexpr long not_found = 404;
+constexpr long conflict = 409;
+constexpr long range_beyond = 416;
+constexpr std::size_t answer_bytes_max = 64 * 1'024;
+constexpr auto pause_max = std::chrono::seconds(8);
+constexpr std::chrono::milliseconds stop_looked_at(50);
+
+std::string base64(const std::string& bytes) {
+  std::string encoded;
+  absl::Base64Escape(bytes, &encoded);
+  return encoded;
+}
+
+json::object read_memory(const std::string& path) {
+  const auto bytes = read_file(path);
+  boost::system::error_code error;
+  json::value value = bytes.ok() ? json::parse(*bytes, error) : json::value();
+  return !error && value.is_object() ? value.get_object() : json::object();
+}
+
+// Changes what other threads of this process change, too. If it cannot be written, uploads begin anew after a restart.
+void change_memory(const std::string& path, const std::function<void(json::object&)>& change) {
+  static std::mutex mutex;
+  const std::lock_guard lock(mutex);
+  json::object memory = read_memory(path);
+  change(memory);
+  (void)write_file_durably(path, json::serialize(memory));
+}
+
+std::string key_of(const ConversationId& conversation, const std::string& hash) {
+  return absl::StrCat(conversation.hex(), "/", to_hex(hash));
+}
+
+std::string name_of(const std::string& path) {
+  std::string name = path.substr(path.find_last_of('/') + 1);
+  if (is_utf8(name)) return name;
+  for (char& byte : name) {
+    if (static_cast<unsigned char>(byte) >= 0x80) byte = '_';
+  }
+  return name;
+}
+
+}  // namespace
+
+struct FileTransfer::Call {
+  const char* method = "GET";
+  std::string path;
+  std::vector<std::string> fields = {};
+  const OutgoingFile* source = nullptr;  // the body: this file, from here to its end
+  std::uint64_t source_offset = 0;
+  std::uint64_t source_bytes = 0;
+  int target = -1;  // where the answer's body goes, if it is what was asked for
+  Progress progress = nullptr;
+};
+
+struct FileTransfer::Reply {
+  CURLcode failed = CURLE_OK;
+  long status = 0;
+  std::map<std::string, std::string> fields;  // by name in lower case
+  std::string body;                           // as far as it is no file
+
+  [[nodiscard]] std::uint64_t number(const char* name) const {
+    std::uint64_t value = 0;
+    const auto field = fields.find(name);
+    if (field != fields.end()) (void)absl::SimpleAtoi(field->second, &value);
+    return value;
+  }
+};
+
+struct FileTransfer::Upload {
+  ConversationId conversation;
+  const OutgoingFile& file;
+  std::string memory;
+  std::string key;       // in it
+  std::string location;  // at the server; empty: not begun
+  std::string hash;
+};
+
+namespace {
+
+// What curl's functions need of one call.
+struct Transport {
+  CURL* handle = nullptr;
+  const OutgoingFile* source = nullptr;
+  std::uint64_t source_at = 0;
+  int target = -1;
+  std::map<std::string, std::string>* fields = nullptr;
+  std::string* body = nullptr;
+  const FileTransfer::Progress* progress = nullptr;
+  const std::atomic<bool>* is_stopped = nullptr;
+  std::uint64_t before = 0;  // bytes that were there already
+  std::uint64_t moved = 0;
+  std::uint64_t of = 0;
+  std::function<void()> has_moved;
+  bool is_disk_full = false;
+};
+
+std::size_t read_source(char* to, std::size_t size, std::size_t count, void* context) {
+  auto& transport = *static_cast<Transport*>(context);
+  const absl::StatusOr<std::size_t> got = transport.source->read(transport.source_at, to, size * count);
+  if (!got.ok()) return CURL_READFUNC_ABORT;
+  transport.source_at += *got;
+  return *got;
+}
+
+std::size_t take_field(char* from, std::size_t size, std::size_t count, void* context) {
+  const std::string_view line(from, size * count);
+  const std::size_t colon = line.find(':');
+  if (colon != std::string_view::npos) {
+    (*static_cast<Transport*>(context)->fields)[absl::AsciiStrToLower(text(line.substr(0, colon)))] =
+        std::string(absl::StripAsciiWhitespace(text(line.substr(colon + 1))));
+  }
+  return size * count;
+}
+
+std::size_t take_body(char* from, std::size_t size, std::size_t count, void* context) {
+  auto& transport = *static_cast<Transport*>(context);
+  const std::string_view bytes(from, size * count);
+  long status = 0;
+  curl_easy_getinfo(transport.handle, CURLINFO_RESPONSE_CODE, &status);
+  if (transport.target < 0 || (status != ok && status != partial_content)) {
+    transport.body->append(bytes.substr(0, answer_bytes_max - std::min(answer_bytes_max, transport.body->size())));
+    return bytes.size();
+  }
+  transport.is_disk_full = !write_all(transport.target, bytes, "").ok();
+  return transport.is_disk_full ? 0 : bytes.size();
+}
+
+int look_at_progress(void* context, curl_off_t /*down_of*/, curl_off_t down, curl_off_t /*up_of*/, curl_off_t up) {
+  auto& transport = *static_cast<Transport*>(context);
+  const auto moved = static_cast<std::uint64_t>(transport.source != nullptr ? up : down);
+  if (moved > transport.moved) transport.has_moved();
+  transport.moved = moved;
+  if (transport.is_stopped != nullptr && *transport.is_stopped) return 1;
+  if (*transport.progress && transport.of > 0) {
+    (*transport.progress)(std::min(transport.before + moved, transport.of), transport.of);
+  }
+  return 0;
+}
+
+}  // namespace
+
+FileTransfer::FileTransfer(net::ServerList servers, const client::Credentials& me, Duration patience,
+                           const std::atomic<bool>* is_stopped)
+    : servers_(std::move(servers)),
+      token_(absl::StrCat(me.user.value(), ".", me.device.value(), ".", to_hex(me.secret))),
+      patience_(patience),
+      is_stopped_(is_stopped) {
+  curl_global_init(CURL_GLOBAL_DEFAULT);
+}
+
+MonoTime FileTransfer::now() {
+  return mono_now();
+}
+
+FileTransfer::Reply FileTransfer::perform(const Call& call) {
+  Reply reply;
+  const std::unique_ptr<CURL, void (*)(CURL*)> handle(curl_easy_init(), &curl_easy_cleanup);
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> fields(nullptr, &curl_slist_free_all);
+  const auto add = [&fields](const std::string& field) {
+    curl_slist* all = curl_slist_append(fields.get(), field.c_str());
+    (void)fields.release();
+    fields.reset(all);
+  };
+  add("Authorization: Bearer " + token_);
+  add("Tus-Resumable: 1.0.0");
+  add("Expect:");  // the body follows at once
+  for (const std::string& field : call.fields) add(field);
+
+  const net::Endpoint& server = servers_.current();
+  Transport transport;
+  transport.handle = handle.get();
+  transport.source = call.source;
+  transport.source_at = call.source_offset;
+  transport.target = call.target;
+  transport.fields = &reply.fields;
+  transport.body = &reply.body;
+  transport.progress = &call.progress;
+  transport.before = call.source_offset;
+  transport.of = call.source_bytes;
+  transport.is_stopped = is_stopped_;
+  transport.has_moved = [this] { has_moved(); };
+  CURL* curl = handle.get();
+  const long patience_s = static_cast<long>(patience_.ns / 1'000'000'000);
+  curl_easy_setopt(curl, CURLOPT_URL, (server.url() + call.path).c_str());
+  curl_easy_setopt(curl, CURLOPT_HTTPHEADER, fields.get());
+  curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, std::clamp(patience_s, 1L, 10L));
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, std::max(patience_s, 30L));  // a majority may have to take it first
+  if (!server.ca_file.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, server.ca_file.c_str());
+  curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_field);
+  curl_easy_setopt(curl, CURLOPT_HEADERDATA, &transport);
+  curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, take_body);
+  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &transport);
+  curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, look_at_progress);
+  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &transport);
+  if (call.source != nullptr) {
+    curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
+    curl_easy_setopt(curl, CURLOPT_READFUNCTION, read_source);
+    curl_easy_setopt(curl, CURLOPT_READDATA, &transport);
+    curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(call.source_bytes - call.source_offset));
+  } else if (std::string_view(call.method) == "POST") {
+    curl_easy_setopt(curl, CURLOPT_POSTFIELDS, "");
+  } else if (std::string_view(call.method) == "HEAD") {
+    curl_easy_setopt(curl, CURLOPT_NOBODY, 1L);
+  }
+  if (std::string_view(call.method) != "HEAD") curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, call.method);
+  reply.failed = curl_easy_perform(curl);
+  curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply.status);
+  if (transport.is_disk_full) reply.body = "disk";
+  return reply;
+}
+
+absl::Status FileTransfer::wait_after(const Reply& reply) {
+  if (is_stopped_ != nullptr && *is_stopped_) return absl::CancelledError("stopped");
+  std::string why = absl::StrCat("cannot reach ", servers_.current().url(), ": ", curl_easy_strerror(reply.failed));
+  const bool is_answer = reply.failed == CURLE_OK && reply.status != 0;
+  if (is_answer) {
+    boost::system::error_code error;
+    const json::value parsed = json::parse(reply.body, error);
+    const json::object problem = !error && parsed.is_object() ? parsed.get_object() : json::object();
+    const std::string code = string_at(problem, "code");
+    why = problem.contains("detail") ? string_at(problem, "detail")
+                                     : absl::StrCat("the server answered ", reply.status, ": it may be older");
+    const bool may_pass = reply.status == 429 || reply.status >= 500;
+    if (!may_pass) return {code.empty() ? absl::StatusCode::kUnimplemented : code_from_name(code), why};
+  }
+  const auto retry_after = std::chrono::seconds(reply.number("retry-after"));
+  const auto pause = std::max<std::chrono::milliseconds>(
+      std::min<std::chrono::milliseconds>(std::chrono::milliseconds(250 << std::min(failures_, 6U)), pause_max),
+      retry_after);
+  ++failures_;
+  const MonoTime then = now() + milliseconds(pause.count());
+  if (then - moved_at_ > patience_) {
+    return {is_answer ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kUnavailable, why};
+  }
+  for (auto waited = std::chrono::milliseconds(0); waited < pause; waited += stop_looked_at) {
+    if (is_stopped_ != nullptr && *is_stopped_) return absl::CancelledError("stopped");
+    std::this_thread::sleep_for(std::min(pause - waited, stop_looked_at));
+  }
+  if (!is_answer && servers_.size() > 1) servers_.next();
+  return absl::OkStatus();
+}
+
+// ------------------------------------------------------------------------------------------------------------- upload
+
+absl::Status FileTransfer::begin(Upload& upload) {
+  if (!upload.location.empty()) return absl::OkStatus();
+  while (upload.location.empty()) {
+    const Reply reply = perform({"POST",
+                                 "/v1/uploads",
+                                 {absl::StrCat("Upload-Length: ", upload.file.size_bytes()),
+                                  absl::StrCat("Upload-Metadata: conversation ", base64(upload.conversation.hex()))}});
+    const auto location = reply.fields.find("location");
+    if (reply.status == created && location != reply.fields.end()) {
+      upload.location = location->second;
+      has_moved();
+    } else if (absl::Status status = wait_after(reply); !status.ok()) {
+      return status;
+    }
+  }
+  change_memory(upload.memory, [&](json::object& memory) { memory[upload.key] = upload.location; });
+  return absl::OkStatus();
+}
+
+// From where the server stands. True: it has all of it, and so has a majority.
+absl::StatusOr<bool> FileTransfer::go_on(Upload& upload, const Progress& progress) {
+  Reply reply = perform({"HEAD", upload.location});
+  if (reply.status == ok && !reply.fields.contains("chasqui-blob")) {
+    const std::uint64_t offset = reply.number("upload-offset");
+    reply = perform({"PATCH",
+                     upload.location,
+                     {"Content-Type: application/offset+octet-stream", absl::StrCat("Upload-Offset: ", offset)},
+                     &upload.file,
+                     offset,
+                     upload.file.size_bytes(),
+                     -1,
+                     progress});
+  }
+  if (const auto blob = reply.fields.find("chasqui-blob"); reply.failed == CURLE_OK && blob != reply.fields.end()) {
+    if (blob->second == to_hex(upload.hash)) return true;
+    return absl::DataLossError(absl::StrCat(upload.file.path(), " has changed while it was sent: send it again"));
+  }
+  if (reply.failed == CURLE_OK && reply.status == not_found) {
+    upload.location.clear();
+    if (absl::Status status = begin(upload); !status.ok()) return status;
+    return false;
+  }
+  if (reply.failed == CURLE_OK && (reply.status == no_content || reply.status == conflict)) return false;
+  if (absl::Status status = wait_after(reply); !status.ok()) return status;
+  return false;
+}
+
+absl::StatusOr<client::Attachment> FileTransfer::upload(const ConversationId& conversation, const OutgoingFile& file,
+                                                        const std::string& memory, const Progress& progress) {
+  absl::StatusOr<std::string> hash = hash_of(file, is_stopped_);
+  if (!hash.ok()) return hash.status();
+  const std::string key = key_of(conversation, *hash);
+  Upload upload{conversation, file, memory, key, string_at(read_memory(memory), key.c_str()), *hash};
+  has_moved();
+  if (absl::Status status = begin(upload); !status.ok()) return status;
+  for (absl::StatusOr<bool> is_there = false; !*is_there;) {
+    is_there = go_on(upload, progress);
+    if (!is_there.ok()) return is_there.status();
+  }
+  client::Attachment sent = describe_file(file);
+  sent.set_hash(*hash);
+  return sent;
+}
+
+absl::Status FileTransfer::copy(const ConversationId& from, Seq seq, const client::Attachment& file,
+                                const ConversationId& to) {
+  has_moved();
+  const std::string copied = absl::StrCat(from.hex(), "/", seq.value(), "/", to_hex(file.hash()));
+  for (;;) {
+    const Reply reply =
+        perform({"POST",
+                 "/v1/uploads",
+                 {absl::StrCat("Upload-Metadata: conversation ", base64(to.hex()), ",copy ", base64(copied))}});
+    if (reply.failed == CURLE_OK && reply.status == no_content) return absl::OkStatus();
+    if (absl::Status status = wait_after(reply); !status.ok()) return status;
+  }
+}
+
+// ----------------------------------------------------------------------------------------------------------- download
+
+absl::Status FileTransfer::download(const ConversationId& conversation, Seq seq, const client::Attachment& file,
+                                    const std::string& path, const Progress& progress) {
+  const std::string part = path + ".part";
+  const Descriptor target(::open(part.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  if (!target.is_open()) return errno_status("cannot write", part);
+  const std::string from = absl::StrCat("/v1/files/", conversation.hex(), "/", seq.value(), "/", to_hex(file.hash()));
+  has_moved();
+  for (;;) {
+    const off_t have = ::lseek(target.get(), 0, SEEK_END);
+    if (have < 0) return errno_status("cannot write", part);
+    const auto offset = static_cast<std::uint64_t>(have);
+    if (offset >= file.size_bytes()) break;
+    Call call{"GET", from, {absl::StrCat("Range: bytes=", offset, "-")}};
+    call.source_offset = offset;
+    call.source_bytes = file.size_bytes();
+    call.target = target.get();
+    call.progress = progress;
+    const Reply reply = perform(call);
+    if (reply.body == "disk") return errno_status("cannot write", part);
+    if (reply.failed == CURLE_OK && reply.status == range_beyond) break;
+    const bool is_given = reply.failed == CURLE_OK && (reply.status == ok || reply.status == partial_content);
+    if (is_given) continue;
+    if (absl::Status status = wait_after(reply); !status.ok()) return status;
+  }
+  const absl::StatusOr<OutgoingFile> whole = OutgoingFile::open(part, true);
+  if (!whole.ok()) return whole.status();
+  const absl::StatusOr<std::string> hash = hash_of(*whole);
+  if (!hash.ok()) return hash.status();
+  if (*hash != file.hash()) {
+    ::unlink(part.c_str());
+    return absl::DataLossError("other bytes came than were sent: try again");
+  }
+  if (::fsync(target.get()) != 0 || ::rename(part.c_str(), path.c_str()) != 0)
+    return errno_status("cannot write", path);
+  return absl::OkStatus();
+}
+
+// --------------------------------------------------------------------------------------------------------------------
+
+client::Attachment describe_file(const OutgoingFile& file) {
+  client::Attachment described;
+  described.set_size_bytes(file.size_bytes());
+  described.set_name(name_of(file.path()));
+  std::string first(file_type_bytes, '\0');
+  const std::string_view type = shown_type({first.data(), file.read(0, first.data(), first.size()).value_or(0)});
+  described.set_type(type.empty() ? "application/octet-stream" : std::string(type));
+  return described;
+}
+
+void forget_upload(const std::string& memory, const ConversationId& conversation, const std::string& hash) {
+  change_memory(memory, [&](json::object& known) { known.erase(key_of(conversation, hash)); });
+}
+
+}  // namespace chasqui::cli

@@ -1,0 +1,68 @@
+// Files to a server and from it, over HTTP (docs/protocol.md, Files). Blocks.
+//
+// A broken line, or a server that is started again, costs what was under way: both directions go on where they stood,
+// an upload after a restart of this program, too. What has arrived is compared with its hash.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/media/outgoing_file.h"
+#include "core/base/ids.h"
+#include "core/base/now.h"
+#include "core/client/client.h"
+#include "net/client/server_list.h"
+#include "proto/client.pb.h"
+
+namespace chasqui::cli {
+
+class FileTransfer {
+ public:
+  using Progress = std::function<void(std::uint64_t done_bytes, std::uint64_t of_bytes)>;
+  // `patience`: so long without any progress; then Unavailable. `is_stopped`: once it is true, by another thread, all
+  // ends with Cancelled within a second or so.
+  FileTransfer(net::ServerList servers, const client::Credentials& me, Duration patience,
+               const std::atomic<bool>* is_stopped = nullptr);
+
+  // `memory`: a file that remembers what was begun, and what is whole until forget_upload().
+  absl::StatusOr<client::Attachment> upload(const ConversationId& conversation, const OutgoingFile& file,
+                                            const std::string& memory, const Progress& progress);
+  // The same without its bytes: what the message `seq` of another conversation names.
+  absl::Status copy(const ConversationId& from, Seq seq, const client::Attachment& file, const ConversationId& to);
+  // What the message `seq` names, into a new file at `path`. DataLoss: other bytes came.
+  absl::Status download(const ConversationId& conversation, Seq seq, const client::Attachment& file,
+                        const std::string& path, const Progress& progress);
+
+ private:
+  struct Call;
+  struct Reply;
+  struct Upload;
+  [[nodiscard]] Reply perform(const Call& call);
+  // Ok: try again. Else that is the end.
+  [[nodiscard]] absl::Status wait_after(const Reply& reply);
+  void has_moved() {
+    moved_at_ = now();
+    failures_ = 0;
+  }
+  [[nodiscard]] static MonoTime now();
+  absl::Status begin(Upload& upload);
+  absl::StatusOr<bool> go_on(Upload& upload, const Progress& progress);
+
+  net::ServerList servers_;
+  const std::string token_;
+  const Duration patience_;
+  const std::atomic<bool>* is_stopped_;
+  MonoTime moved_at_;
+  unsigned failures_ = 0;  // in a row
+};
+
+// What a message says of a file, but for its hash.
+[[nodiscard]] client::Attachment describe_file(const OutgoingFile& file);
+
+void forget_upload(const std::string& memory, const ConversationId& conversation, const std::string& hash);
+
+}  // namespace chasqui::cli
