@@ -16,8 +16,8 @@ endif()
 # sockets. Boost's headers are the system's.
 chasqui_fuzz(peer_hello SOURCES peer_hello_fuzz.cc ${CMAKE_SOURCE_DIR}/net/peer_hello.cc DEPS core_wire)
 find_package(tomlplusplus REQUIRED)
-set(readers runtime/config.cc runtime/config_check.cc runtime/config_text.cc runtime/cluster_config.cc
-  runtime/limits_text.cc runtime/object_config.cc runtime/s3_address.cc net/address.cc net/peer_address.cc
+set(readers runtime/config/config.cc runtime/config/config_check.cc runtime/config/config_text.cc runtime/config/cluster_config.cc
+  runtime/config/limits_text.cc runtime/config/object_config.cc runtime/config/s3_address.cc net/address.cc net/peer_address.cc
   net/peer_name.cc)
 list(TRANSFORM readers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(config SOURCES config_fuzz.cc ${readers}

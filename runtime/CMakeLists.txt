@@ -6,9 +6,10 @@ find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-pull)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
-chasqui_library(runtime TEST_LABELS threads DEPS core_node storage net web_files spdlog::spdlog tomlplusplus::tomlplusplus
+chasqui_library(runtime SUBDIRS admin api auth base cluster config maintenance media media/s3 process reactor telemetry
+  TEST_LABELS threads DEPS core_node storage net web_files spdlog::spdlog tomlplusplus::tomlplusplus
   ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL)
-target_precompile_headers(runtime PRIVATE pch.h)
+target_precompile_headers(runtime PRIVATE base/pch.h)
 
 chasqui_program(chasquid SOURCES chasquid/main.cc DEPS runtime)
 chasqui_cold(chasquid)  # its own file reads the arguments

@@ -48,7 +48,7 @@ target_sources(sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/film_page.cc)
 add_subdirectory(model)
 file(GLOB cli CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cli/*.cc)
 add_library(sim_cli STATIC ${cli})
-target_sources(sim_cli PRIVATE ${CMAKE_SOURCE_DIR}/runtime/config_text.cc)  # an operator's file is read as chasquid reads its own
+target_sources(sim_cli PRIVATE ${CMAKE_SOURCE_DIR}/runtime/config/config_text.cc)  # an operator's file is read as chasquid reads its own
 find_package(tomlplusplus REQUIRED)
 target_link_libraries(sim_cli PUBLIC sim PRIVATE chasqui_warnings tomlplusplus::tomlplusplus)
 chasqui_unity(sim_cli)

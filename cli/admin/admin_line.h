@@ -1,4 +1,4 @@
-// One question to a running server of this machine, by its admin socket (runtime/admin.h).
+// One question to a running server of this machine, by its admin socket (runtime/admin/admin.h).
 #pragma once
 
 #include <boost/json.hpp>

@@ -18,8 +18,8 @@ std::string Nodes::store_id(std::size_t node) const {
   return id;
 }
 
-// As runtime/peer_memory.h: the store that it has met first, or that the cluster map names. Who has met nobody yet
-// takes each for who it is.
+// As runtime/cluster/peer_memory.h: the store that it has met first, or that the cluster map names. Who has met nobody
+// yet takes each for who it is.
 bool Nodes::knows_store(std::size_t node, std::size_t other) const {
   const Machine& machine = machines_[node - 1];
   state::ClusterMap map;

@@ -12,7 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/config_text.h"
+#include "runtime/config/config_text.h"
 
 namespace chasqui::sim {
 namespace {

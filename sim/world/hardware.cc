@@ -128,7 +128,7 @@ void Hardware::heal(VirtualNode& node) {
   tell_pressure(node);
 }
 
-// As runtime/pressure.h would find the disk and the store.
+// As runtime/reactor/pressure.h would find the disk and the store.
 void Hardware::tell_pressure(VirtualNode& node) {
   Pressure pressure;
   if (node.full_until > now()) pressure.disk = Pressure::Disk::NoWrites;

@@ -9,7 +9,7 @@
 namespace chasqui::sim {
 namespace {
 
-constexpr Time stop_most = 4 * second;  // then the program ends, done or not (runtime/reactor_life.cc)
+constexpr Time stop_most = 4 * second;  // then the program ends, done or not (runtime/reactor/reactor_life.cc)
 constexpr Time look_before = second;    // who could take over since then only, came too late for it
 
 }  // namespace

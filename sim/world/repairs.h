@@ -1,5 +1,5 @@
 // Disks that return wrong scans, and the owner's part in a repair: it quarantines a store and asks the others to admit
-// the new one (runtime/process_integrity.cc). A plan corrupts at most one node.
+// the new one (runtime/process/process_integrity.cc). A plan corrupts at most one node.
 #pragma once
 
 #include <optional>

@@ -1,5 +1,5 @@
-// Which store each process's nodes have, and for which the others take them (runtime/peer_memory.h); and the operator
-// who puts a new disk into a machine, and says so until the cluster has heard it.
+// Which store each process's nodes have, and for which the others take them (runtime/cluster/peer_memory.h); and the
+// operator who puts a new disk into a machine, and says so until the cluster has heard it.
 #pragma once
 
 #include <cstdint>

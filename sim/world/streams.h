@@ -1,4 +1,4 @@
-// Shards' states between nodes, as runtime/stream_files.h and storage/staging.h carry them out.
+// Shards' states between nodes, as runtime/reactor/stream_files.h and storage/staging.h carry them out.
 #pragma once
 
 #include <cstdint>

@@ -45,7 +45,7 @@ struct RealMaker {
   RealDisk real;
   Store& store() { return real.node().store(); }
   RangeResult read(const RangeRead& range) { return real.node().store().read(*real.node().store().snapshot(), range); }
-  // As runtime/read_pool.h does. It must be answered before the next crash.
+  // As runtime/reactor/read_pool.h does. It must be answered before the next crash.
   Answer ask(std::vector<RangeRead> ranges) {
     return [this, snapshot = real.node().store().snapshot(), ranges = std::move(ranges)] {
       std::vector<RangeResult> results;
@@ -54,7 +54,7 @@ struct RealMaker {
     };
   }
   void flush() { real.node().store().flush_state(); }
-  // As runtime/stream_files.cc does.
+  // As runtime/reactor/stream_files.cc does.
   void ingest(const std::string& begin, const std::string& end, const std::vector<Row>& rows,
               const std::vector<Row>& local) {
     stage(rows);

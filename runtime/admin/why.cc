@@ -1,0 +1,241 @@
+#include "runtime/admin/why.h"
+
+#include <algorithm>
+#include <ctime>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/base/keys.h"
+#include "proto/state.pb.h"
+
+namespace chasqui {
+
+namespace {
+
+constexpr std::size_t people_max = 20;  // told one by one: those who wait
+
+std::string time_text(std::int64_t ms) {
+  const std::time_t seconds = ms / 1'000;
+  std::tm parts{};
+  gmtime_r(&seconds, &parts);
+  char text[32];
+  return {text, std::strftime(text, sizeof text, "%Y-%m-%d %H:%M:%S UTC", &parts)};
+}
+
+template <class Message>
+std::optional<Message> row(const Store& store, const std::string& key) {
+  const std::optional<std::string> value = store.get(key);
+  Message message;
+  return value && message.ParseFromString(*value) ? std::optional(std::move(message)) : std::nullopt;
+}
+
+// 0: this node has nothing of the shard, 1: it has a replica, 2: it leads it.
+int knowledge(const ShardStanding& standing, NodeId id) {
+  return standing.replicas.empty() ? 0 : standing.leader == id ? 2 : 1;
+}
+
+std::string nodes_text(const std::vector<NodeId>& nodes) {
+  std::string text;
+  for (const NodeId node : nodes) {
+    absl::StrAppend(&text, text.empty() ? "node " : ", node ", node.value());
+  }
+  return text;
+}
+
+}  // namespace
+
+absl::StatusOr<Why> Why::parse(const std::vector<std::string>& words) {
+  Why why;
+  const absl::Status usage =
+      absl::InvalidArgumentError("say: why ana/beto, or why and the 32 digits of a conversation; then its seq, if any");
+  if (words.empty() || words.size() > 2 ||
+      (words.size() == 2 && (!absl::SimpleAtoi(words[1], &why.seq_) || why.seq_ == 0))) {
+    return usage;
+  }
+  why.conversation_ = ConversationId::from_hex(absl::AsciiStrToLower(words[0]));
+  if (!why.conversation_) {
+    for (const std::string& name : std::vector<std::string>(absl::StrSplit(absl::AsciiStrToLower(words[0]), '/'))) {
+      why.handles_.emplace_back(name.substr(name.starts_with('@') ? 1 : 0));
+    }
+    if (why.handles_.size() != 2) {
+      return usage;
+    }
+    why.users_.resize(2);
+  }
+  return why;
+}
+
+void Why::look(int pass, const Node& node, NodeId id, const Store& store, ShardCount shards) {
+  if (pass == 0) {
+    return look_up_names(node, store, shards);
+  }
+  if (pass == 1) {
+    return look_at_conversation(node, id, store, shards);
+  }
+  for (Person& person : people_) {
+    look_at_person(person, node, id, store, shards);
+  }
+}
+
+void Why::look_up_names(const Node& node, const Store& store, ShardCount shards) {
+  for (std::size_t i = 0; i < handles_.size(); i++) {
+    const ShardId shard = shard_of_handle(handles_[i], shards);
+    if (node.standing(shard).replicas.empty()) {
+      continue;
+    }
+    if (const auto claim = row<state::Handle>(store, keys::handle(shard, handles_[i]))) {
+      users_[i] = UserId(claim->user());
+    }
+  }
+  if (handles_.size() == 2 && users_[0] && users_[1]) {
+    conversation_ = ConversationId::direct(users_[0], users_[1]);
+  }
+}
+
+void Why::look_at_conversation(const Node& node, NodeId id, const Store& store, ShardCount shards) {
+  if (!conversation_) {
+    return;
+  }
+  const ShardId shard = shard_of(*conversation_, shards);
+  ShardStanding standing = node.standing(shard);
+  const int known = knowledge(standing, id);
+  const auto header = row<state::Header>(store, keys::header(shard, *conversation_));
+  if (known <= known_ || !header) {
+    return;
+  }
+  known_ = known;
+  standing_ = std::move(standing);
+  head_ = header->head();
+  event_ = row<client::Event>(store, keys::event(shard, *conversation_, Seq(seq_ == 0 ? head_ : seq_)));
+  people_.clear();
+  const auto add = [&](UserId user, std::uint64_t delivered, std::uint64_t read) {
+    Person person;
+    person.user = user;
+    person.delivered = delivered;
+    person.read = read;
+    person.is_withheld = event_ && event_->withheld() && event_->sender() != user.value();
+    people_.push_back(std::move(person));
+  };
+  if (!conversation_->is_group()) {
+    const UserId users[] = {conversation_->lower(), conversation_->higher()};
+    for (int i = 0; i < header->members_size(); i++) {
+      add(users[i], header->members(i).delivered(), header->members(i).read());
+    }
+    return;
+  }
+  const auto marks = row<state::GroupMarks>(store, keys::group_marks(shard, *conversation_));
+  for (int i = 0; marks && i < marks->users_size(); i++) {
+    add(UserId(marks->users(i)), marks->delivered(i), marks->read(i));
+  }
+}
+
+void Why::look_at_person(Person& person, const Node& node, NodeId id, const Store& store, ShardCount shards) const {
+  const ShardId shard = shard_of(person.user, shards);
+  const int known = knowledge(node.standing(shard), id);
+  if (known <= person.known) {
+    return;
+  }
+  person.known = known;
+  person.nodes = node.nodes_of(person.user);
+  const auto index = row<state::Index>(store, keys::index(shard, person.user, *conversation_));
+  person.head = index ? index->head() : 0;
+  person.devices.clear();
+  const auto account = row<state::Account>(store, keys::account(shard, person.user));
+  if (!account) {
+    return;
+  }
+  person.handle = account->handle();
+  for (const std::uint32_t device : account->devices()) {
+    if (const auto found = row<state::Device>(store, keys::device(shard, person.user, DeviceId(device)))) {
+      person.devices.push_back({device, found->name(), found->last_seen_ms()});
+    }
+  }
+}
+
+std::string Why::name_of(UserId user) const {
+  const auto person = std::find_if(people_.begin(), people_.end(), [&](const Person& p) { return p.user == user; });
+  return person == people_.end() || person->handle.empty() ? absl::StrCat("user ", user.value()) : person->handle;
+}
+
+std::string Why::what_of(const Person& person) const {
+  const std::uint64_t seq = event_->seq();
+  if (event_->sender() == person.user.value()) {
+    return "sent it";
+  }
+  if (person.is_withheld) {
+    return "is never told of it: the sender was blocked when it was sent";
+  }
+  if (person.read >= seq) {
+    return "has read it";
+  }
+  if (person.delivered >= seq) {
+    return "has it on a device, and has not read it";
+  }
+  if (person.known == 0) {
+    return "does not have it; ask the node that leads the user's shard";
+  }
+  if (person.devices.empty()) {
+    return "waits for a login: no device is logged in";
+  }
+  std::string devices;
+  for (const Device& device : person.devices) {
+    absl::StrAppend(&devices, devices.empty() ? "" : ", ", device.id, " (", device.name, ", seen in the hour of ",
+                    time_text(device.last_seen_ms), ")");
+  }
+  if (!person.nodes.empty()) {
+    return absl::StrCat("is connected at ", nodes_text(person.nodes),
+                        person.head < seq ? ", and is about to hear of it" : ", and has not confirmed it yet",
+                        "; devices ", devices);
+  }
+  return absl::StrCat(person.known == 2 ? "is not connected"
+                                        : "does not have it; whether connected, the leader of the user's shard knows",
+                      "; devices ", devices);
+}
+
+std::string Why::text() const {
+  for (std::size_t i = 0; i < handles_.size(); i++) {
+    if (!users_[i]) {
+      return absl::StrCat("error nobody here is called ", handles_[i], "\n");
+    }
+  }
+  if (known_ == 0) {
+    return "error nothing was ever said in that conversation, or another node has it: ask that one\n";
+  }
+  if (!event_) {
+    return absl::StrCat("error there is no message ", seq_, ": the last one is ", head_, "\n");
+  }
+  std::string out = absl::StrCat("message ", event_->seq(), " of ", conversation_->hex(), ", from ",
+                                 name_of(UserId(event_->sender())), "'s device ", event_->device(), ", accepted ",
+                                 time_text(event_->time_ms()), "\n");
+  std::vector<NodeId> complete;
+  std::vector<NodeId> others;
+  for (const ShardStanding::Replica& replica : standing_.replicas) {
+    (replica.has_everything ? complete : others).push_back(replica.node);
+  }
+  absl::StrAppend(&out, "on the disks of a majority; all of the log is at ", nodes_text(complete));
+  if (!others.empty()) {
+    absl::StrAppend(&out, known_ == 2 ? "; the end of it is still to reach " : "; only the leader knows of ",
+                    nodes_text(others));
+  }
+  absl::StrAppend(
+      &out, standing_.leader ? absl::StrCat("; led by node ", standing_.leader.value()) : "; without a leader", "\n");
+  std::size_t told = 0;
+  std::size_t have = 0;
+  for (const Person& person : people_) {
+    const bool has_it = event_->sender() == person.user.value() || person.delivered >= event_->seq();
+    have += has_it ? 1 : 0;
+    if ((people_.size() > 2 && has_it) || told == people_max) {
+      continue;
+    }
+    told++;
+    absl::StrAppend(&out, name_of(person.user), " ", what_of(person), "\n");
+  }
+  if (people_.size() > 2) {
+    absl::StrAppend(&out, have, " of ", people_.size(), " members have it\n");
+  }
+  return out;
+}
+
+}  // namespace chasqui

@@ -1,0 +1,127 @@
+// Files over HTTP: uploads by tus 1.0 (https://tus.io/protocols/resumable-upload), downloads with ranges.
+//
+//   POST   /v1/uploads                        a new upload, or a copy of a file  (docs/protocol.md, Files)
+//   HEAD   /v1/uploads/ID                     how far it is
+//   PATCH  /v1/uploads/ID                     goes on with it
+//   DELETE /v1/uploads/ID                     gives it up
+//   GET    /v1/files/CONVERSATION/SEQ/HASH    what that message names
+//   POST   /v1/files/CONVERSATION/SEQ/HASH    a link to it (file_links.h)
+//
+// Who may is the node's matter (core/node/files.h), asked at each request; here bytes go between sockets and the disk.
+// On the reactor's thread but for the disk.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "core/io.h"
+#include "net/server.h"
+#include "runtime/base/worker.h"
+#include "runtime/media/blob_puller.h"
+#include "runtime/media/file_pieces.h"
+#include "runtime/media/file_store.h"
+
+namespace chasqui {
+
+class FileRequests {
+ public:
+  // `ask`: the node, which answers by answered().
+  FileRequests(boost::asio::io_context& io, Server& server, FileStore& files, BlobPuller& puller,
+               std::function<void(FileCall)> ask);
+  void stop() { disk_.stop(); }
+
+  void begin(CallId call, ExchangeRequest request);
+  void take_bytes(CallId call, std::string bytes);
+  void written(CallId call);
+  void abandoned(CallId call) { exchanges_.erase(call.value()); }
+  void answered(const FileAnswer& answer);
+
+ private:
+  struct Exchange {
+    ExchangeRequest request;
+    std::string method;
+    DeviceProof proof;
+    std::function<void(const FileAnswer&)> on_answer;
+    std::function<void(std::string)> on_bytes;
+    std::function<void()> on_written;
+    MonoTime begun;
+  };
+  static constexpr std::uint32_t unavailable = 14;  // client::UNAVAILABLE
+  struct Patch;
+  struct Download;
+  using Fields = std::vector<std::pair<std::string, std::string>>;
+
+  // `then` is called if somebody still waits; the job is done in any case.
+  template <class Job, class Then>
+  void on_disk(CallId call, Job job, Then then);
+  template <class Job, class Then>
+  [[nodiscard]] std::function<void()> result_of(CallId call, Job job, Then then);
+  void ask(CallId call, decltype(FileCall::body) body, std::function<void(const FileAnswer&)> then);
+  void answer(CallId call, HttpResponse response);
+  void refuse(CallId call, const FileAnswer& why);
+  void refuse(CallId call, unsigned status, std::string_view why);
+  void refuse_full(CallId call);  // the disk
+  // After a pause, if nobody has given up until then; false: it has taken too long.
+  [[nodiscard]] bool again_later(CallId call, std::function<void()> again);
+  [[nodiscard]] Exchange& at(CallId call) { return exchanges_.at(call.value()); }
+
+  void begin_upload_request(CallId call, std::string_view id);
+  void create(CallId call);
+  void copy(CallId call, const DownloadCall& from, const ConversationId& to);
+  void copy_here(CallId call, const DownloadCall& from, const ConversationId& to, const FileAnswer& granted);
+  using OnUpload = std::function<void(const storage::UploadAbout&)>;
+  void with_upload(CallId call, const std::string& id, OnUpload then);
+  void say_offset(CallId call, const std::string& id, const storage::UploadAbout& about);
+  void patch(CallId call, const std::string& id, const storage::UploadAbout& about);
+  void patch_bytes(CallId call, const std::shared_ptr<Patch>& patch);
+  void end_patch(CallId call, const std::shared_ptr<Patch>& patch);
+  void finish(CallId call, const std::string& id, const storage::UploadAbout& about);
+  void keep(CallId call, const storage::UploadAbout& about);
+
+  // What the path names, if who asks may have it.
+  using OnFile = std::function<void(const DownloadCall&, const FileAnswer& granted)>;
+  void with_file(CallId call, std::string_view path, OnFile then);
+  void download(CallId call, std::string_view path);
+  void follow_link(CallId call, std::string_view path);
+  void give_link(CallId call, std::string_view path);
+  void open(CallId call, const DownloadCall& file, const FileAnswer& granted);
+  void serve(CallId call, const std::shared_ptr<Download>& download);
+  template <class Job, class Then>
+  void where_it_is(CallId call, const Download& download, Job job, Then then);
+  void refuse_moved(CallId call, const absl::Status& why);
+  void read_ahead(CallId call, const std::shared_ptr<Download>& download);
+  void give(CallId call, const std::shared_ptr<Download>& download);
+
+  boost::asio::io_context& io_;
+  Server& server_;
+  FileStore& files_;
+  BlobPuller& puller_;
+  std::function<void(FileCall)> ask_;
+  std::unordered_map<std::uint64_t, Exchange> exchanges_;  // by call
+  FilePieces pieces_;
+  Worker disk_;
+};
+
+template <class Job, class Then>
+std::function<void()> FileRequests::result_of(CallId call, Job job, Then then) {
+  return [this, call, job = std::move(job), then = std::move(then)]() mutable {
+    boost::asio::post(io_, [this, call, then = std::move(then), result = job()]() mutable {
+      if (exchanges_.contains(call.value())) then(std::move(result));
+    });
+  };
+}
+
+template <class Job, class Then>
+void FileRequests::on_disk(CallId call, Job job, Then then) {
+  const bool taken = disk_.submit(result_of(call, std::move(job), std::move(then)));
+  if (!taken) refuse(call, {call, unavailable, "the server's disk does not keep up: try again", 1'000, 0, {}});
+}
+
+}  // namespace chasqui

@@ -1,0 +1,232 @@
+#include "runtime/cluster/peer_exchange.h"
+
+#include <boost/asio/post.hpp>
+
+#include "core/base/check.h"
+#include "runtime/base/logging.h"
+
+namespace chasqui {
+
+namespace {
+
+constexpr auto generations_shared_every = std::chrono::seconds(2);
+
+PeerLinksConfig links_config(const ClusterPlan& plan, PeerIdentity self, std::shared_ptr<PeerTls> tls,
+                             const PeerTimes& times) {
+  return {std::move(self), plan.others, std::move(tls), times, {}};
+}
+
+// The place of a node in its process.
+std::size_t place_of(NodeId node) {
+  return node.value() / node_step;
+}
+
+}  // namespace
+
+PeerExchange::PeerExchange(const ClusterPlan& plan, PeerIdentity self, std::shared_ptr<PeerTls> tls, PeerMemory& memory,
+                           boost::asio::io_context& io, std::function<void(std::size_t)> wake, const PeerTimes& times)
+    : plan_(plan),
+      memory_(memory),
+      io_(io),
+      wake_(std::move(wake)),
+      generations_timer_(io.get_executor()),
+      links_(io, links_config(plan, std::move(self), std::move(tls), times), *this) {
+  for (const NodeId node : plan_.nodes) {
+    inboxes_.push_back(std::make_unique<Box>());
+    for (const NodeId sibling : plan_.nodes) {
+      if (sibling != node) {
+        inboxes_.back()->queue.push({sibling, node, "", PeerMail::Word::Reachable, levels::newest});
+      }
+    }
+  }
+}
+
+PeerExchange::~PeerExchange() {
+  stop();
+}
+
+absl::Status PeerExchange::listen() {
+  return plan_.listen_peers ? links_.listen(*plan_.listen_peers) : absl::OkStatus();
+}
+
+void PeerExchange::follow(const ClusterPlan& plan) {
+  plan_.others = plan.others;
+  plan_.neighbours = plan.neighbours;
+  links_.set_others(plan.others);
+}
+
+void PeerExchange::watch(std::unique_ptr<StoreGenerations> generations) {
+  generations_ = std::move(generations);
+  share_generations();
+}
+
+void PeerExchange::share_generations() {
+  const auto is_wanted = [this](ProcessId process) { return plan_.is_neighbour(process); };
+  if (const peer::StoreGenerations mine = generations_->take_risen(); !mine.stores().empty()) {
+    for (const PeerProcess& other : plan_.others) {
+      if (is_wanted(other.process)) links_.tell_generations(other.process, mine);
+    }
+  }
+  generations_->keep(is_wanted);
+  generations_timer_.expires_after(generations_shared_every);
+  generations_timer_.async_wait([this, alive = std::weak_ptr<int>(alive_)](ErrorCode cancelled) {
+    if (cancelled || alive.expired()) return;
+    request_repairs();
+    share_generations();
+  });
+}
+
+void PeerExchange::request_repairs() {
+  for (const auto& [process, peer] : refused_) {
+    for (const auto& [node, store] : peer.stores) {
+      if (on_repair_ && memory_.awaits_repair(peer, node)) on_repair_({{node, store}});
+    }
+  }
+}
+
+void PeerExchange::stop() {
+  alive_.reset();
+  generations_timer_.cancel();
+  links_.stop();
+}
+
+bool PeerExchange::put(Box& box, PeerMail mail) {
+  const std::lock_guard lock(box.mutex);
+  const bool was_empty = box.queue.is_empty();
+  if (!box.queue.push(std::move(mail))) {
+    dropped_++;
+  }
+  return was_empty && !box.queue.is_empty();
+}
+
+void PeerExchange::send(std::size_t from, std::vector<PeerSend> sends) {
+  bool is_outbox_new = false;
+  for (PeerSend& send : sends) {
+    PeerMail mail{plan_.nodes[from], send.to, std::move(send.bytes)};
+    if (process_of(send.to) == plan_.process) {
+      const std::size_t place = place_of(send.to);
+      if (place < inboxes_.size() && place != from && put(*inboxes_[place], std::move(mail))) {
+        wake_(place);
+      }
+    } else if (from == 0) {
+      links_.send(std::move(mail));
+    } else {
+      is_outbox_new = put(outbox_, std::move(mail)) || is_outbox_new;
+    }
+  }
+  if (from == 0) {
+    links_.flush();
+  } else if (is_outbox_new) {
+    boost::asio::post(io_, [this, alive = std::weak_ptr<int>(alive_)] {
+      if (!alive.expired()) {
+        drain_outbox();
+      }
+    });
+  }
+}
+
+void PeerExchange::drain_outbox() {
+  PeerQueue taken;
+  {
+    const std::lock_guard lock(outbox_.mutex);
+    std::swap(taken, outbox_.queue);
+  }
+  while (!taken.is_empty()) {
+    links_.send(taken.pop());
+  }
+  links_.flush();
+}
+
+void PeerExchange::take(std::size_t node, std::vector<Input>& inputs) {
+  PeerQueue taken;
+  {
+    Box& box = *inboxes_[node];
+    const std::lock_guard lock(box.mutex);
+    if (box.queue.is_empty()) {
+      return;
+    }
+    std::swap(taken, box.queue);
+  }
+  while (!taken.is_empty()) {
+    PeerMail mail = taken.pop();
+    switch (mail.word) {
+      case PeerMail::Word::None: inputs.emplace_back(PeerFrame{mail.from, std::move(mail.bytes)}); break;
+      case PeerMail::Word::Reachable: inputs.emplace_back(PeerReachable{mail.from, mail.level}); break;
+      case PeerMail::Word::Unreachable: inputs.emplace_back(PeerUnreachable{mail.from, false}); break;
+      case PeerMail::Word::Dead: inputs.emplace_back(PeerUnreachable{mail.from, true}); break;
+    }
+  }
+}
+
+// ------------------------------------------------------------------------------------------------ from the links
+
+void PeerExchange::on_peer_frame(NodeId from, NodeId to, std::string frame) {
+  const std::size_t place = place_of(to);
+  CHASQUI_ASSERT(place < inboxes_.size(), "the links know which nodes are here");
+  // The first reactor's own turn follows this handler.
+  if (put(*inboxes_[place], {from, to, std::move(frame)}) && place != 0) {
+    wake_(place);
+  }
+}
+
+void PeerExchange::tell(ProcessId process, PeerMail::Word word, std::uint32_t level) {
+  for (const PeerProcess& other : plan_.others) {
+    if (other.process != process) {
+      continue;
+    }
+    for (std::size_t place = 0; place < inboxes_.size(); place++) {
+      bool is_new = false;
+      for (const NodeId node : other.nodes) {
+        is_new = put(*inboxes_[place], {node, plan_.nodes[place], "", word, level}) || is_new;
+      }
+      if (is_new && place != 0) {
+        wake_(place);
+      }
+    }
+  }
+}
+
+absl::Status PeerExchange::check_stores(const PeerIdentity& peer) {
+  absl::Status known = memory_.check(peer);
+  if (known.ok()) {
+    refused_.erase(peer.process);
+  } else {
+    refused_[peer.process] = peer;
+  }
+  return known;
+}
+
+// Others may be met for the first time when their disk is not mounted, and must not be refused once it is again.
+absl::Status PeerExchange::remember_stores(const PeerIdentity& peer) {
+  return plan_.is_neighbour(peer.process) ? memory_.remember(peer) : absl::OkStatus();
+}
+
+void PeerExchange::on_peer_generation(const peer::StoreGenerations::Store& its) {
+  if (generations_) generations_->hear(its);
+}
+
+peer::StoreGenerations PeerExchange::generations_of(ProcessId process) {
+  return generations_ ? generations_->heard_of(process) : peer::StoreGenerations();
+}
+
+void PeerExchange::check_own_generations(ProcessId process, const peer::StoreGenerations& ours) {
+  if (const storage::NodeStore* old = generations_ ? generations_->old_copy(process, ours) : nullptr) {
+    old->fail(old_copy_status());
+  }
+}
+
+const PeerIdentity* PeerExchange::refused_with(ProcessId process) const {
+  const auto found = refused_.find(process);
+  return found == refused_.end() ? nullptr : &found->second;
+}
+
+void PeerExchange::on_peer_event(bool is_warning, std::string sentence, const std::string& address) {
+  const logging::Level level = is_warning ? logging::Level::Warn : logging::Level::Info;
+  if (address.empty()) {
+    logging::log(level, sentence);
+  } else {
+    logging::log(level, sentence, {{"from", address}});
+  }
+}
+
+}  // namespace chasqui

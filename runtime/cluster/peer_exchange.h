@@ -1,0 +1,100 @@
+// Carries frames between the nodes of a process, and between them and the links to other processes (net/peer_links.h).
+//
+// A node's reactor hands over all that one turn of its loop said, and takes what has come for it at the beginning of
+// its next turn. Each inbox is bounded like a link's queue. The links live on the first reactor's thread, where nothing
+// is handed from thread to thread if the process has one node.
+//
+//   reactor i --send()--> inbox j (another node of this process) --take()--> reactor j
+//                   \--> outbox --> links --> other processes --> links --> inbox j
+#pragma once
+
+#include <atomic>
+#include <boost/asio/io_context.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "core/io.h"
+#include "net/peer_links.h"
+#include "runtime/cluster/peer_memory.h"
+#include "runtime/cluster/store_generations.h"
+#include "runtime/config/cluster_plan.h"
+
+namespace chasqui {
+
+class PeerExchange final : private PeerLinksOwner {
+ public:
+  // `wake(i)`: has reactor i take a turn; from any thread. `memory` outlives it. `io`: of the first reactor.
+  PeerExchange(const ClusterPlan& plan, PeerIdentity self, std::shared_ptr<PeerTls> tls, PeerMemory& memory,
+               boost::asio::io_context& io, std::function<void(std::size_t)> wake, const PeerTimes& times = {});
+  ~PeerExchange();
+
+  // First reactor's thread.
+  [[nodiscard]] absl::Status listen();
+  [[nodiscard]] Endpoint endpoint() const { return links_.endpoint(); }
+  [[nodiscard]] PeerLinks& links() { return links_; }
+  void follow(const ClusterPlan& plan);  // its others and neighbours have changed
+  void on_join(std::function<void(const peer::Join&, Welcomed)> join) { join_ = std::move(join); }
+  void watch(std::unique_ptr<StoreGenerations> generations);  // once, before any link
+  void stop();
+  // Of a process that was refused lately since its stores are not those that it had; nullptr: none was.
+  [[nodiscard]] const PeerIdentity* refused_with(ProcessId process) const;
+  // `callback` is called every two seconds for each refused store that replaces a quarantined one.
+  void on_repair(std::function<void(RepairRequested)> callback) { on_repair_ = std::move(callback); }
+
+  // Thread of reactor `from`.
+  void send(std::size_t from, std::vector<PeerSend> sends);
+  void take(std::size_t node, std::vector<Input>& inputs);
+
+  [[nodiscard]] std::uint64_t dropped_frames() const { return dropped_; }  // by inboxes and the outbox
+
+ private:
+  struct Box {
+    std::mutex mutex;
+    PeerQueue queue;
+  };
+
+  // True: it was empty, so that somebody must be woken.
+  bool put(Box& box, PeerMail mail);
+  void drain_outbox();
+  void share_generations();  // now, and again and again
+  void request_repairs();
+  void tell(ProcessId process, PeerMail::Word word, std::uint32_t level = levels::first);
+
+  void on_peer_frame(NodeId from, NodeId to, std::string frame) override;
+  void on_peer_reachable(ProcessId process, std::uint32_t level) override {
+    tell(process, PeerMail::Word::Reachable, level);
+  }
+  void on_peer_unreachable(ProcessId process, bool is_dead) override {
+    tell(process, is_dead ? PeerMail::Word::Dead : PeerMail::Word::Unreachable);
+  }
+  [[nodiscard]] absl::Status check_stores(const PeerIdentity& peer) override;
+  [[nodiscard]] absl::Status remember_stores(const PeerIdentity& peer) override;
+  void on_peer_generation(const peer::StoreGenerations::Store& its) override;
+  [[nodiscard]] peer::StoreGenerations generations_of(ProcessId process) override;
+  void check_own_generations(ProcessId process, const peer::StoreGenerations& ours) override;
+  void on_peer_join(const peer::Join& join, Welcomed done) override {
+    join_ ? join_(join, std::move(done)) : PeerLinksOwner::on_peer_join(join, std::move(done));
+  }
+  void on_peer_event(bool is_warning, std::string sentence, const std::string& address) override;
+
+  ClusterPlan plan_;  // its others and neighbours: first reactor's thread
+  std::function<void(const peer::Join&, Welcomed)> join_;
+  PeerMemory& memory_;
+  std::function<void(RepairRequested)> on_repair_;
+  boost::asio::io_context& io_;
+  std::function<void(std::size_t)> wake_;
+  std::vector<std::unique_ptr<Box>> inboxes_;      // by the node's place in the process
+  Box outbox_;                                     // of reactors that are not the first
+  std::map<ProcessId, PeerIdentity> refused_;      // with which stores; first reactor's thread
+  std::unique_ptr<StoreGenerations> generations_;  // none: they are not watched
+  Timer generations_timer_;
+  std::atomic<std::uint64_t> dropped_{0};
+  std::shared_ptr<int> alive_ = std::make_shared<int>(0);  // what is posted holds it weakly
+  PeerLinks links_;
+};
+
+}  // namespace chasqui

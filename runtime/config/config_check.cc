@@ -1,0 +1,61 @@
+// Values of chasquid.toml that do not go together: what check_config() says.
+#include "absl/strings/str_cat.h"
+#include "core/base/text.h"
+#include "net/address.h"
+#include "runtime/config/cluster_config.h"
+#include "runtime/config/config.h"
+#include "runtime/config/object_config.h"
+
+namespace chasqui {
+
+absl::Status check_config(const Config& config) {
+  if (const auto endpoint = parse_endpoint(config.listen); !endpoint.ok()) {
+    return endpoint.status();
+  }
+  if (!config.metrics_listen.empty()) {
+    if (const auto endpoint = parse_endpoint(config.metrics_listen); !endpoint.ok()) {
+      return absl::InvalidArgumentError(absl::StrCat("metrics.listen: ", text(std_view(endpoint.status().message()))));
+    }
+  }
+  if (config.tls_certificate.empty() != config.tls_key.empty()) {
+    return absl::InvalidArgumentError("tls.certificate and tls.key go together: give both or none");
+  }
+  for (const std::string& address : config.http_public) {
+    const std::size_t host = address.find("://") + 3;
+    const bool is_origin = (address.starts_with("https://") || address.starts_with("http://")) &&
+                           address.size() > host && address.find_first_of("/?#@; ,'\"", host) == std::string::npos;
+    if (!is_origin) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("http.public: \"", address, "\" is no address of a server: write https://chat.example.org"));
+    }
+  }
+  if (config.data_dir.empty()) {
+    return absl::InvalidArgumentError("data_dir is empty: name a directory");
+  }
+  const Limits& limits = config.limits;
+  if (limits.websocket_message_bytes_max < limits.message_bytes_max + 1'024) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "limits.websocket_message_bytes_max is ", limits.websocket_message_bytes_max,
+        ": it must hold limits.message_bytes_max (", limits.message_bytes_max, ") and 1024 bytes around it"));
+  }
+  if (limits.election_timeout_ms < 3 * limits.heartbeat_ms) {
+    return absl::InvalidArgumentError(absl::StrCat("limits.election_timeout_ms is ", limits.election_timeout_ms,
+                                                   ": it must be at least three of limits.heartbeat_ms (",
+                                                   limits.heartbeat_ms, ")"));
+  }
+  if (limits.idle_timeout_ms <= limits.ping_interval_ms) {
+    return absl::InvalidArgumentError(absl::StrCat("limits.idle_timeout_ms is ", limits.idle_timeout_ms,
+                                                   ": it must be above limits.ping_interval_ms (",
+                                                   limits.ping_interval_ms, ")"));
+  }
+  if (limits.password_bytes_min < 8) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("limits.password_bytes_min is ", limits.password_bytes_min, ": it must not be under 8"));
+  }
+  if (absl::Status status = check_object_store(config); !status.ok()) {
+    return status;
+  }
+  return check_cluster(config);
+}
+
+}  // namespace chasqui

@@ -1,0 +1,53 @@
+#include "runtime/config/object_config.h"
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/config/s3_address.h"
+
+namespace chasqui {
+namespace {
+
+constexpr std::size_t prefix_bytes_max = 200;
+
+std::string tidy_prefix(const Config& config) {
+  std::string prefix(absl::StripAsciiWhitespace(config.object_store_prefix));
+  while (absl::EndsWith(prefix, "/")) prefix.pop_back();
+  while (absl::StartsWith(prefix, "/")) prefix.erase(0, 1);
+  return prefix;
+}
+
+}  // namespace
+
+absl::Status check_object_store(const Config& config) {
+  if (config.object_store.empty()) return absl::OkStatus();
+  if (const auto address = S3Address::parse(config.object_store); !address.ok()) return address.status();
+  if (config.object_store_keys.empty()) {
+    return absl::InvalidArgumentError(
+        "media.object_store needs media.object_store_keys: the path of a file with two lines, the id of the access key "
+        "and its secret");
+  }
+  const std::string region(absl::StripAsciiWhitespace(config.object_store_region));
+  constexpr char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
+  if (region.empty() || region.find_first_not_of(letters) != std::string::npos) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("media.object_store_region is \"", region, "\": it is a word such as eu-west-1"));
+  }
+  const std::string prefix = tidy_prefix(config);
+  const bool is_prefix = prefix.size() <= prefix_bytes_max &&
+                         prefix.find_first_not_of(absl::StrCat(letters, "./")) == std::string::npos &&
+                         !absl::StrContains(absl::StrCat("/", prefix, "/"), "/./") &&
+                         !absl::StrContains(absl::StrCat("/", prefix, "/"), "/../") && !absl::StrContains(prefix, "//");
+  if (is_prefix) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("media.object_store_prefix is \"", prefix,
+                                                 "\": it has letters, digits, -, _, . and / between names, at most ",
+                                                 prefix_bytes_max, " of them"));
+}
+
+std::string object_names_begin(const Config& config, const std::string& cluster) {
+  const std::string prefix = tidy_prefix(config);
+  return absl::StrCat(prefix, prefix.empty() ? "" : "/", absl::BytesToHexString(cluster), "/");
+}
+
+}  // namespace chasqui

@@ -1,0 +1,174 @@
+#include "runtime/maintenance/store_maintenance.h"
+
+#include <boost/asio/post.hpp>
+
+#include "core/base/text.h"
+#include "net/checked_message.h"
+#include "net/clock.h"
+#include "runtime/base/logging.h"
+#include "storage/durable_file.h"
+#include "storage/maintenance.h"
+#include "storage/quarantine.h"
+
+namespace chasqui {
+namespace {
+
+constexpr char maintenance_file[] = "MAINTENANCE";
+// After a crash, the age of the saved clock counts as downtime, so this is well below clock_jump_ms_max.
+constexpr Duration maintenance_saved_every = seconds(120);
+constexpr Duration maintenance_retry_after = seconds(3'600);
+
+state::Maintenance read_maintenance(const storage::NodeStore& store) {
+  state::Maintenance record;
+  const absl::StatusOr<std::string> bytes = storage::read_file(store.directory() + "/" + maintenance_file, 4'096);
+  if (bytes.ok() && parse_with_checksum(*bytes, record)) return record;
+  record.Clear();
+  record.set_checked_ms(store.format().created_ms);
+  record.set_purged_ms(store.format().created_ms);
+  return record;
+}
+
+// A date in the future was written by a wrong clock.
+bool is_job_due(std::int64_t last_ms, std::uint64_t interval_ms) {
+  const std::int64_t age_ms = now().wall.ms - last_ms;
+  return age_ms < -60'000 || age_ms >= limit_ms(interval_ms).ns / 1'000'000;
+}
+
+}  // namespace
+
+ClockRecord saved_clock(const storage::NodeStore& store) {
+  const state::Maintenance record = read_maintenance(store);
+  return {record.trusted_ms(), record.claimed_ms(), record.remaining_ms()};
+}
+
+StoreMaintenance::StoreMaintenance(boost::asio::io_context& io, const Limits& limits, storage::NodeStore& store,
+                                   const Node& node, Owner owner)
+    : io_(io),
+      limits_(limits),
+      store_(store),
+      node_(node),
+      owner_(std::move(owner)),
+      record_(read_maintenance(store)),
+      timer_(io),
+      throttle_(limits.scrub_bytes_per_s) {}
+
+// The first save is synchronous: after a crash without it, entries dated by a wrong clock would vouch for that clock.
+void StoreMaintenance::start() {
+  is_started_ = true;
+  if (record_.trusted_ms() == 0) storage::write_file(store_.directory(), maintenance_file, serialize()).IgnoreError();
+  wait(seconds(2));
+}
+
+void StoreMaintenance::stop() {
+  throttle_.cancel();
+  writer_.stop();
+  if (std::exchange(is_started_, false))
+    storage::write_file(store_.directory(), maintenance_file, serialize()).IgnoreError();
+  worker_.stop();
+}
+
+std::string StoreMaintenance::serialize() {
+  const ClockRecord clock = node_.watch(now()).clock;
+  record_.set_trusted_ms(clock.trusted_ms);
+  record_.set_claimed_ms(clock.claimed_ms);
+  record_.set_remaining_ms(clock.remaining_ms);
+  return with_checksum(record_);
+}
+
+// An outdated file is safe, and the store itself reports a full or failing disk.
+void StoreMaintenance::save() {
+  if (!is_started_) return;
+  (void)writer_.submit(
+      [this, bytes = serialize()] { storage::write_file(store_.directory(), maintenance_file, bytes).IgnoreError(); });
+}
+
+void StoreMaintenance::wait(Duration time) {
+  timer_.expires_after(std::chrono::nanoseconds(time.ns));
+  timer_.async_wait([this](boost::system::error_code cancelled) {
+    if (cancelled) return;
+    owner_.input(Tick{});  // an idle node looks at its clock only in a step
+    save();
+    start_due_job();
+    const std::uint64_t shortest_ms =
+        std::min({limits_.scrub_interval_ms, limits_.purge_interval_ms, limits_.clock_confirm_ms});
+    wait(std::clamp(limit_ms(shortest_ms / 2), seconds(1), maintenance_saved_every));
+  });
+}
+
+// A compaction that meets damage ends the process, so a damaged store is not purged.
+void StoreMaintenance::start_due_job() {
+  if (jobs_ > 0 || purge_began_ms_ != 0 || mono_now() < retry_at_ || node_.watch(now()).is_store_damaged) return;
+  if (is_job_due(record_.purged_ms(), limits_.purge_interval_ms)) {
+    purge_began_ms_ = now().wall.ms;
+    owner_.input(TrimLogs{});
+  } else if (is_job_due(record_.checked_ms(), limits_.scrub_interval_ms)) {
+    check(false);
+  }
+}
+
+void StoreMaintenance::run(std::function<absl::Status()> job, std::function<void(const absl::Status&)> done) {
+  const auto finish = [this, done = std::move(done)](const absl::Status& status) {
+    --jobs_;
+    if (absl::IsDataLoss(status)) {
+      record_.set_checked_ms(0);  // so that the damage is reported again after a restart
+      logging::log(logging::Level::Error, "the store is damaged",
+                   {{"reason", std_view(status.message())}, {"see", "docs/durability.md"}});
+    } else if (!status.ok()) {
+      retry_at_ = mono_now() + std::min(maintenance_retry_after, limit_ms(limits_.purge_interval_ms));
+      logging::log(logging::Level::Warn, "store maintenance did not finish", {{"reason", std_view(status.message())}});
+    }
+    done(status);
+    save();
+  };
+  const bool is_queued = worker_.submit(
+      [this, job = std::move(job), finish] { boost::asio::post(io_, [finish, status = job()] { finish(status); }); });
+  if (is_queued) ++jobs_;  // there are at most three jobs, so only a stopped worker refuses one
+}
+
+absl::Status StoreMaintenance::verify_files() {
+  return storage::verify_store_files(store_.rocks(), [this](std::uint64_t bytes) { return throttle_.pay(bytes); });
+}
+
+void StoreMaintenance::check(bool is_requested) {
+  const auto bad_files = std::make_shared<std::uint64_t>(0);
+  const auto job = [this, is_requested, bad_files] {
+    if (is_requested) *bad_files = owner_.check_attachments(throttle_);
+    return verify_files();
+  };
+  run(job, [this, is_requested, bad_files](const absl::Status& status) {
+    if (status.ok()) record_.set_checked_ms(now().wall.ms);
+    owner_.input(
+        DiskChecked{is_requested, status.ok() || absl::IsDataLoss(status), absl::IsDataLoss(status), *bad_files});
+  });
+}
+
+// The tables are purged even if one log could not be trimmed, so that one shard does not hold up the others.
+void StoreMaintenance::logs_trimmed(const LogsTrimmed& trimmed) {
+  const auto job = [this, trimmed] {
+    absl::Status status = verify_files();
+    if (status.ok()) {
+      status = storage::purge_deleted_values(store_.rocks(), throttle_.cancelled(),
+                                             [this](std::uint64_t bytes) { return throttle_.pay(bytes); });
+    }
+    return !status.ok() || trimmed.is_complete
+               ? status
+               : absl::UnavailableError("the log of a shard could not be trimmed; the purge will be repeated");
+  };
+  run(job, [this](const absl::Status& status) {
+    const std::int64_t began_ms = std::exchange(purge_began_ms_, 0);
+    if (absl::IsDataLoss(status)) owner_.input(DiskChecked{.is_store_damaged = true});
+    if (!status.ok()) return;
+    record_.set_purged_ms(began_ms);
+    record_.set_checked_ms(now().wall.ms);
+    logging::log(logging::Level::Info, "deleted content was purged from the store", {{"store", store_.directory()}});
+  });
+}
+
+void StoreMaintenance::end_quarantine(bool may_erase) {
+  const std::string& directory = store_.directory();
+  run([&directory,
+       may_erase] { return may_erase ? storage::erase_quarantined(directory) : storage::keep_quarantined(directory); },
+      [](const absl::Status&) {});
+}
+
+}  // namespace chasqui

@@ -1,0 +1,70 @@
+// Runs the slow periodic jobs of one store on a background thread, and saves its node's clock record.
+//
+//   check  verifies the checksums of all files of the store, every scrub_interval_ms or on request
+//   purge  removes deleted content from logs and tables, every purge_interval_ms
+//
+// The file MAINTENANCE holds their dates and the clock record. Without it, both jobs count from the store's creation.
+// All methods belong to the reactor's thread.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <functional>
+#include <string>
+
+#include "core/node.h"
+#include "proto/state.pb.h"
+#include "runtime/base/io_throttle.h"
+#include "runtime/base/worker.h"
+#include "storage/node_store.h"
+
+namespace chasqui {
+
+[[nodiscard]] ClockRecord saved_clock(const storage::NodeStore& store);
+
+class StoreMaintenance {
+ public:
+  struct Owner {
+    std::function<void(Input)> input;  // for the node
+    // Called on the background thread during a requested check. Returns the number of bad attachments.
+    std::function<std::uint64_t(IoThrottle&)> check_attachments;
+  };
+  // All references outlive it.
+  StoreMaintenance(boost::asio::io_context& io, const Limits& limits, storage::NodeStore& store, const Node& node,
+                   Owner owner);
+
+  void start();  // after the node's first step
+  void stop();   // cancels the running job, and saves the file
+  void save();
+
+  void check(bool is_requested);
+  void logs_trimmed(const LogsTrimmed& trimmed);
+  void end_quarantine(bool may_erase);
+
+  [[nodiscard]] const state::Maintenance& record() const { return record_; }
+
+ private:
+  void start_due_job();
+  void wait(Duration time);
+  // Runs `job` on the background thread, and then `done` on the reactor's.
+  void run(std::function<absl::Status()> job, std::function<void(const absl::Status&)> done);
+  [[nodiscard]] absl::Status verify_files();
+  [[nodiscard]] std::string serialize();
+
+  boost::asio::io_context& io_;
+  const Limits& limits_;
+  storage::NodeStore& store_;
+  const Node& node_;
+  Owner owner_;
+  state::Maintenance record_;
+  bool is_started_ = false;
+  std::size_t jobs_ = 0;             // queued or running
+  std::int64_t purge_began_ms_ = 0;  // 0: no purge is running
+  MonoTime retry_at_;                // after a job has failed
+  boost::asio::steady_timer timer_;
+  IoThrottle throttle_;
+  Worker worker_{1, 8};
+  Worker writer_{1, 8};
+};
+
+}  // namespace chasqui

@@ -1,0 +1,82 @@
+// What should be here is here, and what nobody wants goes: the files of a process are compared with what its nodes'
+// stores say, when it starts and each hour, and read through within six days.
+//
+// A file that is missing, or found damaged, is looked for in the object store, if there is one, and wanted from the
+// other replicas. core/media/retention.h decides which files are removed. On a thread of its own.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/base/bounds.h"
+#include "core/io.h"
+#include "runtime/base/io_throttle.h"
+#include "runtime/base/shared_placement.h"
+#include "runtime/base/worker.h"
+#include "runtime/media/file_mover.h"
+#include "runtime/media/file_rows.h"
+#include "runtime/media/file_store.h"
+
+namespace chasqui {
+
+class FileKeeper {
+ public:
+  struct Kept {
+    NodeId node;
+    std::function<void(BlobWanted)> want;        // any thread
+    std::function<void(ShardId)> has_all_files;  // likewise
+  };
+  // `placement` outlives it. `mover`: nullptr if there is no object store.
+  FileKeeper(FileStore& files, const FileRows& rows, FileMover* mover, std::vector<Kept> nodes,
+             const SharedPlacement& placement, const Limits& limits = {})
+      : files_(files),
+        rows_(rows),
+        mover_(mover),
+        nodes_(std::move(nodes)),
+        placement_(placement),
+        throttle_(limits.scrub_bytes_per_s) {}
+  void stop() {
+    is_stopping_ = true;
+    throttle_.cancel();
+    worker_.stop();
+  }
+
+  // Begins a look in the background, unless one is under way. `hour`: since whenever; in each some files are read.
+  void look(std::uint64_t hour, const ErasurePermit& permit = {});
+  // Reads all files on the calling thread. Returns how many are damaged or missing; those are fetched again.
+  [[nodiscard]] std::uint64_t check_all(IoThrottle& throttle) const;
+  [[nodiscard]] std::uint64_t missing() const { return missing_; }  // at the last look
+  // Soon; any thread. `is_question`: has_all_files() is called if none is missing.
+  void look_at(std::size_t node, ShardId shard, bool is_question = false);
+
+ private:
+  void look_at_owed();
+  // Requests the missing files and returns their number, or nullopt if the shard's references cannot be verified.
+  [[nodiscard]] std::optional<std::uint64_t> compare(std::size_t node, ShardId shard) const;
+  [[nodiscard]] std::uint64_t compare_all() const;
+  void read_through(std::uint64_t hour);
+  void sweep(const ErasurePermit& permit);
+
+  FileStore& files_;
+  const FileRows& rows_;
+  FileMover* const mover_;
+  const std::vector<Kept> nodes_;
+  const SharedPlacement& placement_;
+  std::mutex mutex_;
+  std::map<std::pair<std::size_t, ShardId>, bool> owed_;  // to be looked at; true: it was asked
+  std::atomic<bool> is_stopping_{false};
+  std::atomic<std::uint64_t> missing_{0};
+  std::optional<std::uint64_t> hour_read_;
+  media::FileSweep sweep_;
+  IoThrottle throttle_;
+  Worker worker_{1, 1};
+};
+
+}  // namespace chasqui

@@ -1,0 +1,74 @@
+#include "runtime/media/file_rows.h"
+
+#include <algorithm>
+
+#include "core/base/keys.h"
+#include "core/store.h"
+#include "proto/state.pb.h"
+
+namespace chasqui {
+namespace {
+
+constexpr std::uint64_t file_rows_at_once = 1'000;
+
+}  // namespace
+
+std::string FileRows::page(const storage::ReadSnapshot& snapshot, std::size_t node, ShardId shard,
+                           const std::string& begin, std::uint64_t rows_max, std::vector<FileRow>& rows) const {
+  RangeRead range;
+  range.begin = begin;
+  range.end = keys::blob_end(shard);
+  range.rows_max = rows_max;
+  const RangeResult found = stores_[node]->store().read(snapshot, range);
+  for (const Row& row : found.rows) {
+    const auto key = keys::parse(row.key);
+    state::Blob blob;
+    if (!key || !blob.ParseFromString(row.value)) continue;
+    rows.push_back({node, shard, key->hash, blob.size_bytes(), RaftIndex(blob.stored_index())});
+  }
+  return found.more ? found.rows.back().key + '\0' : std::string();
+}
+
+media::ReadRows FileRows::snapshot(std::size_t node) const {
+  const storage::RocksStore& store = stores_[node]->store();
+  return [&store, snapshot = store.snapshot()](const RangeRead& range) {
+    absl::StatusOr<RangeResult> rows = store.read_in_bulk(*snapshot, range);
+    return rows.ok() ? std::optional(*std::move(rows)) : std::nullopt;
+  };
+}
+
+// Most have one or none: so first one is read.
+void FileRows::add(const storage::ReadSnapshot& snapshot, std::size_t node, ShardId shard, const std::string& hash,
+                   std::vector<FileRow>& rows) const {
+  std::uint64_t rows_max = 1;
+  for (std::string begin = keys::blob(shard, hash, ConversationId()); !begin.empty(); rows_max = file_rows_at_once) {
+    const std::size_t before = rows.size();
+    begin = page(snapshot, node, shard, begin, rows_max, rows);
+    const auto other = std::find_if(rows.begin() + static_cast<std::ptrdiff_t>(before), rows.end(),
+                                    [&](const FileRow& row) { return row.hash != hash; });
+    if (other == rows.end()) continue;
+    rows.erase(other, rows.end());
+    return;
+  }
+}
+
+std::vector<FileRow> FileRows::of(const std::string& hash) const {
+  std::vector<FileRow> rows;
+  for (std::size_t node = 0; node < stores_.size(); ++node) {
+    const auto snapshot = stores_[node]->store().snapshot();
+    for (std::uint32_t shard = 0; shard < shards(); ++shard) add(*snapshot, node, ShardId(shard), hash, rows);
+  }
+  return rows;
+}
+
+bool FileRows::is_named(const std::string& hash) const {
+  return !of(hash).empty();
+}
+
+bool FileRows::has_row(std::size_t node, ShardId shard, const std::string& hash, RaftIndex stored) const {
+  std::vector<FileRow> rows;
+  add(*stores_[node]->store().snapshot(), node, shard, hash, rows);
+  return std::ranges::count(rows, stored, &FileRow::stored) > 0;
+}
+
+}  // namespace chasqui

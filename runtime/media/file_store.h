@@ -1,0 +1,25 @@
+// The files of a process, whichever of its nodes they are for.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "runtime/media/object_files.h"
+#include "storage/blob_files.h"
+#include "storage/uploads.h"
+
+namespace chasqui {
+
+struct FileStore {
+  std::unique_ptr<storage::BlobFiles> blobs;
+  std::unique_ptr<storage::Uploads> uploads;
+  std::string pulled;                    // folder of what comes from other nodes
+  std::unique_ptr<ObjectFiles> objects;  // what has moved; nullptr: there is no object store
+
+  // Here or, if it has moved, in the object store. nullptr: neither.
+  [[nodiscard]] std::shared_ptr<const storage::BlobReader> read(const std::string& hash) const;
+  // Such a file is given to nobody, and wanted from other nodes again.
+  void discard_damaged(const std::string& hash) const;
+};
+
+}  // namespace chasqui

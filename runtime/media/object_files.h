@@ -1,0 +1,86 @@
+// Files that have moved to the object store: read from there piece by piece, and brought back whole.
+//
+// A piece that many want at once is fetched once, and the last ones stay in memory. What comes is compared with the
+// sums that stayed here: if an object is damaged, the next one that has the same bytes is asked. Thread-safe.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <future>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "core/base/now.h"
+#include "runtime/base/worker.h"
+#include "runtime/media/s3/object_store.h"
+#include "storage/blob_files.h"
+
+namespace chasqui {
+
+// Of this process, since it has begun.
+struct ObjectCounts {
+  std::atomic<std::uint64_t> moved{0};     // files whose bytes have gone from here
+  std::atomic<std::uint64_t> fetched{0};   // pieces
+  std::atomic<std::uint64_t> returned{0};  // files brought back
+  std::atomic<std::uint64_t> removed{0};   // objects that nothing names
+  std::atomic<std::uint64_t> failures{0};  // calls that failed, whatever for
+};
+
+class ObjectFiles {
+ public:
+  // `blobs` outlives it. `folder`: for what is on its way back.
+  ObjectFiles(std::unique_ptr<ObjectStore> store, const storage::BlobFiles& blobs, std::string folder);
+  void stop();
+
+  [[nodiscard]] ObjectStore& store() { return *store_; }
+  [[nodiscard]] ObjectCounts& counts() { return counts_; }
+  // `refresh` is called if no object in the record of a moved file exists, and returns true if it has updated the
+  // record. Set it before the first read.
+  void on_missing_object(std::function<bool(const std::string& hash)> refresh) { refresh_ = std::move(refresh); }
+
+  // One that has moved; nullptr: it has not. Its reads wait for the network: in jobs that are submitted here.
+  [[nodiscard]] std::shared_ptr<const storage::BlobReader> reader(const std::string& hash);
+  // False: too many wait.
+  [[nodiscard]] bool submit(std::function<void()> job) { return readers_.submit(std::move(job)); }
+
+  // Has the bytes of one that has moved here again, and calls `then` on another thread. If that fails, or one is under
+  // way already, it does not: ask again.
+  void bring_back(const std::string& hash, std::function<void()> then);
+
+ private:
+  using Piece = std::shared_ptr<const std::string>;
+  using Key = std::pair<std::string, std::uint64_t>;  // hash, number of the piece
+  struct Kept {
+    std::shared_future<absl::StatusOr<Piece>> piece;
+    std::list<Key>::iterator place;  // in recent_
+  };
+
+  [[nodiscard]] absl::StatusOr<Piece> piece(const std::string& hash, const storage::MovedBlob& blob,
+                                            std::uint64_t number);
+  [[nodiscard]] absl::StatusOr<Piece> fetch(const std::string& hash, const storage::MovedBlob& blob,
+                                            std::uint64_t number);
+  [[nodiscard]] bool return_now(const std::string& hash);
+
+  const std::unique_ptr<ObjectStore> store_;
+  const storage::BlobFiles& blobs_;
+  const std::string folder_;
+  ObjectCounts counts_;
+  std::function<bool(const std::string&)> refresh_;
+  std::mutex mutex_;
+  std::map<Key, Kept> pieces_;
+  std::list<Key> recent_;  // the last one wanted first
+  std::set<std::string> returning_;
+  MonoTime told_at_;  // that an object is damaged or gone
+  std::atomic<bool> is_stopping_{false};
+  Worker readers_;    // as many connections at most
+  Worker returners_;  // whole files, which must not hold up who reads a little
+};
+
+}  // namespace chasqui

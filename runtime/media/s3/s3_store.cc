@@ -1,0 +1,350 @@
+#include "runtime/media/s3/s3_store.h"
+
+#include <curl/curl.h>
+#include <openssl/evp.h>
+
+#include <algorithm>
+#include <cstring>
+#include <ctime>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/base/text.h"
+#include "net/clock.h"
+#include "runtime/base/running_digest.h"
+
+namespace chasqui {
+namespace {
+
+constexpr long connect_ms_max = 3'000;
+constexpr long call_ms_max = 20'000;  // but of an upload
+constexpr long silent_s_max = 60;     // of an upload, whose last byte is answered once all is stored
+constexpr std::uint64_t s3_piece_bytes = 1 << 20;
+constexpr std::uint64_t s3_answer_bytes_max = 4 << 20;  // of what is no part of an object
+constexpr std::size_t handles_max = 8;
+constexpr std::int64_t away_ns = 2'000'000'000;
+
+std::string url_encoded(std::string_view typed) {
+  constexpr char digits[] = "0123456789ABCDEF";
+  std::string encoded;
+  for (const char byte : typed) {
+    const auto value = static_cast<unsigned char>(byte);
+    if (absl::ascii_isalnum(value) || std::string_view("-._~").find(byte) != std::string_view::npos) {
+      encoded += byte;
+      continue;
+    }
+    encoded += {'%', digits[value >> 4], digits[value & 15]};
+  }
+  return encoded;
+}
+
+std::string s3_time() {
+  const std::time_t now = std::time(nullptr);
+  std::tm parts{};
+  gmtime_r(&now, &parts);
+  std::string time(17, '\0');
+  time.resize(std::strftime(time.data(), time.size(), "%Y%m%dT%H%M%SZ", &parts));
+  return time;
+}
+
+// What stands between <NAME> and </NAME>, the first time from `at` on, which goes behind it; empty if there is none.
+std::string_view xml_text(std::string_view xml, const std::string& name, std::size_t& at) {
+  const std::string begin = absl::StrCat("<", name, ">");
+  const std::size_t from = xml.find(begin, at);
+  const std::size_t to = from == std::string_view::npos ? from : xml.find(absl::StrCat("</", name, ">"), from);
+  at = to;
+  return to == std::string_view::npos ? std::string_view() : xml.substr(from + begin.size(), to - from - begin.size());
+}
+
+std::string_view xml_text(std::string_view xml, const std::string& name) {
+  std::size_t at = 0;
+  return xml_text(xml, name, at);
+}
+
+}  // namespace
+
+absl::StatusOr<S3Keys> parse_s3_keys(std::string_view bytes, std::string_view name) {
+  constexpr std::string_view mark = "\xef\xbb\xbf";
+  if (bytes.starts_with(mark)) bytes.remove_prefix(mark.size());
+  const std::vector<std::string> words = absl::StrSplit(text(bytes), absl::ByAnyChar(" \t\r\n\v\f"), absl::SkipEmpty());
+  const bool is_text = std::ranges::all_of(bytes, [](char byte) {
+    return static_cast<unsigned char>(byte) < 0x7f &&
+           (byte >= ' ' || absl::ascii_isspace(static_cast<unsigned char>(byte)));
+  });
+  if (words.size() == 2 && is_text) return S3Keys{words[0], words[1]};
+  return absl::InvalidArgumentError(
+      absl::StrCat(text(name), " has ", is_text ? absl::StrCat(words.size(), " words") : "bytes that are no ASCII text",
+                   ": it must have two lines, the id of the access key and its secret"));
+}
+
+std::vector<std::string> names_in_s3_list(std::string_view xml) {
+  std::vector<std::string> names;
+  for (std::size_t at = 0; at != std::string_view::npos;) {
+    const std::string_view object = xml_text(xml, "Contents", at);
+    if (!object.empty()) names.emplace_back(xml_text(object, "Key"));
+  }
+  return names;
+}
+
+struct S3Store::Call {
+  const char* method = "GET";
+  std::string name = {};  // of the object; empty: the bucket is asked
+  std::string query = {};
+  std::string range = {};  // as the field says it
+  std::uint64_t bytes_max = s3_answer_bytes_max;
+  const ObjectBytes* body = nullptr;
+};
+
+struct S3Store::Reply {
+  long status = 0;
+  std::map<std::string, std::string> fields;  // by name in small letters
+  std::string body;
+
+  [[nodiscard]] std::string field(const char* name) const {
+    const auto field = fields.find(name);
+    return field == fields.end() ? "" : field->second;
+  }
+};
+
+// A handle of curl, which keeps its connections for the next call.
+class S3Store::Handle {
+ public:
+  explicit Handle(S3Store& store) : store_(store) {
+    const std::lock_guard lock(store.mutex_);
+    if (store.handles_.empty()) {
+      curl_ = curl_easy_init();
+    } else {
+      curl_ = store.handles_.back();
+      store.handles_.pop_back();
+    }
+  }
+  ~Handle() {
+    curl_easy_reset(curl_);
+    const std::lock_guard lock(store_.mutex_);
+    store_.handles_.size() < handles_max ? store_.handles_.push_back(curl_) : curl_easy_cleanup(curl_);
+  }
+  Handle(const Handle&) = delete;
+  Handle& operator=(const Handle&) = delete;
+  [[nodiscard]] CURL* get() const { return curl_; }
+
+ private:
+  S3Store& store_;
+  CURL* curl_ = nullptr;
+};
+
+namespace {
+
+// What curl's functions need of one call.
+struct S3Transfer {
+  const ObjectBytes* source = nullptr;
+  std::uint64_t at = 0;  // in it
+  std::string piece;     // of it
+  std::uint64_t piece_at = 0;
+  absl::Status source_failed;
+  std::map<std::string, std::string>& fields;
+  std::string& body;
+  std::uint64_t body_bytes_max = 0;
+  const std::atomic<bool>& is_stopped;
+
+  static std::size_t give(char* to, std::size_t size, std::size_t count, void* context) {
+    auto& self = *static_cast<S3Transfer*>(context);
+    if (self.at < self.piece_at || self.at >= self.piece_at + self.piece.size()) {
+      absl::StatusOr<std::string> piece = self.source->read(self.at, s3_piece_bytes);
+      if (!piece.ok()) {
+        self.source_failed = piece.status();
+        return CURL_READFUNC_ABORT;
+      }
+      self.piece = *std::move(piece);
+      self.piece_at = self.at;
+    }
+    const std::string_view ready = std::string_view(self.piece).substr(self.at - self.piece_at, size * count);
+    std::memcpy(to, ready.data(), ready.size());
+    self.at += ready.size();
+    return ready.size();
+  }
+  static int seek(void* context, curl_off_t offset, int /*from the beginning*/) {
+    static_cast<S3Transfer*>(context)->at = static_cast<std::uint64_t>(offset);
+    return CURL_SEEKFUNC_OK;
+  }
+  static std::size_t take_field(char* from, std::size_t size, std::size_t count, void* context) {
+    const std::string_view line(from, size * count);
+    const std::size_t colon = line.find(':');
+    if (colon != std::string_view::npos) {
+      static_cast<S3Transfer*>(context)->fields[absl::AsciiStrToLower(text(line.substr(0, colon)))] =
+          std::string(absl::StripAsciiWhitespace(text(line.substr(colon + 1))));
+    }
+    return size * count;
+  }
+  static std::size_t take(char* from, std::size_t size, std::size_t count, void* context) {
+    auto& self = *static_cast<S3Transfer*>(context);
+    if (self.body.size() + size * count > self.body_bytes_max) return 0;
+    self.body.append(from, size * count);
+    return size * count;
+  }
+  static int look(void* context, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+    return static_cast<S3Transfer*>(context)->is_stopped ? 1 : 0;
+  }
+};
+
+}  // namespace
+
+S3Store::S3Store(S3Address address, std::string region, S3Keys keys, std::string ca_file)
+    : address_(std::move(address)), region_(std::move(region)), keys_(std::move(keys)), ca_file_(std::move(ca_file)) {
+  curl_global_init(CURL_GLOBAL_DEFAULT);
+}
+
+S3Store::~S3Store() {
+  for (void* handle : handles_) curl_easy_cleanup(handle);
+}
+
+absl::Status S3Store::away(std::string why) {
+  const std::lock_guard lock(mutex_);
+  away_until_ns_ = mono_now().ns + away_ns;
+  why_away_ = absl::StrCat("the object store ", address_.host, " ", why);
+  return absl::UnavailableError(why_away_);
+}
+
+absl::StatusOr<S3Store::Reply> S3Store::perform(const Call& call) {
+  if (is_stopped_) return absl::CancelledError("the server stops");
+  {
+    const std::lock_guard lock(mutex_);
+    if (mono_now().ns < away_until_ns_) return absl::UnavailableError(why_away_);
+  }
+  RunningDigest nothing(EVP_sha256());
+  const std::string sha256 = call.body != nullptr ? call.body->sha256 : nothing.end();
+  S3Request request{
+      call.method,
+      call.name.empty() && !address_.path.empty() ? address_.path : absl::StrCat(address_.path, "/", call.name),
+      call.query,
+      {{"host", address_.host}, {"x-amz-content-sha256", absl::BytesToHexString(sha256)}, {"x-amz-date", s3_time()}}};
+
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> fields(nullptr, &curl_slist_free_all);
+  const auto add = [&fields](const std::string& field) {
+    curl_slist* all = curl_slist_append(fields.get(), field.c_str());
+    (void)fields.release();
+    fields.reset(all);
+  };
+  add("Authorization: " + s3_authorization(request, keys_, region_));
+  add("Expect:");  // the body follows at once
+  for (const auto& [name, value] : request.fields) add(absl::StrCat(name, ": ", value));
+  if (!call.range.empty()) add("Range: " + call.range);
+
+  Reply reply;
+  S3Transfer transfer{call.body, 0, {}, 0, {}, reply.fields, reply.body, call.bytes_max, is_stopped_};
+  const Handle handle(*this);
+  CURL* curl = handle.get();
+  const std::string url = absl::StrCat(address_.origin, request.path, call.query.empty() ? "" : "?", call.query);
+  curl_easy_setopt(curl, CURLOPT_URL, url.c_str());
+  curl_easy_setopt(curl, CURLOPT_PATH_AS_IS, 1L);
+  curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+  if (!ca_file_.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAINFO, ca_file_.c_str());
+    curl_easy_setopt(curl, CURLOPT_CAPATH, static_cast<const char*>(nullptr));  // else the system's count as well
+  }
+  curl_easy_setopt(curl, CURLOPT_HTTPHEADER, fields.get());
+  curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
+  curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT_MS, connect_ms_max);
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, silent_s_max);
+  curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, S3Transfer::take_field);
+  curl_easy_setopt(curl, CURLOPT_HEADERDATA, &transfer);
+  curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, S3Transfer::take);
+  curl_easy_setopt(curl, CURLOPT_WRITEDATA, &transfer);
+  curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
+  curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, S3Transfer::look);
+  curl_easy_setopt(curl, CURLOPT_XFERINFODATA, &transfer);
+  if (call.body != nullptr) {
+    curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
+    curl_easy_setopt(curl, CURLOPT_UPLOAD_BUFFERSIZE, static_cast<long>(s3_piece_bytes / 2));
+    curl_easy_setopt(curl, CURLOPT_READFUNCTION, S3Transfer::give);
+    curl_easy_setopt(curl, CURLOPT_READDATA, &transfer);
+    curl_easy_setopt(curl, CURLOPT_SEEKFUNCTION, S3Transfer::seek);
+    curl_easy_setopt(curl, CURLOPT_SEEKDATA, &transfer);
+    curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(call.body->size_bytes));
+  } else {
+    curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, call_ms_max);
+    const bool is_head = std::string_view(call.method) == "HEAD";
+    is_head ? curl_easy_setopt(curl, CURLOPT_NOBODY, 1L) : curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, call.method);
+  }
+  const CURLcode failed = curl_easy_perform(curl);
+  curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply.status);
+  if (is_stopped_) return absl::CancelledError("the server stops");
+  if (!transfer.source_failed.ok()) return transfer.source_failed;
+  if (failed == CURLE_WRITE_ERROR) return absl::DataLossError("the object store answers more than was asked for");
+  if (failed == CURLE_PEER_FAILED_VERIFICATION) {
+    return away(
+        "shows a certificate that is not trusted, or for another name: media.object_store_ca names its authority");
+  }
+  if (failed != CURLE_OK) return away(absl::StrCat("cannot be reached: ", curl_easy_strerror(failed)));
+  if (reply.status < 300) return reply;
+  return refusal(reply);
+}
+
+absl::Status S3Store::refusal(const Reply& reply) {
+  constexpr long not_found = 404;
+  constexpr long beyond = 416;
+  constexpr long too_many = 429;
+  constexpr long unauthorized = 401;
+  constexpr long forbidden = 403;
+  const std::string code(xml_text(reply.body, "Code"));
+  if (reply.status == not_found && code != "NoSuchBucket") return absl::NotFoundError("there is no such object");
+  if (reply.status == beyond) return absl::DataLossError("the object is shorter than what was put there");
+  const std::string said = absl::StrCat("answers ", reply.status, code.empty() ? "" : " ", code,
+                                        code.empty() ? "" : ": ", text(xml_text(reply.body, "Message")));
+  if (reply.status >= 500 || reply.status == too_many) return away(said);
+  if (reply.status == unauthorized || reply.status == forbidden) {
+    return absl::PermissionDeniedError(absl::StrCat(
+        "the object store ", address_.host, " ", said,
+        "; see whether media.object_store_keys has the right keys, and may read, write, remove and list there"));
+  }
+  return absl::FailedPreconditionError(absl::StrCat("the object store ", address_.host, " ", said,
+                                                    "; see whether media.object_store and media.object_store_region "
+                                                    "are right"));
+}
+
+absl::Status S3Store::put(const std::string& name, const ObjectBytes& bytes) {
+  Call call{"PUT", name};
+  call.body = &bytes;
+  return perform(call).status();
+}
+
+absl::StatusOr<ObjectSeen> S3Store::look(const std::string& name) {
+  const absl::StatusOr<Reply> reply = perform({"HEAD", name});
+  if (!reply.ok()) return reply.status();
+  ObjectSeen seen;
+  if (!absl::SimpleAtoi(reply->field("content-length"), &seen.size_bytes)) {
+    return absl::DataLossError("the object store does not say how large an object is");
+  }
+  seen.tag = absl::AsciiStrToLower(absl::StripSuffix(absl::StripPrefix(reply->field("etag"), "\""), "\""));
+  return seen;
+}
+
+absl::StatusOr<std::string> S3Store::get(const std::string& name, std::uint64_t offset, std::uint64_t bytes) {
+  Call call{"GET", name};
+  call.range = absl::StrCat("bytes=", offset, "-", offset + bytes - 1);
+  call.bytes_max = std::max(bytes, s3_answer_bytes_max);  // of a refusal, too
+  absl::StatusOr<Reply> reply = perform(call);
+  if (!reply.ok()) return reply.status();
+  if (reply->body.size() == bytes) return std::move(reply->body);
+  return absl::DataLossError(absl::StrCat("the object store gives ", reply->body.size(), " of ", bytes, " bytes"));
+}
+
+absl::StatusOr<std::vector<std::string>> S3Store::list(const std::string& begin, const std::string& after) {
+  Call call;
+  call.query = absl::StrCat("list-type=2&prefix=", url_encoded(begin));
+  if (!after.empty()) absl::StrAppend(&call.query, "&start-after=", url_encoded(after));
+  const absl::StatusOr<Reply> reply = perform(call);
+  return reply.ok() ? absl::StatusOr<std::vector<std::string>>(names_in_s3_list(reply->body)) : reply.status();
+}
+
+absl::Status S3Store::remove(const std::string& name) {
+  const absl::Status removed = perform({"DELETE", name}).status();
+  return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+}
+
+}  // namespace chasqui

@@ -1,0 +1,90 @@
+#include "runtime/media/s3/s3_store.h"
+
+#include <gtest/gtest.h>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+
+namespace chasqui::s3_store_test {
+namespace {
+
+// The examples of Amazon's documentation ("Authenticating Requests: Using the Authorization Header").
+const char* const nothing = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+
+std::string signature(S3Request request) {
+  request.fields["host"] = "examplebucket.s3.amazonaws.com";
+  request.fields["x-amz-date"] = "20130524T000000Z";
+  request.fields.try_emplace("x-amz-content-sha256", nothing);
+  const S3Keys keys{"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
+  const std::string field = s3_authorization(request, keys, "us-east-1");
+  EXPECT_TRUE(field.starts_with("AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request"));
+  return field.substr(field.size() - 64);
+}
+
+TEST(S3Signature, is_what_amazon_says_of_its_own_examples) {
+  EXPECT_EQ(signature({"GET", "/test.txt", "", {{"range", "bytes=0-9"}}}),
+            "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41");
+  EXPECT_EQ(signature({"PUT",
+                       "/test%24file.text",
+                       "",
+                       {{"date", "Fri, 24 May 2013 00:00:00 GMT"},
+                        {"x-amz-content-sha256", "44ce7dd67c959e0d3524ffac1771dfbba87d2b6b4b4e99e42034a8b803f8b072"},
+                        {"x-amz-storage-class", "REDUCED_REDUNDANCY"}}}),
+            "98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd");
+  EXPECT_EQ(signature({"GET", "/", "max-keys=2&prefix=J", {}}),
+            "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7");
+}
+
+std::string shown(const char* typed) {
+  const auto address = S3Address::parse(typed);
+  if (!address.ok()) return std::string(address.status().message());
+  return absl::StrCat(address->origin, " ", address->host, " ", address->path);
+}
+
+TEST(S3Address, may_be_typed_as_people_paste_it) {
+  EXPECT_EQ(shown("https://s3.example.org/chat"), "https://s3.example.org s3.example.org /chat");
+  EXPECT_EQ(shown(" HTTPS://S3.Example.org:443/chat/ \r\n"), "https://s3.example.org s3.example.org /chat");
+  EXPECT_EQ(shown("http://127.0.0.1:9000/chat"), "http://127.0.0.1:9000 127.0.0.1:9000 /chat");
+  EXPECT_EQ(shown("https://chat.s3.eu-west-1.amazonaws.com"),
+            "https://chat.s3.eu-west-1.amazonaws.com chat.s3.eu-west-1.amazonaws.com ");
+}
+
+TEST(S3Address, that_is_wrong_is_told_what_is_right) {
+  EXPECT_NE(shown("s3.example.org/chat").find("must begin with https://"), std::string::npos);
+  EXPECT_NE(shown("https://").find("must name a host"), std::string::npos);
+  EXPECT_NE(shown("https://id:secret@s3.example.org/chat").find("media.object_store_keys"), std::string::npos);
+  EXPECT_NE(shown("https://s3.example.org/chat/files").find("media.object_store_prefix"), std::string::npos);
+  EXPECT_NE(shown("https://s3.example.org/chat?x=1").find("bucket alone"), std::string::npos);
+}
+
+TEST(S3Keys, are_two_lines_however_they_were_saved) {
+  for (const char* typed : {"id\nse/cret+=", "id\r\nse/cret+=\r\n", "\xef\xbb\xbf  id  \r\n\r\n\tse/cret+= \n\n"}) {
+    const auto keys = parse_s3_keys(typed, "keys");
+    ASSERT_TRUE(keys.ok()) << keys.status();
+    EXPECT_EQ(keys->id, "id");
+    EXPECT_EQ(keys->secret, "se/cret+=");
+  }
+}
+
+TEST(S3Keys, that_are_none_are_refused_without_being_shown) {
+  for (const char* typed : {"", "id", "id\nsecret\nmore",
+                            "id\ns\xc3\xa9"
+                            "cret"}) {
+    const auto keys = parse_s3_keys(typed, "/etc/keys");
+    ASSERT_FALSE(keys.ok()) << typed;
+    EXPECT_NE(keys.status().message().find("/etc/keys has"), std::string::npos) << keys.status();
+    EXPECT_EQ(keys.status().message().find("cret\n"), std::string::npos) << keys.status();
+  }
+}
+
+TEST(S3Store, reads_names_out_of_a_list) {
+  const std::string list =
+      "<?xml version=\"1.0\"?><ListBucketResult><Name>chat</Name><Prefix>a/</Prefix><IsTruncated>false</IsTruncated>"
+      "<Contents><Key>a/1</Key><Size>5</Size></Contents><Contents><Key>a/2</Key></Contents></ListBucketResult>";
+  EXPECT_EQ(names_in_s3_list(list), (std::vector<std::string>{"a/1", "a/2"}));
+  EXPECT_TRUE(names_in_s3_list("<ListBucketResult/>").empty());
+  EXPECT_TRUE(names_in_s3_list("<Contents><Key>a").empty());
+}
+
+}  // namespace
+}  // namespace chasqui::s3_store_test

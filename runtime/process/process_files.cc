@@ -1,0 +1,78 @@
+// The files of a process, and who looks after them: ProcessNodes, where it is about these.
+#include <boost/asio/steady_timer.hpp>
+#include <chrono>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "net/clock.h"
+#include "runtime/config/object_config.h"
+#include "runtime/media/s3/open_object_store.h"
+#include "runtime/process/process_nodes.h"
+#include "storage/durable_file.h"
+
+namespace chasqui {
+
+absl::Status ProcessNodes::open_files() {
+  auto blobs = storage::BlobFiles::open(config_.data_dir + "/files", &stores_[0]->disk());
+  if (!blobs.ok()) {
+    return blobs.status();
+  }
+  files_.blobs = *std::move(blobs);
+  auto uploads = storage::Uploads::open(config_.data_dir + "/uploads", *files_.blobs);
+  if (!uploads.ok()) {
+    return uploads.status();
+  }
+  files_.uploads = *std::move(uploads);
+  files_.pulled = config_.data_dir + "/uploads/pulled";
+  if (absl::Status status = storage::make_directory(files_.pulled); !status.ok()) {
+    return status;
+  }
+  auto objects = open_object_store(config_);
+  if (objects.ok() && *objects) {
+    files_.objects = std::make_unique<ObjectFiles>(*std::move(objects), *files_.blobs, files_.pulled);
+  }
+  return objects.status();
+}
+
+void ProcessNodes::begin_to_keep_files() {
+  std::vector<FileKeeper::Kept> kept;
+  std::vector<storage::NodeStore*> stores;
+  for (std::size_t place = 0; place < reactors_.size(); place++) {
+    stores.push_back(stores_[place].get());
+    Reactor& reactor = *reactors_[place];
+    kept.push_back({plan_.nodes[place], [&reactor](BlobWanted wanted) { reactor.want(std::move(wanted)); },
+                    [&reactor](ShardId shard) { reactor.tell(BlobsHere{shard}); }});
+  }
+  file_rows_ = std::make_unique<FileRows>(std::move(stores));
+  if (files_.objects) {
+    FileMover::Options options{object_names_begin(config_, stores_[0]->format().cluster), plan_.nodes, &placement_,
+                               config_.keep_local_h, config_.keep_objects_h};
+    file_mover_ = std::make_unique<FileMover>(files_, *file_rows_, std::move(options));
+    files_.objects->on_missing_object([this](const std::string& hash) { return file_mover_->learn(hash).ok(); });
+  }
+  file_keeper_ =
+      std::make_unique<FileKeeper>(files_, *file_rows_, file_mover_.get(), std::move(kept), placement_, config_.limits);
+}
+
+void ProcessNodes::keep_files() {
+  constexpr std::int64_t hour_ms = 3'600'000;
+  // The nodes of a process share its files, so each of them must permit a deletion.
+  const auto permit = std::make_shared<ErasurePermit>(ErasurePermit{now().wall, true, true});
+  const auto narrow = [permit](Reactor& reactor) {
+    const ErasurePermit own = reactor.watch().permit;
+    permit->time = std::min(permit->time, own.time);
+    permit->is_clock_confirmed &= own.is_clock_confirmed;
+    permit->are_replicas_current &= own.are_replicas_current;
+  };
+  at_each(narrow, [this, permit] { file_keeper_->look(static_cast<std::uint64_t>(now().wall.ms / hour_ms), *permit); });
+  files_timer_->expires_after(
+      std::chrono::milliseconds(std::clamp<std::uint64_t>(config_.limits.file_sweep_ms, 100, hour_ms)));
+  files_timer_->async_wait([this](boost::system::error_code cancelled) {
+    if (!cancelled) {
+      keep_files();
+    }
+  });
+}
+
+}  // namespace chasqui

@@ -1,0 +1,361 @@
+#include "runtime/process/process_nodes.h"
+
+#include <systemd/sd-daemon.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/asio/post.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/text.h"
+#include "net/certificate_files.h"
+#include "net/clock.h"
+#include "runtime/base/logging.h"
+#include "storage/durable_file.h"
+
+namespace chasqui {
+
+namespace json = boost::json;
+using logging::Level;
+
+ProcessNodes::ProcessNodes(const Config& config, std::shared_ptr<TlsContext> tls, std::shared_ptr<PeerTls> peer_tls,
+                           std::function<void(const absl::Status&)> failed)
+    : config_(config),
+      tls_(std::move(tls)),
+      peer_tls_(std::move(peer_tls)),
+      failed_(std::move(failed)),
+      started_(mono_now()) {}
+
+// The links go before the reactors on whose loop they live.
+ProcessNodes::~ProcessNodes() {
+  exchange_.reset();
+  reactors_.clear();
+}
+
+absl::Status ProcessNodes::open() {
+  if (absl::Status status = storage::make_directory(config_.data_dir); !status.ok()) {
+    return status;
+  }
+  if (absl::Status status = open_plan(); !status.ok()) {
+    return status;
+  }
+  update_may_repair();
+  for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
+    if (absl::Status status = open_store(place); !status.ok()) {
+      return status;
+    }
+    if (memory_) {
+      memory_->begin(plan_.nodes[place], stores_[place]->format().store);
+    }
+  }
+  if (absl::Status status = take_welcome(); !status.ok()) {
+    return status;
+  }
+  follow_map();
+  unlink((config_.data_dir + "/listen").c_str());  // of an earlier run; the locks on the stores are ours by now
+  return open_files();
+}
+
+std::string ProcessNodes::store_directory(std::size_t place) const {
+  return store_directory_in(config_.data_dir, place);
+}
+
+std::string store_directory_in(const std::string& data_dir, std::size_t place) {
+  return data_dir + "/store" + (place == 0 ? "" : absl::StrCat("-", place + 1));
+}
+
+absl::Status ProcessNodes::open_store(std::size_t place) {
+  const std::uint64_t nodes = plan_.nodes.size();
+  storage::NodeStore::Options options;
+  options.directory = store_directory(place);
+  options.shards.value = member_ ? member_->shards() : static_cast<std::uint32_t>(config_.shards);
+  options.cluster = plan_.cluster;
+  options.now_ms = now().wall.ms;
+  options.block_cache_bytes = std::max<std::uint64_t>(config_.block_cache_bytes / nodes, 1 << 20);
+  options.disk = {config_.ballast_bytes_max / nodes, config_.disk_bytes_max / nodes, nodes};
+  options.fatal = [this, place](const absl::Status& failure) { store_failed(place, failure); };
+  auto store = storage::NodeStore::open(options);
+  if (quarantine_store(place, store.status())) {
+    store = storage::NodeStore::open(options);
+  }
+  if (!store.ok()) {
+    return store.status();
+  }
+  stores_.push_back(*std::move(store));
+  if (const std::uint64_t bytes = stores_.back()->torn_bytes(); bytes > 0) {
+    logging::log(Level::Info, "the end of the log was never wholly written, and is cut off", {{"bytes", bytes}});
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ProcessNodes::listen() {
+  ReactorOwner& owner = *this;
+  for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
+    reactors_.push_back(std::make_unique<Reactor>(
+        config_, NodeSeat{place, plan_.nodes[place], plan_.members, memory_ ? memory_->map() : ""}, *stores_[place],
+        files_, tls_, owner, failed_));
+  }
+  if (!plan_.members.empty() || member_) {
+    make_exchange();
+    if (absl::Status status = exchange_->listen(); !status.ok()) {
+      return status;
+    }
+  }
+  absl::StatusOr<Endpoint> endpoint = parse_endpoint(config_.listen);
+  if (!endpoint.ok()) {
+    return endpoint.status();
+  }
+  if (reactors_.size() > 1) {
+    if (absl::Status status = check_free(reactors_[0]->io(), *endpoint); !status.ok()) {
+      return status;
+    }
+  }
+  for (const auto& reactor : reactors_) {
+    if (absl::Status status = reactor->listen(*endpoint, reactors_.size() > 1); !status.ok()) {
+      return status;
+    }
+    endpoint = reactor->endpoint();  // the real port, if any free one was asked for
+  }
+  if (absl::Status status = reactors_[0]->listen_admin(); !status.ok()) {
+    return status;
+  }
+  return listen_for_metrics();
+}
+
+void ProcessNodes::run() {
+  begin_to_keep_files();
+  for (std::size_t place = 1; place < reactors_.size(); place++) {
+    threads_.emplace_back([this, place] { reactors_[place]->run(); });
+  }
+  std::vector<boost::asio::io_context*> loops;
+  for (const auto& reactor : reactors_) {
+    loops.push_back(&reactor->io());
+  }
+  watchdog_ = std::make_unique<Watchdog>(std::move(loops));
+  files_timer_ = std::make_unique<boost::asio::steady_timer>(reactors_[0]->io());
+  keep_files();
+  if (file_mover_) {
+    file_mover_->start();
+  }
+  reactors_[0]->run();
+  watchdog_.reset();
+  if (files_.objects) {
+    files_.objects->stop();
+    file_mover_->stop();
+  }
+  file_keeper_->stop();
+  files_timer_.reset();
+  if (metrics_) {
+    metrics_->stop();
+  }
+  for (std::thread& thread : threads_) {
+    thread.join();
+  }
+  if (exchange_) {
+    exchange_->stop();
+  }
+  unlink((config_.data_dir + "/listen").c_str());
+}
+
+void ProcessNodes::close() {
+  exchange_.reset();
+  reactors_.clear();
+  stores_.clear();
+}
+
+void ProcessNodes::on_node_ready(std::size_t /*place*/) {
+  if (++ready_ == reactors_.size()) {
+    boost::asio::post(reactors_[0]->io(), [this] { announce(); });
+  }
+}
+
+// The format's version is the feature level below which no program may open the store: one file that every Chasqui
+// reads before anything else. On a thread that may wait for the disk, once in a store's life for each level.
+bool ProcessNodes::refuse_older(std::size_t place, const RefuseOlder& refuse) {
+  if (refuse.at == RefuseOlder::At::Links) {
+    if (exchange_) {
+      boost::asio::post(reactors_[0]->io(), [this, level = refuse.level] { exchange_->links().refuse_older(level); });
+    }
+    return false;
+  }
+  storage::Format format = stores_[place]->format();
+  if (format.version >= refuse.level) {
+    return true;
+  }
+  format.version = refuse.level;
+  if (const absl::Status status = storage::write_format(store_directory(place), format); !status.ok()) {
+    logging::log(Level::Error, "the feature level cannot rise until this process is started again",
+                 {{"reason", std_view(status.message())}});
+    return false;
+  }
+  logging::log(Level::Info, "older versions of chasquid cannot open this store any more",
+               {{"store", store_directory(place)}, {"feature_level", refuse.level}});
+  return true;
+}
+
+void ProcessNodes::on_node_done(std::size_t place) {
+  ++done_;
+  if (place != 0) {
+    reactors_[0]->wake();
+  }
+}
+
+void ProcessNodes::announce() {
+  const std::string address = endpoint_text(reactors_[0]->endpoint());
+  // For scripts and tests: a port 0 is only known here.
+  const absl::Status written = storage::write_file(config_.data_dir, "listen", address + "\n");
+  if (!written.ok()) {
+    logging::log(Level::Warn, "cannot write the file listen", {{"reason", std_view(written.message())}});
+  }
+  logging::log(Level::Info, absl::StrCat("ready on ", address),
+               {{"address", address},
+                {"tls", config_.tls_certificate.empty() ? std::string_view("no") : std::string_view("yes")},
+                {"limits", config_.limits_profile},
+                {"shards", stores_[0]->format().shards.value},
+                {"nodes", plan_.nodes.size()},
+                {"peers", peers()},
+                {"ms", static_cast<std::uint64_t>((mono_now() - started_).ns / 1'000'000)}});
+  sd_notify(0, "READY=1");  // nothing is said where no service manager listens
+}
+
+void ProcessNodes::on_signal_stop() {
+  sd_notify(0, "STOPPING=1");
+  for (const auto& reactor : reactors_) {
+    boost::asio::post(reactor->io(), [&reactor = *reactor] { reactor.stop(); });
+  }
+}
+
+void ProcessNodes::on_reload() {
+  const auto told = [](const absl::Status& status, std::string_view what) {
+    if (!status.ok()) {
+      logging::log(Level::Error, absl::StrCat(text(what), " was not reloaded"),
+                   {{"reason", std_view(status.message())}});
+      return false;
+    }
+    logging::log(Level::Info, absl::StrCat(text(what), " was reloaded"));
+    return true;
+  };
+  if (!config_.tls_certificate.empty()) {
+    auto tls = TlsContext::server(config_.tls_certificate, config_.tls_key);
+    if (told(tls.ok() ? check_dates(config_.tls_certificate) : tls.status(), "the certificate")) {
+      for (const auto& reactor : reactors_) {
+        boost::asio::post(reactor->io(), [&reactor = *reactor, made = *tls] { reactor.set_tls(made); });
+      }
+    }
+  }
+  if (exchange_ && !member_ && !config_.peer_certificate.empty()) {
+    auto tls = load_peer_tls(config_);
+    if (told(tls.status(), "the certificate for peers")) {
+      exchange_->links().set_tls(*std::move(tls));
+    }
+  }
+}
+
+// ------------------------------------------------------------------------------------------------------------- stats
+
+void add_stats(json::object& total, const json::object& node) {
+  for (const auto& [key, value] : node) {
+    json::value& sum = total[key];
+    if (sum.is_null()) {
+      sum = value;
+    } else if (value.is_object() && sum.is_object()) {
+      add_stats(sum.as_object(), value.as_object());
+    } else if (value.is_bool() && sum.is_bool()) {
+      sum = key == "ready" ? sum.as_bool() && value.as_bool() : sum.as_bool() || value.as_bool();
+    } else if (value.is_number() && sum.is_number()) {
+      const auto a = sum.to_number<std::int64_t>();
+      const auto b = value.to_number<std::int64_t>();
+      sum = key == "uptime_ms" || key == "purge_age_ms" || key == "disk" ? std::max(a, b) : a + b;
+    }
+  }
+}
+
+void ProcessNodes::at_each(std::function<void(Reactor&)> visit, std::function<void()> done, std::size_t place) {
+  if (place == reactors_.size()) {
+    return boost::asio::post(reactors_[0]->io(), std::move(done));
+  }
+  boost::asio::post(reactors_[place]->io(), [this, visit = std::move(visit), done = std::move(done), place]() mutable {
+    visit(*reactors_[place]);
+    at_each(std::move(visit), std::move(done), place + 1);
+  });
+}
+
+void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
+  const auto all = std::make_shared<Metrics::Stats>();
+  at_each([all](Reactor& reactor) { all->push_back(reactor.stats()); },
+          [this, all, done = std::move(done)] {
+            for (std::size_t place = 0; place < all->size(); place++) {
+              (*all)[place]["node"] = plan_.nodes[place].value();
+            }
+            (*all)[0]["files_missing"] = file_keeper_->missing();
+            if (files_.objects) {
+              ObjectCounts& counts = files_.objects->counts();
+              (*all)[0]["object_store"] = {{"moved", counts.moved.load()},
+                                           {"fetched", counts.fetched.load()},
+                                           {"returned", counts.returned.load()},
+                                           {"removed", counts.removed.load()},
+                                           {"failed", counts.failures.load()}};
+            }
+            if (exchange_) {
+              const PeerLinks::Stats links = exchange_->links().stats();
+              all->push_back({{"node", plan_.nodes[0].value()},
+                              {"peer_links", links.links},
+                              {"peers", peers()},
+                              {"peer_queued_bytes", links.queued_bytes},
+                              {"peer_dropped_frames", links.dropped_frames + exchange_->dropped_frames()},
+                              {"peers_refused", links.refused},
+                              {"peer_dials", links.dials}});
+            }
+            done(std::move(*all));
+          });
+}
+
+void ProcessNodes::on_stats(std::function<void(std::string)> done) {
+  gather([this, done = std::move(done)](Metrics::Stats all) {
+    json::object total;
+    if (exchange_) {
+      const json::object links = std::move(all.back());
+      all.pop_back();
+      total["nodes"] = plan_.nodes.size();
+      total["peers"] = json::object{{"links", links.at("peer_links")},
+                                    {"of", links.at("peers")},
+                                    {"queued_bytes", links.at("peer_queued_bytes")},
+                                    {"dropped_frames", links.at("peer_dropped_frames")},
+                                    {"refused", links.at("peers_refused")},
+                                    {"dials", links.at("peer_dials")}};
+    }
+    for (json::object& node : all) {
+      node.erase("node");
+      add_stats(total, node);
+    }
+    done(json::serialize(total));
+  });
+}
+
+void ProcessNodes::on_why(Why why, std::function<void(std::string)> done) {
+  look(std::make_shared<Why>(std::move(why)), 0, std::move(done));
+}
+
+void ProcessNodes::look(std::shared_ptr<Why> why, int pass, std::function<void(std::string)> done) {
+  if (pass == Why::passes) {
+    return done(why->text());
+  }
+  at_each([why, pass](Reactor& reactor) { reactor.look(pass, *why); },
+          [this, why, pass, done = std::move(done)] { look(why, pass + 1, done); });
+}
+
+absl::Status ProcessNodes::listen_for_metrics() {
+  if (config_.metrics_listen.empty()) {
+    return absl::OkStatus();
+  }
+  auto metrics = Metrics::listen(*parse_endpoint(config_.metrics_listen),
+                                 [this](std::function<void(Metrics::Stats)> done) { gather(std::move(done)); });
+  if (!metrics.ok()) {
+    return metrics.status();
+  }
+  metrics_ = *std::move(metrics);
+  logging::log(Level::Info, "metrics", {{"port", metrics_->port()}});
+  return storage::write_file(config_.data_dir, "metrics", absl::StrCat(metrics_->port(), "\n"));
+}
+
+}  // namespace chasqui

@@ -1,0 +1,158 @@
+// The nodes of one process: each its own reactor, thread, store and log thread; together one client port, one port for
+// peers, one admin socket, one life. Nothing else is shared between them.
+//
+//   ProcessNodes nodes(config, tls, peer_tls, stop_the_process);
+//   nodes.open() -> listen() -> run(), which returns when a signal has stopped all.
+//
+// The first node's reactor runs on the caller's thread: it hears signals, the admin socket and the peer links.
+#pragma once
+
+#include <atomic>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/json.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "runtime/base/shared_placement.h"
+#include "runtime/cluster/peer_exchange.h"
+#include "runtime/cluster/peer_memory.h"
+#include "runtime/config/cluster_plan.h"
+#include "runtime/config/config.h"
+#include "runtime/media/file_keeper.h"
+#include "runtime/media/file_mover.h"
+#include "runtime/media/file_rows.h"
+#include "runtime/media/file_store.h"
+#include "runtime/reactor/reactor.h"
+#include "runtime/telemetry/metrics.h"
+#include "runtime/telemetry/watchdog.h"
+#include "storage/node_store.h"
+
+namespace chasqui {
+
+class ProcessNodes final : private ReactorOwner {
+ public:
+  // `failed`: must end the process; from any thread.
+  ProcessNodes(const Config& config, std::shared_ptr<TlsContext> tls, std::shared_ptr<PeerTls> peer_tls,
+               std::function<void(const absl::Status&)> failed);
+  ~ProcessNodes();
+  ProcessNodes(const ProcessNodes&) = delete;
+  ProcessNodes& operator=(const ProcessNodes&) = delete;
+
+  // Opens the stores; the status is the process's exit code (storage/failure.h).
+  [[nodiscard]] absl::Status open();
+  [[nodiscard]] absl::Status listen();
+  void run();
+  // What may be skipped at the end: flushes and closes.
+  void close();
+
+ private:
+  void on_node_ready(std::size_t place) override;
+  [[nodiscard]] bool are_all_ready() const override { return ready_ == reactors_.size(); }
+  [[nodiscard]] bool refuse_older(std::size_t place, const RefuseOlder& refuse) override;
+  void keep_cluster_map(std::size_t place, KeepClusterMap keep) override;  // these three: process_cluster.cc
+  void on_cluster(std::function<void(std::string)> done) override;
+  void on_replace(ReplaceOrder order, std::function<void(std::string)> done) override;
+  void on_change(ChangeOrder order, std::function<void(std::string)> done) override;  // process_changes.cc
+  void compare_files(std::size_t place, CompareBlobs compare) override {
+    file_keeper_->look_at(place, compare.shard, compare.is_question);
+  }
+  [[nodiscard]] std::uint64_t check_attachments(IoThrottle& throttle) override {
+    return file_keeper_->check_all(throttle);
+  }
+  void on_node_done(std::size_t place) override;
+  [[nodiscard]] bool are_others_done() const override { return done_ + 1 >= reactors_.size(); }
+  void on_signal_stop() override;
+  void on_reload() override;
+  void on_stats(std::function<void(std::string)> done) override;
+  void on_why(Why why, std::function<void(std::string)> done) override;
+  void look(std::shared_ptr<Why> why, int pass, std::function<void(std::string)> done);
+
+  // process_cluster.cc
+  [[nodiscard]] absl::Status open_plan();
+  [[nodiscard]] absl::Status open_memory();
+  [[nodiscard]] absl::Status take_welcome();
+  void make_exchange();
+  void follow_map();  // the one that is kept
+  [[nodiscard]] std::uint64_t zones_hash() const;
+  [[nodiscard]] std::size_t peers() const;
+  [[nodiscard]] std::map<ProcessId, std::uint64_t> shards_held() const;
+  // `then`, once it is so or the time is up.
+  void when(std::function<bool()> is_so, MonoTime until, std::function<void()> then);
+  void tell_cluster(std::function<void(std::string)> done);
+  [[nodiscard]] boost::json::array processes_with_map() const;
+  [[nodiscard]] boost::json::array processes_told(const std::map<ProcessId, std::uint64_t>& leads) const;
+
+  // process_changes.cc
+  void rescue(const ChangeOrder& order, std::function<void(std::string)> done);
+  void invite(const ChangeOrder& order, std::function<void(std::string)> done);
+  void on_join(const peer::Join& join, PeerLinksOwner::Welcomed done);
+  void wish(const peer::MapWish& wish, std::function<bool()> shows, std::function<void(absl::Status)> done);
+  [[nodiscard]] absl::Status try_out(const peer::MapWish& wish, bool* changes = nullptr) const;  // on the map here
+  [[nodiscard]] absl::Status open_peer_port(const std::string& address);
+  [[nodiscard]] std::string own_address() const;  // for peers; empty: it has none
+  [[nodiscard]] peer::Welcome welcome_for(ProcessId process, const std::string& address) const;
+
+  // process_integrity.cc
+  void update_may_repair();
+  // Returns true if the store failed to open because of damage, and has been set aside.
+  [[nodiscard]] bool quarantine_store(std::size_t place, const absl::Status& failure);
+  void store_failed(std::size_t place, const absl::Status& failure);  // does not return; any thread
+  [[nodiscard]] std::string verify(bool begins);
+  void confirm_clock(std::function<void(std::string)> done);
+
+  [[nodiscard]] std::string store_directory(std::size_t place) const;
+  [[nodiscard]] absl::Status open_store(std::size_t place);
+  [[nodiscard]] absl::Status open_files();
+  void begin_to_keep_files();
+  void keep_files();  // now and each hour
+  void announce();
+  [[nodiscard]] absl::Status listen_for_metrics();
+  // From node to node, each on its own thread; then `done` on the first one's.
+  void at_each(std::function<void(Reactor&)> visit, std::function<void()> done, std::size_t place = 0);
+  // Of each node, and of the links to other processes.
+  void gather(std::function<void(Metrics::Stats)> done);
+
+  const Config config_;
+  std::shared_ptr<TlsContext> tls_;
+  std::shared_ptr<PeerTls> peer_tls_;
+  std::function<void(const absl::Status&)> failed_;
+  ClusterPlan plan_;
+  MonoTime started_;
+  std::unique_ptr<PeerMemory> memory_;
+  std::optional<peer::Welcome> member_;  // none: its configuration says who it is
+  state::ClusterMap map_;                // as kept; first one's thread
+  SharedPlacement placement_;
+  std::vector<std::uint64_t> maps_asked_;  // by place: the version that this node wants kept; first one's thread
+  std::vector<std::unique_ptr<storage::NodeStore>> stores_;
+  FileStore files_;
+  std::unique_ptr<FileRows> file_rows_;
+  std::vector<std::unique_ptr<Reactor>> reactors_;
+  std::unique_ptr<PeerExchange> exchange_;
+  std::shared_ptr<Metrics> metrics_;  // none: nobody is to ask
+  std::unique_ptr<Watchdog> watchdog_;
+  std::unique_ptr<FileMover> file_mover_;  // none: there is no object store
+  std::unique_ptr<FileKeeper> file_keeper_;
+  std::unique_ptr<boost::asio::steady_timer> files_timer_;
+  std::vector<std::thread> threads_;  // of all but the first
+  std::atomic<std::size_t> ready_{0};
+  std::atomic<std::size_t> done_{0};
+  std::atomic<bool> may_repair_{false};  // the other processes can be a majority
+};
+
+// It may work in a moment: a shard has no leader just now, or the level at which it can be done is on its way.
+[[nodiscard]] bool is_to_be_repeated(const MapAnswer& answer);
+
+// Adds one node's figures to those of the process: numbers are summed, but times and states, where the largest counts.
+void add_stats(boost::json::object& total, const boost::json::object& node);
+
+// The directory of the store of the node at `place` in its process.
+[[nodiscard]] std::string store_directory_in(const std::string& data_dir, std::size_t place);
+
+}  // namespace chasqui

@@ -1,0 +1,220 @@
+// One thread, one io_context, one node: the only maker of Inputs, and the one that carries out every Output.
+//
+// A turn: wait until something is ready, take what is ready with it, step the node over it, hand the log what it
+// appended (as one group), start the reads (one snapshot for all), write what sessions are told (one message each).
+// What happens on other threads (log, reads, passwords, disk) comes back by post. Idle, it sleeps: the one timer is
+// armed for the node's next deadline.
+#pragma once
+
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/signal_set.hpp>
+#include <boost/json.hpp>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/node.h"
+#include "net/clock.h"
+#include "net/server.h"
+#include "proto/peer.pb.h"
+#include "runtime/admin/admin.h"
+#include "runtime/admin/why.h"
+#include "runtime/api/file_requests.h"
+#include "runtime/auth/password.h"
+#include "runtime/base/worker.h"
+#include "runtime/config/config.h"
+#include "runtime/maintenance/store_maintenance.h"
+#include "runtime/media/blob_puller.h"
+#include "runtime/reactor/log_thread.h"
+#include "runtime/reactor/pressure.h"
+#include "runtime/reactor/read_pool.h"
+#include "runtime/reactor/stream_files.h"
+#include "runtime/telemetry/note_log.h"
+#include "storage/node_store.h"
+
+namespace chasqui {
+
+class PeerExchange;
+
+// Which of its process's nodes a reactor drives.
+struct NodeSeat {
+  std::size_t place = 0;
+  NodeId node{1};
+  std::vector<Member> members;  // as NodeConfig has them
+  std::string cluster_map;      // as the process has kept it
+};
+
+// What the reactors of a process have in common (process_nodes.h). From the first one's thread, but where it says any.
+class ReactorOwner {
+ public:
+  virtual void on_node_ready(std::size_t place) = 0;  // once; any thread
+  virtual void on_node_done(std::size_t place) = 0;   // once; any thread
+  // True: of the store, and it is durable. That node's thread.
+  [[nodiscard]] virtual bool refuse_older(std::size_t place, const RefuseOlder& refuse) = 0;
+  // Answered to all nodes of the process, once it is kept. Any thread.
+  virtual void keep_cluster_map(std::size_t place, KeepClusterMap keep) = 0;
+  virtual void compare_files(std::size_t place, CompareBlobs compare) = 0;  // any thread
+  // Reads all attachments, and returns how many are damaged or missing. Any thread.
+  [[nodiscard]] virtual std::uint64_t check_attachments(IoThrottle& throttle) = 0;
+  [[nodiscard]] virtual bool are_others_done() const = 0;  // than the first; any thread
+  [[nodiscard]] virtual bool are_all_ready() const = 0;    // any thread
+  virtual void on_signal_stop() = 0;
+  virtual void on_reload() = 0;
+  virtual void on_stats(std::function<void(std::string)> done) = 0;
+  virtual void on_why(Why why, std::function<void(std::string)> done) = 0;
+  virtual void on_cluster(std::function<void(std::string)> done) = 0;
+  virtual void on_replace(ReplaceOrder order, std::function<void(std::string)> done) = 0;
+  virtual void on_change(ChangeOrder order, std::function<void(std::string)> done) = 0;
+
+ protected:
+  ~ReactorOwner() = default;
+};
+
+class Reactor final : public ServerOwner, public AdminOwner {
+ public:
+  // `store`, `files` and `owner` outlive it. `tls`: none for plain text. `failed`: must end the process; from any
+  // thread.
+  Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store, FileStore& files,
+          std::shared_ptr<TlsContext> tls, ReactorOwner& owner, std::function<void(const absl::Status&)> failed);
+  ~Reactor();
+
+  // Where frames to peers go; none: there are no peers.
+  void set_exchange(PeerExchange* exchange) { exchange_ = exchange; }
+  // Binds; `is_shared`: other reactors of this process have the same port. The admin socket is the first one's.
+  [[nodiscard]] absl::Status listen(const Endpoint& endpoint, bool is_shared);
+  [[nodiscard]] absl::Status listen_admin();
+  [[nodiscard]] Endpoint endpoint() const { return server_.endpoint(); }
+  // Serves until stop(), and returns when all is written.
+  void run();
+
+  [[nodiscard]] boost::asio::io_context& io() { return io_; }
+  void wake();                     // has it take a turn; any thread
+  void want(BlobWanted wanted);    // any thread
+  void tell(ClusterMapKept kept);  // these two likewise
+  void tell(BlobsHere here);
+
+  // On its own thread.
+  void stop();
+  void set_tls(std::shared_ptr<TlsContext> tls) { server_.set_tls(std::move(tls)); }
+  [[nodiscard]] boost::json::object stats();
+  [[nodiscard]] NodeId node_id() const { return seat_.node; }
+  [[nodiscard]] ShardStanding standing(ShardId shard) const { return node_.standing(shard); }
+  [[nodiscard]] NodeWatch watch() const { return node_.watch(now()); }
+  [[nodiscard]] VerificationStatus verification() const { return node_.verification(); }
+  void step_now(Input input);  // instead of in the next turn, so that its effect can be read immediately
+  void replace_stores(std::vector<NodeStore> stores, std::function<void(const MapAnswer&)> done);
+  void raise_level(bool is_trial, std::function<void(const MapAnswer&)> done);
+  void change_map(const peer::MapWish& wish, std::function<void(const MapAnswer&)> done);
+  void look(int pass, Why& why) {
+    node_.write_rows();
+    why.look(pass, node_, seat_.node, store_.store(), store_.format().shards);
+  }
+
+ private:
+  // ServerOwner and AdminOwner: from handlers, so they only take notes.
+  void on_session_opened(SessionId session, const Address& address) override;
+  void on_session_frame(SessionId session, std::string bytes) override;
+  void on_session_writable(SessionId session, std::uint64_t bytes) override;
+  void on_session_closed(SessionId session) override;
+  void on_account_call(CallId call, const Address& address, AccountRequest request) override;
+  void on_call_abandoned(CallId call) override;
+  void on_exchange(CallId call, ExchangeRequest request) override { file_requests_.begin(call, std::move(request)); }
+  void on_exchange_bytes(CallId call, std::string bytes) override {
+    pressure_watch_.wrote(0);  // to the log, but files fill the disk too
+    file_requests_.take_bytes(call, std::move(bytes));
+  }
+  void on_exchange_written(CallId call) override { file_requests_.written(call); }
+  std::vector<std::string> why_not_ready() override;
+  std::string why_elsewhere() override;
+  void on_net_event(std::string what) override;
+  CallId new_admin_call() override { return server_.new_call(); }
+  void on_provision(CallId call, ProvisionCall body) override;
+  void on_stats(std::function<void(std::string)> done) override { owner_.on_stats(std::move(done)); }
+  void on_why(Why why, std::function<void(std::string)> done) override {
+    owner_.on_why(std::move(why), std::move(done));
+  }
+  void on_cluster(std::function<void(std::string)> done) override { owner_.on_cluster(std::move(done)); }
+  void on_replace(ReplaceOrder order, std::function<void(std::string)> done) override {
+    owner_.on_replace(order, std::move(done));
+  }
+  void on_change(ChangeOrder order, std::function<void(std::string)> done) override {
+    owner_.on_change(std::move(order), std::move(done));
+  }
+
+  // Why a password cannot be one, or nothing.
+  [[nodiscard]] std::optional<AccountAnswer> refuse_password(const AccountRequest& request) const;
+
+  void add_watch(boost::json::object& stats);
+  void turn();
+  void carry_out(Now now);
+  void take(const Note& note, Now now);
+  void hand_over_appends();
+  void hand_over_reads();
+  void hand_over_peer_sends();
+  void arm_deadline();
+
+  // From other threads: as an input, on the reactor's.
+  void post(Input input);
+  void on_synced(AppendId id);
+
+  void wait_for_signal();
+  void on_signal(int number);
+  void watch_log();  // a disk that does not come back (R1): exit
+
+  const Config config_;
+  const NodeSeat seat_;
+  storage::NodeStore& store_;
+  ReactorOwner& owner_;
+  PeerExchange* exchange_ = nullptr;
+  std::function<void(const absl::Status&)> failed_;
+  boost::asio::io_context io_{1};
+  boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{io_.get_executor()};
+  boost::asio::signal_set signals_{io_};
+  Timer deadline_timer_{io_.get_executor()};
+  MonoTime deadline_armed_ = MonoTime::never();
+  Timer stop_timer_{io_.get_executor()};
+  Timer log_timer_{io_.get_executor()};
+  bool log_watched_ = false;
+  StuckWrite stuck_write_;
+
+  Node node_;
+  Server server_;
+  AdminSocket admin_;
+  NoteLog notes_;
+  std::unordered_map<std::uint64_t, std::deque<Secret>> passwords_;  // of calls under way, in the order of their work
+  std::unordered_map<std::uint64_t, std::function<void(const MapAnswer&)>> map_calls_;  // by call
+  std::vector<Input> inputs_;
+  Outputs outputs_;
+  std::vector<LogAppend> appends_;
+  std::vector<Read> reads_;
+  std::vector<PeerSend> peer_sends_;
+  Pressure pressure_;
+  std::uint64_t steps_ = 0;
+  MonoTime started_;
+  bool is_ready_ = false;
+  bool is_stopping_ = false;
+  bool is_done_ = false;
+
+  std::atomic<std::uint64_t> synced_{0};  // the highest append that is durable
+  std::atomic<bool> synced_posted_{false};
+
+  // Last: their threads must be gone before what they post to.
+  ReadPool read_pool_;
+  StreamFiles stream_files_;
+  BlobPuller blob_puller_;
+  FileRequests file_requests_;
+  PasswordPool passwords_pool_;
+  LogThread log_thread_;
+  PressureWatch pressure_watch_;
+  StoreMaintenance maintenance_;
+  Worker format_writer_{1, 64};  // a disk that hangs must not keep this thread from noticing it
+};
+
+}  // namespace chasqui

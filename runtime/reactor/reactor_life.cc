@@ -1,0 +1,186 @@
+// How a reactor's life goes: ready, signals, the end; and what it tells of itself meanwhile.
+#include <unistd.h>
+
+#include <boost/json.hpp>
+#include <csignal>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/text.h"
+#include "net/clock.h"
+#include "runtime/base/logging.h"
+#include "runtime/cluster/store_generations.h"
+#include "runtime/reactor/reactor.h"
+
+namespace chasqui {
+
+using logging::Level;
+
+namespace {
+
+constexpr auto stop_after = std::chrono::milliseconds(4'000);  // of the 5 s; the rest is for the log and the store
+constexpr auto log_look_interval = std::chrono::seconds(5);
+
+}  // namespace
+
+std::vector<std::string> Reactor::why_not_ready() {
+  std::vector<std::string> reasons;
+  if (is_stopping_) {
+    reasons.emplace_back("it is shutting down");
+  }
+  if (!node_.ready() || !owner_.are_all_ready()) {
+    reasons.emplace_back("shards have no leader yet");
+  }
+  if (std::string why = why_elsewhere(); !why.empty()) {
+    reasons.push_back(std::move(why));
+  }
+  return reasons;
+}
+
+std::string Reactor::why_elsewhere() {
+  return node_.reaches_majority() ? std::string() : "it reaches no majority of the cluster's nodes";
+}
+
+void Reactor::take(const Note& note, Now now) {
+  notes_.take(note, now.mono);
+  if (note.kind == NoteKind::StoreIsOld) {
+    store_.fail(old_copy_status());
+  } else if (note.kind == NoteKind::ScanIncomplete) {
+    store_.fail(absl::DataLossError(
+        absl::StrCat("the store is damaged: a scan of shard ", note.shard.value(), " skipped a row")));
+  } else if (note.kind == NoteKind::StoreRetired) {
+    store_.fail(absl::DataLossError("the store is damaged, and the other replicas are a verified majority"));
+  } else if (note.kind == NoteKind::RepairFinished) {
+    maintenance_.end_quarantine(note.a == 0);
+  } else if (note.kind == NoteKind::ClockUnconfirmed || note.kind == NoteKind::ClockConfirmed) {
+    maintenance_.save();
+  }
+}
+
+void Reactor::wait_for_signal() {
+  signals_.async_wait([this](ErrorCode error, int number) {
+    if (!error) {
+      on_signal(number);
+      wait_for_signal();
+    }
+  });
+}
+
+void Reactor::on_signal(int number) {
+  if (number == SIGHUP) {
+    return owner_.on_reload();
+  }
+  if (is_stopping_) {
+    logging::log(Level::Warn, "stopping at once");
+    _exit(0);  // crash-only: nothing accepted is lost by that
+  }
+  owner_.on_signal_stop();
+}
+
+void Reactor::stop() {
+  if (std::exchange(is_stopping_, true)) {
+    return;
+  }
+  logging::log(Level::Info, "stopping", {{"sessions", server_.sessions()}});
+  server_.stop_accepting();
+  inputs_.emplace_back(Drain{});
+  stop_timer_.expires_after(stop_after);
+  stop_timer_.async_wait([this](ErrorCode cancelled) {
+    if (!cancelled) {
+      is_done_ = true;
+    }
+  });
+}
+
+namespace {
+
+boost::json::object counted(const Latencies& times) {
+  boost::json::object counts;
+  for (std::size_t i = 0; i < Latencies::bounds_ms.size(); i++) {
+    counts[absl::StrCat(Latencies::bounds_ms[i])] = times.counts()[i];
+  }
+  counts["more"] = times.counts().back();
+  counts["sum"] = times.sum().ns / 1'000'000;
+  return counts;
+}
+
+}  // namespace
+
+void Reactor::add_watch(boost::json::object& stats) {
+  const NodeWatch watch = node_.watch(now());
+  stats["shards_without_leader"] = watch.shards_without_leader;
+  stats["replicas_behind"] = watch.replicas_behind;
+  stats["scrubbed_bytes"] = watch.scrubbed_bytes;
+  stats["shards_unverified"] = watch.shards_unverified;
+  stats["shards_with_gaps"] = watch.shards_with_gaps;
+  stats["store_damaged"] = watch.is_store_damaged;
+  stats["store_rebuilding"] = watch.is_rebuilding;
+  stats["clock_unconfirmed"] = !watch.permit.is_clock_confirmed;
+  stats["purge_age_ms"] = std::max<std::int64_t>(now().wall.ms - maintenance_.record().purged_ms(), 0);
+  stats["accepted_ms"] = counted(watch.accepted);
+  stats["delivered_ms"] = counted(watch.delivered);
+  const NodeSizes sizes = node_.sizes();
+  const Limits& limits = config_.limits;
+  boost::json::object queues;
+  boost::json::object bounds;
+  const auto queue = [&](const char* name, std::uint64_t size, std::uint64_t limit) {
+    queues[name] = size;
+    bounds[name] = limit;
+  };
+  queue("sockets_before_hello", sizes.sockets_before_hello, limits.sockets_before_hello_max);
+  queue("calls", sizes.calls, limits.calls_max);
+  queue("reads", sizes.reads, limits.reads_outstanding_max);
+  queue("shard_commands", sizes.shard_waiting_commands_most, limits.shard_waiting_commands_max);
+  queue("shard_bytes", sizes.shard_waiting_bytes_most, limits.shard_waiting_bytes_max);
+  queue("feed_items", sizes.feed_outstanding_most, limits.feed_outstanding_items_max);
+  queue("uncommitted_bytes", sizes.bytes_in_flight, limits.uncommitted_node_bytes_max);
+  stats["queue_sizes"] = std::move(queues);
+  stats["queue_limits"] = std::move(bounds);
+}
+
+boost::json::object Reactor::stats() {
+  boost::json::object stats;
+  stats["ready"] = node_.ready();
+  stats["uptime_ms"] = (mono_now() - started_).ns / 1'000'000;
+  stats["sessions"] = server_.sessions();
+  stats["shards_led"] = node_.shards_led();
+  stats["sockets_without_session"] = server_.sockets_without_session();
+  stats["steps"] = steps_;
+  stats["memory_bytes"] = node_.memory_bytes();
+  stats["log_bytes_in_flight"] = log_thread_.bytes_in_flight();
+  stats["disk"] = static_cast<int>(pressure_.disk);
+  stats["store_behind"] = pressure_.store_behind;
+  stats["limits"] = config_.limits_profile;
+  stats["disk_free_bytes"] = store_.disk().free_bytes();
+  stats["disk_bytes"] = store_.disk().disk_bytes();
+  add_watch(stats);
+  boost::json::object counts;
+  for (std::size_t i = 0; i < NoteLog::kinds; i++) {
+    const auto kind = static_cast<NoteKind>(i);
+    const std::string_view name = NoteLog::name(kind);
+    counts[boost::json::string_view(name.data(), name.size())] = notes_.count(kind);
+  }
+  stats["notes"] = std::move(counts);
+  return stats;
+}
+
+// Counts its own looks, not the clock's seconds: those run on while the process or its machine stands still.
+void Reactor::watch_log() {
+  if (log_watched_) {
+    return;
+  }
+  log_watched_ = true;
+  log_timer_.expires_after(log_look_interval);
+  log_timer_.async_wait([this](ErrorCode cancelled) {
+    log_watched_ = false;
+    if (cancelled || log_thread_.bytes_in_flight() == 0) {
+      return;
+    }
+    if (stuck_write_.look(log_thread_.busy_since())) {
+      failed_(absl::InternalError("a write to the log has not come back for 20 s: the disk hangs"));
+      return;
+    }
+    watch_log();
+  });
+}
+
+}  // namespace chasqui

@@ -1,0 +1,51 @@
+// What other threads of its process have a reactor do, and what an operator does by way of it.
+#include <boost/asio/post.hpp>
+#include <utility>
+
+#include "runtime/reactor/reactor.h"
+
+namespace chasqui {
+
+namespace asio = boost::asio;
+
+void Reactor::wake() {
+  asio::post(io_, [] {});
+}
+
+void Reactor::want(BlobWanted wanted) {
+  asio::post(io_, [this, wanted = std::move(wanted)]() mutable { blob_puller_.want(std::move(wanted)); });
+}
+
+void Reactor::tell(ClusterMapKept kept) {
+  post(kept);
+}
+
+void Reactor::tell(BlobsHere here) {
+  post(here);
+}
+
+void Reactor::replace_stores(std::vector<NodeStore> stores, std::function<void(const MapAnswer&)> done) {
+  const CallId call = server_.new_call();
+  map_calls_[call.value()] = std::move(done);
+  inputs_.emplace_back(ReplaceStoresCall{call, std::move(stores)});
+}
+
+void Reactor::raise_level(bool is_trial, std::function<void(const MapAnswer&)> done) {
+  const CallId call = server_.new_call();
+  map_calls_[call.value()] = std::move(done);
+  inputs_.emplace_back(RaiseLevelCall{call, is_trial});
+}
+
+void Reactor::change_map(const peer::MapWish& wish, std::function<void(const MapAnswer&)> done) {
+  const CallId call = server_.new_call();
+  map_calls_[call.value()] = std::move(done);
+  inputs_.emplace_back(ChangeMapCall{call, wish.SerializeAsString()});
+}
+
+void Reactor::step_now(Input input) {
+  const Now time = now();
+  node_.step(time, std::move(input), outputs_);
+  carry_out(time);
+}
+
+}  // namespace chasqui

@@ -1,0 +1,79 @@
+#include "runtime/reactor/stream_files.h"
+#include "core/base/text.h"
+#include "runtime/base/logging.h"
+
+#include <utility>
+
+namespace chasqui {
+namespace {
+
+// The core has one job of each stream under way, and closes.
+constexpr std::size_t waiting_max = 1'024;
+
+}  // namespace
+
+StreamFiles::StreamFiles(storage::NodeStore& store, std::function<void(Input)> done,
+                         std::function<void(const absl::Status&)> failed)
+    : store_(store),
+      done_(std::move(done)),
+      failed_(std::move(failed)),
+      reader_(1, waiting_max),
+      writer_(1, waiting_max) {}
+
+void StreamFiles::submit(Worker& worker, std::function<void()> job) {
+  if (!worker.submit(std::move(job))) {
+    failed_(absl::InternalError("the store does not keep up with the streams of the shards' states"));
+  }
+}
+
+void StreamFiles::carry_out(const StreamOpen& open) {
+  snapshots_[open.stream.value()] = store_.store().snapshot();
+}
+
+void StreamFiles::carry_out(StreamRead& read) {
+  const auto snapshot = snapshots_.find(read.stream.value());
+  if (snapshot == snapshots_.end()) {
+    return;
+  }
+  submit(reader_, [this, snapshot = snapshot->second, read = std::move(read)] {
+    absl::StatusOr<RangeResult> rows = store_.store().read_in_bulk(*snapshot, read.range);
+    if (rows.ok()) return done_(StreamRowsRead{read.stream, *std::move(rows)});
+    if (!absl::IsDataLoss(rows.status())) store_.fail(rows.status());
+    logging::log(logging::Level::Error, "the store is damaged", {{"reason", std_view(rows.status().message())}});
+    done_(StreamRowsRead{read.stream, {}, true});
+  });
+}
+
+void StreamFiles::carry_out(StreamWrite& write) {
+  submit(writer_, [this, write = std::move(write)] {
+    if (const absl::Status status = store_.staging().add(write.stream, write.rows); !status.ok()) {
+      store_.fail(status);
+    }
+    done_(StreamRowsWritten{write.stream});
+  });
+}
+
+void StreamFiles::carry_out(StreamIngest& ingest) {
+  submit(writer_, [this, ingest = std::move(ingest)] {
+    const absl::Status status = store_.staging().ingest(ingest.stream, ingest.begin, ingest.end, ingest.local);
+    if (!status.ok()) {
+      store_.fail(status);
+    }
+    done_(StreamIngested{ingest.stream});
+  });
+}
+
+// RocksDB tells nobody of a flush that had nothing to write.
+void StreamFiles::flush_store() {
+  submit(writer_, [this] {
+    store_.store().flush_state();
+    done_(StoreFlushed{store_.store().flushed_applied()});
+  });
+}
+
+void StreamFiles::carry_out(const StreamClose& close) {
+  if (snapshots_.erase(close.stream.value()) != 0) return;  // it was only read, so nothing is staged
+  submit(writer_, [this, stream = close.stream] { store_.staging().drop(stream); });
+}
+
+}  // namespace chasqui
