@@ -14,16 +14,16 @@ if(TARGET core_node AND TARGET core_testing)
 endif()
 # Of net and runtime their few sources that read what comes from outside, instead of the whole: the fuzz build has no
 # sockets. Boost's headers are the system's.
-chasqui_fuzz(peer_hello SOURCES peer_hello_fuzz.cc ${CMAKE_SOURCE_DIR}/net/peer_hello.cc DEPS core_wire)
+chasqui_fuzz(peer_hello SOURCES peer_hello_fuzz.cc ${CMAKE_SOURCE_DIR}/net/peer/peer_hello.cc DEPS core_wire)
 find_package(tomlplusplus REQUIRED)
 set(readers runtime/config/config.cc runtime/config/config_check.cc runtime/config/config_text.cc runtime/config/cluster_config.cc
-  runtime/config/limits_text.cc runtime/config/object_config.cc runtime/config/s3_address.cc net/address.cc net/peer_address.cc
-  net/peer_name.cc)
+  runtime/config/limits_text.cc runtime/config/object_config.cc runtime/config/s3_address.cc net/address.cc net/peer/peer_address.cc
+  net/peer/peer_name.cc)
 list(TRANSFORM readers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(config SOURCES config_fuzz.cc ${readers}
   DEPS proto core_base absl::status absl::statusor absl::strings Threads::Threads tomlplusplus::tomlplusplus)
 set(camera_data cli/media/camera_data.cc cli/media/camera_data_boxes.cc
-  cli/media/camera_data_pictures.cc net/file_type.cc)
+  cli/media/camera_data_pictures.cc net/http/file_type.cc)
 list(TRANSFORM camera_data PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(camera_data SOURCES camera_data_fuzz.cc ${camera_data} DEPS core_base absl::status absl::statusor)
 

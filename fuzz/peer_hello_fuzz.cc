@@ -1,5 +1,5 @@
-// What comes to the peer port before it is known from whom, as net/peer_link.cc takes it: bytes of any kind, a frame
-// that is no hello, a hello of anybody. Who passes is a process of this cluster with its own nodes, and nobody is
+// What comes to the peer port before it is known from whom, as net/peer/peer_link.cc takes it: bytes of any kind, a
+// frame that is no hello, a hello of anybody. Who passes is a process of this cluster with its own nodes, and nobody is
 // refused without a sentence; what a process of ours says of itself passes.
 //
 // Input: 1 byte size of a piece - 1, 1 byte whether the rest is a body that is yet to be framed, the rest.
@@ -16,7 +16,7 @@
 #include "core/wire/frames.h"
 #include "fuzz/input.h"
 #include "fuzz/quiet.h"
-#include "net/peer_hello.h"
+#include "net/peer/peer_hello.h"
 
 namespace {
 

@@ -17,9 +17,9 @@
 #include "cli/format/outcome.h"
 #include "cli/ipc/channel.h"
 #include "core/base/text.h"
-#include "net/cluster_certificates.h"
-#include "net/peer_address.h"
-#include "net/peer_name.h"
+#include "net/peer/cluster_certificates.h"
+#include "net/peer/peer_address.h"
+#include "net/peer/peer_name.h"
 
 namespace chasqui::cli {
 namespace {

@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format/outcome.h"
 #include "core/base/text.h"
-#include "net/joining.h"
+#include "net/peer/joining.h"
 #include "proto/state.pb.h"
 
 namespace chasqui::cli {

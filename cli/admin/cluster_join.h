@@ -1,4 +1,4 @@
-// chasqui cluster join: makes an empty data directory that of a new node (net/joining.h).
+// chasqui cluster join: makes an empty data directory that of a new node (net/peer/joining.h).
 #pragma once
 
 #include <boost/json.hpp>

@@ -4,7 +4,7 @@
 
 #include "absl/status/status.h"
 #include "cli/media/camera_data_kinds.h"
-#include "net/file_type.h"
+#include "net/http/file_type.h"
 
 namespace chasqui::cli {
 namespace {

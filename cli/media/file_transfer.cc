@@ -30,7 +30,7 @@
 #include "core/base/bounds.h"
 #include "core/base/text.h"
 #include "net/clock.h"
-#include "net/file_type.h"
+#include "net/http/file_type.h"
 
 namespace chasqui::cli {
 namespace {

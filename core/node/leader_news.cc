@@ -13,7 +13,7 @@ namespace {
 // The first news leaves at once. When a zone dies, what follows leaves in few frames.
 constexpr Duration news_apart = milliseconds(50);
 constexpr Duration sought_again = seconds(5);  // a shard that has a leader again, while a replica is missed
-// Links that end or come back together do so within a dial's longest wait (net/peer_link.h).
+// Links that end or come back together do so within a dial's longest wait (net/peer/peer_link.h).
 constexpr Duration cut_after = seconds(2);
 
 }  // namespace

@@ -1,5 +1,5 @@
 // A server to which too many come back at once says when to come again: HTTP 503 with `crowded` and `retry_after_ms` in
-// its body, on a port of TLS too (net/turned_away.h). The status that tells of it carries the time.
+// its body, on a port of TLS too (net/http/turned_away.h). The status that tells of it carries the time.
 #pragma once
 
 #include <optional>

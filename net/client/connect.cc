@@ -11,11 +11,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
-#include "net/certificate_refusal.h"
 #include "net/client/come_later.h"
-#include "net/connect_race.h"
 #include "net/name_lookup.h"
-#include "net/tls.h"
+#include "net/tls/certificate_refusal.h"
+#include "net/tls/connect_race.h"
+#include "net/tls/tls.h"
 
 namespace chasqui::net {
 namespace {

@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "core/base/now.h"
 #include "net/client/endpoint.h"
-#include "net/stream.h"
+#include "net/tls/stream.h"
 
 namespace chasqui::net {
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/server.h"
+#include "net/http/server.h"
 #include "net/testing/server_thread.h"
 
 namespace chasqui::testing {

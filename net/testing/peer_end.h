@@ -13,7 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 
 namespace chasqui::testing {
 

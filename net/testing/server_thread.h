@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "net/server.h"
+#include "net/http/server.h"
 
 namespace chasqui::testing {
 

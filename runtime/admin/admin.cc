@@ -19,7 +19,7 @@
 #include "core/base/bounds.h"
 #include "core/base/digest.h"
 #include "core/base/text.h"
-#include "net/problem.h"
+#include "net/http/problem.h"
 #include "runtime/base/logging.h"
 
 namespace chasqui {

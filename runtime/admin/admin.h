@@ -28,8 +28,8 @@
 
 #include "absl/status/status.h"
 #include "core/io.h"
-#include "net/account_api.h"
-#include "net/peer_hello.h"
+#include "net/http/account_api.h"
+#include "net/peer/peer_hello.h"
 #include "runtime/admin/why.h"
 
 namespace chasqui {

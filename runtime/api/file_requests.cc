@@ -18,7 +18,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/text.h"
 #include "net/clock.h"
-#include "net/http_rules.h"
+#include "net/http/http_rules.h"
 #include "runtime/api/file_syntax.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/running_digest.h"

@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "core/io.h"
-#include "net/server.h"
+#include "net/http/server.h"
 #include "runtime/base/worker.h"
 #include "runtime/media/blob_puller.h"
 #include "runtime/media/file_pieces.h"

@@ -1,4 +1,5 @@
-// Carries frames between the nodes of a process, and between them and the links to other processes (net/peer_links.h).
+// Carries frames between the nodes of a process, and between them and the links to other processes
+// (net/peer/peer_links.h).
 //
 // A node's reactor hands over all that one turn of its loop said, and takes what has come for it at the beginning of
 // its next turn. Each inbox is bounded like a link's queue. The links live on the first reactor's thread, where nothing
@@ -18,7 +19,7 @@
 #include <vector>
 
 #include "core/io.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/cluster/store_generations.h"
 #include "runtime/config/cluster_plan.h"

@@ -22,7 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "net/peer_hello.h"
+#include "net/peer/peer_hello.h"
 
 namespace chasqui {
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
-#include "net/checked_message.h"
+#include "net/peer/checked_message.h"
 #include "runtime/base/logging.h"
 #include "storage/durable_file.h"
 

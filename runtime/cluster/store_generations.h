@@ -1,7 +1,7 @@
 // Connects stale-store detection (core/meta/stale_stores.h) to the stores of this process, and keeps the generations
 // of its neighbours in the file GENERATIONS.
 //
-// The file is a peer.StoreGenerations (net/checked_message.h). It is evidence, not a promise: without
+// The file is a peer.StoreGenerations (net/peer/checked_message.h). It is evidence, not a promise: without
 // it, or with an older one, less is found out, and nothing else changes.
 //
 // One thread, that of the links; the file is written by another.
@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "core/meta/stale_stores.h"
-#include "net/peer_hello.h"
+#include "net/peer/peer_hello.h"
 #include "runtime/base/worker.h"
 #include "storage/node_store.h"
 

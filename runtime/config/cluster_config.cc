@@ -3,9 +3,9 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "net/peer_address.h"
-#include "net/peer_hello.h"
-#include "net/peer_name.h"
+#include "net/peer/peer_address.h"
+#include "net/peer/peer_hello.h"
+#include "net/peer/peer_name.h"
 
 namespace chasqui {
 

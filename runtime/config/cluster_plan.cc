@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "core/base/digest.h"
 #include "core/meta/neighbours.h"
-#include "net/peer_address.h"
+#include "net/peer/peer_address.h"
 #include "runtime/config/cluster_config.h"
 
 namespace chasqui {

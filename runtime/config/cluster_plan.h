@@ -10,7 +10,7 @@
 #include "core/base/member.h"
 #include "core/meta/placement.h"
 #include "net/address.h"
-#include "net/peer_links.h"
+#include "net/peer/peer_links.h"
 #include "proto/peer.pb.h"
 #include "proto/state.pb.h"
 #include "runtime/config/config.h"

@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
-#include "net/peer_hello.h"
+#include "net/peer/peer_hello.h"
 #include "runtime/config/cluster_config.h"
 #include "runtime/config/config_text.h"
 #include "runtime/config/limits_text.h"

@@ -3,8 +3,8 @@
 #include <boost/asio/post.hpp>
 
 #include "core/base/text.h"
-#include "net/checked_message.h"
 #include "net/clock.h"
+#include "net/peer/checked_message.h"
 #include "runtime/base/logging.h"
 #include "storage/durable_file.h"
 #include "storage/maintenance.h"

@@ -12,8 +12,8 @@
 #include "core/base/text.h"
 #include "core/meta/wishes.h"
 #include "net/clock.h"
-#include "net/joining.h"
-#include "net/peer_name.h"
+#include "net/peer/joining.h"
+#include "net/peer/peer_name.h"
 #include "runtime/base/logging.h"
 #include "runtime/process/process_nodes.h"
 

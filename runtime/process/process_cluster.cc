@@ -16,7 +16,7 @@
 #include "core/base/text.h"
 #include "core/meta/wishes.h"
 #include "net/clock.h"
-#include "net/joining.h"
+#include "net/peer/joining.h"
 #include "proto/client.pb.h"
 #include "runtime/base/logging.h"
 #include "runtime/process/process_nodes.h"
@@ -29,7 +29,7 @@ using logging::Level;
 
 namespace {
 
-constexpr Duration dials_waited_for = seconds(3);  // as long as one may take (net/peer_link.h)
+constexpr Duration dials_waited_for = seconds(3);  // as long as one may take (net/peer/peer_link.h)
 
 std::string error_line(const std::string& sentence) {
   return json::serialize(json::object{{"error", sentence}});

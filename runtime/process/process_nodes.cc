@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
-#include "net/certificate_files.h"
 #include "net/clock.h"
+#include "net/tls/certificate_files.h"
 #include "runtime/base/logging.h"
 #include "storage/durable_file.h"
 

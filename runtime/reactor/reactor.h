@@ -22,7 +22,7 @@
 #include "absl/status/status.h"
 #include "core/node.h"
 #include "net/clock.h"
-#include "net/server.h"
+#include "net/http/server.h"
 #include "proto/peer.pb.h"
 #include "runtime/admin/admin.h"
 #include "runtime/admin/why.h"

@@ -1,7 +1,7 @@
 #include "runtime/telemetry/note_log.h"
 
 #include "core/describe.h"
-#include "net/problem.h"
+#include "net/http/problem.h"
 #include "runtime/base/logging.h"
 
 namespace chasqui {

@@ -203,7 +203,7 @@ void Connections::frame_up(Connection& connection) {
     return world_.nodes.feed(*world_.nodes[connection.node], SessionFrame{connection.session, std::move(bytes)});
   }
   if (connection.up.next().size() > plan_.limits.websocket_message_bytes_max) {
-    // The port does not read it (net/websocket.cc): it says why, behind all that was sent, and hears nothing more.
+    // The port does not read it (net/http/websocket.cc): it says why, behind all that was sent, and hears nothing more.
     (void)connection.up.receive();
     connection.close_code = 1009;
     connection.close_reason.clear();

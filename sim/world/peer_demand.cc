@@ -8,7 +8,7 @@
 namespace chasqui::sim {
 namespace {
 
-constexpr Time idle_after = 60 * second;  // as net/peer_link.h has it
+constexpr Time idle_after = 60 * second;  // as net/peer/peer_link.h has it
 
 }  // namespace
 

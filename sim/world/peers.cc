@@ -11,8 +11,8 @@ namespace {
 
 // A frame that is lost so often keeps back all behind it, heartbeats too, until a follower misses its leader.
 constexpr Time missed_after = 400 * millisecond;
-constexpr std::uint64_t healthy_queue_kb = 65'536;  // as net/peer_queue.h has it
-constexpr std::uint32_t probes_most = 6;            // likewise net/peer_links.cc
+constexpr std::uint64_t healthy_queue_kb = 65'536;  // as net/peer/peer_queue.h has it
+constexpr std::uint32_t probes_most = 6;            // likewise net/peer/peer_links.cc
 
 using Told = PeerLink::Told;
 
@@ -182,7 +182,7 @@ void Peers::break_off(PeerLink& link, bool told_first, bool told_second) {
     PeerLink::Side& side = link.sides[i];
     side.out.keep(static_cast<std::size_t>(dice.roll(0, side.out.left())));
     const Time soon = static_cast<Time>(dice.roll(0, static_cast<std::uint64_t>(200 * millisecond)));
-    // net/peer_link.h gives up an end that does not answer after 2 s; loaded nodes are slower.
+    // net/peer/peer_link.h gives up an end that does not answer after 2 s; loaded nodes are slower.
     Time late =
         static_cast<Time>(dice.log_roll(static_cast<std::uint64_t>(second), static_cast<std::uint64_t>(8 * second)));
     if (healed()) late = std::min(late, 2 * second);

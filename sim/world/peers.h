@@ -1,7 +1,7 @@
 // Links between the processes of a cluster: dialing, frames, stalls, breaks, cuts; and what each end knows of them.
 //
-// In a small cluster all dial all, until a link stands. In a large one links are made on demand, as net/peer_links.h
-// makes them (peer_demand.cc).
+// In a small cluster all dial all, until a link stands. In a large one links are made on demand, as
+// net/peer/peer_links.h makes them (peer_demand.cc).
 #pragma once
 
 #include <cstddef>

@@ -183,7 +183,8 @@ TEST_F(OwnNetwork, people_of_a_node_that_is_cut_off_from_the_others_go_on_at_ano
   expect_cut();
 }
 
-// For longer than a link that has ended is dialled unasked (net/peer_links.h), and nobody leads anything meanwhile.
+// For longer than a link that has ended is dialled unasked (net/peer/peer_links.h), and nobody leads anything
+// meanwhile.
 TEST_F(OwnNetwork, nodes_find_each_other_again_after_all_were_cut_off_for_long) {
   phones_->run_for(std::chrono::seconds(10));
   for (std::size_t deaf = 0; deaf < nodes_; ++deaf) {

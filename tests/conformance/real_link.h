@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "net/server.h"
+#include "net/http/server.h"
 #include "net/testing/raw_client.h"
 #include "net/testing/server_thread.h"
 

@@ -176,7 +176,7 @@ TEST_F(BadInput, a_flood_of_empty_fragments_is_cut_and_costs_others_nothing) {
   for (int i = 0; i < 10'000; i++) {
     flood += RawClient::frame(0, "", false);
   }
-  // 60 KB each: what the rate lets through, for a second. The 30 s deadline itself is shown in net/server_test.cc.
+  // 60 KB each: what the rate lets through, for a second. The 30 s deadline itself is shown in net/http/server_test.cc.
   const auto begin = std::chrono::steady_clock::now();
   while (std::chrono::steady_clock::now() - begin < std::chrono::seconds(1)) {
     pollfd wait{session.raw.descriptor(), POLLOUT, 0};

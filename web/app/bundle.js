@@ -1,4 +1,4 @@
-// bundle.js CORE OUTPUT: the client for browsers as files of C++ text, to be compiled into chasquid (net/web_files.h).
+// bundle.js CORE OUTPUT: the client for browsers as files of C++ text, to be compiled into chasquid (net/http/web_files.h).
 //
 // Everything is compressed here, once. The page's policy names its one script by its hash; what that loads (boot.js) may
 // load more, and nobody else may run anything.
@@ -161,7 +161,7 @@ const rows = files.map(({ path, type, policy = nothing, bytes, lasts = false }) 
 const code = `// Written by web/app/bundle.js.
 #include <array>
 
-#include "net/web_files.h"
+#include "net/http/web_files.h"
 
 namespace chasqui {
 namespace {

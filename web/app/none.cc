@@ -1,5 +1,5 @@
 // A chasquid without the client for browsers: CHASQUI_WEB is off.
-#include "net/web_files.h"
+#include "net/http/web_files.h"
 
 namespace chasqui {
 

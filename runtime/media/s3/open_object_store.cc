@@ -9,7 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "net/tls.h"
+#include "net/tls/tls.h"
 #include "runtime/media/s3/s3_store.h"
 
 namespace chasqui {

@@ -1,0 +1,89 @@
+// One socket before it is a session: TLS, then HTTP/1.1 requests one after the other, until one is an upgrade.
+//
+// Serves POST /v1/accounts, /v1/login, /v1/password and /v1/deletion, GET /healthz, GET /readyz, GET /v1/connect (the
+// upgrade), exchanges, and the client for browsers. Every phase has a deadline; a refusal of the request's form ends
+// the connection, since where the next one begins is unknown.
+#pragma once
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "net/http/account_api.h"
+#include "net/http/exchange.h"
+#include "net/http/http_reader.h"
+#include "net/http/server.h"
+
+namespace chasqui {
+
+class HttpConnection final : public Connection, public std::enable_shared_from_this<HttpConnection> {
+ public:
+  // `wait`: before the TLS handshake may begin.
+  HttpConnection(Server& server, std::uint64_t number, const Address& address, Stream stream);
+
+  void start(Duration wait);
+  void answer(CallId call, AccountAnswer answer);
+  // http_exchange.cc: a request about files (exchange.h).
+  void answer(CallId call, const HttpResponse& response);
+  void read_body(CallId call);
+  void write_body(CallId call, BodyPiece piece);
+  void abort();
+  void finish();  // after the answer under way, or at once if there is none
+  [[nodiscard]] bool is_answering() const { return phase_ == Phase::Answering || is_exchanging_; }
+  [[nodiscard]] bool is_exchanging() const { return is_exchanging_; }
+  // To say what it wants, since it could speak: not while it waits for its turn to shake hands.
+  [[nodiscard]] bool had_time(MonoTime now, Duration enough) const {
+    return phase_ == Phase::Closing || begun_ + enough <= now;
+  }
+
+  MonoTime check(MonoTime now) override;
+
+ private:
+  enum class Phase { Handshake, Header, Body, Answering, Writing, Closing, Ended };
+
+  void enter(Phase phase, Duration at_most);
+  void handshake();
+  void ask_for_tls();
+  void read();
+  void on_read(ErrorCode error, std::size_t bytes);
+  void on_request(HttpRequest request);
+  void on_account_request(HttpRequest request, AccountWish wish);
+  void begin_exchange(HttpRequest request);
+  void on_body_read(ErrorCode error, std::size_t bytes);
+  void give_body(std::string bytes);
+  void read_some_body();
+  void send_file();
+  void forget_call();
+  void end_exchange();
+  [[nodiscard]] HttpResponse ready_response();
+  // Why it cannot be one, or nothing: then `subprotocol` is what to echo.
+  [[nodiscard]] std::optional<HttpResponse> refuse_upgrade(const HttpRequest& request, std::string& subprotocol) const;
+  void upgrade(HttpRequest request, std::string subprotocol);
+  void respond(const HttpResponse& response);
+  void on_written(ErrorCode error);
+  void shut_down();
+  void end();
+
+  Stream stream_;
+  HttpReader reader_;
+  std::array<char, 4096> in_;
+  std::string out_;
+  BodyPiece out_piece_;
+  MonoTime deadline_ = MonoTime::never();
+  MonoTime begun_ = MonoTime::never();
+  CallId call_;  // the one that is waited for
+  Phase phase_ = Phase::Handshake;
+  bool keep_alive_ = true;
+  std::string foreign_page_;  // the origin of one that may read the answer that is due; "": there is none
+  bool is_head_ = false;      // the request whose answer is due
+  bool reading_ = false;
+  bool creates_ = false;  // the call under way is of /v1/accounts
+  bool is_exchanging_ = false;
+  std::string body_;               // of an exchange, being read
+  std::size_t body_have_ = 0;      // so many of its bytes
+  std::uint64_t body_left_ = 0;    // of its request
+  std::uint64_t answer_left_ = 0;  // of its answer, not yet given
+};
+
+}  // namespace chasqui

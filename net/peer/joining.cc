@@ -1,0 +1,141 @@
+#include "net/peer/joining.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <fstream>
+#include <iterator>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "net/peer/checked_message.h"
+#include "net/peer/cluster_certificates.h"
+#include "net/peer/peer_dial.h"
+#include "net/peer/peer_link.h"
+
+namespace chasqui {
+namespace {
+
+class Asking final : private PeerLinkOwner {
+ public:
+  Asking(const JoinWord& word, peer::Join join, const PeerTls& own) : word_(word), own_(own) {
+    join.set_word(word.secret);
+    join.set_key(own.key());
+    join.set_feature_level(levels::newest);
+    *frame_.mutable_join() = std::move(join);
+  }
+
+  absl::StatusOr<peer::Welcome> ask(const PeerEndpoint& node) {
+    const auto dial = dial_peer(io_, node.host, node.port, times_.hello, [this](absl::StatusOr<Socket> socket) {
+      socket.ok() ? connected(*std::move(socket)) : end(absl::UnavailableError(socket.status().message()));
+    });
+    io_.run();
+    return answer_;
+  }
+
+ private:
+  void connected(Socket socket) {
+    SslPointer ssl = word_.key.empty() ? nullptr : own_.connecting(socket.native_handle(), PeerTls::Known::ByKey);
+    if (!ssl && !word_.key.empty()) return end(absl::InternalError(tls_error_text()));
+    Limits unhurried;
+    unhurried.socket_read_burst_bytes = wire::addressed_bytes_max;
+    PeerLinkOwner& owner = *this;
+    link_ = std::make_shared<PeerLink>(Stream(std::move(socket), std::move(ssl), unhurried), true, Address{},
+                                       ProcessId(), times_, owner);
+    link_->start();
+  }
+
+  void end(absl::StatusOr<peer::Welcome> answer) {
+    answer_ = std::move(answer);
+    if (link_) link_->abort();
+    io_.stop();
+  }
+
+  // The secret goes to nobody else.
+  void on_link_open(PeerLink& link) override {
+    if (!word_.key.empty() && !absl::StartsWith(PeerTls::key_of(link.ssl()), word_.key)) {
+      return end(absl::PermissionDeniedError(
+          "another node answers there than gave this word: use the address that chasqui cluster invite has said"));
+    }
+    link.expect_large_frames();
+    link.say(frame_.SerializeAsString());
+  }
+  void on_link_joining(PeerLink& /*link*/, const peer::PeerFrame& frame) override {
+    frame.has_welcome() ? end(frame.welcome()) : end(no_node());
+  }
+  void on_link_end(PeerLink& /*link*/, const absl::Status& why, const peer::PeerClosing& closing) override {
+    if (closing.reason() == peer::PeerClosing::REFUSED) return end(absl::FailedPreconditionError(closing.why()));
+    end(absl::IsAborted(why) || absl::IsUnavailable(why) ? why : no_node());
+  }
+  void on_link_hello(PeerLink& /*link*/, const peer::PeerHello& /*hello*/) override { end(no_node()); }
+  void on_link_confirmed(PeerLink& /*link*/) override {}
+  void on_link_frame(PeerLink& /*link*/, const wire::PeerAddress& /*address*/, std::string /*frame*/) override {}
+  void on_link_writable(PeerLink& /*link*/) override {}
+
+  static absl::Status no_node() {
+    return absl::FailedPreconditionError(
+        "what answers there is no node's port for peers: use the address that chasqui cluster invite has said");
+  }
+
+  boost::asio::io_context io_;
+  const JoinWord& word_;
+  const PeerTls& own_;
+  const PeerTimes times_;
+  peer::PeerFrame frame_;
+  std::shared_ptr<PeerLink> link_;
+  absl::StatusOr<peer::Welcome> answer_ = absl::UnavailableError("there was no answer");
+};
+
+}  // namespace
+
+std::string JoinWord::text() const {
+  return absl::BytesToHexString(secret + key);
+}
+
+absl::StatusOr<JoinWord> JoinWord::parse(std::string_view typed) {
+  std::string digits(typed);
+  std::erase_if(digits, [](char c) { return absl::ascii_isspace(static_cast<unsigned char>(c)); });
+  const bool is_hex = digits.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
+  if (!is_hex || (digits.size() != 2 * part_bytes && digits.size() != 4 * part_bytes)) {
+    return absl::InvalidArgumentError(
+        "this is no word to join with, or only a part of one: paste all that chasqui cluster invite has said");
+  }
+  const std::string bytes = absl::HexStringToBytes(digits);
+  return JoinWord{bytes.substr(0, part_bytes), bytes.substr(part_bytes)};
+}
+
+absl::StatusOr<std::shared_ptr<PeerTls>> own_peer_tls(const std::string& directory, const peer::Welcome& member) {
+  const std::string stem = directory + "/peer";
+  const bool is_new = member.process() == 0 && ::access((stem + ".pem").c_str(), F_OK) != 0;
+  if (absl::Status status = is_new ? make_own_certificate(stem) : absl::OkStatus(); !status.ok()) return status;
+  return PeerTls::load_own({stem + ".pem", stem + ".key", ""}, member.authority(),
+                           {member.cluster_name(), ProcessId(member.process())});
+}
+
+absl::StatusOr<peer::Welcome> read_member(const std::string& directory) {
+  const std::string path = directory + "/MEMBER";
+  if (::access(path.c_str(), F_OK) != 0) return absl::NotFoundError("it has joined no cluster");
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return absl::FailedPreconditionError(absl::StrCat("cannot read ", path, ": is it of another user?"));
+  const std::string all(std::istreambuf_iterator<char>(file), {});
+  peer::Welcome member;
+  if (!parse_with_checksum(all, member) || member.process() == 0) {
+    return absl::DataLossError(absl::StrCat(path, " is damaged: restore it, or remove this node and let it join anew"));
+  }
+  return member;
+}
+
+absl::Status write_member(const std::string& directory, const peer::Welcome& member) {
+  return write_private_file(directory, "MEMBER", with_checksum(member));
+}
+
+absl::StatusOr<peer::Welcome> ask_to_join(const PeerEndpoint& node, const JoinWord& word, peer::Join join,
+                                          const PeerTls& own) {
+  return Asking(word, std::move(join), own).ask(node);
+}
+
+}  // namespace chasqui

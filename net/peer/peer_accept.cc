@@ -1,0 +1,282 @@
+// The side of PeerLinks that is dialled, and how each side judges what the other says of itself.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/text.h"
+#include "net/clock.h"
+#include "net/peer/peer_links.h"
+
+namespace chasqui {
+
+namespace asio = boost::asio;
+
+namespace {
+
+constexpr std::size_t refusals_told_max = 1024;
+
+}  // namespace
+
+absl::Status PeerLinks::listen(const Endpoint& endpoint) {
+  ErrorCode error;
+  acceptor_.close(error);
+  acceptor_.open(endpoint.protocol(), error);
+  if (!error) {
+    acceptor_.set_option(asio::socket_base::reuse_address(true), error);
+  }
+  if (!error) {
+    acceptor_.bind(endpoint, error);
+  }
+  if (!error) {
+    acceptor_.listen(asio::socket_base::max_listen_connections, error);
+  }
+  if (error) {
+    return absl::UnavailableError(absl::StrCat("cannot listen for peers on ", endpoint_text(endpoint), ": ",
+                                               error.message(), ": see cluster.listen_peers"));
+  }
+  accept();
+  return absl::OkStatus();
+}
+
+void PeerLinks::accept() {
+  acceptor_.async_accept(
+      io_.get_executor(), [this, alive = std::weak_ptr<int>(alive_)](ErrorCode error, Socket socket) {
+        if (error == asio::error::operation_aborted || alive.expired() || is_stopped_) {
+          return;
+        }
+        if (!error) {
+          on_accepted(std::move(socket));
+          return accept();
+        }
+        owner_.on_peer_event(true, absl::StrCat("cannot accept a peer's socket: ", error.message()), "");
+        accept_timer_.expires_after(std::chrono::milliseconds(100));
+        accept_timer_.async_wait([this, again = std::weak_ptr<int>(alive_)](ErrorCode cancelled) {
+          if (!cancelled && !again.expired()) {
+            accept();
+          }
+        });
+      });
+}
+
+void PeerLinks::on_accepted(Socket socket) {
+  ErrorCode error;
+  (void)socket.remote_endpoint(error);
+  if (error) {
+    return;  // it has gone already
+  }
+  if (strangers_.size() >= strangers_max) {
+    strangers_.front()->abort();
+    strangers_.erase(strangers_.begin());
+  }
+  strangers_.push_back(make_link(std::move(socket), false, known_));
+  strangers_.back()->start();
+}
+
+std::shared_ptr<PeerLink> PeerLinks::take_stranger(PeerLink& link) {
+  const auto found =
+      std::find_if(strangers_.begin(), strangers_.end(), [&](const auto& stranger) { return stranger.get() == &link; });
+  if (found == strangers_.end()) {
+    return nullptr;
+  }
+  auto taken = std::move(*found);
+  strangers_.erase(found);
+  return taken;
+}
+
+void PeerLinks::on_link_open(PeerLink& link) {
+  if (!link.is_dialled()) {
+    return;  // the other side speaks first
+  }
+  for (const auto& [process, peer] : peers_) {
+    if (peer->outgoing.get() != &link) {
+      continue;
+    }
+    // Who is known by its key has shown nothing else yet.
+    const PeerRefusal refusal = peer->process.key.empty() ? PeerRefusal() : check_certificate(link, process);
+    return refusal.cause.empty() ? say_hello(link, process) : on_hello_refused(link, refusal);
+  }
+}
+
+PeerRefusal PeerLinks::check_certificate(PeerLink& link, ProcessId process) const {
+  if (!config_.tls) {
+    return {};
+  }
+  if (const auto peer = peers_.find(process); peer != peers_.end() && !peer->second->process.key.empty()) {
+    if (PeerTls::key_of(link.ssl()) == peer->second->process.key) {
+      return {};
+    }
+    return {"certificate", absl::StrCat("it says that it is process ", process.value(), ", and has not its key")};
+  }
+  const absl::StatusOr<PeerName> name = PeerTls::name_of(link.ssl());
+  if (!name.ok()) {
+    return {"certificate", std::string(name.status().message())};
+  }
+  if (*name != PeerName{config_.tls->self().cluster, process}) {
+    return {"certificate",
+            absl::StrCat("it says that it is process ", process.value(), ", its certificate is of ", peer_uri(*name))};
+  }
+  return {};
+}
+
+void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
+  // Nothing of the cluster is told to who has neither a certificate of it nor a key.
+  const ProcessId claimed(hello.node());
+  if (config_.tls && SSL_get_verify_result(link.ssl()) != X509_V_OK) {
+    if (const PeerRefusal refusal = check_certificate(link, claimed); !refusal.cause.empty()) {
+      return on_hello_refused(link, refusal);
+    }
+  }
+  if (peers_.contains(claimed) && find(claimed) == nullptr && hello.cluster() == config_.self.cluster) {
+    return on_hello_refused(link, {"removed", removed_sentence(claimed)});
+  }
+  PeerChecked checked = check_hello(hello, config_.self, others_);
+  const ProcessId process = checked.identity.process;
+  if (checked.ok()) {
+    checked.refusal = check_certificate(link, process);
+  }
+  if (checked.ok()) {
+    if (const absl::Status known = owner_.check_stores(checked.identity); !known.ok()) {
+      checked.refusal = {"store", std::string(known.message())};
+    }
+  }
+  Peer* peer = find(process);
+  if (checked.ok() && link.is_dialled() && (peer == nullptr || peer->outgoing.get() != &link)) {
+    checked.refusal = {"address", absl::StrCat("process ", process.value(),
+                                               " answers at the address of another one: see cluster.peers")};
+  }
+  if (!checked.ok()) {
+    return on_hello_refused(link, checked.refusal);
+  }
+  owner_.check_own_generations(process, hello.yours());
+  // Between the two of them there is no third: the lower number's stays.
+  if (!link.is_dialled() && peer->outgoing && config_.self.process < process) {
+    const auto kept = take_stranger(link);
+    return link.finish(peer::PeerClosing::TIE, "both dialled: the other link stays");
+  }
+  if (const absl::Status written = owner_.remember_stores(checked.identity); !written.ok()) {
+    return on_hello_refused(link, {"store", std::string(written.message())});
+  }
+  link.trust(checked.identity);
+  peer->identity = checked.identity;
+  if (link.is_dialled()) {
+    link.say(ping_frame(false));  // confirms
+    return stand(*peer, std::exchange(peer->outgoing, nullptr));
+  }
+  stop_dialling(*peer);
+  if (peer->candidate) {
+    peer->candidate->abort();
+  }
+  peer->candidate = take_stranger(link);
+  say_hello(link, process);
+}
+
+void PeerLinks::say_hello(PeerLink& link, ProcessId to) {
+  link.say(hello_frame(config_.self, to, owner_.generations_of(to)));
+}
+
+void PeerLinks::on_link_joining(PeerLink& link, const peer::PeerFrame& frame) {
+  const peer::Join& join = frame.join();
+  if (link.is_dialled() || !frame.has_join() || (config_.tls && join.key() != PeerTls::key_of(link.ssl()))) {
+    return on_hello_refused(link, {"garbage", "who joins dials, and names the key that it shows"});
+  }
+  if (join.feature_level() < config_.self.level_in_force) {
+    return on_hello_refused(link,
+                            {"feature level", "who wants to join runs an older Chasqui than the cluster: upgrade it"});
+  }
+  if (!link.asks_to_join()) {
+    return on_hello_refused(link, {"garbage", "who joins asks once"});
+  }
+  // Meanwhile it stays a stranger, of whom there are few and none for long.
+  owner_.on_peer_join(join, [this, asking = link.weak_from_this(),
+                             alive = std::weak_ptr<int>(alive_)](absl::StatusOr<peer::Welcome> welcome) {
+    const std::shared_ptr<PeerLink> waiting = asking.lock();
+    if (alive.expired() || !waiting || !take_stranger(*waiting)) {
+      return;
+    }
+    const std::string why(welcome.status().message());
+    if (welcome.ok()) {
+      peer::PeerFrame answer;
+      *answer.mutable_welcome() = *std::move(welcome);
+      waiting->say(answer.SerializeAsString());
+    } else if (!absl::IsAborted(welcome.status())) {
+      return on_hello_refused(*waiting, {"join", why});
+    }
+    waiting->finish(peer::PeerClosing::UNSPECIFIED, why);
+  });
+}
+
+void PeerLinks::on_link_confirmed(PeerLink& link) {
+  Peer* peer = find(link.process());
+  if (peer != nullptr && peer->candidate.get() == &link) {
+    stand(*peer, std::exchange(peer->candidate, nullptr));
+  }
+}
+
+void PeerLinks::on_hello_refused(PeerLink& link, const PeerRefusal& refusal) {
+  refused_++;
+  log_refusal(refusal.cause, address_of(link), absl::StrCat("a link was refused: ", refusal.sentence));
+  const auto stranger = take_stranger(link);
+  std::shared_ptr<PeerLink> outgoing;
+  Peer* dialled = nullptr;
+  for (const auto& [process, peer] : peers_) {
+    if (peer->outgoing.get() == &link) {
+      dialled = peer.get();
+      outgoing = std::exchange(peer->outgoing, nullptr);
+    }
+  }
+  link.finish(peer::PeerClosing::REFUSED, refusal.sentence);
+  if (dialled != nullptr) {
+    failed(*dialled, absl::FailedPreconditionError(refusal.sentence));
+  }
+}
+
+void PeerLinks::check_stores() {
+  for (const auto& [process, peer] : peers_) {
+    if (!peer->link) {
+      continue;
+    }
+    if (const absl::Status known = owner_.check_stores(peer->identity); !known.ok()) {
+      const std::shared_ptr<PeerLink> link = std::exchange(peer->link, nullptr);
+      link->finish(peer::PeerClosing::REFUSED, std::string(known.message()));
+      failed(*peer, known);
+    }
+  }
+}
+
+void PeerLinks::tell_generations(ProcessId process, const peer::StoreGenerations& mine) {
+  if (const Peer* peer = find(process); peer != nullptr && peer->link) {
+    peer->link->say(generations_frame(mine));
+  }
+}
+
+// A process speaks for the stores that its hello has named, and for no others.
+void PeerLinks::on_link_generations(PeerLink& link, const peer::StoreGenerations& its) {
+  const Peer* peer = find(link.process());
+  if (peer == nullptr || peer->link.get() != &link) {
+    return;
+  }
+  for (const peer::StoreGenerations::Store& one : its.stores()) {
+    const auto named = peer->identity.stores.find(NodeId(one.node()));
+    if (named != peer->identity.stores.end() && named->second == one.store()) {
+      owner_.on_peer_generation(one);
+    }
+  }
+}
+
+std::string PeerLinks::address_of(const PeerLink& link) const {
+  return network_of(link.address());
+}
+
+void PeerLinks::log_refusal(std::string_view cause, const std::string& address, std::string sentence) {
+  const MonoTime now = mono_now();
+  if (refusals_told_.size() >= refusals_told_max) {
+    refusals_told_.clear();
+  }
+  const auto [entry, is_new] = refusals_told_.try_emplace({std::string(cause), address}, now);
+  if (!is_new && now - entry->second < config_.times.refusals_told) {
+    return;
+  }
+  entry->second = now;
+  owner_.on_peer_event(true, std::move(sentence), address);
+}
+
+}  // namespace chasqui

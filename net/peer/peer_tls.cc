@@ -1,0 +1,151 @@
+#include "net/peer/peer_tls.h"
+
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+
+#include <array>
+
+#include "absl/strings/str_cat.h"
+#include "net/tls/certificate_files.h"
+
+namespace chasqui {
+
+namespace {
+
+absl::StatusOr<PeerName> name_in(const X509* certificate) {
+  absl::StatusOr<PeerName> name = absl::InvalidArgumentError("the certificate names no process of a cluster");
+  void* extension = X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr);
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(static_cast<GENERAL_NAMES*>(extension),
+                                                                            GENERAL_NAMES_free);
+  int uris = 0;
+  for (int i = 0; names && i < sk_GENERAL_NAME_num(names.get()); i++) {
+    int type = 0;
+    const auto* value =
+        static_cast<const ASN1_IA5STRING*>(GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &type));
+    if (type != GEN_URI) {
+      continue;
+    }
+    uris++;
+    const auto* bytes = reinterpret_cast<const char*>(ASN1_STRING_get0_data(value));
+    name = parse_peer_uri(std::string(bytes, static_cast<std::size_t>(ASN1_STRING_length(value))));
+  }
+  if (uris > 1) {
+    return absl::InvalidArgumentError("the certificate names more than one process");
+  }
+  return name;
+}
+
+std::string key_in(const X509* certificate) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  if (certificate == nullptr || X509_pubkey_digest(certificate, EVP_sha256(), digest.data(), &size) != 1) return {};
+  return {digest.begin(), digest.begin() + size};
+}
+
+using Bio = std::unique_ptr<BIO, decltype(&BIO_free)>;
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::make(const PeerName& self) {
+  ERR_clear_error();
+  std::shared_ptr<PeerTls> made(new PeerTls(SSL_CTX_new(TLS_method()), self));
+  SSL_CTX* context = made->context_.get();
+  if (context == nullptr) {
+    return absl::InternalError(tls_error_text());
+  }
+  SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
+  SSL_CTX_set_options(context, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF);
+  SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(context, 0);  // every link proves itself anew
+  SSL_CTX_set_max_early_data(context, 0);
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  return made;
+}
+
+absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::load_own(const Files& files, const std::string& authority,
+                                                           const PeerName& self) {
+  auto made = make(self);
+  if (!made.ok()) return made;
+  SSL_CTX* context = (*made)->context_.get();
+  const Bio text(BIO_new_mem_buf(authority.data(), static_cast<int>(authority.size())), BIO_free);
+  while (X509* certificate = text ? PEM_read_bio_X509(text.get(), nullptr, nullptr, nullptr) : nullptr) {
+    X509_STORE_add_cert(SSL_CTX_get_cert_store(context), certificate);
+    X509_free(certificate);
+  }
+  ERR_clear_error();  // of the end of that text
+  if (absl::Status status = use_certificate(context, files.certificate, files.key); !status.ok()) return status;
+  return made;
+}
+
+absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::load(const Files& files, const PeerName& self) {
+  auto made = make(self);
+  if (!made.ok()) return made;
+  SSL_CTX* context = (*made)->context_.get();
+  if (SSL_CTX_load_verify_file(context, files.ca.c_str()) != 1) {
+    return absl::InvalidArgumentError(absl::StrCat("cannot use the authority ", files.ca, ": ", tls_error_text()));
+  }
+  if (absl::Status status = use_certificate(context, files.certificate, files.key); !status.ok()) {
+    return status;
+  }
+  const absl::StatusOr<PeerName> named = name_in(SSL_CTX_get0_certificate(context));
+  if (!named.ok() || *named != self) {
+    return absl::InvalidArgumentError(absl::StrCat("the certificate ", files.certificate, " is not of ", peer_uri(self),
+                                                   " but of ", named.ok() ? peer_uri(*named) : "no process",
+                                                   ": see cluster.id, node.id, cluster.certificate"));
+  }
+  return made;
+}
+
+SslPointer PeerTls::begin(int descriptor, Known other) const {
+  SslPointer ssl(SSL_new(context_.get()));
+  if (!ssl || SSL_set_fd(ssl.get(), descriptor) != 1) return nullptr;
+  // What is wrong with its chain stays in the result, where name_of() finds it.
+  const auto goes_on = [](int /*is_good*/, X509_STORE_CTX* /*chain*/) { return 1; };
+  if (other == Known::ByKey) SSL_set_verify(ssl.get(), SSL_get_verify_mode(ssl.get()), goes_on);
+  return ssl;
+}
+
+SslPointer PeerTls::accepting(int descriptor, Known other) const {
+  SslPointer ssl = begin(descriptor, other);
+  if (ssl) SSL_set_accept_state(ssl.get());
+  return ssl;
+}
+
+SslPointer PeerTls::connecting(int descriptor, Known other) const {
+  SslPointer ssl = begin(descriptor, other);
+  if (ssl) SSL_set_connect_state(ssl.get());
+  return ssl;
+}
+
+std::string PeerTls::key_of(SSL* ssl) {
+  return key_in(SSL_get0_peer_certificate(ssl));
+}
+
+std::string PeerTls::key() const {
+  return key_in(SSL_CTX_get0_certificate(context_.get()));
+}
+
+std::string PeerTls::authority() const {
+  const Bio text(BIO_new(BIO_s_mem()), BIO_free);
+  if (!text) return {};
+  const auto* trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context_.get()));
+  for (int i = 0; i < sk_X509_OBJECT_num(trusted); i++) {
+    const X509* certificate = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i));
+    if (certificate != nullptr) PEM_write_bio_X509(text.get(), certificate);
+  }
+  std::string pem(BIO_ctrl_pending(text.get()), '\0');
+  BIO_read(text.get(), pem.data(), static_cast<int>(pem.size()));
+  return pem;
+}
+
+absl::StatusOr<PeerName> PeerTls::name_of(SSL* ssl) {
+  const X509* certificate = SSL_get0_peer_certificate(ssl);
+  if (certificate == nullptr || SSL_get_verify_result(ssl) != X509_V_OK) {
+    return absl::InvalidArgumentError("it showed no certificate of this cluster's authority");
+  }
+  return name_in(certificate);
+}
+
+}  // namespace chasqui
