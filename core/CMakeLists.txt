@@ -11,5 +11,7 @@ foreach(room base wire client gateway router replica shard fanout meta media tes
   endif()
 endforeach()
 
-chasqui_library(core_node PRECOMPILED SUBDIRS node node/requests DEPS core_gateway core_router core_replica core_shard core_fanout core_meta core_media core_wire proto
+chasqui_library(core_node PRECOMPILED
+  SUBDIRS node node/accounts node/cluster node/integrity node/messaging node/replication node/requests
+  DEPS core_gateway core_router core_replica core_shard core_fanout core_meta core_media core_wire proto
   TEST_DEPS core_testing core_client)

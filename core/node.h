@@ -39,7 +39,7 @@ struct NodeConfig {
   std::uint32_t level = levels::newest;  // it runs as a program that applies no higher one (core/base/levels.h)
   bool confirms_upgrades = false;        // the level rises only after a RaiseLevelCall, at any node
   ClockRecord clock;                     // the last NodeWatch::clock that the owner has saved
-  bool repairs = true;                   // a damaged store is replaced without an operator (core/node/repair.h)
+  bool repairs = true;        // a damaged store is replaced without an operator (core/node/integrity/repair.h)
   std::string rebuilt_store;  // the ID of this node's store if it replaces a quarantined one; otherwise empty
 };
 

@@ -10,7 +10,8 @@
 
 namespace chasqui {
 
-// What a node must remember about its clock across restarts (core/node/clock_guard.h). An outdated record is safe.
+// What a node must remember about its clock across restarts (core/node/integrity/clock_guard.h). An outdated record is
+// safe.
 struct ClockRecord {
   std::int64_t trusted_ms = 0;    // the time that has certainly been reached; 0: there is no record
   std::int64_t claimed_ms = 0;    // the time according to an unconfirmed clock; 0: the clock is confirmed

@@ -1,6 +1,7 @@
 // Feature levels: which `apply` is in force. Replicas of an old and of a new program apply the same entries alike,
 // since what apply (core/shard/) does changes only with the shard's level, and that rises by an entry of the log once
-// no program that applies less can run any more (docs/decisions/0018-feature-level.md, core/node/feature_level.cc).
+// no program that applies less can run any more (docs/decisions/0018-feature-level.md,
+// core/node/cluster/feature_level.cc).
 //
 // A new command, or another meaning of an old one, begins a level here. Its code asks ShardView::level(); what leaders
 // propose by themselves waits for Machine::level(). A field that clients add goes where apply does not store it as it
@@ -13,7 +14,7 @@
 //      picture; who is muted in a group stays so when they leave and come back
 //   4  a device can be renamed, a password changed, an account deleted
 //   5  a node whose disk was lost comes back with another one; a device keeps the network that it came from last
-//   6  apply is as before; the nodes of a large cluster beat with few others (core/node/neighbours.h)
+//   6  apply is as before; the nodes of a large cluster beat with few others (core/node/cluster/neighbours.h)
 //   7  the cluster map says which processes there are, and where shards lie
 //   8  a shard keeps checksums of its rows; log time can be corrected; the messages of a deleted group are erased
 #pragma once

@@ -6,9 +6,9 @@
 #include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/node.h"
+#include "core/node/accounts/sessions.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/requests/requests.h"
-#include "core/node/sessions.h"
 #include "core/node/shards.h"
 
 namespace chasqui {

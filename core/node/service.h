@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/node/answers.h"
-#include "core/node/clock_guard.h"
+#include "core/node/integrity/clock_guard.h"
 #include "core/node/outcome.h"
 #include "core/node/shard.h"
 #include "core/router/router.h"

@@ -21,7 +21,7 @@
 #include "core/gateway/registry.h"
 #include "core/gateway/watchers.h"
 #include "core/node/outcome.h"
-#include "core/node/state_check.h"
+#include "core/node/replication/state_check.h"
 #include "core/replica/batch.h"
 #include "core/replica/replica.h"
 #include "core/shard/apply.h"

@@ -1,7 +1,7 @@
 // Equal state is equal bytes, whatever version of Protobuf a replica was built with: or replicas would call each other
-// rotten (core/node/state_check.cc). Protobuf itself promises no such thing, so this says what the bytes are: fields by
-// ascending number, numbers as short as they go, repeated ones packed, what is not set left out. If a version of the
-// library writes anything else, this fails, and that version must not be built with.
+// rotten (core/node/replication/state_check.cc). Protobuf itself promises no such thing, so this says what the bytes
+// are: fields by ascending number, numbers as short as they go, repeated ones packed, what is not set left out. If a
+// version of the library writes anything else, this fails, and that version must not be built with.
 #include <google/protobuf/descriptor.h>
 #include <google/protobuf/message.h>
 #include <gtest/gtest.h>

@@ -7,8 +7,8 @@
 //   GET    /v1/files/CONVERSATION/SEQ/HASH    what that message names
 //   POST   /v1/files/CONVERSATION/SEQ/HASH    a link to it (file_links.h)
 //
-// Who may is the node's matter (core/node/files.h), asked at each request; here bytes go between sockets and the disk.
-// On the reactor's thread but for the disk.
+// Who may is the node's matter (core/node/messaging/files.h), asked at each request; here bytes go between sockets and
+// the disk. On the reactor's thread but for the disk.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

@@ -1,6 +1,6 @@
 // What a process of a cluster must not forget of it, in the file CLUSTER of its data directory: how many nodes it has,
 // its zones, and which store each node has (R3 e): the one that it was first met with, or that the cluster map names
-// since (core/node/node_stores.h).
+// since (core/node/cluster/node_stores.h).
 //
 //   chasqui cluster
 //   version 4

@@ -150,7 +150,7 @@ void draw_limits(Plan& plan) {
       {&Limits::page_events_max, {2, 200, 200, 7}},
       {&Limits::feed_batch_items_max, {1, 256, 1'024, 3}},
       {&Limits::raft_entry_commands_max, {1, 1'024, 1'024, 5}},
-      {&Limits::entries_in_flight_max, {2, 32, 32, 3}},  // 1: core/node/proposals.cc has two under way
+      {&Limits::entries_in_flight_max, {2, 32, 32, 3}},  // 1: core/node/replication/proposals.cc has two under way
       {&Limits::index_linger_ms, {1, 30, 1'000, 17}},
       {&Limits::mark_linger_ms, {1, 30, 1'000, 17}},
       {&Limits::mark_linger_away_ms, {1, 1'000, 5'000, 333}},

@@ -1,6 +1,6 @@
-// Has nodes decide what to delete (core/media/retention.h, core/node/log_trim.h), and compares their decisions with the
-// disks. Files and objects are not really deleted: the waiting periods are seconds here instead of a day, which would
-// not cover an upload that a fault delays.
+// Has nodes decide what to delete (core/media/retention.h, core/node/replication/log_trim.h), and compares their
+// decisions with the disks. Files and objects are not really deleted: the waiting periods are seconds here instead of a
+// day, which would not cover an upload that a fault delays.
 #pragma once
 
 #include <map>

@@ -1,4 +1,4 @@
-// Starts a scrub, or records its result. The scans themselves run outside apply (core/node/scrub.h).
+// Starts a scrub, or records its result. The scans themselves run outside apply (core/node/integrity/scrub.h).
 #include <set>
 
 #include "core/base/bounds.h"

@@ -1,0 +1,105 @@
+// A session begins, at the leader of its user's shard: the device shows its secret, is registered, and told what has
+// changed since it was there last.
+#include <utility>
+
+#include "core/base/digest.h"
+#include "core/base/keys.h"
+#include "core/base/levels.h"
+#include "core/base/points.h"
+#include "core/node.h"
+#include "core/node/accounts/sessions.h"
+#include "core/node/peer_outbox.h"
+#include "core/node/requests/requests.h"
+
+namespace chasqui {
+
+void Sessions::hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
+  const auto again = [this, &shard, request](Now then, Outputs& more) { hello(then, shard, request, more); };
+  if (!node_.fresh(now, shard, request->asker, again, out)) return;
+  const RaftTerm term = shard.replica.term();
+  const bool asked = node_.read(
+      {RangeRead::row(keys::device(shard.id, request->user, request->device))},
+      [this, &shard, request, term](Now then, ReadDone& done, Outputs& more) {
+        if (!shard.led() || shard.replica.term() != term) {
+          return node_.respond(then, request->asker, moved_from(router_, shard.id), more);
+        }
+        hello_checked(then, shard, request, parsed_or_empty<state::Device>(done, 0), more);
+      },
+      out);
+  if (!asked) return node_.refuse(now, request->asker, client::UNAVAILABLE, too_many_reads, out, 500);
+  shard.leading->registry.check_begin(request->user, request->device, request->asker.node, request->asker.ask);
+}
+
+// `row`: of the device; an empty one if there is none.
+void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, const state::Device& row, Outputs& out) {
+  gateway::Registry& registry = shard.leading->registry;
+  const client::Hello& hello = request->frame.hello();
+  const Digest digest = blake2b_256(hello.secret());
+  // The same words and the same work whether user, device or secret is wrong.
+  const bool there = !row.secret_hash().empty();
+  const bool good = equal_in_constant_time(view(digest), there ? row.secret_hash() : std::string(32, '\0')) ||
+                    (CHASQUI_CANARY("reconnect_unchecked") && registry.online(request->user));
+  const bool revoked =
+      registry.check_end(request->user, request->asker.node, request->asker.ask) && !CHASQUI_CANARY("token_cached");
+  if (revoked) CHASQUI_MARK("revoked_amid_hello");
+  if (!there || !good || revoked || hello.secret().size() != bounds::secret_bytes) {
+    return refuse_hello(now, shard, request, out);
+  }
+  std::vector<gateway::Registered> replaced;
+  const gateway::Registered entry{request->asker.node, request->session,   request->user,
+                                  request->device,     hello.generation(), now.wall.ms};
+  const bool stands = registry.add(entry, now, replaced);
+  if (stands) tell_replaced(shard, replaced, out);
+  // The gateway is told either way: of its own sessions it sees itself which one must end.
+  node_.respond(now, request->asker, SessionRegistered{}, out);
+  if (!stands) return tell_replaced(shard, {entry}, out);
+  // Its other sessions there, of the same user maybe, are not known here: since its link broke, as it seemed from here.
+  // They must be before they hear anything, or they would take it for all that there is.
+  if (entry.node != config_.node && registry.round(entry.node) == 0 && !CHASQUI_CANARY("hello_hides_a_gap")) {
+    CHASQUI_MARK("hello_before_list");
+    const auto id = static_cast<std::uint32_t>(shard.id.value());
+    peers_.to(entry.node).before_tells.emplace_back().mutable_register_again()->set_shard(id);
+  }
+  const bool same_history =
+      hello.history_epoch() == shard.machine.history_epoch().value() && !CHASQUI_CANARY("sync_from_zero");
+  const bool has_moved = shard.machine.level() >= levels::device_networks && request->network != row.network();
+  touch_device(node_, now, shard, request->user, request->device, row.last_seen_ms(),
+               has_moved ? request->network : "");
+  // Versions of another history mean nothing here: such a device is told everything.
+  const Version since = same_history ? Version(hello.synced_version()) : Version();
+  client::HelloAnswer answer;
+  answer.set_server(config_.version);
+  requests::sync_since(node_, now, shard, request, since, Version(), std::move(answer), out);
+}
+
+// The answer to a RenewDevice may have been lost: whoever has the new secret hears which device it is.
+void Sessions::refuse_hello(Now now, const Shard& shard, const RequestPtr& request, Outputs& out) {
+  const auto answer = [this, request](Now then, ReadDone& done, Outputs& more) {
+    gateway::Refusal refusal{client::UNAUTHENTICATED, bad_token, 0, OutboxSeq()};
+    const Digest digest = blake2b_256(request->frame.hello().secret());
+    for (const Row& row : done.results.empty() ? std::vector<Row>() : done.results[0].rows) {
+      const auto key = keys::parse(row.key);
+      state::Device device;
+      const bool is_its =
+          key && device.ParseFromString(row.value) && equal_in_constant_time(view(digest), device.secret_hash());
+      if (is_its && DeviceId(key->number) != request->device) refusal.device = DeviceId(key->number);
+    }
+    node_.respond(then, request->asker, std::move(refusal), more);
+  };
+  if (!node_.read({devices_of(shard.id, request->user)}, answer, out)) {
+    node_.refuse(now, request->asker, client::UNAUTHENTICATED, bad_token, out);
+  }
+}
+
+void touch_device(Service& node, Now now, Shard& shard, UserId user, DeviceId device, std::int64_t touched_ms,
+                  const std::string& moved_to) {
+  constexpr std::int64_t hour_ms = 3'600'000;
+  if (touched_ms / hour_ms == now.wall.ms / hour_ms && moved_to.empty()) return;
+  log::Command touch;
+  touch.mutable_touch_device()->set_user(user.value());
+  touch.mutable_touch_device()->set_device(static_cast<std::uint32_t>(device.value()));
+  touch.mutable_touch_device()->set_network(moved_to);
+  (void)node.enqueue(shard, touch, nullptr, now, MonoTime::never(), false);
+}
+
+}  // namespace chasqui

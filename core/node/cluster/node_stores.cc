@@ -1,0 +1,99 @@
+#include "core/node/cluster/node_stores.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/points.h"
+#include "core/node/peer_outbox.h"
+#include "core/shard/overlay.h"
+#include "core/wire/map_delta.h"
+
+namespace chasqui {
+
+NodeStores::NodeStores(state::ClusterMap kept, const meta::Placement& placement, ShardCount shards, PeerOutbox& peers)
+    : placement_(placement), shards_(shards), peers_(peers) {
+  put_in_force(std::move(kept));
+}
+
+ReplicaId NodeStores::replica_of(ShardId shard, NodeId node) const {
+  const auto placed = placement_.since_at(node, shard);
+  if (!placed) return {};
+  const auto stored = since_.find(node);
+  return replica_at(node, std::max(*placed, stored == since_.end() ? 0 : stored->second));
+}
+
+void NodeStores::put_in_force(state::ClusterMap map) {
+  map_ = std::move(map);
+  since_.clear();
+  for (const state::ReplacedStore& store : map_.stores()) since_[NodeId(store.node())] = store.since();
+}
+
+void NodeStores::see(Shard& shard, Outputs& out) {
+  if (shard.id != ShardId(0) && shard.id != map_shard_of(shards_)) return;
+  const state::ClusterMap* map = shard.machine.cluster_map();
+  if (map != nullptr) learn(*map, out);
+}
+
+void NodeStores::told(const peer::ClusterMapTold& told, Outputs& out) {
+  state::ClusterMap delta;
+  if (!delta.ParseFromString(told.map()) || !wire::is_well_formed(delta, shards_)) return;
+  if (delta.version() <= newest_version() || told.since() > newest_version()) return;  // it hears of that with a clock
+  state::ClusterMap map = told.since() == 0 ? state::ClusterMap() : newest();
+  wire::merge(delta, map);
+  if (meta::is_whole(map, shards_)) learn(map, out);
+}
+
+void NodeStores::tell(NodeId node, std::uint64_t version) {
+  if (newest_version() == 0) return;
+  versions_[node] = std::max(version, newest_version());
+  if (version >= newest_version()) return;
+  // An older program takes it whole. And what a node has from before a rescue may not be what the rescuer had.
+  const std::uint64_t since = newest().processes().empty() || version < wire::founded(newest()) ? 0 : version;
+  peer::ClusterMapTold& told = *peers_.to(node).others.emplace_back().mutable_cluster_map();
+  told.set_map(shard::serialize(wire::delta_since(newest(), since)));
+  told.set_since(since);
+}
+
+void NodeStores::pass_on(NodeId node) {
+  const auto known = versions_.find(node);
+  tell(node, known == versions_.end() ? version() - 1 : known->second);
+}
+
+void NodeStores::says(NodeId node, std::uint64_t version) {
+  if (newest_version() > 0) said_[node] = version;
+  tell(node, version);
+}
+
+std::uint64_t NodeStores::named_since(ReplicaId replica) const {
+  const auto process = std::ranges::find_if(map_.processes(), [&](const state::Process& one) {
+    return std::ranges::count(one.nodes(), node_of(replica).value()) > 0;
+  });
+  if (process == map_.processes().end() || process->is_founder()) return 0;
+  return std::min(process->changed(), since_of(replica));
+}
+
+std::uint64_t NodeStores::version_said(NodeId node) const {
+  const auto said = said_.find(node);
+  return said == said_.end() ? 0 : said->second;
+}
+
+void NodeStores::learn(const state::ClusterMap& map, Outputs& out) {
+  if (map.version() <= newest_version()) return;
+  newer_ = map;
+  out.push_back(KeepClusterMap{map.version(), shard::serialize(map)});
+}
+
+bool NodeStores::kept(std::uint64_t version) {
+  if (version != newer_.version() || version <= map_.version()) return false;
+  CHASQUI_MARK("cluster_map_in_force");
+  put_in_force(std::exchange(newer_, {}));
+  return true;
+}
+
+void NodeStores::check_invariants() const {
+  CHASQUI_ASSERT(newer_.version() == 0 || newer_.version() > map_.version(), "a map is kept since it is newer");
+  CHASQUI_ASSERT(since_.size() == static_cast<std::size_t>(map_.stores_size()), "each node has one store");
+}
+
+}  // namespace chasqui

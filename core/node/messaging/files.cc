@@ -1,0 +1,365 @@
+#include "core/node/messaging/files.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/base/points.h"
+#include "core/node.h"
+#include "core/node/peer_outbox.h"
+#include "core/node/requests/requests.h"
+#include "core/node/shards.h"
+#include "core/shard/blobs.h"
+
+namespace chasqui {
+namespace {
+
+constexpr std::uint64_t mib = 1024 * 1024;
+constexpr Duration asked_again_within = seconds(60);  // by who waits for a blob to be stored; then it is given up
+constexpr std::size_t askers_max = 16;                // the last ones: the others have given up
+constexpr std::size_t wanted_max = 4'096;
+// Of a replica that is to vote: it compares all that it has, so it is asked more and more seldom.
+constexpr Duration all_asked_first = milliseconds(250);
+constexpr Duration all_asked_most = seconds(5);
+
+const ConversationId& conversation_of(const FileCall& call) {
+  return std::visit([](const auto& body) -> const ConversationId& { return body.conversation; }, call.body);
+}
+
+peer::FileQuery query_of(const FileCall& call) {
+  peer::FileQuery query;
+  query.set_conversation(conversation_of(call).str());
+  if (const auto* upload = std::get_if<UploadCall>(&call.body)) {
+    query.set_kind(peer::FileQuery::UPLOAD);
+    query.set_size_bytes(upload->size_bytes);
+  } else if (const auto* keep = std::get_if<KeepCall>(&call.body)) {
+    query.set_kind(peer::FileQuery::KEEP);
+    query.set_hash(keep->hash);
+    query.set_size_bytes(keep->size_bytes);
+  } else {
+    const auto& download = std::get<DownloadCall>(call.body);
+    query.set_kind(peer::FileQuery::DOWNLOAD);
+    query.set_hash(download.hash);
+    query.set_seq(download.seq.value());
+  }
+  return query;
+}
+
+}  // namespace
+
+Files::Files(const NodeConfig& config, const meta::Placement& placement, Shards& shards, PeerOutbox& peers,
+             Service& node)
+    : config_(config),
+      placement_(placement),
+      shards_(shards),
+      peers_(peers),
+      node_(node),
+      uploads_(config.limits.rate_entries_max),
+      conversations_(config.limits.rate_entries_max) {}
+
+// Of a shard that moves: both of those who voted before, and of those who will.
+bool Files::is_majority(ShardId shard, const std::set<NodeId>& holders) const {
+  int before = 0;  // how many more have it than lack it
+  int after = 0;
+  for (const meta::Holder& holder : placement_.holders_of(shard)) {
+    const int has = holders.contains(holder.node) ? 1 : -1;
+    if (!holder.comes) before += has;
+    if (!holder.goes) after += has;
+  }
+  return before > 0 && after > 0;
+}
+
+// ------------------------------------------------------------------------------------ where the HTTP request came to
+
+void Files::asked(Now now, FileCall& in, bool has_room, Outputs& out) {
+  if (calls_.contains(in.call)) return;
+  const CallId call = in.call;
+  calls_.insert(call, in);
+  const DeviceProof& proof = in.proof;
+  if (calls_.size() > config_.limits.calls_max) {
+    return refuse(call, client::RESOURCE_EXHAUSTED, "too many requests are under way: try again", out, 1'000);
+  }
+  if (!is_valid(proof.user) || proof.secret_hash.size() != bounds::digest_bytes) {
+    return refuse(call, client::UNAUTHENTICATED, "the token is not valid: log in again", out);
+  }
+  const auto* upload = std::get_if<UploadCall>(&in.body);
+  if (upload != nullptr && upload->size_bytes > 0 && !has_room) {
+    return refuse(call, client::RESOURCE_EXHAUSTED,
+                  "the server's disk is filling up: it takes no files until there is room", out, 60'000);
+  }
+  if (upload != nullptr && upload->size_bytes > config_.limits.blob_bytes_max) {
+    return refuse(
+        call, client::OUT_OF_RANGE,
+        absl::StrCat("a file has at most ", config_.limits.blob_bytes_max, " bytes, this one has ", upload->size_bytes),
+        out);
+  }
+  ask(now, call, node_.router().of_user(proof.user).shard, proof, out);
+}
+
+void Files::ask(Now now, CallId call, ShardId shard, AskedOfShard what, Outputs& out) {
+  const MonoTime deadline = now.mono + milliseconds(static_cast<std::int64_t>(config_.limits.deadline_ms_max));
+  const auto then = [this, call](Now later, Outcome& outcome, Outputs& more) { answered(later, call, outcome, more); };
+  node_.ask_shard(now, shard, deadline, ShardAsk{std::move(what), then}, out);
+}
+
+void Files::answered(Now now, CallId id, Outcome& what, Outputs& out) {
+  const FileCall* call = calls_.find(id);
+  if (call == nullptr) return;  // abandoned
+  if (const auto* refusal = std::get_if<gateway::Refusal>(&what)) {
+    // All of these may be asked again.
+    const client::Code code = refusal->code == client::ABORTED ? client::UNAVAILABLE : refusal->code;
+    return refuse(id, code, refusal->message, out, refusal->retry_after_ms);
+  }
+  if (std::holds_alternative<DeviceProven>(what)) return ask_conversation(now, id, out);
+  const auto* granted = std::get_if<FileGranted>(&what);
+  if (granted == nullptr) return refuse(id, client::INTERNAL, "another node answered something else", out);
+  FileAnswer yes{id, 0, "", 0, granted->size_bytes, {}};
+  if (std::holds_alternative<DownloadCall>(call->body)) {
+    const router::Route route = CHASQUI_CANARY("file_sought_at_the_askers")
+                                    ? node_.router().of_user(call->proof.user)
+                                    : node_.router().of_conversation(conversation_of(*call));
+    yes.at = placement_.nodes_of(route.shard);
+  }
+  answer(std::move(yes), out);
+}
+
+// What has begun goes on, whatever its user has uploaded since: it was counted then.
+void Files::ask_conversation(Now now, CallId id, Outputs& out) {
+  const FileCall& call = *calls_.find(id);
+  const auto* upload = std::get_if<UploadCall>(&call.body);
+  if (upload != nullptr && upload->size_bytes > 0) {
+    const gateway::Rate rate =
+        gateway::Rate::per_token_ms(config_.limits.upload_user_burst_mib, config_.limits.upload_user_refill_ms);
+    const std::uint64_t tokens = upload->size_bytes / mib + 1;
+    gateway::Bucket& bucket = uploads_.at(call.proof.user);
+    if (!bucket.take(now.mono, rate, tokens)) {
+      return refuse(id, client::RESOURCE_EXHAUSTED, "you have uploaded much lately: wait a little", out,
+                    bucket.wait_ms(now.mono, rate, tokens));
+    }
+  }
+  const ShardId shard = node_.router().of_conversation(conversation_of(call)).shard;
+  ask(now, id, shard, FileAsk{call.proof.user, query_of(call)}, out);
+}
+
+void Files::answer(FileAnswer answer, Outputs& out) {
+  if (!calls_.contains(answer.call)) return;
+  calls_.erase(answer.call);
+  out.push_back(std::move(answer));
+}
+
+void Files::refuse(CallId call, client::Code code, std::string message, Outputs& out, std::uint32_t retry_after_ms) {
+  answer({call, static_cast<std::uint32_t>(code), std::move(message), retry_after_ms, 0, {}}, out);
+}
+
+// ------------------------------------------------------------------------------------------ at the shard's leader
+
+void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out) {
+  const peer::FileQuery& query = ask.query;
+  const auto conversation = ConversationId::parse(query.conversation());
+  const bool has_hash = query.kind() == peer::FileQuery::UPLOAD || query.hash().size() == bounds::digest_bytes;
+  if (!conversation || !has_hash) {
+    return node_.refuse(now, asker, client::INVALID_ARGUMENT, "a file is named by a conversation and a hash", out);
+  }
+  if (shard.machine.level() < levels::blobs) {
+    return node_.refuse(now, asker, client::FAILED_PRECONDITION, shard::no_files_yet, out);
+  }
+  if (query.kind() == peer::FileQuery::DOWNLOAD) return requests::find_file(node_, now, shard, asker, ask, out);
+  const auto then = [this, &shard, asker, ask](Now later, Outputs& more) {
+    if (ask.query.kind() == peer::FileQuery::KEEP) return gather(later, shard, asker, ask, more);
+    const gateway::Rate rate = gateway::Rate::per_token_ms(config_.limits.upload_conversation_burst_mib,
+                                                           config_.limits.upload_conversation_refill_ms);
+    const std::uint64_t tokens = ask.query.size_bytes() / mib + 1;
+    gateway::Bucket& bucket = conversations_.at(*ConversationId::parse(ask.query.conversation()));
+    if (ask.query.size_bytes() > 0 && !bucket.take(later.mono, rate, tokens)) {
+      return node_.refuse(later, asker, client::RESOURCE_EXHAUSTED, "much was uploaded here lately: wait a little",
+                          more, bucket.wait_ms(later.mono, rate, tokens));
+    }
+    node_.respond(later, asker, FileGranted{}, more);
+  };
+  requests::with_member(node_, now, shard, asker, ask.user, *conversation, then, out);
+}
+
+void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out) {
+  const Key key{shard.id, ask.query.hash(), *ConversationId::parse(ask.query.conversation())};
+  if (!gathered_.contains(key)) {
+    forget_old(now);
+    if (gathered_.size() >= config_.limits.blobs_gathered_max) {
+      return node_.refuse(now, asker, client::UNAVAILABLE, "many files are being stored: try again", out, 1'000);
+    }
+  }
+  Gathered& blob = gathered_[key];
+  blob.size_bytes = ask.query.size_bytes();
+  blob.user = ask.user;
+  blob.asked_at = now.mono;
+  if (blob.askers.size() >= askers_max) blob.askers.erase(blob.askers.begin());
+  blob.askers.push_back(asker);
+  if (blob.is_proposed) return;
+  if (shard.machine.blob(std::get<ConversationId>(key), ask.query.hash()) != nullptr) {
+    return propose(now, shard, key, out);  // said again, it is kept for another day
+  }
+  for (const NodeId node : placement_.nodes_of(shard.id)) {
+    if (!blob.holders.contains(node)) offer(key, blob, node, out);
+  }
+}
+
+// The node of who asked last has it, and so do those that have said so.
+void Files::offer(const Key& key, const Gathered& blob, NodeId at, Outputs& out) {
+  CHASQUI_ASSERT(!blob.askers.empty(), "who brings a file has its bytes");
+  peer::BlobOffer offer;
+  offer.set_shard(static_cast<std::uint32_t>(std::get<ShardId>(key).value()));
+  offer.set_hash(std::get<std::string>(key));
+  offer.set_size_bytes(blob.size_bytes);
+  offer.add_at(blob.askers.back().node.value());
+  for (const NodeId holder : blob.holders) offer.add_at(holder.value());
+  if (at == config_.node) return offered(at, offer, out);
+  *peers_.to(at).others.emplace_back().mutable_blob_offer() = std::move(offer);
+}
+
+void Files::held(Now now, NodeId by, const peer::BlobHeld& blob, Outputs& out) {
+  Shard* shard = shards_.led(ShardId(blob.shard()));
+  if (shard == nullptr) return;
+  const std::vector<NodeId> replicas = placement_.nodes_of(shard->id);
+  if (std::ranges::find(replicas, by) == replicas.end()) return;
+  std::vector<Key> ready;
+  for (auto it = gathered_.lower_bound({shard->id, blob.hash(), ConversationId()}); it != gathered_.end(); ++it) {
+    if (std::get<ShardId>(it->first) != shard->id || std::get<std::string>(it->first) != blob.hash()) break;
+    it->second.holders.insert(by);
+    const bool is_stored = is_majority(shard->id, it->second.holders) || CHASQUI_CANARY("blob_at_one_replica");
+    if (is_stored && !it->second.is_proposed) ready.push_back(it->first);
+  }
+  for (const Key& key : ready) propose(now, *shard, key, out);
+}
+
+void Files::propose(Now now, Shard& shard, const Key& key, Outputs& out) {
+  Gathered& blob = gathered_.at(key);
+  CHASQUI_ASSERT(!blob.is_proposed, "one command says that a file is stored");
+  blob.is_proposed = true;
+  log::Command command;
+  log::StoreBlob& store = *command.mutable_store_blob();
+  store.set_conversation(std::get<ConversationId>(key).str());
+  store.set_hash(std::get<std::string>(key));
+  store.set_size_bytes(blob.size_bytes);
+  store.set_user(blob.user.value());
+  Proposer proposer = [this, key](Now then, Fate& fate, Outputs& more) {
+    const auto* why_not = std::get_if<Outcome>(&fate);
+    end(then, key, why_not != nullptr ? *why_not : FileGranted{}, more);
+  };
+  if (const auto refused = node_.enqueue(shard, command, std::move(proposer), now, MonoTime::never(), true)) {
+    end(now, key, *refused, out);
+  }
+}
+
+void Files::end(Now now, const Key& key, const Outcome& outcome, Outputs& out) {
+  const auto it = gathered_.find(key);
+  if (it == gathered_.end()) return;
+  const std::vector<Asker> askers = std::move(it->second.askers);
+  gathered_.erase(it);
+  for (const Asker& asker : askers) node_.respond(now, asker, outcome, out);
+}
+
+void Files::forget_old(Now now) {
+  std::erase_if(gathered_, [now](const auto& entry) {
+    return !entry.second.is_proposed && entry.second.asked_at + asked_again_within < now.mono;
+  });
+}
+
+// Who asked will ask the next leader.
+void Files::follows(Now now, ShardId shard, Outputs& out) {
+  const gateway::Refusal moved{client::UNAVAILABLE, "the shard has another leader now: try again", 100, OutboxSeq()};
+  for (auto it = gathered_.lower_bound({shard, "", ConversationId()});
+       it != gathered_.end() && std::get<ShardId>(it->first) == shard;
+       it = gathered_.lower_bound({shard, "", ConversationId()})) {
+    end(now, Key(it->first), moved, out);
+  }
+}
+
+// --------------------------------------------------------------------------------------------------- at each replica
+
+void Files::offered(NodeId leader, const peer::BlobOffer& blob, Outputs& out) {
+  if (blob.hash().size() != bounds::digest_bytes || blob.shard() >= shards_.count()) return;
+  if (wanted_.size() >= wanted_max && !wanted_.contains(blob.hash())) wanted_.erase(wanted_.begin());  // offered again
+  wanted_[blob.hash()].insert({leader, ShardId(blob.shard())});
+  BlobWanted wanted{blob.hash(), blob.size_bytes(), {}};
+  for (const std::uint64_t node : blob.at()) wanted.at.emplace_back(node);
+  out.push_back(std::move(wanted));
+}
+
+void Files::here(Now now, const std::string& hash, Outputs& out) {
+  const auto it = wanted_.find(hash);
+  if (it == wanted_.end()) return;
+  const auto leaders = std::move(it->second);
+  wanted_.erase(it);
+  for (const auto& [leader, shard] : leaders) {
+    peer::BlobHeld held;
+    held.set_shard(static_cast<std::uint32_t>(shard.value()));
+    held.set_hash(hash);
+    if (leader == config_.node) {
+      this->held(now, leader, held, out);
+    } else {
+      *peers_.to(leader).others.emplace_back().mutable_blob_held() = std::move(held);
+    }
+  }
+}
+
+// Whoever was not among the majority takes it from those who were.
+void Files::applied(const Shard& shard, const shard::Applied& applied, Outputs& out) const {
+  for (const shard::Consequence& consequence : applied.consequences) {
+    const auto* stored = std::get_if<shard::BlobStored>(&consequence);
+    if (stored == nullptr || CHASQUI_CANARY("replica_left_without")) continue;
+    BlobWanted wanted{stored->hash, stored->size_bytes, placement_.nodes_of(shard.id)};
+    std::erase(wanted.at, config_.node);
+    if (!wanted.at.empty()) out.push_back(std::move(wanted));
+  }
+}
+
+// ------------------------------------------------------------------------------------------- a replica that is to vote
+
+bool Files::are_all_at(Now now, Shard& shard, ReplicaId replica) {
+  const NodeId node = node_of(replica);
+  Leading::FilesAt& files = shard.leading->files_at[node];
+  if (files.replica != replica) files = {replica, false, now.mono, {}};  // what the last one had is gone with it
+  if (files.are_all || now.mono < files.asked_at + files.wait) return files.are_all;
+  files.asked_at = now.mono;
+  files.wait = std::clamp(Duration{2 * files.wait.ns}, all_asked_first, all_asked_most);
+  peers_.to(node).others.emplace_back().mutable_shard_files()->set_shard(static_cast<std::uint32_t>(shard.id.value()));
+  return false;
+}
+
+void Files::told(NodeId from, const peer::ShardFiles& told, Outputs& out) {
+  const ShardId id(told.shard());
+  if (told.are_here()) {
+    Shard* shard = shards_.led(id);
+    if (shard != nullptr && shard->leading->files_at.contains(from)) shard->leading->files_at[from].are_all = true;
+  } else if (shards_.find(id) != nullptr) {
+    all_asked_by_[id] = from;
+    out.push_back(CompareBlobs{id, true});
+  }
+}
+
+void Files::all_here(ShardId shard) {
+  const auto asked = all_asked_by_.extract(shard);
+  if (asked.empty()) return;
+  peer::ShardFiles& yes = *peers_.to(asked.mapped()).others.emplace_back().mutable_shard_files();
+  yes.set_shard(static_cast<std::uint32_t>(shard.value()));
+  yes.set_are_here(true);
+}
+
+void Files::check_invariants() const {
+  CHASQUI_ASSERT(calls_.size() <= config_.limits.calls_max, "one more is refused");
+  CHASQUI_ASSERT(gathered_.size() <= config_.limits.blobs_gathered_max, "likewise");
+  CHASQUI_ASSERT(wanted_.size() <= wanted_max, "the others are offered again");
+  for (const auto& [key, blob] : gathered_) {
+    CHASQUI_ASSERT(shards_.led(std::get<ShardId>(key)) != nullptr, "a leader asks who holds a file");
+    CHASQUI_ASSERT(std::get<std::string>(key).size() == bounds::digest_bytes, "a file is named by its hash");
+    CHASQUI_ASSERT(!blob.askers.empty() && blob.askers.size() <= askers_max, "since somebody brings it");
+  }
+  uploads_.check_invariants();
+  conversations_.check_invariants();
+  for (const auto& [shard, leader] : all_asked_by_) {
+    CHASQUI_ASSERT(shards_.find(shard) != nullptr, "files are compared with rows that are here");
+  }
+  for (const auto& [hash, leaders] : wanted_) CHASQUI_ASSERT(!leaders.empty(), "and who wants it here is told");
+}
+
+}  // namespace chasqui

@@ -1,0 +1,281 @@
+// First messages, and who is added to groups: what waits until other shards have said what they must.
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/points.h"
+#include "core/node/messaging/sends.h"
+#include "core/node/replication/proposals.h"
+#include "core/node/service.h"
+#include "core/node/shards.h"
+#include "core/shard/direct.h"
+#include "core/shard/gates.h"
+#include "core/shard/sender_row.h"
+
+namespace chasqui {
+namespace {
+
+constexpr char not_asked[] = "the other's shard did not answer in time: it was not stored, try again";
+constexpr char too_many_wait[] = "too many first messages wait for an answer: try again";
+
+// Whom a change would make members of the group, but for who does it.
+std::vector<UserId> added_by(const log::Send& send) {
+  std::vector<UserId> users;
+  client::GroupChange change;
+  if (send.change().empty() || !change.ParseFromString(send.change())) return users;
+  const auto take = [&](const auto& ids) {
+    for (const std::uint64_t id : ids) {
+      if (is_valid(UserId(id)) && id != send.sender()) users.emplace_back(id);
+    }
+  };
+  if (change.has_create()) take(change.create().members());
+  if (change.has_add()) take(change.add().users());
+  std::sort(users.begin(), users.end());
+  users.erase(std::unique(users.begin(), users.end()), users.end());
+  return users.size() < bounds::group_members_max ? users : std::vector<UserId>();  // else it is refused anyway
+}
+
+}  // namespace
+
+bool Sends::needs_gates(Shard& shard, const log::Send& send) {
+  const auto conversation = ConversationId::parse(send.conversation());
+  const UserId sender(send.sender());
+  const DeviceId device(send.device());
+  if (!conversation || send.refused() != 0) return false;
+  if (conversation->is_group()) {
+    if (added_by(send).empty()) return false;
+    return OutboxSeq(send.outbox_seq()) >= next_number(shard, *conversation, sender, device);
+  }
+  const UserId other = conversation->other_than(sender);
+  if (other == sender) return false;
+  if (OutboxSeq(send.outbox_seq()) < next_number(shard, *conversation, sender, device)) return false;
+  const state::Header* header = shard.machine.header(*conversation);
+  if (header == nullptr) return true;
+  const state::DirectMember& own = *shard::member(header, *conversation, sender);
+  const state::DirectMember& recipient = *shard::member(header, *conversation, other);
+  const bool is_known = recipient.stance_version() > 0;
+  return !is_known || (!own.opened() && shard::gate_of(recipient) != client::OPEN);
+}
+
+void Sends::send_gated(Now now, Shard& shard, log::Command command, Sent sent, MonoTime deadline, Outputs& out) {
+  const Gated::Key key{sent.conversation, UserId(command.send().sender())};
+  const auto found = shard.leading->gated.find(key);
+  if (found == shard.leading->gated.end() && !needs_gates(shard, command.send())) {
+    (void)propose(now, shard, command, std::move(sent), deadline, out);
+    return;
+  }
+  if (shard.leading->gated_waiting >= node_.limits().shard_waiting_commands_max) {
+    return Proposals::tell(sender_of(shard, std::move(sent)),
+                           gateway::Refusal{client::RESOURCE_EXHAUSTED, too_many_wait, 500, OutboxSeq()}, now, out);
+  }
+  Gated& gated = shard.leading->gated[key];
+  gated.sends.push_back({std::move(command), std::move(sent), deadline});
+  ++shard.leading->gated_waiting;
+  if (gated.round == 0) next_gated(now, shard, key, out);
+}
+
+Gated::Send Sends::take_first(Leading& leading, Gated& gated) {
+  CHASQUI_ASSERT(!gated.sends.empty() && leading.gated_waiting > 0, "a message waits, and is counted");
+  Gated::Send send = std::move(gated.sends.front());
+  gated.sends.pop_front();
+  --leading.gated_waiting;
+  gated.round = 0;
+  gated.answers.clear();
+  return send;
+}
+
+// What waits is proposed, up to the next one about which something must be asked.
+void Sends::next_gated(Now now, Shard& shard, const Gated::Key& key, Outputs& out) {
+  for (;;) {
+    const auto found = shard.leading->gated.find(key);
+    if (found == shard.leading->gated.end() || found->second.round != 0) return;
+    Gated& gated = found->second;
+    if (gated.sends.empty()) {
+      if (gated.in_flight == 0) shard.leading->gated.erase(found);
+      return;
+    }
+    const log::Send& send = gated.sends.front().command.send();
+    if (gated.known && send.refused() == 0) {
+      propose_first(now, shard, key, *gated.known, out);
+      continue;
+    }
+    if (needs_gates(shard, send)) return ask_gates(now, shard, key, out);
+    Gated::Send next = take_first(*shard.leading, gated);
+    (void)propose(now, shard, next.command, std::move(next.sent), next.deadline, out);
+  }
+}
+
+void Sends::propose_first(Now now, Shard& shard, const Gated::Key& key, const log::KnownGate& known, Outputs& out) {
+  Gated& gated = shard.leading->gated[key];
+  Gated::Send send = take_first(*shard.leading, gated);
+  *send.command.mutable_send()->mutable_recipient() = known;
+  send.sent.is_first = true;
+  gated.known = known;
+  ++gated.in_flight;
+  if (!propose(now, shard, send.command, std::move(send.sent), send.deadline, out)) first_applied(shard, key);
+}
+
+// The header knows by now, or will never be told by this one.
+void Sends::first_applied(Shard& shard, const Gated::Key& key) {
+  if (!shard.led()) return;
+  const auto found = shard.leading->gated.find(key);
+  if (found == shard.leading->gated.end() || found->second.in_flight == 0) return;
+  if (--found->second.in_flight > 0) return;
+  found->second.known.reset();
+  if (found->second.sends.empty()) shard.leading->gated.erase(found);
+}
+
+// About the first one that waits: to whom it goes, or whom it adds. Who adds people is counted first, since that asks
+// many shards; who writes to somebody, once it is known that it is a stranger.
+void Sends::ask_gates(Now now, Shard& shard, const Gated::Key& key, Outputs& out) {
+  Gated& gated = shard.leading->gated[key];
+  CHASQUI_ASSERT(gated.round == 0 && !gated.sends.empty(), "one round at a time, about a message that waits");
+  gated.round = ++last_gate_round_;
+  gated.is_charged = false;
+  const auto& [conversation, sender] = key;
+  if (conversation.is_group()) {
+    const log::Send& send = gated.sends.front().command.send();
+    if (counted_.take_repeat(send)) return ask_users(now, shard, key, added_by(send), out);
+    peer::GateQuery query;
+    query.set_adds(static_cast<std::uint32_t>(added_by(send).size()));
+    return charge(now, shard, key, std::move(query), out);
+  }
+  CHASQUI_MARK("gate_asked");
+  ask_users(now, shard, key, {conversation.other_than(sender)}, out);
+}
+
+void Sends::charge(Now now, Shard& shard, const Gated::Key& key, peer::GateQuery query, Outputs& out) {
+  Gated& gated = shard.leading->gated[key];
+  CHASQUI_ASSERT(!gated.is_charged, "a message counts once against its sender's rate");
+  gated.is_charged = true;
+  gated.asked = 1;
+  query.set_who(key.second.value());
+  ask_shard(now, shard, key, router_.of_user(key.second).shard, std::move(query), out);
+}
+
+void Sends::ask_users(Now now, Shard& shard, const Gated::Key& key, const std::vector<UserId>& users, Outputs& out) {
+  std::map<ShardId, peer::GateQuery> queries;
+  for (const UserId user : users) {
+    peer::GateQuery& query = queries[router_.of_user(user).shard];
+    query.set_who(key.second.value());
+    query.add_users(user.value());
+  }
+  CHASQUI_ASSERT(!queries.empty(), "a round without a question would never end");
+  shard.leading->gated[key].asked = queries.size();
+  for (auto& [id, query] : queries) ask_shard(now, shard, key, id, std::move(query), out);
+}
+
+void Sends::ask_shard(Now now, Shard& shard, const Gated::Key& key, ShardId of, peer::GateQuery query, Outputs& out) {
+  const auto found = shard.leading->gated.find(key);
+  if (found == shard.leading->gated.end() || found->second.round == 0) return;  // an earlier one of these was refused
+  std::vector<UserId> users;
+  for (const std::uint64_t user : query.users()) users.emplace_back(user);
+  const MonoTime deadline = half_way(now, found->second.sends.front().deadline);
+  node_.ask_shard(now, of, deadline,
+                  ShardAsk{std::move(query),
+                           [this, id = shard.id, term = shard.replica.term(), key, round = found->second.round, users](
+                               Now then, Outcome& what, Outputs& outputs) {
+                             Shard& asking = shards_.at(id);
+                             if (!asking.led() || asking.replica.term() != term) return;
+                             gates_answered(then, asking, key, round, users, what, outputs);
+                           }},
+                  out);
+}
+
+void Sends::gates_answered(Now now, Shard& shard, const Gated::Key& key, std::uint64_t round,
+                           const std::vector<UserId>& users, Outcome& what, Outputs& out) {
+  const auto found = shard.leading->gated.find(key);
+  if (found == shard.leading->gated.end() || found->second.round != round) return;
+  Gated& gated = found->second;
+  const auto* told = std::get_if<peer::GateAnswers>(&what);
+  if (told == nullptr || static_cast<std::size_t>(told->answers_size()) != users.size()) {
+    gateway::Refusal refusal{client::UNAVAILABLE, not_asked, 200, OutboxSeq()};
+    const auto* refused = std::get_if<gateway::Refusal>(&what);
+    if (refused != nullptr && refused->code == client::RESOURCE_EXHAUSTED) refusal = *refused;
+    CHASQUI_MARK("gate_unanswered");
+    return fail_gated(now, shard, key, refusal, out);
+  }
+  if (users.empty()) counted_.add(gated.sends.front().command.send());  // that was the question
+  for (std::size_t i = 0; i < users.size(); ++i) gated.answers[users[i]] = told->answers(static_cast<int>(i));
+  CHASQUI_ASSERT(gated.asked > 0, "each shard answers a round once");
+  if (--gated.asked > 0) return;
+  if (key.first.is_group()) return group_answered(now, shard, key, out);
+  direct_answered(now, shard, key, out);
+}
+
+void Sends::direct_answered(Now now, Shard& shard, const Gated::Key& key, Outputs& out) {
+  const auto& [conversation, sender] = key;
+  Gated& gated = shard.leading->gated[key];
+  const UserId other = conversation.other_than(sender);
+  const peer::GateAnswer answer = gated.answers[other];
+  const state::Header* header = shard.machine.header(conversation);
+  const state::DirectMember* own = shard::member(header, conversation, sender);
+  const state::DirectMember* recipient = shard::member(header, conversation, other);
+  // Whether the other has blocked the sender makes no difference: nor must it be seen by how often he may try.
+  const bool is_let_in = answer.stance() == state::ACCEPTED || (recipient != nullptr && recipient->opened());
+  const bool has_written = own != nullptr && own->opened();
+  const bool counts = !gated.is_charged && !has_written && (!is_let_in || answer.stance() == state::BLOCKED);
+  if (counts && !counted_.take_repeat(gated.sends.front().command.send())) {
+    peer::GateQuery query;
+    query.set_first_messages(1);
+    return charge(now, shard, key, std::move(query), out);
+  }
+  log::KnownGate known;
+  known.set_stance(answer.stance());
+  known.set_version(answer.version());
+  propose_first(now, shard, key, known, out);
+  next_gated(now, shard, key, out);
+}
+
+void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs& out) {
+  Gated& gated = shard.leading->gated[key];
+  if (gated.answers.empty()) {  // he may add so many
+    const std::vector<UserId> users = added_by(gated.sends.front().command.send());
+    return ask_users(now, shard, key, users, out);
+  }
+  log::Send& send = *gated.sends.front().command.mutable_send();
+  for (const auto& [user, answer] : gated.answers) {
+    if (CHASQUI_CANARY("adds_unheeded") ? answer.may_invite() : answer.may_add()) continue;
+    send.add_not_added(user.value());
+    if (answer.may_invite()) send.add_invitations(user.value());
+  }
+  Gated::Send first = take_first(*shard.leading, gated);
+  (void)propose(now, shard, first.command, std::move(first.sent), first.deadline, out);
+  next_gated(now, shard, key, out);
+}
+
+// None of what waits is proposed: what follows would leave a gap.
+void Sends::fail_gated(Now now, Shard& shard, const Gated::Key& key, const Outcome& what, Outputs& out) {
+  const auto found = shard.leading->gated.find(key);
+  if (found == shard.leading->gated.end()) return;
+  std::deque<Gated::Send> sends;
+  sends.swap(found->second.sends);
+  CHASQUI_ASSERT(shard.leading->gated_waiting >= sends.size(), "messages that wait are counted");
+  shard.leading->gated_waiting -= sends.size();
+  found->second.round = 0;
+  found->second.answers.clear();
+  if (found->second.in_flight == 0) shard.leading->gated.erase(found);
+  for (Gated::Send& send : sends) Proposals::tell(sender_of(shard, std::move(send.sent)), what, now, out);
+}
+
+// Of each sender and conversation the first message that waits is being asked about.
+void Sends::check_invariants(const Shard& shard) const {
+  const Leading& leading = *shard.leading;
+  sends_.check_invariants();
+  std::size_t waiting = 0;
+  for (const auto& [key, gated] : leading.gated) {
+    waiting += gated.sends.size();
+    CHASQUI_ASSERT(!gated.sends.empty() || gated.in_flight > 0, "a sender with nothing under way is forgotten");
+    CHASQUI_ASSERT(gated.sends.empty() == (gated.round == 0), "messages wait only while a shard is asked");
+    CHASQUI_ASSERT(gated.round <= last_gate_round_, "rounds are numbered by this node");
+    CHASQUI_ASSERT(gated.round == 0 || gated.asked > 0, "a round ends with its last answer");
+    CHASQUI_ASSERT(gated.round > 0 || gated.answers.empty(), "answers are of the round under way");
+    CHASQUI_ASSERT((gated.in_flight > 0) == gated.known.has_value(), "a gate is remembered until the log has it");
+    CHASQUI_ASSERT(!gated.known || !key.first.is_group(), "a group has no gate");
+  }
+  CHASQUI_ASSERT(waiting == leading.gated_waiting, "messages that wait are counted");
+  CHASQUI_ASSERT(waiting <= node_.limits().shard_waiting_commands_max, "one more is refused");
+}
+
+}  // namespace chasqui

@@ -1,0 +1,98 @@
+#include "core/node/messaging/gates.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/keys.h"
+#include "core/base/points.h"
+#include "core/node/answers.h"
+#include "core/node/service.h"
+
+namespace chasqui {
+namespace {
+
+// From the rows: account, gate towards who asks, index entry of their conversation.
+peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_of) {
+  peer::GateAnswer answer;
+  const auto account = parsed<state::Account>(done, at);
+  const auto gate = parsed<state::Gate>(done, at + 1);
+  const auto entry = parsed<state::Index>(done, at + 2);
+  answer.set_stance(gate ? gate->stance() : std::uint32_t{state::NOTHING_SAID});
+  answer.set_version(std::max(as_of.value(), gate ? gate->version() : 0));
+  const bool is_blocked = answer.stance() == state::BLOCKED;
+  const bool is_contact = answer.stance() == state::ACCEPTED || (entry && entry->opened());
+  answer.set_may_invite(account && (!is_blocked || CHASQUI_CANARY("blocked_still_adds")));
+  const bool by_setting = account && (account->adds() == static_cast<std::uint32_t>(client::EVERYONE) ||
+                                      (account->adds() == static_cast<std::uint32_t>(client::CONTACTS) && is_contact));
+  answer.set_may_add(answer.may_invite() && by_setting);
+  return answer;
+}
+
+}  // namespace
+
+void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQuery& query, Outputs& out) {
+  const UserId who(query.who());
+  const bool is_here = router_.of_user(who).shard == shard.id;
+  const bool is_about_who = query.others_size() > 0;
+  const auto lives_here = [&](std::uint64_t user) { return router_.of_user(UserId(user)).shard == shard.id; };
+  const std::uint64_t asked_about =
+      static_cast<std::uint64_t>(query.users_size()) + static_cast<std::uint64_t>(query.others_size());
+  const bool is_charge = query.first_messages() > 0 || query.adds() > 0;
+  if (!is_valid(who) || asked_about >= bounds::group_members_max || (!is_here && (is_about_who || is_charge)) ||
+      !std::all_of(query.users().begin(), query.users().end(), lives_here)) {
+    return node_.refuse(now, asker, client::INVALID_ARGUMENT, "that is not asked of this shard", out);
+  }
+  const auto again = [this, &shard, asker, query](Now then, Outputs& more) { serve(then, shard, asker, query, more); };
+  if (!node_.fresh(now, shard, asker, again, out)) return;
+  if (!takes_turn(now, asker, query, out)) return;
+  std::vector<RangeRead> rows;
+  const auto ask_rows = [&](UserId user, UserId other) {
+    rows.push_back(RangeRead::row(keys::account(shard.id, user)));
+    rows.push_back(RangeRead::row(keys::gate(shard.id, user, other)));
+    rows.push_back(RangeRead::row(keys::index(shard.id, user, ConversationId::direct(user, other))));
+  };
+  for (const std::uint64_t user : query.users()) ask_rows(UserId(user), who);
+  for (const std::uint64_t other : query.others()) ask_rows(who, UserId(other));
+  if (rows.empty()) return node_.respond(now, asker, peer::GateAnswers(), out);
+  node_.read_for(
+      now, asker, std::move(rows),
+      [this, asker, as_of = shard.machine.applied_index()](Now then, ReadDone& done, Outputs& outputs) {
+        peer::GateAnswers answers;
+        for (std::size_t at = 0; at + 2 < done.results.size(); at += 3) {
+          *answers.add_answers() = answer_from(done, at, as_of);
+        }
+        node_.respond(then, asker, std::move(answers), outputs);
+      },
+      out);
+}
+
+bool Gates::takes_turn(Now now, const Asker& asker, const peer::GateQuery& query, Outputs& out) {
+  const Limits& limits = node_.limits();
+  const auto take = [&](gateway::BucketTable<UserId>& table, gateway::Rate rate, std::uint64_t tokens) {
+    gateway::Bucket& bucket = table.at(UserId(query.who()));
+    if (tokens == 0 || bucket.take(now.mono, rate, tokens)) return true;
+    CHASQUI_MARK("stranger_rate_refused");
+    node_.refuse(
+        now, asker, client::RESOURCE_EXHAUSTED,
+        absl::StrCat("too many ", query.adds() > 0 ? "people added" : "messages to people who have not answered",
+                     ": wait a little"),
+        out, bucket.wait_ms(now.mono, rate, tokens));
+    return false;
+  };
+  return take(first_messages_,
+              gateway::Rate::per_token_ms(limits.first_message_user_burst, limits.first_message_user_refill_ms),
+              query.first_messages()) &&
+         take(adds_, gateway::Rate::per_token_ms(limits.add_user_burst, limits.add_user_refill_ms), query.adds());
+}
+
+bool Gates::is_stance(const log::Command& command, ShardId shard, NodeId from) const {
+  if (!command.has_notify() || command.notify().marks_size() != 1) return false;
+  const log::IndexMark& mark = command.notify().marks(0);
+  const auto conversation = ConversationId::parse(mark.conversation());
+  const bool is_alone = mark.head() == 0 && mark.read() == 0 && !mark.opened() && mark.invited() == 0;
+  if (!conversation || !is_alone || mark.stance_version() == 0) return false;
+  // It counts only from the leader of the user's shard (R8).
+  return router_.of_conversation(*conversation).shard == shard && router_.of_user(UserId(mark.user())).leader == from;
+}
+
+}  // namespace chasqui

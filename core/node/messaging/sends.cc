@@ -1,0 +1,134 @@
+#include "core/node/messaging/sends.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/check.h"
+#include "core/base/digest.h"
+#include "core/base/levels.h"
+#include "core/base/points.h"
+#include "core/base/text.h"
+#include "core/gateway/content.h"
+#include "core/gateway/group_content.h"
+#include "core/node/answers.h"
+#include "core/node/replication/proposals.h"
+#include "core/node/service.h"
+#include "core/shard/blobs.h"
+#include "core/shard/direct.h"
+#include "core/shard/group.h"
+#include "core/shard/sender_row.h"
+
+namespace chasqui {
+
+void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
+  const client::Send& send = request->frame.send();
+  const auto conversation = ConversationId::parse(send.conversation());
+  if (!conversation) return node_.refuse(now, request->asker, client::INVALID_ARGUMENT, malformed_conversation, out);
+  if (!conversation->may_have_member(request->user)) {
+    return node_.refuse(now, request->asker, client::PERMISSION_DENIED, not_a_member, out);
+  }
+  if (send.outbox_seq() == 0)
+    return node_.refuse(now, request->asker, client::INVALID_ARGUMENT, "outbox_seq counts from 1", out);
+  if (!takes_turn(now, shard, *conversation, *request, out)) return;
+  log::Command command;
+  log::Send& entry = *command.mutable_send();
+  entry.set_conversation(send.conversation());
+  entry.set_sender(request->user.value());
+  entry.set_device(static_cast<std::uint32_t>(request->device.value()));
+  entry.set_outbox_seq(send.outbox_seq());
+  if (conversation->is_group()) entry.set_known_seq(send.known_seq());
+  const Digest digest = blake2b_256(send.payload());
+  entry.set_digest(std::string(view(digest)));
+  absl::Status content = gateway::check_payload(send.payload(), node_.limits(), entry);
+  if (content.ok() && conversation->is_group()) {
+    content = gateway::find_group_change(send.payload(), entry);
+  }
+  if (content.ok() && entry.blobs_size() > 0 && shard.machine.level() < levels::blobs) {
+    content = absl::FailedPreconditionError(shard::no_files_yet);
+  }
+  if (entry.change().empty() && (content.ok() || CHASQUI_CANARY("refused_but_fed"))) entry.set_payload(send.payload());
+  if (!content.ok()) {
+    // Its number is taken all the same, so that those behind it go on; a retry hears the same.
+    entry.set_refused(static_cast<std::uint32_t>(content.code()));
+  }
+  Sent sent{request->asker, *conversation, OutboxSeq(send.outbox_seq()), std::string(std_view(content.message())),
+            request->user,  false};
+  send_gated(now, shard, std::move(command), std::move(sent), request->deadline, out);
+}
+
+OutboxSeq Sends::next_number(Shard& shard, const ConversationId& conversation, UserId user, DeviceId device) {
+  if (conversation.is_group()) return shard::next_outbox_seq(shard.machine.sender(conversation, user, device));
+  const state::DirectMember* own = shard::member(shard.machine.header(conversation), conversation, user);
+  return shard::next_outbox_seq(own == nullptr ? nullptr : shard::find_sender(*own, device));
+}
+
+bool Sends::takes_turn(Now now, Shard& shard, const ConversationId& conversation, const ShardRequest& request,
+                       Outputs& out) {
+  std::uint64_t members = 2;
+  if (conversation.is_group()) {
+    const state::Group* group = shard.machine.group(conversation);
+    // Who is no member is refused anyway, hears nothing more than that, and takes nobody's turn.
+    if (group == nullptr || shard::find_member(*group, request.user) == nullptr) return true;
+    members = static_cast<std::uint64_t>(group->members_size());
+  }
+  const OutboxSeq number(request.frame.send().outbox_seq());
+  if (number < next_number(shard, conversation, request.user, request.device)) return true;  // a retry stores nothing
+  const Limits& limits = node_.limits();
+  constexpr std::uint64_t second_ns = 1'000'000'000;
+  gateway::Rate rate = gateway::Rate::per_token_ms(limits.send_conversation_burst, limits.send_conversation_refill_ms);
+  rate.token_ns = std::max(rate.token_ns, members * second_ns / limits.send_conversation_deliveries_per_s);
+  gateway::Bucket& bucket = sends_.at(conversation);
+  if (bucket.take(now.mono, rate)) return true;
+  node_.refuse(now, request.asker, client::RESOURCE_EXHAUSTED,
+               absl::StrCat("too much is said in this conversation: at most ", second_ns / rate.token_ns, " a second"),
+               out, bucket.wait_ms(now.mono, rate));
+  return false;
+}
+
+bool Sends::propose(Now now, Shard& shard, const log::Command& command, Sent sent, MonoTime deadline, Outputs& out) {
+  const Asker asker = sent.asker;
+  auto refused = node_.enqueue(shard, command, sender_of(shard, std::move(sent)), now, deadline, true);
+  if (!refused) return true;
+  if (const auto* refusal = std::get_if<gateway::Refusal>(&*refused)) {
+    out.push_back(Note{NoteKind::CommandRefused, shard.id, {}, static_cast<std::uint64_t>(refusal->code), 0});
+  }
+  node_.respond(now, asker, *std::move(refused), out);
+  return false;
+}
+
+Proposer Sends::sender_of(Shard& shard, Sent sent) {
+  return [this, &shard, sent = std::move(sent)](Now now, Fate& fate, Outputs& out) {
+    if (sent.is_first) first_applied(shard, {sent.conversation, sent.sender});
+    if (auto* why_not = std::get_if<Outcome>(&fate)) {
+      if (auto* refusal = std::get_if<gateway::Refusal>(why_not)) {
+        // The log keeps the code of a refused content; only who sent it now can still be told which limit it broke.
+        if (refusal->code == client::INVALID_ARGUMENT && !sent.content_fault.empty()) {
+          refusal->message = sent.content_fault;
+        }
+        out.push_back(Note{NoteKind::CommandRefused, shard.id, {}, static_cast<std::uint64_t>(refusal->code), 0});
+      }
+      return node_.respond(now, sent.asker, std::move(*why_not), out);
+    }
+    const auto* accepted = std::get_if<shard::Accepted>(std::get<const shard::Reply*>(fate));
+    CHASQUI_ASSERT(accepted != nullptr, "a Send is accepted or refused");
+    client::ServerFrame frame;
+    frame.mutable_accepted()->set_conversation(sent.conversation.str());
+    frame.mutable_accepted()->set_outbox_seq(sent.outbox_seq.value());
+    frame.mutable_accepted()->set_seq(accepted->seq.value());
+    frame.mutable_accepted()->set_time_ms(accepted->time.ms);
+    frame.mutable_accepted()->set_again(accepted->again);
+    frame.mutable_accepted()->set_next_outbox_seq(accepted->next.value());
+    node_.respond(now, sent.asker, std::move(frame), out);
+  };
+}
+
+void Sends::follows(ShardId shard, Leading& former, Now now, Outputs& out) {
+  for (auto& [key, gated] : former.gated) {
+    for (const Gated::Send& send : gated.sends) {
+      node_.respond(now, send.sent.asker, moved_from(router_, shard), out);
+    }
+  }
+}
+
+}  // namespace chasqui

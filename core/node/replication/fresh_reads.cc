@@ -1,0 +1,88 @@
+#include "core/node/replication/fresh_reads.h"
+
+#include <algorithm>
+#include <deque>
+#include <iterator>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/points.h"
+#include "core/node/replication/proposals.h"
+#include "core/node/service.h"
+#include "core/node/shards.h"
+
+namespace chasqui {
+namespace {
+
+constexpr Duration unfresh_retry = milliseconds(20);
+
+bool lease_holds(Now now, const Shard& shard) {
+  if (CHASQUI_CANARY("stale_leader")) return true;
+  return shard.replica.reads_fresh(now) && !CHASQUI_MAYBE("lease_unsure");
+}
+
+}  // namespace
+
+bool FreshReads::is_fresh(Now now, const Shard& shard) {
+  return shard.led() && (shard.leading->is_fresh || lease_holds(now, shard));
+}
+
+void FreshReads::wait(Now now, Shard& shard, const Asker& asker, std::function<void(Now, Outputs&)> again,
+                      Outputs& out) {
+  if (!shard.led()) return node_.respond(now, asker, moved_from(node_.router(), shard.id), out);
+  if (shard.leading->unfresh.size() >= node_.limits().shard_waiting_commands_max) {
+    return node_.refuse(now, asker, client::UNAVAILABLE, too_many_reads, out, 500);
+  }
+  CHASQUI_ASSERT(!shard.leading->is_fresh, "a read that has waited does not wait again");
+  CHASQUI_MARK("read_unfresh");
+  shard.leading->unfresh.push_back({asker, std::move(again)});
+  shards_.touch(shard.id);
+}
+
+// What waits is done when the lease holds again, or once a barrier is applied that was proposed after it was asked:
+// then nobody else led when that was proposed. One proposed before says nothing: its acknowledgements may be from
+// before an election that this leader has not heard of.
+void FreshReads::serve(Now now, Shard& shard, Outputs& out) {
+  Leading& leading = *shard.leading;
+  if (leading.unfresh.empty()) return;
+  const bool by_barrier = leading.barrier && shard.machine.applied_index() >= leading.barrier;
+  if (!by_barrier && !lease_holds(now, shard)) {
+    if (!leading.barrier && shard.replica.can_propose()) {
+      CHASQUI_MARK("read_by_barrier");
+      replica::Outputs outputs;
+      const absl::StatusOr<RaftIndex> barrier = shard.replica.barrier(now, outputs);
+      if (barrier.ok()) {
+        leading.barrier = *barrier;
+        leading.barrier_covers = leading.unfresh.size();
+      }
+      proposals_.take(shard, outputs, out);
+    }
+    leading.unfresh_due = now.mono + unfresh_retry;
+    return;
+  }
+  std::deque<Unfresh> waiting;
+  waiting.swap(leading.unfresh);
+  if (by_barrier && !lease_holds(now, shard)) {
+    const std::size_t covers = CHASQUI_CANARY("one_read_per_barrier") ? std::size_t{1} : leading.barrier_covers;
+    const auto later = waiting.begin() + static_cast<std::ptrdiff_t>(std::min(covers, waiting.size()));
+    leading.unfresh.assign(std::make_move_iterator(later), std::make_move_iterator(waiting.end()));
+    waiting.erase(later, waiting.end());
+  }
+  leading.barrier = RaftIndex();
+  leading.unfresh_due = now.mono;
+  leading.is_fresh = true;
+  for (const Unfresh& read : waiting) read.again(now, out);
+  leading.is_fresh = false;
+}
+
+void FreshReads::check_invariants(const Shard& shard) const {
+  const Leading& leading = *shard.leading;
+  CHASQUI_ASSERT(leading.unfresh.size() <= node_.limits().shard_waiting_commands_max, "one more read is refused");
+  CHASQUI_ASSERT(!leading.is_fresh, "reads are fresh by a barrier only while they are served");
+  if (!leading.barrier) return;
+  CHASQUI_ASSERT(leading.barrier_covers > 0, "a barrier is proposed for the sake of a read");
+  CHASQUI_ASSERT(leading.barrier_covers <= leading.unfresh.size(), "the reads that it covers still wait");
+  CHASQUI_ASSERT(leading.barrier <= shard.replica.last_index(), "it is in the log");
+}
+
+}  // namespace chasqui

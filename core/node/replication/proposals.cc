@@ -1,0 +1,275 @@
+#include "core/node/replication/proposals.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "absl/container/btree_set.h"
+#include "core/base/bounds.h"
+#include "core/base/check.h"
+#include "core/base/points.h"
+#include "core/node/cluster/node_stores.h"
+#include "core/node/integrity/clock_guard.h"
+#include "core/node/peer_outbox.h"
+#include "core/node/service.h"
+#include "core/node/shards.h"
+
+namespace chasqui {
+namespace {
+
+// While one entry is being synced the next is already with the log thread; what comes meanwhile shares the one after.
+constexpr std::size_t entries_ahead_max = 2;
+// Log time that is further ahead of a confirmed clock was written by a wrong one.
+constexpr std::int64_t log_time_ahead_ms_max = 60'000;
+
+}  // namespace
+
+std::size_t Proposals::entries_ahead_most() const {
+  return std::min<std::size_t>(entries_ahead_max, limits_.entries_in_flight_max);
+}
+
+// ------------------------------------------------------------------------------------------------------ at the leader
+
+std::optional<Outcome> Proposals::enqueue(Shard& shard, const log::Command& command, Proposer proposer, Now now,
+                                          MonoTime deadline, bool stores_content) {
+  if (!shard.led()) return moved_from(router_, shard.id);
+  if (stores_content) {
+    if (pressure_.disk == Pressure::Disk::NoWrites) {
+      return gateway::Refusal{client::RESOURCE_EXHAUSTED,
+                              "the server's disk is nearly full: nothing is stored until there is room", 5'000,
+                              OutboxSeq()};
+    }
+    if (pressure_.store_behind || bytes_in_flight_ > limits_.uncommitted_node_bytes_max ||
+        shard.replica.uncommitted_bytes() > limits_.uncommitted_group_bytes_max) {
+      return gateway::Refusal{client::RESOURCE_EXHAUSTED, "the server's store falls behind: try again", 500,
+                              OutboxSeq()};
+    }
+  }
+  if (CHASQUI_MAYBE("shard_full") || !shard.leading->batch.add(command, std::move(proposer), now, deadline)) {
+    return gateway::Refusal{client::RESOURCE_EXHAUSTED, "too many commands wait for this shard: try again", 500,
+                            OutboxSeq()};
+  }
+  shards_.touch(shard.id);
+  return std::nullopt;
+}
+
+void Proposals::tell_late(Shard& shard, Now now, Outputs& out) {
+  std::vector<Proposer> expired;
+  shard.leading->batch.take_expired(now, expired);
+  for (const Proposer& proposer : expired) {
+    CHASQUI_MARK("command_waited_long");
+    out.push_back(Note{NoteKind::CommandExpired, shard.id, {}, 0, 0});
+    tell(proposer,
+         gateway::Refusal{client::UNAVAILABLE, "the shard is too busy: it was not stored, try again", 200, OutboxSeq()},
+         now, out);
+  }
+  for (InFlight& entry : shard.leading->in_flight) {
+    if (entry.until > now.mono) break;
+    if (!entry.proposers.empty()) CHASQUI_MARK("outcome_unknown");
+    for (const Proposer& proposer : entry.proposers) {
+      tell(proposer,
+           gateway::Refusal{client::ABORTED,
+                            "no answer from the disks in time: it may be stored, repeat it under its number", 500,
+                            OutboxSeq()},
+           now, out);
+    }
+    entry.proposers.clear();
+  }
+}
+
+bool Proposals::leaves_now(const Leading& leading) const {
+  return !leading.batch.empty() && leading.in_flight.size() < entries_ahead_most();
+}
+
+void Proposals::propose(Shard& shard, Now now, Outputs& out) {
+  while (leaves_now(*shard.leading) && shard.replica.can_propose()) {
+    const std::size_t before = shard.leading->in_flight.size();
+    propose_entry(shard, now, out);
+    if (shard.leading->in_flight.size() == before) break;
+  }
+}
+
+void Proposals::propose_entry(Shard& shard, Now now, Outputs& out) {
+  Leading& leading = *shard.leading;
+  LogTime time = entry_time(shard, now);
+  const bool corrects_time = time.ms - now.wall.ms > log_time_ahead_ms_max && now.wall.ms > 0 &&
+                             shard.machine.level() >= levels::time_corrections && clock_.may_correct_log_time();
+  if (corrects_time) time = {now.wall.ms};
+  InFlight entry;
+  std::string payload = leading.batch.take_entry(time.ms, entry.proposers, corrects_time);
+  entry.bytes = payload.size();
+  entry.until = now.mono + milliseconds(static_cast<std::int64_t>(limits_.deadline_ms_max));
+  entry.term = shard.replica.term();
+  replica::Outputs outputs;
+  const absl::Status proposed = shard.replica.propose(now, std::move(payload), entry.index, outputs);
+  if (!proposed.ok()) {
+    for (const Proposer& proposer : entry.proposers) tell(proposer, moved_from(router_, shard.id), now, out);
+    return take(shard, outputs, out);
+  }
+  CHASQUI_ASSERT(!entry.proposers.empty(), "an entry has at least one command");
+  CHASQUI_ASSERT(leading.in_flight.empty() || leading.in_flight.back().index < entry.index,
+                 "entries follow each other");
+  leading.proposed_time = time;
+  leading.proposed_at = now.mono;
+  bytes_in_flight_ += entry.bytes;
+  leading.in_flight.push_back(std::move(entry));
+  take(shard, outputs, out);
+}
+
+void Proposals::follows(ShardId shard, Leading& former, Now now, Outputs& out) {
+  std::vector<Proposer> waiting;
+  former.batch.take_all(waiting);
+  for (const Proposer& proposer : waiting) tell(proposer, moved_from(router_, shard), now, out);
+  for (const InFlight& entry : former.in_flight) {
+    if (!CHASQUI_CANARY("lost_leads_fill_it")) bytes_in_flight_ -= entry.bytes;
+    for (const Proposer& proposer : entry.proposers) tell(proposer, moved_from(router_, shard, true), now, out);
+  }
+}
+
+LogTime entry_time(const Shard& shard, Now now) {
+  const LogTime before = shard.leading->proposed_time;
+  const std::int64_t least = before.ms == 0 ? shard.machine.log_time().ms : before.ms;
+  if (before.ms == 0 || shard.machine.level() >= levels::time_corrections) return {std::max(least, now.wall.ms)};
+  const std::int64_t elapsed_ms = (now.mono - shard.leading->proposed_at).ns / 1'000'000;
+  const std::int64_t most = before.ms + elapsed_ms + 60'000;
+  return {std::max(least, std::min(now.wall.ms, most))};
+}
+
+// ---------------------------------------------------------------------------------------------------- at each replica
+
+void Proposals::take(Shard& shard, replica::Outputs& outputs, Outputs& out) {
+  for (LogAppend& append : outputs.appends) {
+    last_append_ = last_append_.next();
+    append.id = last_append_;
+    append.shard = shard.id;
+    appends_.push_back({append.id, shard.id, now_});
+    out.push_back(std::move(append));
+  }
+  for (replica::Committed& entry : outputs.committed) committed_.emplace_back(shard.id, std::move(entry));
+  if (outputs.install) {
+    // What was handed out and not applied is in the state that comes, or is handed out again if none comes.
+    forget_committed(shard.id);
+    begin_install_(shard, *outputs.install, out);
+  }
+  for (peer::RaftMessage& message : outputs.messages) {
+    // Another may have its node now, and must not be taken for it.
+    if (!stores_.stands(shard.id, ReplicaId(message.to()))) continue;
+    *peers_.to(node_of(ReplicaId(message.to()))).raft.add_messages() = std::move(message);
+  }
+  if (!outputs.stopped.ok() && !std::exchange(shard.has_stopped, true)) {
+    out.push_back(Note{NoteKind::ReplicaStopped, shard.id, {}, static_cast<std::uint64_t>(outputs.stopped.code()), 0});
+  }
+  if (outputs.has_forgotten) out.push_back(Note{NoteKind::StoreIsOld, shard.id, {}, 0, 0});
+  if (outputs.role_changed || !outputs.committed.empty()) shards_.touch(shard.id);
+}
+
+void Proposals::appended(Now now, AppendId id, Outputs& out) {
+  absl::btree_set<ShardId> synced;
+  while (!appends_.empty() && appends_.front().id <= id) {
+    ++shards_.at(appends_.front().shard).appends_synced;
+    synced.insert(appends_.front().shard);
+    appends_.pop_front();
+  }
+  for (const ShardId of : synced) {
+    Shard& shard = shards_.at(of);
+    replica::Outputs outputs;
+    shard.replica.appended(now, shard.appends_synced, outputs);
+    take(shard, outputs, out);
+    shards_.touch(of);
+  }
+}
+
+void Proposals::stop(Shard& shard, const absl::Status& why, Outputs& out) {
+  forget_committed(shard.id);
+  replica::Outputs outputs;
+  shard.replica.stop(why, outputs);
+  take(shard, outputs, out);
+  shards_.touch(shard.id);
+}
+
+void Proposals::forget_committed(ShardId shard) {
+  std::erase_if(committed_, [shard](const auto& entry) { return entry.first == shard; });
+}
+
+std::pair<ShardId, replica::Committed> Proposals::take_committed() {
+  CHASQUI_ASSERT(!committed_.empty(), "only what is committed is applied");
+  auto next = std::move(committed_.front());
+  committed_.pop_front();
+  return next;
+}
+
+std::vector<Proposer> Proposals::proposers_of(Shard& shard, const replica::Committed& entry, Now now, Outputs& out) {
+  std::vector<Proposer> proposers;
+  while (shard.led() && !shard.leading->in_flight.empty() && shard.leading->in_flight.front().index <= entry.index) {
+    InFlight& front = shard.leading->in_flight.front();
+    CHASQUI_ASSERT(bytes_in_flight_ >= front.bytes, "an entry in flight is counted");
+    bytes_in_flight_ -= front.bytes;
+    if (front.index == entry.index && front.term == entry.term) {
+      proposers = std::move(front.proposers);
+    } else {  // another leader's entry took its place
+      for (const Proposer& proposer : front.proposers) tell(proposer, moved_from(router_, shard.id, true), now, out);
+    }
+    shard.leading->in_flight.pop_front();
+  }
+  return proposers;
+}
+
+std::optional<MonoTime> Proposals::oldest_append() const {
+  return appends_.empty() ? std::nullopt : std::optional(appends_.front().at);
+}
+
+void Proposals::check_invariants(const Shard& shard) const {
+  const Leading& leading = *shard.leading;
+  leading.batch.check_invariants();
+  CHASQUI_ASSERT(leading.in_flight.size() <= entries_ahead_most(), "further commands wait for the next entry");
+  CHASQUI_ASSERT(leading.proposed_at <= now_, "the last entry was proposed in the past");
+  RaftIndex below = shard.machine.applied_index();
+  MonoTime until;
+  for (const InFlight& entry : leading.in_flight) {
+    CHASQUI_ASSERT(entry.index > below, "entries are applied in their order, and then no longer in flight");
+    CHASQUI_ASSERT(entry.term == shard.replica.term(), "entries of a lost leadership go with it");
+    CHASQUI_ASSERT(entry.until >= until, "the oldest entry times out first");
+    below = entry.index;
+    until = entry.until;
+  }
+  CHASQUI_ASSERT(leading.in_flight.empty() || below <= shard.replica.last_index(), "what is proposed is in the log");
+}
+
+void Proposals::check_invariants() const {
+  std::uint64_t bytes = 0;
+  for (const Shard* shard : shards_.held()) {
+    if (!shard->led()) continue;
+    for (const InFlight& entry : shard->leading->in_flight) bytes += entry.bytes;
+  }
+  CHASQUI_ASSERT(bytes == bytes_in_flight_, "what is proposed is counted until it is applied, or led elsewhere");
+  const auto by_id = [](const Unsynced& one, const Unsynced& other) { return one.id < other.id; };
+  CHASQUI_ASSERT(std::ranges::is_sorted(appends_, by_id), "appends are synced in their order");
+  CHASQUI_ASSERT(appends_.empty() || appends_.back().id <= last_append_, "ids are given in order");
+  CHASQUI_ASSERT(appends_.empty() || appends_.front().at <= now_, "an append was handed out before it is waited for");
+  std::map<ShardId, RaftIndex> last;
+  for (const auto& [shard, entry] : committed_) {
+    CHASQUI_ASSERT(shards_.find(shard) != nullptr, "what is committed is of a shard that is here");
+    CHASQUI_ASSERT(last[shard] < entry.index, "a shard's entries are applied in their order");
+    last[shard] = entry.index;
+  }
+}
+
+// ----------------------------------------------------------------------------------------------------- who proposed it
+
+void Proposals::tell(const Proposer& proposer, const shard::Reply& reply, Now now, Outputs& out) {
+  if (const auto* refused = std::get_if<shard::Refused>(&reply)) {
+    const gateway::Refusal refusal{refused->code, refused->message, 0, refused->next, refused->known_seq};
+    return tell(proposer, refusal, now, out);
+  }
+  if (!proposer) return;
+  Fate fate = &reply;
+  proposer(now, fate, out);
+}
+
+void Proposals::tell(const Proposer& proposer, Outcome why_not, Now now, Outputs& out) {
+  if (!proposer) return;
+  Fate fate = std::move(why_not);
+  proposer(now, fate, out);
+}
+
+}  // namespace chasqui

@@ -1,0 +1,132 @@
+#include "core/node/replication/rows.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/bounds.h"
+#include "core/base/check.h"
+#include "core/base/keys.h"
+#include "core/base/points.h"
+#include "core/node/integrity/scan_check.h"
+#include "core/node/shards.h"
+
+namespace chasqui {
+namespace {
+
+// Written at once: a millisecond's work for the store.
+constexpr std::uint64_t shard_bytes_max = 256 * 1024;
+
+}  // namespace
+
+void Rows::changed(Shard& shard, std::uint64_t unwritten_before, Now now) {
+  unwritten_bytes_ += shard.machine.unwritten_bytes() - unwritten_before;
+  if (ahead_.empty()) write_due_ = now.mono + milliseconds(static_cast<std::int64_t>(limits_.overlay_write_ms));
+  ahead_.insert(shard.id);
+  if (shard.machine.unwritten_bytes() >= shard_bytes_max) write(shard);
+}
+
+// A part in each step, so that none takes long: the rest is due at once.
+void Rows::write_due(Now now) {
+  if (ahead_.empty()) return;
+  if (now.mono < write_due_ && unwritten_bytes_ < limits_.overlay_unwritten_bytes_max) return;
+  write_due_ = std::min(write_due_, now.mono);
+  const std::uint64_t before = unwritten_bytes_;
+  WriteBatch batch;
+  while (!ahead_.empty() && before - unwritten_bytes_ < shard_bytes_max) take(shards_.at(*ahead_.begin()), batch);
+  store_.write(batch);
+}
+
+void Rows::write(Shard& shard) {
+  if (!ahead_.contains(shard.id)) return;
+  WriteBatch batch;
+  take(shard, batch);
+  store_.write(batch);
+}
+
+void Rows::take(Shard& shard, WriteBatch& batch) {
+  CHASQUI_ASSERT(unwritten_bytes_ >= shard.machine.unwritten_bytes(), "what the store lacks is counted");
+  if (!CHASQUI_CANARY("rows_written_thrice")) unwritten_bytes_ -= shard.machine.unwritten_bytes();
+  shard.machine.write_out(batch, limits_.overlay_bytes_max / shards_.held().size());
+  if (CHASQUI_CANARY("applied_apart")) {
+    WriteBatch numbers;
+    numbers.writes.push_back(std::move(batch.writes.back()));
+    batch.writes.pop_back();
+    store_.write(numbers);
+  }
+  CHASQUI_ASSERT(shard.machine.unwritten_bytes() == 0, "a shard's rows are written together (R6)");
+  ahead_.erase(shard.id);
+}
+
+void Rows::write_all() {
+  while (!ahead_.empty()) write(shards_.at(*ahead_.begin()));
+}
+
+bool Rows::has_no_room() const {
+  return reads_.size() >= limits_.reads_outstanding_max || CHASQUI_MAYBE("reads_full");
+}
+
+bool Rows::read(std::vector<RangeRead> ranges, Continuation then, Outputs& out) {
+  if (has_no_room()) {
+    CHASQUI_MARK("reads_full");
+    return false;
+  }
+  begin(std::move(ranges), std::move(then), out);
+  return true;
+}
+
+bool Rows::read_in_turn(std::vector<RangeRead> ranges, Continuation then, Outputs& out) {
+  if (waiting_.size() >= limits_.reads_outstanding_max) return false;
+  if (has_no_room() && reads_.size() > 0) {
+    CHASQUI_MARK("read_waits_its_turn");
+    waiting_.push_back({std::move(ranges), std::move(then)});
+  } else {
+    begin(std::move(ranges), std::move(then), out);
+  }
+  return true;
+}
+
+void Rows::begin(std::vector<RangeRead> ranges, Continuation then, Outputs& out) {
+  for (const RangeRead& range : ranges) {
+    const auto shard = keys::shard_of(range.begin);
+    if (!shard || !ahead_.contains(*shard)) continue;
+    if (shards_.at(*shard).machine.is_ahead_in(range.begin, range.end)) write(shards_.at(*shard));
+  }
+  CHASQUI_ASSERT(then != nullptr, "somebody waits for each read");
+  const ScanCheck check(ranges);
+  if (check.is_needed()) {
+    then = [this, check, verified = std::move(then)](Now now, ReadDone& done, Outputs& outputs) {
+      const std::optional<ShardId> incomplete = check.find_skipped(store_, done);
+      if (!incomplete) return verified(now, done, outputs);
+      outputs.push_back(Note{NoteKind::ScanIncomplete, *incomplete, {}, 0, 0});
+    };
+  }
+  last_read_ = last_read_.next();
+  reads_.insert(last_read_, std::move(then));
+  out.push_back(Read{last_read_, std::move(ranges)});
+}
+
+void Rows::done(Now now, ReadDone& in, Outputs& out) {
+  Continuation* found = reads_.find(in.read);
+  if (found == nullptr) return;
+  const Continuation then = std::move(*found);
+  reads_.erase(in.read);
+  if (!waiting_.empty()) {
+    begin(std::move(waiting_.front().ranges), std::move(waiting_.front().then), out);
+    waiting_.pop_front();
+  }
+  then(now, in, out);
+}
+
+void Rows::check_invariants() const {
+  std::uint64_t bytes = 0;
+  for (const Shard* shard : shards_.held()) {
+    const std::uint64_t unwritten = shard->machine.unwritten_bytes();
+    CHASQUI_ASSERT(unwritten == 0 || ahead_.contains(shard->id), "what the store lacks is written some time");
+    bytes += unwritten;
+  }
+  CHASQUI_ASSERT(bytes == unwritten_bytes_, "what the store lacks is counted");
+  CHASQUI_ASSERT(reads_.size() <= limits_.reads_outstanding_max, "one more read is refused");
+  CHASQUI_ASSERT(waiting_.empty() || reads_.size() > 0, "a read that waits has its turn when another ends");
+}
+
+}  // namespace chasqui

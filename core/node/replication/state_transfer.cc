@@ -1,0 +1,169 @@
+#include "core/node/replication/state_transfer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/bounds.h"
+#include "core/base/check.h"
+#include "core/base/keys.h"
+#include "core/base/points.h"
+#include "core/node/replication/proposals.h"
+#include "core/node/replication/rows.h"
+#include "core/node/shards.h"
+#include "core/replica/ingested_row.h"
+
+namespace chasqui {
+
+StateTransfer::StateTransfer(const Limits& limits, const Pressure& pressure, Store& store, Random& random,
+                             Shards& shards, Rows& rows, Proposals& proposals, Arrived arrived)
+    : limits_(limits),
+      pressure_(pressure),
+      store_(store),
+      random_(random),
+      shards_(shards),
+      rows_(rows),
+      proposals_(proposals),
+      arrived_(std::move(arrived)),
+      source_(limits),
+      sink_(limits, [this](const peer::SnapshotChunk& chunk) { return verify(chunk); }) {}
+
+// A copy is installed only if its rows prove that it is complete. The replica can vote, and the replica that it
+// replaces is erased, only after the installation.
+bool StateTransfer::verify(const peer::SnapshotChunk& chunk) {
+  // These injected bugs damage a copy in order to test the simulator's checkers.
+  if (CHASQUI_CANARY("snapshot_no_outbox") || CHASQUI_CANARY("snapshot_no_cursor") ||
+      CHASQUI_CANARY("stream_begins_amid"))
+    return true;
+  const ShardId id(chunk.shard());
+  if (chunk.part() == 0) verifiers_.erase(id);
+  shard::StateVerifier& verifier = verifiers_[id];
+  for (const auto& row : chunk.rows()) verifier.add(row.key(), row.value());
+  return !chunk.last() || shard::is_complete_copy(verifiers_.extract(id).mapped().finish());
+}
+
+void StateTransfer::frame(Now now, NodeId from, peer::PeerFrame& frame, Outputs& out) {
+  if (frame.has_snapshot_pull()) {
+    const peer::SnapshotPull& pull = frame.snapshot_pull();
+    Shard* shard = shards_.find(ShardId(pull.shard()));
+    if (shard == nullptr || shard->is_damaged) return replica::SnapshotSource::send_elsewhere(from, pull, out);
+    rows_.write(*shard);
+    source_.pull(now, from, pull, shard->machine.applied_index(), last_stream_, out);
+  } else if (frame.has_snapshot_chunk()) {
+    sink_.chunk(now, from, *frame.mutable_snapshot_chunk(), random_, last_stream_, out);
+  } else if (frame.has_snapshot_refusal()) {
+    sink_.refused(now, from, frame.snapshot_refusal(), random_, last_stream_, out);
+  }
+}
+
+// While a replica installs it neither votes nor stands. One that would only wait for its turn, or for room on its disk,
+// does better without.
+bool StateTransfer::may_begin(const Shard& shard) const {
+  if (shard.replica.installing()) return true;
+  return sink_.size() < limits_.streams_in_max && pressure_.disk != Pressure::Disk::NoWrites;
+}
+
+void StateTransfer::begin(Now now, Shard& shard, const replica::Install& install, Outputs& out) {
+  rows_.write(shard);  // nothing that is written later may end up in the state that comes
+  sink_.install(now, shard.id, node_of(install.from), install.snapshot, random_, last_stream_, out);
+}
+
+void StateTransfer::move(Now now, Outputs& out) {
+  if (source_.next_deadline() <= now.mono) source_.tick(now, out);
+  if (sink_.empty()) return;
+  if (pressure_.disk == Pressure::Disk::NoWrites) sink_.give_up_pulling(out);
+  if (sink_.next_deadline() <= now.mono) sink_.tick(now, random_, last_stream_, out);
+  for (const ShardId id : sink_.staged()) {
+    if (shards_.at(id).replica.can_ingest()) sink_.ingest(id, out);
+  }
+  for (const ShardId id : sink_.given_up()) {
+    Shard& shard = shards_.at(id);
+    if (!shard.replica.can_ingest()) continue;
+    sink_.drop(id);
+    verifiers_.erase(id);
+    replica::Outputs outputs;
+    const auto origin = CHASQUI_CANARY("ingested_forgotten") ? std::nullopt : origin_of(id);
+    shard.replica.give_up_install(now, shard.machine.applied_index(), origin, outputs);
+    proposals_.take(shard, outputs, out);
+    shards_.touch(id);
+  }
+}
+
+void StateTransfer::ingested(Now now, StreamIngested& in, Outputs& out) {
+  const auto done = sink_.ingested(in, out);
+  if (!done) return;
+  Shard& shard = shards_.at(done->shard);
+  CHASQUI_ASSERT(!rows_.is_ahead(shard.id), "nothing is applied while a state is on its way");
+  shard.machine.reload();
+  CHASQUI_ASSERT(shard.machine.applied_index() == done->ingested.applied, "what was ingested is what is read");
+  replica::Outputs outputs;
+  shard.replica.ingested(now, done->ingested.applied, outputs);
+  proposals_.take(shard, outputs, out);
+  arrived_(shard, out);
+  shards_.touch(shard.id);
+}
+
+std::optional<Ingested> StateTransfer::origin_of(ShardId shard) const {
+  const auto bytes = store_.get(keys::ingested(shard));
+  if (!bytes) return std::nullopt;
+  auto ingested = replica::parse_ingested(*bytes);
+  CHASQUI_ASSERT(ingested.has_value(), "a row of the store is one that this node wrote");
+  return ingested;
+}
+
+// ------------------------------------------------------------------------------------- what is kept of the log for it
+
+void StateTransfer::flushed(Now now, const StoreFlushed& in, Outputs& out) {
+  const std::uint64_t tails = tails_bytes();
+  bound_tails(now, tails, out);
+  for (const StoreFlushed::Shard& flushed : in.shards) {
+    Shard* found = shards_.find(flushed.shard);
+    if (found == nullptr || std::exchange(found->doubts_next_flush, false)) continue;
+    Shard& shard = *found;
+    replica::Outputs outputs;
+    const RaftIndex applied = shard.machine.applied_index();
+    shard.flushed = std::min(flushed.applied, applied);
+    const bool past_flush = CHASQUI_CANARY("compact_past_flush");
+    shard.replica.flushed(now, past_flush ? applied : shard.flushed, log_kept(now, shard, tails), outputs);
+    proposals_.take(shard, outputs, out);
+    shards_.touch(shard.id);
+  }
+}
+
+std::uint64_t StateTransfer::tails_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const Shard* shard : shards_.held()) bytes += shard->replica.tail_bytes();
+  return bytes;
+}
+
+// Above the node's bound nobody's log is kept back for a stream, and each shard has its share of the bound.
+void StateTransfer::bound_tails(Now now, std::uint64_t tails_bytes, Outputs& out) {
+  if (tails_bytes <= limits_.log_tails_bytes_max) return;
+  for (const Shard* shard : shards_.held()) {
+    if (source_.holds(shard->id)) source_.lose(shard->id, out);
+  }
+  source_.tick(now, out);
+}
+
+replica::Replica::Keep StateTransfer::log_kept(Now now, const Shard& shard, std::uint64_t tails_bytes) const {
+  replica::Replica::Keep keep;
+  const std::uint64_t most = limits_.log_tails_bytes_max;
+  if (tails_bytes > most) keep.bytes_max = std::min<std::uint64_t>(keep.bytes_max, most / 2 / shards_.count());
+  keep.none_up_to = shard.trimmed;
+  keep.above = source_.holds(shard.id);
+  if (!keep.above && tails_bytes <= most) keep.above = source_.holds_for_served(shard.id, now.mono);
+  return keep;
+}
+
+void StateTransfer::check_invariants() const {
+  source_.check_invariants();
+  sink_.check_invariants();
+  if (sink_.empty()) return;
+  for (const Shard* shard : shards_.held()) {
+    if (!sink_.brings(shard->id)) continue;
+    CHASQUI_ASSERT(shard->replica.installing(), "a state comes for a replica that waits for it");
+    CHASQUI_ASSERT(!shard->led(), "which leads nothing");
+    CHASQUI_ASSERT(!rows_.is_ahead(shard->id), "and changes nothing meanwhile");
+  }
+}
+
+}  // namespace chasqui
