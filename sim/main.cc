@@ -1,4 +1,4 @@
-// chasqui-sim: runs the production core in a simulated world. docs/simulator.md.
+// chasqui-sim: runs the production core in a simulated world. docs/internals/simulator.md.
 //
 // Exit codes: 0 every run was ok; 1 one was not; 2 usage; 3 it could not be run.
 #include <google/protobuf/stubs/logging.h>

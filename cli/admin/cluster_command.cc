@@ -108,7 +108,7 @@ void print_status(const json::object& status) {
   }
   if (flag_at(status, "awaits_upgrade")) std::puts("what is new in this version waits for: chasqui cluster upgrade");
   const auto warn = [](bool applies, const char* warning) {
-    if (applies) std::fprintf(stderr, "warning: %s; see docs/durability.md\n", warning);
+    if (applies) std::fprintf(stderr, "warning: %s; see docs/operating/durability.md\n", warning);
   };
   std::fflush(stdout);
   warn(flag_at(status, "store_damaged"), "this node's store is damaged");

@@ -53,7 +53,7 @@ int await_verification(const Options& options, boost::json::object begun) {
   absl::Status outcome = status.status();
   if (status.ok() && number_at(*status, "problem_count") > 0) {
     outcome = absl::FailedPreconditionError(absl::StrCat("problems found: ", number_at(*status, "problem_count"),
-                                                         ". docs/durability.md explains each one"));
+                                                         ". docs/operating/durability.md explains each one"));
   }
   if (status.ok() && options.json) {
     std::puts(boost::json::serialize(*status).c_str());

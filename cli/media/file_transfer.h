@@ -1,4 +1,4 @@
-// Files to a server and from it, over HTTP (docs/protocol.md, Files). Blocks.
+// Files to a server and from it, over HTTP (docs/reference/protocol.md, Files). Blocks.
 //
 // A broken line, or a server that is started again, costs what was under way: both directions go on where they stood,
 // an upload after a restart of this program, too. What has arrived is compared with its hash.

@@ -1,6 +1,6 @@
-// Every limit of the server: default, value in the profile `bench`, unit, and what happens at it. docs/limits.md is
-// printed from these rows (chasquid --print-limits). A limit is a value at run time, since tests, benches and the
-// simulator set their own; what cannot change without a new format is a constant at the end.
+// Every limit of the server: default, value in the profile `bench`, unit, and what happens at it.
+// docs/reference/limits.md is printed from these rows (chasquid --print-limits). A limit is a value at run time, since
+// tests, benches and the simulator set their own; what cannot change without a new format is a constant at the end.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-# For `rule_files` of prometheus.yml. What each figure means: docs/metrics.md.
+# For `rule_files` of prometheus.yml. What each figure means: docs/reference/metrics.md.
 groups:
   - name: chasqui
     rules:
@@ -43,7 +43,7 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has damaged data that has not been repaired"
-          action: "Start all nodes and run chasqui cluster verify. See docs/durability.md."
+          action: "Start all nodes and run chasqui cluster verify. See docs/operating/durability.md."
       - alert: ChasquiRepairUnfinished
         expr: max by (instance) (chasqui_store_rebuilding + chasqui_files_missing) > 0
         for: 90m

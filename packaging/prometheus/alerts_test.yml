@@ -71,7 +71,7 @@ tests:
           - exp_labels: {severity: page, instance: a}
             exp_annotations:
               summary: "a has damaged data that has not been repaired"
-              action: "Start all nodes and run chasqui cluster verify. See docs/durability.md."
+              action: "Start all nodes and run chasqui cluster verify. See docs/operating/durability.md."
       - {eval_time: 802m, alertname: ChasquiRepairUnfinished, exp_alerts: []}
       - eval_time: 26h
         alertname: ChasquiRepairUnfinished

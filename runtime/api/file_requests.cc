@@ -150,7 +150,8 @@ void FileRequests::begin(CallId call, ExchangeRequest request) {
   }
   const auto proof = proof_of(exchange.request.field("authorization"));
   if (!proof && !is_upload && absl::StrContains(exchange.request.target, '?')) return follow_link(call, path);
-  if (!proof) return refuse(call, 401, "say who you are: Authorization: Bearer USER.DEVICE.SECRET (docs/protocol.md)");
+  if (!proof)
+    return refuse(call, 401, "say who you are: Authorization: Bearer USER.DEVICE.SECRET (docs/reference/protocol.md)");
   exchange.proof = *proof;
   if (!is_upload) return exchange.method == "POST" ? give_link(call, path) : download(call, path);
   const std::string_view version = exchange.request.field("tus-resumable");

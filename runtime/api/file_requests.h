@@ -1,6 +1,6 @@
 // Files over HTTP: uploads by tus 1.0 (https://tus.io/protocols/resumable-upload), downloads with ranges.
 //
-//   POST   /v1/uploads                        a new upload, or a copy of a file  (docs/protocol.md, Files)
+//   POST   /v1/uploads                        a new upload, or a copy of a file  (docs/reference/protocol.md, Files)
 //   HEAD   /v1/uploads/ID                     how far it is
 //   PATCH  /v1/uploads/ID                     goes on with it
 //   DELETE /v1/uploads/ID                     gives it up

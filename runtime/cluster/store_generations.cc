@@ -20,7 +20,7 @@ absl::Status old_copy_status() {
   absl::Status status = absl::DataLossError(
       "this store lacks what it has confirmed to another node: it is an old copy, or its disk has lost writes. Empty "
       "it, start this node, and say chasqui cluster replace at another one. If all nodes were put back from copies, "
-      "see docs/operations.md");
+      "see docs/operating/operations.md");
   status.SetPayload(storage::needs_operator, absl::Cord());  // the operator may be restoring all nodes
   return status;
 }

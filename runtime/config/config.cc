@@ -219,9 +219,9 @@ const std::vector<KeyRow>& rows() {
   return all;
 }
 
-const KeyRow limits_profile_row =
-    string_row("limits.profile", "default, or bench: rates that never bite, for benches and load. See docs/limits.md.",
-               &Config::limits_profile, {"default", "bench"});
+const KeyRow limits_profile_row = string_row(
+    "limits.profile", "default, or bench: rates that never bite, for benches and load. See docs/reference/limits.md.",
+    &Config::limits_profile, {"default", "bench"});
 
 std::size_t edit_distance(std::string_view a, std::string_view b) {
   std::vector<std::size_t> row(b.size() + 1);

@@ -168,17 +168,17 @@ TEST(Config, values_that_do_not_go_together_are_refused) {
 }
 
 TEST(Config, the_committed_table_of_metrics_is_the_printed_one) {
-  std::ifstream file(CHASQUI_SOURCE_DIR "/docs/metrics.md");
+  std::ifstream file(CHASQUI_SOURCE_DIR "/docs/reference/metrics.md");
   std::ostringstream committed;
   committed << file.rdbuf();
-  EXPECT_EQ(committed.str(), metrics_markdown()) << "run: chasquid --print-metrics > docs/metrics.md";
+  EXPECT_EQ(committed.str(), metrics_markdown()) << "run: chasquid --print-metrics > docs/reference/metrics.md";
 }
 
 TEST(Config, the_committed_table_of_limits_is_the_printed_one) {
-  std::ifstream file(CHASQUI_SOURCE_DIR "/docs/limits.md");
+  std::ifstream file(CHASQUI_SOURCE_DIR "/docs/reference/limits.md");
   std::ostringstream committed;
   committed << file.rdbuf();
-  EXPECT_EQ(committed.str(), limits_markdown()) << "run: chasquid --print-limits > docs/limits.md";
+  EXPECT_EQ(committed.str(), limits_markdown()) << "run: chasquid --print-limits > docs/reference/limits.md";
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The limits as rows: by name for the config, as a table for docs/limits.md.
+// The limits as rows: by name for the config, as a table for docs/reference/limits.md.
 #pragma once
 
 #include <cstdint>

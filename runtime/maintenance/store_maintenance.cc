@@ -112,7 +112,7 @@ void StoreMaintenance::run(std::function<absl::Status()> job, std::function<void
     if (absl::IsDataLoss(status)) {
       record_.set_checked_ms(0);  // so that the damage is reported again after a restart
       logging::log(logging::Level::Error, "the store is damaged",
-                   {{"reason", std_view(status.message())}, {"see", "docs/durability.md"}});
+                   {{"reason", std_view(status.message())}, {"see", "docs/operating/durability.md"}});
     } else if (!status.ok()) {
       retry_at_ = mono_now() + std::min(maintenance_retry_after, limit_ms(limits_.purge_interval_ms));
       logging::log(logging::Level::Warn, "store maintenance did not finish", {{"reason", std_view(status.message())}});

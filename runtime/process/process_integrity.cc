@@ -52,7 +52,7 @@ bool ProcessNodes::quarantine_store(std::size_t place, const absl::Status& failu
                 {"reason", storage::suspect_reason(quarantined).value_or("")},
                 {"action",
                  "This node is rebuilt once the other replicas are a verified majority; until then nothing is erased. "
-                 "If it does not become ready, start all other nodes and see docs/durability.md."}});
+                 "If it does not become ready, start all other nodes and see docs/operating/durability.md."}});
   return true;
 }
 

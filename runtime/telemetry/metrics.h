@@ -1,5 +1,5 @@
 // Figures for Prometheus, on an HTTP listener of their own (metrics.listen): what each is called and means stands in
-// one table, from which docs/metrics.md is printed.
+// one table, from which docs/reference/metrics.md is printed.
 #pragma once
 
 #include <prometheus/collectable.h>
@@ -38,7 +38,7 @@ class Metrics final : public prometheus::Collectable {
   std::unique_ptr<prometheus::Exposer> exposer_;
 };
 
-// docs/metrics.md.
+// docs/reference/metrics.md.
 [[nodiscard]] std::string metrics_markdown();
 
 }  // namespace chasqui

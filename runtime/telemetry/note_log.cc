@@ -135,7 +135,7 @@ void write_line(const Note& note, Level level) {
                           {{"shard", note.shard.value()},
                            {"action",
                             "A cluster with a verified majority rebuilds this store. Otherwise restore a backup: see "
-                            "docs/durability.md."}});
+                            "docs/operating/durability.md."}});
     case NoteKind::SharedGap:
       return logging::log(
           level, sentence,
@@ -155,7 +155,7 @@ void write_line(const Note& note, Level level) {
            {"node", note.a},
            {"action",
             "The shard has no verified majority without that damaged node, so nothing was erased. Start all "
-            "other nodes and run chasqui cluster verify: see docs/durability.md."}});
+            "other nodes and run chasqui cluster verify: see docs/operating/durability.md."}});
     case NoteKind::RepairStarted: return logging::log(level, sentence, {{"node", note.a}});
     case NoteKind::RepairFinished:
       return logging::log(level, sentence,

@@ -1,4 +1,4 @@
-// The file in which operators describe their own cluster (docs/simulator.md, Your own cluster).
+// The file in which operators describe their own cluster (docs/internals/simulator.md, Your own cluster).
 #pragma once
 
 #include <string>

@@ -124,7 +124,8 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   drawn(plan);
   std::size_t fault = 0;
   for (CLI::App* sub : {run, plan}) {
-    sub->add_option("--config", options.config, "your own cluster: plays every single fault (docs/simulator.md)")
+    sub->add_option("--config", options.config,
+                    "your own cluster: plays every single fault (docs/internals/simulator.md)")
         ->type_name("FILE");
     sub->add_option("--fault", fault, "with --config: only that one, by its number in the list");
   }
@@ -181,10 +182,12 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   hashes->add_option("--devices", devices, "as for run")->check(CLI::Range(2, 100'000));
   hashes->add_flag("--points-off", options.overrides.points_off, "as for run");
   lying(hashes);
-  CLI::App* judge = app.add_subcommand("judge", "judge histories, of a run or of real processes (docs/history.md)");
+  CLI::App* judge =
+      app.add_subcommand("judge", "judge histories, of a run or of real processes (docs/internals/history.md)");
   judge->add_option("files", options.files, "one JSON line for each fact")->required()->check(CLI::ExistingFile);
   for (CLI::App* sub : {run, replay}) {
-    sub->add_option("--history", options.history, "write what devices did and saw, for `judge` (docs/history.md)");
+    sub->add_option("--history", options.history,
+                    "write what devices did and saw, for `judge` (docs/internals/history.md)");
     sub->add_option("--html", options.html, "write the run as a page: nodes, leaders, faults, and each message's way")
         ->type_name("FILE");
     sub->add_flag("--devices-judge", options.devices_judge,

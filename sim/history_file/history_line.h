@@ -1,5 +1,5 @@
 // A history as lines of text: one JSON object for each D fact (sim/history.h), a head before them, an end behind them.
-// docs/history.md says what each means.
+// docs/internals/history.md says what each means.
 //
 // What was tapped inside nodes has no line: whoever watches real processes cannot know it.
 #pragma once

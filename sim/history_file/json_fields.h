@@ -1,7 +1,7 @@
 // One flat JSON object, read and written: names with texts, whole numbers, true, false, lists of numbers or rows.
 //
-// All that a line of a history needs (docs/history.md), and nothing else of JSON. Reading: ask for each member by name;
-// the first thing that is wrong is kept as a sentence, and what is asked after it gives zeros.
+// All that a line of a history needs (docs/internals/history.md), and nothing else of JSON. Reading: ask for each
+// member by name; the first thing that is wrong is kept as a sentence, and what is asked after it gives zeros.
 //
 //   JsonFields fields(R"({"what":"read","seq":3})");
 //   const std::uint64_t seq = fields.number("seq");

@@ -10,7 +10,7 @@ namespace {
 
 using client::GroupChange;
 
-// "at most 1,023, each once"; "up to 8 intervals"; limits of docs/limits.md.
+// "at most 1,023, each once"; "up to 8 intervals"; limits of docs/reference/limits.md.
 constexpr std::size_t members_most = 1'024;
 constexpr std::size_t links_most = 10;
 constexpr std::size_t banned_most = 1'024;

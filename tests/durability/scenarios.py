@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The promises of docs/durability.md, tested with real processes. Usage: scenarios.py PROGRAMS SCENARIO"""
+"""The promises of docs/operating/durability.md, tested with real processes. Usage: scenarios.py PROGRAMS SCENARIO"""
 
 import functools
 import json

@@ -1,4 +1,4 @@
-// An operator lets a server grow into a cluster, and a cluster grow and shrink: docs/operations.md.
+// An operator lets a server grow into a cluster, and a cluster grow and shrink: docs/operating/operations.md.
 #include <gmock/gmock.h>
 
 #include <boost/json.hpp>

@@ -1,4 +1,5 @@
-// The history of a test with real processes, as docs/history.md says, and what the simulator's judges say of it.
+// The history of a test with real processes, as docs/internals/history.md says, and what the simulator's judges say of
+// it.
 #pragma once
 
 #include <gtest/gtest.h>

@@ -1,9 +1,9 @@
 // The promise, with a real server: 50 devices under continuous load, kill -9 at a random moment, restart on the same
 // data and port, twenty times. Whatever was accepted is at the recipient once and in order, and history says the same.
 //
-// All that the devices did and saw, and the kills, are written as a history (docs/history.md), which the simulator's
-// judges read: to $CHASQUI_HISTORY, else beside the build's programs as kill9_history.jsonl. $CHASQUI_SEED repeats the
-// moments; $CHASQUI_ROUNDS makes it longer.
+// All that the devices did and saw, and the kills, are written as a history (docs/internals/history.md), which the
+// simulator's judges read: to $CHASQUI_HISTORY, else beside the build's programs as kill9_history.jsonl. $CHASQUI_SEED
+// repeats the moments; $CHASQUI_ROUNDS makes it longer.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -43,7 +43,7 @@ TEST_F(Operator, prometheus_is_told_what_the_documentation_promises) {
   EXPECT_NE(answer.find("chasqui_accepted_seconds_count{node=\"1\"} 2\n"), std::string::npos) << answer;
   EXPECT_NE(answer.find("chasqui_ready{node=\"1\"} 1\n"), std::string::npos);
   EXPECT_NE(answer.find("chasqui_shards_without_leader{node=\"1\"} 0\n"), std::string::npos);
-  std::ifstream documentation(CHASQUI_SOURCE_DIR "/docs/metrics.md");
+  std::ifstream documentation(CHASQUI_SOURCE_DIR "/docs/reference/metrics.md");
   int documented = 0;
   for (std::string line; std::getline(documentation, line);) {
     if (!line.starts_with("| `chasqui_")) continue;

@@ -1,4 +1,4 @@
-// The client for browsers. index.html loads it; docs/web.md says what it does for people.
+// The client for browsers. index.html loads it; docs/using/web.md says what it does for people.
 import { render } from 'preact';
 
 import { speak } from './i18n.js';

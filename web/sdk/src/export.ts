@@ -1,4 +1,4 @@
-// All that the server holds of an account, as JSON lines (docs/sdk.md, "All of one's data").
+// All that the server holds of an account, as JSON lines (docs/reference/sdk.md, "All of one's data").
 import { fromBinary } from '@bufbuild/protobuf';
 
 import type { Account } from './account.js';

@@ -1,4 +1,4 @@
-// @chasqui/client: an account of a Chasqui server, in Node and in pages. docs/sdk.md shows how.
+// @chasqui/client: an account of a Chasqui server, in Node and in pages. docs/reference/sdk.md shows how.
 export { Account, type AccountEvents, type Privacy, type PrivacySettings } from './account.js';
 export type { FileDetails, FileToSend } from './attach.js';
 export type { Contact, Content, Place, Poll } from './contents.js';

@@ -1,4 +1,4 @@
-// A device gets its login: accounts over HTTP (docs/protocol.md).
+// A device gets its login: accounts over HTTP (docs/reference/protocol.md).
 //
 // The secret is drawn and kept before the first call, and the same one goes into a repeated call: a lost answer costs
 // nothing.

@@ -40,7 +40,7 @@ function connect(url: string, listener: SocketListener): Socket {
   socket.on('close', (code, reason) => {
     end(reason.toString() || `it closed the connection (${String(code)})`);
   });
-  // Too many come at once: the answer says when it is one's turn (docs/protocol.md).
+  // Too many come at once: the answer says when it is one's turn (docs/reference/protocol.md).
   socket.on('unexpected-response', (_request, response) => {
     let text = '';
     response.on('data', (part: Buffer) => {

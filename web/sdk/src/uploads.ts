@@ -1,4 +1,4 @@
-// A file on its way to the server, by tus 1.0 (docs/protocol.md, Files): it goes on where it stood, also in another
+// A file on its way to the server, by tus 1.0 (protocol.md, Files): it goes on where it stood, also in another
 // life.
 //
 // Nothing is tried again here: the client core asks for the file once more, after a pause.

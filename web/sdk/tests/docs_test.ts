@@ -1,4 +1,4 @@
-// What docs/sdk.md shows, run as it stands, with the package as `npm pack` makes it, in a folder outside of the
+// What sdk.md shows, run as it stands, with the package as `npm pack` makes it, in a folder outside of the
 // repository. With CHASQUI_FROM_GIT it is installed from the repository's git address, which builds the last commit.
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -29,9 +29,9 @@ after(() => server.stop());
 
 // The program under that name in the page, less what differs here: the server.
 function shown(name: string): string {
-  const page = readFileSync(join(web, '../docs/sdk.md'), 'utf8');
+  const page = readFileSync(join(web, '../docs/reference/sdk.md'), 'utf8');
   const code = new RegExp(`\`\`\`js\\n(// ${name}\\n[^]*?)\`\`\``).exec(page)?.[1];
-  assert(code !== undefined, `docs/sdk.md shows no ${name}`);
+  assert(code !== undefined, `docs/reference/sdk.md shows no ${name}`);
   assert(code.includes('http://127.0.0.1:8080'));
   return code.replaceAll('http://127.0.0.1:8080', server.url);
 }
