@@ -83,6 +83,7 @@ void Theirs::see(Time at, const Fact& fact) {
     writing_told_.erase(writing_told_.lower_bound({{crashed->node, SessionId()}, {}}),
                         writing_told_.lower_bound({{crashed->node + 1, SessionId()}, {}}));
   } else if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
+    follow_log_time(committed->entry);
     for (const LoggedCommand& command : committed->entry.commands) {
       if (const auto* privacy = std::get_if<LoggedPrivacy>(&command)) changed_at_[privacy->user] = at;
       if (const auto* gate = std::get_if<LoggedGate>(&command)) changed_at_[gate->user] = at;
@@ -95,9 +96,8 @@ void Theirs::see(Time at, const Fact& fact) {
       if (const auto* mark = std::get_if<LoggedMark>(&command)) {
         std::vector<Read>& moves = read_[{mark->conversation, mark->user}];
         const Seq read = model_.marks(mark->conversation, mark->user).read;
-        // A mark that does not move may still be the first that others see, with a corrected date.
-        const LogTime time = committed->entry.time;
-        if (moves.empty() || read > moves.back().up_to || time < moves.back().at) moves.push_back({read, time});
+        if (moves.empty() || read > moves.back().up_to)
+          moves.push_back({read, committed->entry.time, committed->entry.shard});
       }
     }
   }
@@ -394,9 +394,17 @@ std::int64_t Theirs::read_ms(const ConversationId& conversation, UserId user, Se
   const auto moves = read_.find({conversation, user});
   if (moves == read_.end()) return 0;
   const auto passing = std::ranges::find_if(moves->second, [seq](const Read& read) { return read.up_to >= seq; });
-  // After a clock correction, a later mark replaces the dates that are in its future.
-  const auto earliest = std::ranges::min_element(passing, moves->second.end(), {}, &Read::at);
-  return earliest == moves->second.end() ? 0 : earliest->at.ms;
+  return passing == moves->second.end() ? 0 : passing->at.ms;
+}
+
+// After a clock correction, a receipt can carry the corrected time although the mark itself has a later date.
+void Theirs::follow_log_time(const LoggedEntry& entry) {
+  if (entry.time.ms == 0 || std::exchange(log_times_[entry.shard], entry.time) <= entry.time) return;
+  for (auto& [reader, moves] : read_) {
+    for (Read& read : moves) {
+      if (read.shard == entry.shard) read.at = std::min(read.at, entry.time);
+    }
+  }
 }
 
 std::string Theirs::fault(const Reader& reader, const client::HiddenEvents& hidden) const {

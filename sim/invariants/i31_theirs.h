@@ -62,6 +62,7 @@ class Theirs : public Invariant {
 
   [[nodiscard]] std::string left_out(const Reader& reader, const client::HistoryPage& page) const;
   [[nodiscard]] std::int64_t read_ms(const ConversationId& conversation, UserId user, Seq seq) const;
+  void follow_log_time(const LoggedEntry& entry);
   [[nodiscard]] std::string fault_of_head(const Reader& reader, const std::string& conversation, Seq head) const;
   [[nodiscard]] std::string fault_of_marks(const Reader& reader, const ConversationId& conversation, UserId of,
                                            Seq delivered, Seq read) const;
@@ -82,7 +83,9 @@ class Theirs : public Invariant {
   struct Read {
     Seq up_to;
     LogTime at;
+    LoggedShard shard;
   };
+  std::map<LoggedShard, LogTime> log_times_;
   std::map<std::pair<ConversationId, UserId>, std::vector<Read>> read_;  // in order
   // How often a user has said that they are writing there, and how often a session was told so.
   using Writer = std::pair<UserId, ConversationId>;
