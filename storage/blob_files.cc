@@ -51,7 +51,8 @@ std::int64_t last_changed_ns(const std::string& path) {
 
 absl::StatusOr<BlobSums> read_sums(const std::string& path) {
   const absl::StatusOr<std::string> text = read_file(path, sums_bytes_max);
-  if (!text.ok()) return absl::DataLossError(text.status().message());
+  if (absl::IsNotFound(text.status())) return absl::DataLossError(text.status().message());
+  if (!text.ok()) return text.status();  // such as a lack of file descriptors, which is not damage
   absl::StatusOr<BlobSums> sums = BlobSums::parse(*text);
   return sums.ok() ? std::move(sums) : absl::DataLossError(absl::StrCat(path, " is damaged"));
 }
@@ -185,7 +186,7 @@ absl::Status BlobFiles::verify(std::string_view hash, const std::function<bool(s
 
 void BlobFiles::set_aside(std::string_view hash) const {
   const std::string path = path_of(hash);
-  if (::rename(path.c_str(), (path + damaged_end).c_str()) != 0 && errno != ENOENT) ::unlink(path.c_str());
+  (void)::rename(path.c_str(), (path + damaged_end).c_str());  // on failure, the next read or scrub tries again
 }
 
 // ----------------------------------------------------------------------------------------------------- what has moved

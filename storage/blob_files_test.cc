@@ -161,6 +161,20 @@ TEST(BlobFiles, a_damaged_file_is_kept_aside_until_it_is_swept) {
   EXPECT_TRUE(listed(t).empty());
 }
 
+TEST(BlobFiles, a_file_system_error_neither_counts_as_damage_nor_deletes_the_file) {
+  Files t;
+  const std::string hash = stored(t, "hola");
+  const std::string name = absl::BytesToHexString(hash);
+  const std::string path = t.folder / ("files/" + name.substr(0, 2) + "/" + name);
+  fs::remove(path + ".sums");
+  EXPECT_TRUE(absl::IsDataLoss(t.blobs->read(hash).status()));
+  fs::create_symlink(path, path + ".sums");  // open() fails
+  EXPECT_TRUE(absl::IsFailedPrecondition(t.blobs->read(hash).status()));
+  fs::create_directory(path + ".damaged");  // rename() fails
+  t.blobs->set_aside(hash);
+  EXPECT_TRUE(t.blobs->has(hash));
+}
+
 TEST(BlobFiles, what_has_moved_is_known_until_its_bytes_come_back) {
   Files t;
   const std::string hash = stored(t, "hola");
