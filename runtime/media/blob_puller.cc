@@ -9,6 +9,7 @@
 
 #include "absl/strings/escaping.h"
 #include "core/base/digest.h"
+#include "runtime/base/logging.h"
 
 namespace chasqui {
 
@@ -21,7 +22,8 @@ constexpr std::uint64_t window_bytes = 2 * piece_bytes;  // Raft's messages shar
 constexpr std::size_t running_max = 2;
 constexpr std::size_t pull_jobs_max = 100'000;
 constexpr auto piece_patience = std::chrono::seconds(5);
-constexpr unsigned pause_shift_max = 6;  // a minute, about
+constexpr unsigned pause_shift_max = 6;         // a minute, about
+constexpr std::size_t rounds_before_error = 5;  // at least 15 s
 
 }  // namespace
 
@@ -158,6 +160,13 @@ void BlobPuller::fail(Pull& pull) {
   if (std::exchange(pull.part, nullptr)) --running_;
   ++pull.asks_of;
   const std::size_t round = ++pull.failures / pull.wanted.at.size();
+  if (pull.failures == rounds_before_error * pull.wanted.at.size()) {
+    logging::log(logging::Level::Error, "a file cannot be fetched from any replica",
+                 {{"file", absl::BytesToHexString(pull.wanted.hash)},
+                  {"advice",
+                   "A new replica does not vote without it. Start all nodes, check the free disk space, or copy the "
+                   "file from a backup."}});
+  }
   const auto pause =
       std::chrono::seconds(round == 0 ? 0 : std::int64_t{1} << std::min<std::size_t>(round - 1, pause_shift_max));
   pull.timer.expires_after(pause);

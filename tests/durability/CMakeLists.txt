@@ -14,6 +14,6 @@ endfunction()
 
 durability_test(corruption corruption.py --seeds 1..8 --jobs 2)
 foreach(scenario check_and_verify background_repair repair_without_majority repair_in_a_grown_cluster
-    standalone_clock cluster_clock purge deleted_group)
+    file_lost_everywhere standalone_clock cluster_clock purge deleted_group)
   durability_test(${scenario} scenarios.py ${scenario})
 endforeach()

@@ -122,6 +122,19 @@ def repair_in_a_grown_cluster(deploy):
         assert site.texts(1) == texts
 
 
+def file_lost_everywhere(deploy):
+    with deploy(3, file_sweep_ms=500) as site:
+        site.start_and_register()
+        (site.root / "report").write_bytes(b"figures")
+        site.user(1, "send", "ana", "--file", site.root / "report")
+        wait_for("every node has the file", lambda: all(site.attachments(node) for node in (1, 2, 3)))
+        site.stop(1, 2, 3)
+        for node in (1, 2, 3):
+            site.attachments(node)[0].unlink()
+        site.start(1, 2, 3)
+        wait_for("the loss is reported", lambda: "cannot be fetched from any replica" in site.log(1))
+
+
 def standalone_clock(deploy):
     with deploy(file_sweep_ms=200) as site:
         site.start_and_register()
