@@ -52,7 +52,7 @@ void count_namings(const ShardView& view, Effects& effects) {
     const auto& [conversation, hash] = named;
     if (change == 0) continue;
     const state::Blob* stored = view.blob(conversation, hash);
-    CHASQUI_ASSERT(stored != nullptr, "what a payload names is there as long as it does");
+    if (stored == nullptr) continue;  // a gap, which must not stop every replica
     if (change > 0 && stored->names() > 0 && CHASQUI_CANARY("second_naming_uncounted")) continue;
     state::Blob blob = *stored;
     CHASQUI_ASSERT(change > 0 || blob.names() >= static_cast<std::uint64_t>(-change), "who lets go has held on");

@@ -29,6 +29,8 @@
 //     send ... [blobs=WORD,WORD]: which it names
 //   level NUMBER: the shard's feature level rises     program LEVEL: from here on applied by one that knows no higher
 //   scrub: starts one     scrub GROUP ...: a result that lists these as deleted     erase GROUP
+//   scrub-result: the result of scanning the store     corrected: this entry may set log time back
+//   lose event CONVERSATION SEQ | lose blob CONVERSATION WORD: the row disappears, as after damage to all replicas
 // A group is named NAME#NUMBER after who may create it: ana#1.
 //   show CONVERSATION | show NAME | show feed | show parked | show blobs      restart: a new machine on the same store
 // A reply a line, then what the leader must do because of it, indented. Of over 8 replies only the last is shown.
@@ -48,6 +50,7 @@
 #include "core/base/keys.h"
 #include "core/base/text.h"
 #include "core/shard/apply.h"
+#include "core/shard/state_verifier.h"
 #include "core/testing/case_runner.h"
 #include "core/testing/mem_store.h"
 
@@ -387,7 +390,8 @@ class World {
       const Line line(std_view(text_line));
       const std::string what = line.word(0);
       if (what == "show") return show(line.word(1));
-      if (what == "restart") {
+      if (what == "lose") lose(line);
+      if (what == "restart" || what == "lose") {
         machine_ = std::make_unique<Machine>(here, ShardCount{1}, store_);
         return absl::StrCat("applied=", machine_->applied_index().value(), "\n");
       }
@@ -399,6 +403,10 @@ class World {
       }
       if (what == "at") {
         EXPECT_TRUE(absl::SimpleAtoi(line.word(1), &time_ms)) << line.word(1);
+      } else if (what == "corrected") {
+        entry.set_corrects_time(true);
+      } else if (what == "scrub-result") {
+        *entry.add_commands()->mutable_scrub()->mutable_result() = scan();
       } else if (what == "garbage") {
         raw = "\xff\xff\xff";
       } else if (what == "barrier") {
@@ -802,6 +810,24 @@ class World {
     Row row;
     EXPECT_TRUE(row.ParseFromString(bytes));
     return row;
+  }
+
+  void lose(const Line& line) {
+    const ConversationId conversation = *ConversationId::parse(conversation_bytes(line.word(2)));
+    WriteBatch batch;
+    batch.remove(line.word(1) == "blob" ? keys::blob(here, blob_hash(line.word(3)), conversation)
+                                        : keys::event(here, conversation, Seq(std::stoull(line.word(3)))));
+    store_.write(batch);
+  }
+
+  [[nodiscard]] log::ScrubResult scan() const {
+    StateVerifier verifier;
+    for (const auto& [key, bytes] : store_.rows()) verifier.add(key, bytes);
+    log::ScrubResult result;
+    result.set_gaps(verifier.finish().gaps());
+    for (const std::string& group : verifier.deleted_groups()) result.add_deleted_groups(group);
+    for (const log::DueBlob& blob : verifier.postdated_blobs()) *result.add_postdated_blobs() = blob;
+    return result;
   }
 
   std::string show(const std::string& what) const {

@@ -26,8 +26,9 @@ bool may_be_intact(const VoterScans& scans, const peer::ReplicaScan& scan) {
   return std::ranges::none_of(scans, [&](const auto& voter) {
     const std::optional<peer::ReplicaScan>& other = voter.second;
     if (!other || other->is_unreadable()) return false;
-    return other->found().rows() == scan.found().rows() ? other->gaps() < scan.gaps()
-                                                        : other->found().rows() > scan.found().rows();
+    return other->found().rows() == scan.found().rows()
+               ? other->gaps() < scan.gaps()
+               : other->found().rows() > scan.found().rows() && other->gaps() <= scan.gaps();
   });
 }
 

@@ -14,8 +14,8 @@ namespace chasqui::shard {
 using VoterScans = std::map<NodeId, std::optional<peer::ReplicaScan>>;
 
 // - A replica that cannot read its rows, or whose rows do not match the shard's checksums, is damaged.
-// - Before the shard has checksums, a replica with fewer rows than another one is damaged. A majority that has lost
-//   rows therefore never outvotes the replica that still has them.
+// - Before the shard has checksums, a replica with fewer rows than another one is damaged, unless the other one
+//   has more gaps. A majority that has lost rows therefore never outvotes the replica that still has them.
 // - Among the rest a majority decides. If they disagree and there is no majority, none of them is verified.
 // - If three or more voters all have the same rows but not the expected ones, that is a shared gap, not damage.
 [[nodiscard]] log::ScrubResult scrub_verdict(const VoterScans& scans);

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
+#include "core/shard/blobs.h"
 #include "core/wire/row_checksums.h"
 #include "proto/client.pb.h"
 
@@ -34,6 +35,26 @@ void StateVerifier::add(std::string_view key, std::string_view value) {
   if (kind == Device || kind == Account || kind == Index || kind == Version) add_user_row(*parsed, value);
   if (kind == Expiry) ++expiries_;
   if (kind == UnnamedBlob) ++unnamed_blobs_;
+  if (kind == UnnamedBlob || (kind == Expiry && parsed->number == 0)) {
+    std::deque<keys::Parsed>& latest = kind == Expiry ? group_erasures_ : blob_releases_;
+    if (latest.size() == bounds::scrub_deleted_groups_max) latest.pop_front();
+    latest.push_back(*parsed);
+  }
+}
+
+bool StateVerifier::is_postdated(const keys::Parsed& key) const {
+  const LogTime now{std::min(scan_.numbers().log_time_ms(), INT64_MAX / 2)};  // a damaged row can hold any number
+  return key.expires_ms > unnamed_until_ms(now);
+}
+
+std::vector<log::DueBlob> StateVerifier::postdated_blobs() const {
+  std::vector<log::DueBlob> blobs;
+  for (const keys::Parsed& key : blob_releases_) {
+    if (!is_postdated(key)) continue;
+    blobs.emplace_back().set_conversation(key.conversation.str());
+    blobs.back().set_hash(key.hash);
+  }
+  return blobs;
 }
 
 // The order within a conversation is: events, group, header, marks.
@@ -110,6 +131,10 @@ peer::ReplicaScan StateVerifier::finish() {
   end_user();
   if (expiries_ != scan_.numbers().expiries() || unnamed_blobs_ != scan_.numbers().unnamed_blobs()) {
     gap(1, "the schedule of expiring messages and files is incomplete");
+  }
+  for (const keys::Parsed& key : group_erasures_) {
+    if (is_postdated(key) && deleted_groups_.size() < bounds::scrub_deleted_groups_max)
+      deleted_groups_.push_back(key.conversation.str());
   }
   scan_.set_is_unreadable(!scan_.has_numbers());
   return scan_;

@@ -10,12 +10,14 @@
 // Memory use does not grow with the size of the shard.
 #pragma once
 
+#include <deque>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/digest.h"
 #include "core/base/keys.h"
+#include "proto/log.pb.h"
 #include "proto/peer.pb.h"
 
 namespace chasqui::shard {
@@ -31,8 +33,10 @@ class StateVerifier {
   [[nodiscard]] const std::string& first_gap() const { return first_gap_; }
   // The key of the first event or header that the scan lacked; empty if there is none.
   [[nodiscard]] const std::string& first_missing_key() const { return first_missing_key_; }
-  // Deleted groups whose erasure is not scheduled; at most bounds::scrub_deleted_groups_max.
+  // Deleted groups whose erasure is not scheduled, or more than a day ahead; at most bounds::scrub_deleted_groups_max.
   [[nodiscard]] const std::vector<std::string>& deleted_groups() const { return deleted_groups_; }
+  // Unreferenced blobs whose release is more than a day ahead, with the same bound. Call after finish().
+  [[nodiscard]] std::vector<log::DueBlob> postdated_blobs() const;
 
  private:
   struct Conversation {
@@ -48,6 +52,7 @@ class StateVerifier {
   void add_event(std::uint64_t seq, std::string_view value);
   void add_user_row(const keys::Parsed& key, std::string_view value);
   void miss_next_event();
+  [[nodiscard]] bool is_postdated(const keys::Parsed& key) const;
   void end_conversation();
   void end_user();
   void gap(std::uint64_t rows, const std::string& description);
@@ -64,6 +69,9 @@ class StateVerifier {
   std::string first_gap_;
   std::string first_missing_key_;
   std::vector<std::string> deleted_groups_;
+  // The latest rows of the two schedules. The log time to compare them with comes later in the scan.
+  std::deque<keys::Parsed> group_erasures_;
+  std::deque<keys::Parsed> blob_releases_;
 };
 
 // Whether the replica could read its rows, and they match the checksums if the shard has any.

@@ -68,6 +68,10 @@ class ShardView {
   [[nodiscard]] bool expires(std::int64_t expires_ms, const ConversationId& conversation, Seq seq) const {
     return overlay_.has(keys::expiry(shard(), expires_ms, conversation, seq));
   }
+  [[nodiscard]] bool releases(std::int64_t expires_ms, const ConversationId& conversation,
+                              std::string_view hash) const {
+    return overlay_.has(keys::unnamed_blob(shard(), expires_ms, hash, conversation));
+  }
   [[nodiscard]] const state::Blob* blob(const ConversationId& conversation, std::string_view hash) const {
     return overlay_.find<state::Blob>(keys::blob(shard(), hash, conversation));
   }

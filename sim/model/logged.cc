@@ -175,6 +175,10 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
       for (const std::string& id : command.scrub().result().deleted_groups()) {
         if (const auto group = ConversationId::parse(id)) scrub.deleted_groups.push_back(*group);
       }
+      for (const log::DueBlob& blob : command.scrub().result().postdated_blobs()) {
+        if (const auto id = ConversationId::parse(blob.conversation()))
+          scrub.postdated_blobs.push_back({*id, blob.hash()});
+      }
       entry.commands.emplace_back(std::move(scrub));
     } else if (command.has_erase_group()) {
       const auto group = ConversationId::parse(command.erase_group().conversation());

@@ -114,6 +114,7 @@ struct LoggedLevel {  // the shard's feature level is this one, from the next en
 };
 struct LoggedScrub {
   std::vector<ConversationId> deleted_groups;
+  std::vector<LoggedDueBlob> postdated_blobs = {};
 };
 struct LoggedGroupErasure {
   ConversationId conversation;

@@ -4,15 +4,25 @@
 
 namespace chasqui::sim {
 
+std::int64_t Model::day_after(const LoggedEntry& entry) const {
+  return entry.time.ms + static_cast<std::int64_t>(at_most(86'400)) * 1'000;
+}
+
 void Model::schedule_erasure(const LoggedEntry& entry, const ConversationId& id) {
   const Event* last = event(id, head(id));
   if (level_ < 8 || last == nullptr || !last->change || !last->change->has_delete_group()) return;
   Conversation& group = conversation_at(id);
-  if (group.erase_ms == 0) group.erase_ms = entry.time.ms + static_cast<std::int64_t>(at_most(86'400)) * 1'000;
+  if (group.erase_ms == 0 || group.erase_ms > day_after(entry)) group.erase_ms = day_after(entry);
 }
 
 void Model::apply(const LoggedEntry& entry, const LoggedScrub& scrub) {
   for (const ConversationId& id : scrub.deleted_groups) schedule_erasure(entry, id);
+  for (const LoggedDueBlob& listed : scrub.postdated_blobs) {
+    if (level_ < 8 || names(listed.conversation, listed.hash).ends_ms <= day_after(entry)) continue;
+    auto& blob = blobs_.at({listed.conversation, listed.hash});
+    blob.stored = entry.time;
+    blob.erased_before = erased_;
+  }
 }
 
 // log.proto, EraseGroup: "the next 64 events of a deleted group, if its erasure is due".

@@ -144,6 +144,27 @@ TEST_F(Integrity, a_majority_that_has_lost_a_message_does_not_outvote_the_replic
   EXPECT_EQ(world.leader_of(shard), 1U);
 }
 
+TEST_F(Integrity, a_majority_that_has_lost_a_message_waits_for_the_absent_replica) {
+  lose_message(1);
+  lose_message(2);
+  world.kill(3);
+  world.run_for(seconds(18));
+  EXPECT_EQ(scan(rows(1)).numbers().checksums_generation(), 0U);
+  world.restart(3);
+  world.run_for(seconds(45));
+  EXPECT_EQ(world.count_notes(3, NoteKind::ReplicaDamaged), 0U);
+  EXPECT_EQ(notes(NoteKind::ReplicaDamaged), 2U);
+}
+
+TEST_F(Integrity, a_replica_with_a_stray_row_does_not_outvote_the_intact_ones) {
+  WriteBatch batch;
+  batch.put(keys::event(shard, both, Seq(99)), std::string(rows(3).at(third)));
+  world.store(3).write(batch);
+  world.run_for(seconds(12));
+  EXPECT_EQ(world.count_notes(3, NoteKind::ReplicaDamaged), 1U);
+  EXPECT_EQ(notes(NoteKind::ReplicaDamaged), 1U);
+}
+
 TEST_F(Integrity, a_gap_on_all_replicas_is_reported_and_stops_neither_messages_nor_copies) {
   for (const std::size_t node : {1U, 2U, 3U}) lose_message(node);
   wait_for_checksums();

@@ -84,6 +84,7 @@ void Scrub::ended(Shard& shard, const log::ScrubResult& result, Now now, Outputs
   state.voters.clear();
   state.last = result;
   state.last.clear_deleted_groups();
+  state.last.clear_postdated_blobs();
   state.ended_at = now.mono;
   if (!took_part) return;
 
@@ -222,6 +223,10 @@ void Scrub::collect(Now now, Shard& shard, const ShardScans::Scan& own) {
   log::Scrub verdict;
   log::ScrubResult& result = *verdict.mutable_result() = shard::scrub_verdict(scans);
   result.set_index(own.index.value());
+  // An absent voter may be the only one that has all rows, so the first checksums wait for it. A copy or a repair,
+  // which makes the scrub urgent, cannot wait.
+  if (result.generation() == 0 && !result.unverified().empty() && !own.is_urgent) result.clear_correction();
+  for (const log::DueBlob& blob : own.verifier.postdated_blobs()) *result.add_postdated_blobs() = blob;
   for (const std::string& group : own.verifier.deleted_groups()) result.add_deleted_groups(group);
   propose(now, shard, std::move(verdict));
 }

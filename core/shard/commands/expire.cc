@@ -10,6 +10,7 @@
 
 #include "core/base/bounds.h"
 #include "core/base/keys.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
 #include "core/shard/about.h"
 #include "core/shard/commands/commands.h"
@@ -33,6 +34,12 @@ Effects expire(const ShardView& view, const log::Expire& command) {
       continue;
     std::optional<client::Event> event = view.event(*conversation, seq);
     const state::Header* header = view.header(*conversation);
+    // A gap has taken what this row refers to. If the row stayed, the leader would propose it forever.
+    const bool is_orphan = header == nullptr || (seq ? !event : view.group(*conversation) == nullptr);
+    if (is_orphan && view.level() >= levels::checksums) {
+      effects.remove(keys::expiry(view.shard(), due.expires_ms(), *conversation, seq));
+      --effects.expiries;
+    }
     if (!event || header == nullptr) continue;
     CHASQUI_MARK("payload_expired");
     state::Header& after = headers.try_emplace(*conversation, *header).first->second;

@@ -6,6 +6,7 @@
 
 #include "core/base/bounds.h"
 #include "core/base/keys.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
 #include "core/shard/commands/commands.h"
 
@@ -24,11 +25,15 @@ Effects forget_blobs(const ShardView& view, const log::ForgetBlobs& command) {
     const bool is_due = due.expires_ms() > 0 && due.expires_ms() <= view.time().ms;
     if (!conversation || due.hash().size() != bounds::digest_bytes || !is_due) continue;
     const state::Blob* blob = view.blob(*conversation, due.hash());
-    if (blob == nullptr || blob->expires_ms() != due.expires_ms()) continue;
+    const bool is_current = blob != nullptr && blob->expires_ms() == due.expires_ms();
+    // A gap has taken the blob's row, and has left its row in the schedule.
+    const bool is_orphan =
+        !is_current && view.level() >= levels::checksums && view.releases(due.expires_ms(), *conversation, due.hash());
+    if (!is_current && !is_orphan) continue;
     if (!gone.insert({*conversation, due.hash()}).second) continue;
     CHASQUI_MARK("blob_forgotten");
     effects.remove(keys::unnamed_blob(view.shard(), due.expires_ms(), due.hash(), *conversation));
-    effects.remove(keys::blob(view.shard(), due.hash(), *conversation));
+    if (is_current) effects.remove(keys::blob(view.shard(), due.hash(), *conversation));
     --effects.unnamed_blobs;
   }
   return effects;
