@@ -13,7 +13,7 @@ if(wanted)
   chasqui_check(install_deps ${CMAKE_SOURCE_DIR}/ci/install_deps_test)
 endif()
 
-# Seeds and canaries drawn from the commit's hash: each commit tries others, and each is repeatable.
+# The seeds and injected bugs are fixed. `./dev nightly` uses fresh seeds.
 chasqui_wanted(wanted release)
 if(wanted AND TARGET chasqui-sim)
   foreach(share canaries seeds large changing)
