@@ -4,7 +4,7 @@ const own = [...MODULES, '/worker.js'];
 const rules = {
   createScriptURL(path) {
     if (own.includes(path)) return path;
-    throw new TypeError(`no script of this page: ${path}`);
+    throw new TypeError(`blocked a script that is not part of this build: ${path}`);
   },
 };
 const policy = globalThis.trustedTypes?.createPolicy('chasqui', rules) ?? rules;

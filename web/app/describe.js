@@ -25,7 +25,7 @@ export const describe = {
     build.onLoad({ filter: /\/gen\/.*_pb\.ts$/ }, ({ path }) => {
       const text = readFileSync(path, 'utf8');
       const [, bytes] = described.exec(text) ?? [];
-      if (!bytes) throw new Error(`${path} does not describe its messages as it used to`);
+      if (!bytes) throw new Error(`${path} has no file descriptor in the expected format: update describe.js`);
       const file = literal(fromBinary(FileDescriptorProtoSchema, base64Decode(bytes)));
       const contents = `import { described } from '#described';\n${text.replace(described, () => `described(${file}`)}`;
       return { contents, loader: 'ts' };

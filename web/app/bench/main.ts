@@ -146,10 +146,10 @@ async function writeHistory(a: Writer, b: Writer): Promise<void> {
 
 async function logIn(browser: Browser, server: Server, handle: string): Promise<Visitor> {
   const visitor = await Visitor.arrive(browser, server.url, laptop);
-  await visitor.page.getByRole('button', { name: 'I have an account already' }).click();
-  await visitor.page.getByLabel('Handle').fill(handle);
+  await visitor.page.getByRole('button', { name: 'Have an account? Log in' }).click();
+  await visitor.page.getByLabel('Username', { exact: true }).fill(handle);
   await visitor.page.getByLabel('Password').fill(password);
-  await visitor.page.getByRole('button', { name: 'Log in' }).click();
+  await visitor.page.getByRole('button', { name: 'Log in', exact: true }).click();
   await visitor.page.getByRole('searchbox').waitFor({ timeout: syncMs });
   return visitor;
 }

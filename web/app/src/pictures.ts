@@ -63,7 +63,7 @@ async function fileOf(message: Message, place: number): Promise<SharedFile> {
   if (!find()?.id && message.number !== undefined)
     await message.conversation.history({ before: message.number + 1, limit: 1 });
   const file = find();
-  if (!file?.id) throw new Error('this file is not there yet');
+  if (!file?.id) throw new Error('This file has not been uploaded yet.');
   return file;
 }
 

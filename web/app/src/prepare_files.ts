@@ -13,7 +13,7 @@ async function drawn(picture: ImageBitmap, side: number, sharpness: number): Pro
     Math.max(1, Math.round(picture.height * scale)),
   );
   const paper = canvas.getContext('2d');
-  if (!paper) throw new Error('this browser does not draw');
+  if (!paper) throw new Error('This browser cannot resize images: canvas is not available.');
   paper.fillStyle = '#fff';
   paper.fillRect(0, 0, canvas.width, canvas.height);
   paper.drawImage(picture, 0, 0, canvas.width, canvas.height);

@@ -30,7 +30,7 @@ export function raiseList(): void {
 }
 
 export function account(): Account {
-  if (session.value.state !== 'in') throw new Error('nobody is logged in');
+  if (session.value.state !== 'in') throw new Error('You are not logged in.');
   return session.value.account;
 }
 

@@ -25,7 +25,7 @@ after(async () => {
 
 async function settings(visitor: Visitor): Promise<void> {
   await visitor.page.getByRole('button', { name: 'Settings' }).click();
-  await visitor.page.getByRole('list', { name: 'Where you are logged in' }).getByRole('listitem').first().waitFor();
+  await visitor.page.getByRole('list', { name: 'Devices' }).getByRole('listitem').first().waitFor();
 }
 
 test('who_has_typed_before_all_is_loaded_need_not_wait_to_click', limits, async () => {
@@ -40,9 +40,9 @@ test('who_has_typed_before_all_is_loaded_need_not_wait_to_click', limits, async 
     await route.continue();
   });
   await page.goto(server.url, { waitUntil: 'commit' });
-  await page.getByLabel('Handle').fill('early');
+  await page.getByLabel('Username', { exact: true }).fill('early');
   await page.getByLabel('Password').fill(password);
-  await page.getByRole('button', { name: 'Create account' }).click();
+  await page.getByRole('button', { name: 'Sign up', exact: true }).click();
   load();
   await page.getByRole('searchbox').waitFor();
   await context.close();
@@ -52,7 +52,7 @@ test('another_device_comes_by_a_code_and_a_lost_one_is_logged_out', limits, asyn
   const ana = await Visitor.arrive(browser, server.url, laptop);
   await ana.register('ana');
   await settings(ana);
-  const devices = ana.page.getByRole('list', { name: 'Where you are logged in' }).getByRole('listitem');
+  const devices = ana.page.getByRole('list', { name: 'Devices' }).getByRole('listitem');
   assert.equal(await devices.count(), 1);
   await ana.page.getByRole('button', { name: 'Link a device' }).click();
   await ana.page.getByRole('img', { name: 'Link a device' }).waitFor();
@@ -74,10 +74,10 @@ test('another_device_comes_by_a_code_and_a_lost_one_is_logged_out', limits, asyn
     .nth(1)
     .getByRole('button', { name: /^Log out/ })
     .click();
-  await second.page.getByLabel('Handle').waitFor();
+  await second.page.getByLabel('Username', { exact: true }).waitFor();
   await devices.nth(1).waitFor({ state: 'detached' });
   await second.page.goto(link); // pasted into the page that is open
-  await second.page.getByText('This code counts no more').waitFor();
+  await second.page.getByText('This QR code is no longer valid').waitFor();
   for (const one of [ana, second]) assert.deepEqual(one.faults, []);
 });
 
@@ -86,18 +86,18 @@ test('a_password_is_changed_and_an_account_ends', limits, async () => {
   await beto.register('beto');
   await settings(beto);
   await beto.page.getByText('Change password').first().click();
-  await beto.page.getByLabel('Present password').fill('not that one');
+  await beto.page.getByLabel('Current password').fill('not that one');
   await beto.page.getByLabel('New password').fill('another long password');
   await beto.page.getByRole('button', { name: 'Change password' }).click();
-  await beto.isTold('The password is not right');
-  await beto.page.getByLabel('Present password').fill(password);
+  await beto.isTold('Incorrect password');
+  await beto.page.getByLabel('Current password').fill(password);
   await beto.page.getByRole('button', { name: 'Change password' }).click();
-  await beto.isTold('Your password is changed');
+  await beto.isTold('Password changed');
 
   await beto.page.getByText('Delete account').first().click();
   await beto.page.getByLabel('Password', { exact: true }).fill('another long password');
   await beto.page.getByRole('button', { name: 'Delete account' }).click();
-  await beto.page.getByLabel('Handle').waitFor();
+  await beto.page.getByLabel('Username', { exact: true }).waitFor();
   const again = Account.register({ server: server.url, handle: 'beto', password, store: server.store('beto') });
   await assert.rejects(again, { code: 'ALREADY_EXISTS' });
   assert.deepEqual(beto.faults, []);
@@ -112,8 +112,8 @@ test('the_eleventh_device_takes_the_place_of_one_and_takes_all_data_out', limits
 
   const carla = await Visitor.arrive(browser, server.url, laptop);
   const { page } = carla;
-  await carla.click('I have an account already');
-  await page.getByLabel('Handle').fill(' @Carla ');
+  await carla.click('Have an account? Log in');
+  await page.getByLabel('Username', { exact: true }).fill(' @Carla ');
   await page.getByLabel('Password').fill(password);
   await carla.click('Log in');
   await page.getByRole('listitem').nth(9).waitFor();
@@ -131,7 +131,7 @@ test('the_eleventh_device_takes_the_place_of_one_and_takes_all_data_out', limits
   );
   assert.equal(devices.at(-1)?.name, 'at work');
   await carla.click('Link a device');
-  await carla.isTold('log one out first');
+  await carla.isTold('Log out another device first');
 
   const [file] = await Promise.all([page.waitForEvent('download'), carla.click('Download my data')]);
   assert.equal(file.suggestedFilename(), 'chasqui-carla.jsonl');
@@ -153,13 +153,13 @@ test('who_seems_logged_out_is_and_leaves_nothing_to_the_next_one', limits, async
   await dora.field.fill('for nobody else');
   await settings(dora);
   await server.kill();
-  await page.getByText('what you write is sent later').waitFor();
+  await page.getByText('messages will be sent later').waitFor();
   await dora.click('Log out');
   await dora.click('Log out');
   await dora.isTold('You are still logged in');
   await server.start();
   await first.endDevice((await first.devices()).at(-1)?.number ?? 0);
-  await dora.click('I am new here');
+  await dora.click('No account? Sign up');
   await dora.register('eva');
   assert.doesNotMatch(await page.evaluate(() => JSON.stringify(localStorage)), /nobody else/);
 });

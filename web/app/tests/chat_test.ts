@@ -51,7 +51,7 @@ test('two_people_who_have_read_nothing_chat', async () => {
   await ana.write('hola, beto');
   await ana.seesTick('hola, beto', 'accepted');
 
-  await beto.page.getByRole('button', { name: '1 new request' }).click();
+  await beto.page.getByRole('button', { name: '1 message request' }).click();
   await beto.page.getByRole('button', { name: /^ana/ }).click();
   await beto.isAccessible('request');
   await beto.page.getByRole('button', { name: 'Accept' }).click();
@@ -62,7 +62,7 @@ test('two_people_who_have_read_nothing_chat', async () => {
 
 test('what_is_written_without_a_server_arrives_once', async () => {
   await server.kill();
-  await ana.page.getByText('what you write is sent later').waitFor();
+  await ana.page.getByText('messages will be sent later').waitFor();
   await ana.write('are you still there?');
   await ana.seesTick('are you still there?', 'sending');
   await ana.page.reload();
@@ -136,17 +136,17 @@ test('a_long_text_arrives_whole', async () => {
   const words = Array.from({ length: 14_000 }, (_, i) => `word${String(i)}`);
   await ana.write(words.join(' ')); // 120 KB
   const last = beto.page.locator('.bubble', { hasText: /^word7/ });
-  await last.getByRole('button', { name: 'Read on' }).click();
+  await last.getByRole('button', { name: 'Read more' }).click();
   await last.filter({ hasText: 'word13999' }).waitFor();
   const first = beto.page.locator('.bubble', { hasText: /^word0 / });
-  await first.getByRole('button', { name: 'Read on' }).click();
+  await first.getByRole('button', { name: 'Read more' }).click();
   const shown = await beto.page.locator('.bubble .text', { hasText: /^word/ }).allInnerTexts();
   assert.deepEqual(shown.join(' ').trim().split(/\s+/), words);
 });
 
 test('a_group_is_made_and_chats', async () => {
   await ana.page.getByRole('button', { name: 'New group' }).click();
-  await ana.page.getByLabel('Title').fill('Sunday football');
+  await ana.page.getByLabel('Group name').fill('Sunday football');
   await ana.page.getByRole('dialog').getByRole('button', { name: /beto/ }).click();
   await ana.isAccessible('new group');
   await ana.page.getByRole('button', { name: 'Create group' }).click();
@@ -156,7 +156,7 @@ test('a_group_is_made_and_chats', async () => {
   await beto.page.getByRole('button', { name: /Sunday football/ }).click();
   await beto.sees('who brings the ball?');
   await ana.page.getByRole('button', { name: 'Sunday football' }).last().click();
-  await ana.page.getByText('2 people').waitFor();
+  await ana.page.getByText('2 members').waitFor();
   await ana.isAccessible('about a group');
   await ana.page.keyboard.press('Escape');
 });
@@ -234,11 +234,11 @@ test('nothing_moves_for_who_asks_for_that', async () => {
 });
 
 test('a_finger_votes_by_the_words_of_an_answer', async () => {
-  await beto.click('Add');
+  await beto.click('Attach');
   await beto.click('Poll');
   await beto.page.getByLabel('Question').fill('When?');
-  await beto.page.getByLabel('Answer 1').fill('at ten');
-  await beto.page.getByLabel('Answer 2').fill('at noon');
+  await beto.page.getByLabel('Option 1').fill('at ten');
+  await beto.page.getByLabel('Option 2').fill('at noon');
   await beto.click('Send');
   await beto.page.getByText('at noon').tap();
   await beto.sees('1 vote');
@@ -248,7 +248,7 @@ test('a_finger_votes_by_the_words_of_an_answer', async () => {
 test('it_speaks_arabic_from_right_to_left_in_the_dark', async () => {
   await ana.page.getByRole('button', { name: 'Settings' }).click();
   await ana.isAccessible('settings');
-  await ana.page.getByLabel('Colours').selectOption('dark');
+  await ana.page.getByLabel('Theme').selectOption('dark');
   await ana.page.getByLabel('Language').selectOption('ar');
   await ana.page.getByRole('heading', { name: 'الإعدادات' }).waitFor();
   await ana.isAccessible('settings in the dark');

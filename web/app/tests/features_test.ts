@@ -51,10 +51,10 @@ after(async () => {
 
 test('one_sees_who_is_online_who_writes_and_who_has_read', async () => {
   await page.locator('.head').getByText('online').waitFor();
-  await until(() => withAna.typing().then(() => page.getByText('is writing…').isVisible()));
+  await until(() => withAna.typing().then(() => page.getByText('typing…').isVisible()));
   await withAna.markRead();
   await ana.seesTick('hola', 'read');
-  await ana.choose('hola', 'Who has read it');
+  await ana.choose('hola', 'Message info');
   await page
     .getByRole('dialog')
     .getByText(/^read /)
@@ -63,11 +63,11 @@ test('one_sees_who_is_online_who_writes_and_who_has_read', async () => {
 });
 
 test('a_poll_is_voted_on_and_pinned_and_a_place_is_sent', async () => {
-  await ana.click('Add');
+  await ana.click('Attach');
   await ana.click('Poll');
   await page.getByLabel('Question').fill('When?');
-  await page.getByLabel('Answer 1').fill('Saturday');
-  await page.getByLabel('Answer 2').fill('Sunday');
+  await page.getByLabel('Option 1').fill('Saturday');
+  await page.getByLabel('Option 2').fill('Sunday');
   await ana.isAccessible('a new poll');
   await page.keyboard.press('Enter');
   await (await hears('poll')).vote(1);
@@ -75,14 +75,14 @@ test('a_poll_is_voted_on_and_pinned_and_a_place_is_sent', async () => {
   await ana.sees('2 votes');
   await ana.choose('When?', 'Pin');
   await page.getByRole('button', { name: /^Pinned: .*When/ }).waitFor();
-  await ana.click('Add');
-  await ana.click('Where I am');
+  await ana.click('Attach');
+  await ana.click('Location');
   const { content } = await hears('place');
   assert.equal(content.kind === 'place' && content.latitude, -12.0464);
 });
 
 test('a_voice_note_is_recorded_and_sent', async () => {
-  await ana.click('Record a voice note');
+  await ana.click('Record voice message');
   await page.getByRole('timer').filter({ hasNotText: '0:00' }).waitFor();
   await ana.isAccessible('a recording, below a poll and a place');
   await ana.click('Send');
@@ -100,7 +100,7 @@ test('who_gives_up_before_the_microphone_is_allowed_is_not_listened_to', async (
     navigator.mediaDevices.getUserMedia = () => new Promise((resolve) => (asked.allow = resolve));
     return asked;
   });
-  await ana.click('Record a voice note');
+  await ana.click('Record voice message');
   await until(() => asked.evaluate(({ allow }) => allow !== undefined));
   await ana.click('Cancel');
   await ana.field.waitFor();
@@ -138,7 +138,7 @@ test('files_are_pasted_and_dropped', async () => {
       ['año <1>.txt', false],
     ],
   );
-  await ana.click('Picture: image.png');
+  await ana.click('Photo: image.png');
   await page.getByRole('img', { name: 'image.png' }).waitFor();
   await ana.isAccessible('a large picture');
 });
@@ -169,7 +169,7 @@ test('what_is_deleted_is_gone_from_the_replies_to_it', async () => {
 
 test('messages_disappear_while_one_looks_at_them', async () => {
   await page.locator('.chat .head').click();
-  await page.getByLabel('New messages disappear').selectOption('3600');
+  await page.getByLabel('Disappearing messages').selectOption('3600');
   await ana.isAccessible('about a person');
   await page.keyboard.press('Escape');
   assert.deepEqual((await hears('timer')).content, { kind: 'timer', seconds: 3_600 });
@@ -251,7 +251,7 @@ test('who_has_found_an_old_message_and_writes_sees_what_they_wrote', async () =>
   );
   await page.getByRole('searchbox').fill('nandu');
   await page.getByRole('navigation').getByRole('button', { name: /Ñandú/ }).click();
-  await page.getByRole('button', { name: 'To the newest messages' }).waitFor();
+  await page.getByRole('button', { name: 'Jump to latest messages' }).waitFor();
   await ana.sees('el Ñandú corre');
   await ana.write('found it');
   await ana.sees('found it');
@@ -261,11 +261,11 @@ test('who_has_found_an_old_message_and_writes_sees_what_they_wrote', async () =>
 test('handles_that_were_typed_and_not_confirmed_are_in_the_new_group', async () => {
   await server.register('carla');
   await ana.click('New group');
-  await page.getByLabel('Title').fill('Choir');
-  await page.getByLabel('Add people').fill('@Beto, carla ');
+  await page.getByLabel('Group name').fill('Choir');
+  await page.getByLabel('Add members').fill('@Beto, carla ');
   await ana.click('Create group');
   await page.getByRole('region', { name: 'Choir' }).locator('.head').click();
-  await page.getByText('3 people').waitFor();
+  await page.getByText('3 members').waitFor();
 });
 
 test('enter_opens_the_group_that_was_found_by_its_title', async () => {
@@ -279,21 +279,21 @@ test('somebody_asks_by_a_link_is_let_in_and_becomes_an_admin', async () => {
   const dora = await server.register('dora');
   await page.getByRole('button', { name: /^Choir/ }).click();
   await page.getByRole('region', { name: 'Choir' }).locator('.head').click();
-  await page.getByLabel('An admin must let in').check();
-  await ana.click('Copy invitation link');
+  await page.getByLabel('Require admin approval').check();
+  await ana.click('Copy invite link');
   await ana.isTold('Copied');
   const link = await page.evaluate(() => navigator.clipboard.readText());
   await assert.rejects(dora.join(link), { code: 'FAILED_PRECONDITION' });
   await page.keyboard.press('Escape');
   await page.locator('.chat .head').click();
   await ana.click('Accept');
-  await page.getByLabel('Change: dora').selectOption('admin');
+  await page.getByLabel('Manage: dora').selectOption('admin');
   await page.getByRole('button', { name: /dora admin/ }).waitFor();
 });
 
 test('name_picture_and_privacy_are_set_and_an_invitation_is_taken', async () => {
   await ana.click('Settings');
-  await page.getByLabel('Who may add you to groups').selectOption('nobody');
+  await page.getByLabel('Who can add me to groups').selectOption('nobody');
   await page.getByLabel('Name', { exact: true }).fill(' Ana “la Flaca” 🦙 ');
   await page.keyboard.press('Enter');
   await page.locator('dialog input[type=file]').setInputFiles({ name: 'a.png', mimeType: 'image/png', buffer: sea() });
@@ -302,15 +302,15 @@ test('name_picture_and_privacy_are_set_and_an_invitation_is_taken', async () => 
   assert.deepEqual([name, picture.length > 0], ['Ana “la Flaca” 🦙', true]);
   await page.keyboard.press('Escape');
   await (await beto.createGroup({ title: 'Chess' })).add('ana');
-  await ana.click('1 new request');
-  await page.getByRole('button', { name: /You are invited/ }).click();
+  await ana.click('1 message request');
+  await page.getByRole('button', { name: /Group invitation/ }).click();
   await page.getByRole('dialog').waitFor();
   await ana.isAccessible('an invitation');
   await ana.click('Join');
   await page.getByRole('region', { name: 'Chess' }).waitFor();
   await ana.write('e4');
   await hears('text', 'e4');
-  await page.getByRole('button', { name: 'All conversations' }).waitFor({ state: 'detached' });
+  await page.getByRole('button', { name: 'All chats' }).waitFor({ state: 'detached' });
 });
 
 test('somebody_is_blocked_and_unblocked', async () => {

@@ -40,19 +40,19 @@ after(async () => {
 test('a_groups_picture_is_seen_in_the_list_and_in_the_chat', async () => {
   await ana.page.locator('.chat .head').click();
   const choose = ana.page.waitForEvent('filechooser');
-  await ana.page.getByRole('button', { name: 'Change the group’s picture' }).click();
+  await ana.page.getByRole('button', { name: 'Change group photo' }).click();
   await (await choose).setFiles({ name: 'team.png', mimeType: 'image/png', buffer: sea() });
   await ana.page.locator('.about-head .avatar img').waitFor();
   await ana.isAccessible('about a group with a picture');
   await ana.page.keyboard.press('Escape');
   await ana.page.locator('.chat .head .avatar img').waitFor();
-  await ana.page.locator('.change', { hasText: 'You changed the group’s picture' }).waitFor();
+  await ana.page.locator('.change', { hasText: 'You changed the group photo' }).waitFor();
   const inList = beto.page.getByRole('button', { name: /Sunday football/ }).locator('.avatar img');
   await inList.waitFor();
   assert.equal(await inList.evaluate((image: HTMLImageElement) => image.decode().then(() => image.naturalWidth)), 192);
 
   await ana.page.locator('.chat .head').click();
-  await ana.page.getByRole('button', { name: 'Remove picture' }).click();
+  await ana.page.getByRole('button', { name: 'Remove photo' }).click();
   await ana.page.locator('.about-head .avatar img').waitFor({ state: 'detached' });
   await ana.page.keyboard.press('Escape');
   await inList.waitFor({ state: 'detached' });
@@ -64,7 +64,7 @@ test('a_picture_goes_on_to_another_conversation', async () => {
   await ana.seesTick('the sea', 'accepted');
   // Its sender has not heard yet by what it is found at the server.
   await ana.choose('the sea', 'Forward');
-  await ana.page.getByRole('searchbox', { name: 'Find a conversation' }).fill('SUNDAY');
+  await ana.page.getByRole('searchbox', { name: 'Search chats' }).fill('SUNDAY');
   await ana.isAccessible('forward');
   await ana.page
     .getByRole('dialog')
@@ -90,7 +90,7 @@ test('a_picture_goes_on_to_another_conversation', async () => {
 
 test('whom_one_means_is_offered_while_a_name_is_typed', async () => {
   const field = ana.page.getByRole('textbox', { name: 'Message' });
-  const offered = ana.page.getByRole('listbox', { name: 'Mention somebody' });
+  const offered = ana.page.getByRole('listbox', { name: 'Mention someone' });
   await field.pressSequentially('hola @nandu'); // neither accents nor letter case
   const row = offered.getByRole('option', { name: /María Lucía Ñandú/ });
   await row.waitFor();
@@ -112,7 +112,7 @@ test('whom_one_means_is_offered_while_a_name_is_typed', async () => {
 
   // By a finger.
   await beto.page.getByRole('button', { name: 'Back' }).click();
-  await beto.page.getByText('You are mentioned').waitFor();
+  await beto.page.getByText('You were mentioned').waitFor();
   await beto.page.getByRole('button', { name: /Sunday football/ }).click();
   await beto.page.getByRole('textbox', { name: 'Message' }).pressSequentially('@mar');
   await beto.page.getByRole('option', { name: /María/ }).tap();

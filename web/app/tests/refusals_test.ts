@@ -28,16 +28,16 @@ after(async () => {
 
 test('a_refused_account_says_what_it_lacks', async () => {
   const create = async (handle: string, secret: string): Promise<void> => {
-    await ana.page.getByLabel('Alias').fill(handle);
+    await ana.page.getByLabel('Nombre de usuario').fill(handle);
     await ana.page.getByLabel('Contraseña').fill(secret);
-    await ana.page.getByRole('button', { name: 'Crear cuenta' }).click();
+    await ana.page.getByRole('button', { name: 'Registrarse' }).click();
   };
   await create('ana', 'corta');
-  await says('Esta contraseña es demasiado corta o larga');
+  await says('La contraseña debe tener entre 15 y 250 caracteres');
   await create('ana maría', password);
-  await says('y sin «.» en los extremos');
+  await says('no puede empezar ni terminar con «.»');
   await create('carla', password);
-  await says('Alguien ya tiene ese alias');
+  await says('Este nombre de usuario ya está en uso');
   await create('ana', password);
   await ana.page.getByRole('searchbox').waitFor();
 });
@@ -47,11 +47,11 @@ test('a_refused_message_and_a_refused_act_say_why', async () => {
   group.send('nada nuevo');
   await ana.page.getByRole('button', { name: /Avisos/ }).click();
   await ana.choose('nada nuevo', 'Fijar');
-  await says('En este grupo solo fija mensajes quien administra.');
+  await says('Solo los administradores pueden fijar mensajes en este grupo.');
   await group.mute('ana', 3_600);
   await ana.page.getByRole('textbox', { name: 'Mensaje' }).fill('¿por qué?');
   await ana.page.keyboard.press('Enter');
-  await says('Aquí no puedes escribir: ya no estás en el grupo, te han silenciado');
+  await says('No puedes enviar mensajes: ya no eres miembro, te han silenciado');
 });
 
 test('who_comes_too_late_or_finds_nobody_is_told_so', async () => {
@@ -62,9 +62,9 @@ test('who_comes_too_late_or_finds_nobody_is_told_so', async () => {
   await find.fill(link);
   await find.press('Enter');
   await ana.page.getByRole('button', { name: 'Unirme' }).click();
-  await says('Este enlace ya no da acceso: pide otro.');
+  await says('Este enlace de invitación ya no es válido. Pide uno nuevo.');
   await ana.page.keyboard.press('Escape');
   await find.fill('@nadie_asi');
   await find.press('Enter');
-  await says('Nadie tiene ese alias.');
+  await says('No se encontró ese nombre de usuario.');
 });
