@@ -113,7 +113,7 @@ export class Account extends Emitter<AccountEvents> {
       await platform.forget(store);
       throw new ChasquiError(
         'UNAUTHENTICATED',
-        'this link does not count any more: show a new one on the other device',
+        'this device link is no longer valid: create a new one on the other device',
       ).during('loginByLink');
     }
   }
@@ -141,7 +141,7 @@ export class Account extends Emitter<AccountEvents> {
       if (!login)
         throw new ChasquiError(
           'NOT_FOUND',
-          `nobody is logged in at ${name}: Account.register() or Account.login() first`,
+          `no account is logged in to store "${name}": call Account.register() or Account.login() first`,
         );
       return Device.open(await Core.load(await module), platform, store, login);
     };

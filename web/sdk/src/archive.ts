@@ -205,7 +205,7 @@ export class Archive {
         else resolve(isUpwards ? found : found.reverse());
       };
       request.onerror = () => {
-        reject(request.error ?? new Error('the database does not answer'));
+        reject(request.error ?? new Error('an IndexedDB request failed'));
       };
     });
     const [first, last] = [rows[0], rows.at(-1)];

@@ -41,7 +41,7 @@ export function attach(given: FileToSend): Attached {
   const details: FileDetails = isDetails(given) ? given : { data: given };
   const { data } = details;
   if (typeof data === 'string' && typeof window !== 'undefined') {
-    throw new ChasquiError('INVALID_ARGUMENT', 'a page knows no paths: give a File or a Blob');
+    throw new ChasquiError('INVALID_ARGUMENT', 'file paths are not supported in a browser: pass a File or a Blob');
   }
   const own =
     typeof data === 'string'

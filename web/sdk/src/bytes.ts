@@ -13,7 +13,7 @@ export function fromHex(hex: string): Uint8Array | undefined {
 // Of a conversation's id, which came from us.
 export function idBytes(conversation: string): Uint8Array {
   const bytes = fromHex(conversation);
-  if (bytes?.length !== 16) throw new RangeError(`no conversation has the id ${conversation}`);
+  if (bytes?.length !== 16) throw new RangeError(`invalid conversation ID "${conversation}": expected 32 hex digits`);
   return bytes;
 }
 

@@ -102,7 +102,7 @@ export class Conversation {
     if (replyTo !== undefined && seq === undefined) {
       throw new ChasquiError(
         'FAILED_PRECONDITION',
-        'what is not accepted yet cannot be answered: await message.until("accepted")',
+        'cannot reply to a message that the server has not accepted: await message.until("accepted") first',
       );
     }
     const payload = create(PayloadSchema, {
@@ -129,7 +129,7 @@ export class Conversation {
     const { content } = message.payloadNow;
     const { number } = message;
     if (!message.isForwardable || number === undefined)
-      throw new ChasquiError('FAILED_PRECONDITION', 'this cannot be forwarded: it is not accepted yet, or is gone');
+      throw new ChasquiError('FAILED_PRECONDITION', 'cannot forward an unsent, deleted, expired or system message');
     const payload = create(PayloadSchema, { content, forwards: message.payload.forwards + 1 });
     const original = { conversation: message.conversation.id, seq: number };
     return this.#send(payload, [], [], content.case === 'files' ? original : undefined);
@@ -251,7 +251,7 @@ export class Conversation {
     return this.#setGate(Gate.REQUEST);
   }
   async #setGate(gate: Gate): Promise<void> {
-    if (this.isGroup) throw new ChasquiError('INVALID_ARGUMENT', 'a group is left, not blocked');
+    if (this.isGroup) throw new ChasquiError('INVALID_ARGUMENT', 'a group cannot be blocked: call group.leave()');
     await this.account.ask('setGate', { user: this.#otherUser, gate });
     this.state = { ...this.state, gate };
   }

@@ -94,7 +94,7 @@ export class Core {
     const client = this.#wasm.chasqui_open();
     if (client === 0) {
       const { status } = fromBinary(OutputsSchema, this.#take());
-      throw status ? errorOf(status) : new ChasquiError('INTERNAL', 'the client core does not open');
+      throw status ? errorOf(status) : new ChasquiError('INTERNAL', 'cannot initialize the client core');
     }
     const call = (what: Call, monoNs: bigint, wallMs: bigint): Outputs => {
       this.#give(toBinary(CallSchema, create(CallSchema, { monoNs, wallMs, what })));
@@ -114,7 +114,7 @@ export class Core {
     this.#wasm.chasqui_ask();
     return new TextDecoder().decode(this.#take());
   }
-  // "@Ana " -> "ana". undefined: nobody can be called so.
+  // "@Ana " -> "ana". undefined: invalid username so.
   foldHandle(typed: string): string | undefined {
     return this.ask({ case: 'foldHandle', value: typed.trim() }) || undefined;
   }

@@ -5,7 +5,7 @@ export function result<Value>(request: IDBRequest<Value>): Promise<Value> {
       resolve(request.result);
     };
     request.onerror = () => {
-      reject(request.error ?? new Error('the database does not answer'));
+      reject(request.error ?? new Error('an IndexedDB request failed'));
     };
   });
 }

@@ -91,7 +91,7 @@ export class Device implements Operations, Holder {
   }
   async close(): Promise<void> {
     this.#hearers = [];
-    this.#end(new ChasquiError('FAILED_PRECONDITION', 'this account is closed'));
+    this.#end(new ChasquiError('FAILED_PRECONDITION', 'this account is closed: call Account.open() to reopen it'));
     await this.#outgoing.close();
     await this.#shown.settled();
     await this.#transport.stop();
@@ -153,8 +153,8 @@ export class Device implements Operations, Holder {
       case 'ended': {
         const isReplaced = body.value.reason === GoAway_Reason.SESSION_REPLACED;
         const why = isReplaced
-          ? 'this device was connected from somewhere else, with a copy of this store: use one copy only'
-          : body.value.message || 'this device is logged out: log in again';
+          ? 'another client connected as this device with a copy of its store: use only one copy'
+          : body.value.message || 'this device has been logged out: log in again';
         this.#end(new ChasquiError(isReplaced ? 'FAILED_PRECONDITION' : 'UNAUTHENTICATED', why));
         return;
       }

@@ -49,7 +49,7 @@ export async function problemOf(response: Response): Promise<ChasquiError> {
     // no JSON: the status alone tells
   }
   const said = (name: string): string => (typeof problem[name] === 'string' ? problem[name] : '');
-  const message = said('detail') || said('title') || `the server answered HTTP ${String(response.status)}`;
+  const message = said('detail') || said('title') || `the server responded with HTTP ${String(response.status)}`;
   const mayPass = response.status >= 500 || response.status === 429;
   const code = said('code') in Code ? (said('code') as ErrorCode) : mayPass ? 'UNAVAILABLE' : 'UNKNOWN';
   return new ChasquiError(code, message, typeof problem['retry_after_ms'] === 'number' ? problem['retry_after_ms'] : 0);

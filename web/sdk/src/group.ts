@@ -75,7 +75,7 @@ export function parseLink(link: string): { group: string; secret: Uint8Array } {
     .split('.');
   const secret = fromHex(hex);
   if (!/^[89a-f][0-9a-f]{31}$/.test(group) || !secret || ![0, linkSecretBytes].includes(secret.length)) {
-    throw new ChasquiError('INVALID_ARGUMENT', 'this is no whole invite link').during('group join');
+    throw new ChasquiError('INVALID_ARGUMENT', 'invalid invite link: copy the full link').during('group join');
   }
   return { group, secret };
 }
@@ -100,7 +100,7 @@ export class Group extends Conversation {
     if (!response.ok) throw await problemOf(response);
     if (Number(response.headers.get('Content-Length') ?? 0) > pictureBytesMax) {
       await response.body?.cancel();
-      throw new ChasquiError('OUT_OF_RANGE', 'the picture of this group is too large to be shown');
+      throw new ChasquiError('OUT_OF_RANGE', 'the group picture exceeds 16 MiB: set a smaller one');
     }
     return new Uint8Array(await response.arrayBuffer());
   }

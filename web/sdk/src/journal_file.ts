@@ -37,7 +37,7 @@ function withHead(record: Uint8Array): Uint8Array[] {
 // All whole records, and how many bytes they take.
 function parse(bytes: Uint8Array, path: string): { records: Uint8Array[]; end: number } {
   if (magic.some((byte, i) => bytes[i] !== byte)) {
-    throw new ChasquiError('DATA_LOSS', `${path} is not a journal of this program: move it away to start anew`);
+    throw new ChasquiError('DATA_LOSS', `${path} is not a journal file of this SDK: move it away to start a new one`);
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const records: Uint8Array[] = [];

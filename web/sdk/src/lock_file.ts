@@ -48,7 +48,7 @@ export async function lockFolder(folder: string): Promise<() => Promise<void>> {
     if (!isHeld) return release;
     await release();
     if (attempt === tries) {
-      throw new ChasquiError('FAILED_PRECONDITION', `${folder} is in use: one program at a time can have it open`);
+      throw new ChasquiError('FAILED_PRECONDITION', `${folder} is in use: close the account that has this store open`);
     }
     await sleep(20 + Math.random() * 100);
   }

@@ -35,7 +35,7 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
   if (present) {
     throw new ChasquiError(
       'ALREADY_EXISTS',
-      `@${present.handle} is logged in at ${options.store}: Account.open() it, or take another store`,
+      `@${present.handle} is already logged in to store "${options.store}": call Account.open(), or use another store`,
     );
   }
   const servers = new Servers(parseServers(options.server));
@@ -44,7 +44,7 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
   if (handle === undefined) {
     throw new ChasquiError(
       'INVALID_ARGUMENT',
-      `"${options.handle}" cannot be a handle: 3 to 32 of a-z, 0-9, "_" and "."`,
+      `invalid username "${options.handle}": use 3 to 32 characters from a-z, 0-9, "_" and ".", with no "." at an end`,
     ).during('handle');
   }
   const asked = { kind, handle, servers: servers.all.join(',') };
@@ -67,7 +67,7 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
   if (typeof user !== 'string' || !/^\d+$/.test(user) || typeof device !== 'number') {
     throw new ChasquiError(
       'INTERNAL',
-      `the answer of ${servers.current} is not what this program knows: is it a Chasqui server?`,
+      `unexpected response from ${servers.current}: check that it is a Chasqui server`,
     );
   }
   await store.saveLogin({ servers: [...servers.all], handle, user, device, secret: toHex(secret) });
@@ -87,9 +87,9 @@ export function linkOfDevice(
 export async function logInByLink(link: string, store: Store): Promise<void> {
   const [, server, user = '', device, secret = '', handle = ''] =
     /^(https?:\/\/[^/]+)\/#device=(\d+)\.(\d+)\.([0-9a-f]{64})\.([a-z0-9_.]+)$/.exec(link.trim()) ?? [];
-  if (!server)
-    throw new ChasquiError('INVALID_ARGUMENT', 'this is no link of a device: show a new one on the other device');
-  if (await store.login()) throw new ChasquiError('ALREADY_EXISTS', 'somebody is logged in here: log out first');
+  if (!server) throw new ChasquiError('INVALID_ARGUMENT', 'invalid device link: create a new one on the other device');
+  if (await store.login())
+    throw new ChasquiError('ALREADY_EXISTS', 'an account is already logged in to this store: log out first');
   await store.saveLogin({ servers: parseServers(server), handle, user, device: Number(device), secret });
 }
 

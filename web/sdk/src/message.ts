@@ -292,7 +292,11 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   }
 
   #placed(): number {
-    if (this.#number === undefined) throw new ChasquiError('FAILED_PRECONDITION', 'this message is not accepted yet');
+    if (this.#number === undefined)
+      throw new ChasquiError(
+        'FAILED_PRECONDITION',
+        'the server has not accepted this message: await message.until("accepted") first',
+      );
     return this.#number;
   }
   async #say(kind: About_Kind, said: Partial<Pick<Payload, 'content' | 'votes'>> = {}): Promise<void> {

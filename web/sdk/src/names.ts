@@ -89,7 +89,7 @@ export class Names {
   // Of a handle as typed. NOT_FOUND: nobody is called so. Waits for the server if it is not known here.
   user(typed: string): Promise<bigint> {
     const handle = this.#core.foldHandle(typed);
-    if (handle === undefined) return Promise.reject(new ChasquiError('NOT_FOUND', `nobody can be called "${typed}"`));
+    if (handle === undefined) return Promise.reject(new ChasquiError('NOT_FOUND', `invalid username "${typed}"`));
     const known = this.#users.get(handle);
     if (known !== undefined) return Promise.resolve(known);
     let asked = this.#asked.get(handle);
@@ -126,7 +126,7 @@ export class Names {
       await this.#asker.online();
       try {
         const { body } = await this.#asker.ask({ case: 'lookUp', value: who });
-        if (body.case !== 'profile') throw new ChasquiError('INTERNAL', 'no profile came');
+        if (body.case !== 'profile') throw new ChasquiError('INTERNAL', 'the response contains no profile');
         this.remember(body.value.user, body.value.handle || who.handle, body.value.name);
         return body.value.user;
       } catch (thrown) {

@@ -49,7 +49,10 @@ export function bodyOf<Case extends NonNullable<Happening['body']['case']>>(
   kind: Case,
 ): Body<Case> {
   if (happening.body.case !== kind)
-    throw new ChasquiError('INTERNAL', `${String(happening.body.case)} came in place of ${kind}`);
+    throw new ChasquiError(
+      'INTERNAL',
+      `unexpected response: expected ${kind}, received ${String(happening.body.case)}`,
+    );
   return happening.body as Body<Case>;
 }
 

@@ -251,7 +251,7 @@ export class Outgoing {
     const body = page.events[0]?.body;
     const { content } = body?.case === 'payload' ? fromBinary(PayloadSchema, body.value) : {};
     const hash = content?.case === 'files' ? content.value.attachments[place]?.hash : undefined;
-    if (!hash) throw new ChasquiError('NOT_FOUND', 'that message was deleted');
+    if (!hash) throw new ChasquiError('NOT_FOUND', 'cannot forward the file: the original message was deleted');
     return hash;
   }
 

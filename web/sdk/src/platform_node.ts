@@ -38,7 +38,7 @@ function connect(url: string, listener: SocketListener): Socket {
     end(error.message);
   });
   socket.on('close', (code, reason) => {
-    end(reason.toString() || `it closed the connection (${String(code)})`);
+    end(reason.toString() || `the server closed the connection (${String(code)})`);
   });
   // Too many come at once: the answer says when it is one's turn (docs/reference/protocol.md).
   socket.on('unexpected-response', (_request, response) => {
@@ -50,7 +50,7 @@ function connect(url: string, listener: SocketListener): Socket {
       const after = /"retry_after_ms"\s*:\s*(\d+)/.exec(text)?.[1];
       const detail = /"detail"\s*:\s*"([^"]*)"/.exec(text)?.[1];
       end(
-        detail ?? `it answered HTTP ${String(response.statusCode)}`,
+        detail ?? `the server responded with HTTP ${String(response.statusCode)}`,
         text.includes('"crowded"') ? Number(after ?? 0) : 0,
       );
     });
@@ -69,7 +69,7 @@ function connect(url: string, listener: SocketListener): Socket {
 
 function connectAsPagesDo(url: string, listener: SocketListener): Socket {
   if (typeof WebSocket === 'undefined') {
-    throw new Error('this Node has no WebSocket: install the package ws, or Node 22');
+    throw new Error('WebSocket is not available: install the "ws" package, or use Node.js 22 or later');
   }
   return openWebSocket(url, listener);
 }

@@ -12,7 +12,7 @@ export const platform: Platform = {
   module: () =>
     compileCore(async (from) => {
       const response = await fetch(from);
-      if (!response.ok) throw new Error(`${from.href}: HTTP ${String(response.status)}`);
+      if (!response.ok) throw new Error(`cannot load ${from.href}: HTTP ${String(response.status)}`);
       const isTyped = response.headers.get('Content-Type') === 'application/wasm';
       return isTyped ? WebAssembly.compileStreaming(response) : WebAssembly.compile(await response.arrayBuffer());
     }),

@@ -10,15 +10,21 @@ export function parseServers(typed: string | string[] | undefined): string[] {
   const texts = typeof typed === 'string' ? typed.split(',') : (typed ?? (own === undefined ? [] : [own]));
   const servers = texts.map((text) => text.trim()).filter((text) => text !== '');
   if (servers.length === 0)
-    throw new ChasquiError('INVALID_ARGUMENT', 'say a server: http://HOST:PORT or https://HOST:PORT');
+    throw new ChasquiError(
+      'INVALID_ARGUMENT',
+      'no server specified: set "server" to http://HOST:PORT or https://HOST:PORT',
+    );
   if (servers.length > serversMax) {
-    throw new ChasquiError('INVALID_ARGUMENT', `more than ${String(serversMax)} servers: name some of them`);
+    throw new ChasquiError('INVALID_ARGUMENT', `too many servers: specify at most ${String(serversMax)}`);
   }
   return servers.map((text) => {
     const url = URL.canParse(text) ? new URL(text) : undefined;
     const isServer = url && /^https?:$/.test(url.protocol) && url.pathname === '/' && !url.search && !url.username;
     if (!isServer) {
-      throw new ChasquiError('INVALID_ARGUMENT', `server ${text}: write http://HOST:PORT or https://HOST:PORT`);
+      throw new ChasquiError(
+        'INVALID_ARGUMENT',
+        `invalid server URL "${text}": use http://HOST:PORT or https://HOST:PORT`,
+      );
     }
     return url.origin;
   });
@@ -73,7 +79,7 @@ export async function ask(server: string, path: string, request: RequestInit): P
 // Each in turn, until one has an answer that is more than "not now": the secret in `body` makes the call one that may
 // be repeated.
 export async function post(servers: Servers, path: string, body: object): Promise<Record<string, unknown>> {
-  let why = new ChasquiError('UNAVAILABLE', 'no server');
+  let why = new ChasquiError('UNAVAILABLE', 'no server is reachable');
   for (let i = 0; i < servers.all.length; i++) {
     if (i > 0) servers.next();
     try {

@@ -79,7 +79,7 @@ export class SharedFile {
       if (!digest) hash.end();
     }
     if (toHex(digest) !== toHex(this.#hash))
-      throw new ChasquiError('DATA_LOSS', 'other bytes came than were sent: try again');
+      throw new ChasquiError('DATA_LOSS', 'the downloaded file does not match its checksum: try again');
   }
 
   async bytes(progress?: (doneBytes: number, ofBytes: number) => void): Promise<Uint8Array> {

@@ -87,7 +87,7 @@ export class StoreBrowser implements Store {
         resolve();
       };
       transaction.onabort = () => {
-        reject(transaction.error ?? new Error('the database cannot be written'));
+        reject(transaction.error ?? new Error('cannot write to IndexedDB'));
       };
     });
     const store = new StoreBrowser(database, epoch, records.flat(), said);
@@ -116,7 +116,7 @@ export class StoreBrowser implements Store {
         resolve();
       };
       transaction.onabort = () => {
-        if (isOurs) reject(transaction.error ?? new Error('the database cannot be written'));
+        if (isOurs) reject(transaction.error ?? new Error('cannot write to IndexedDB'));
         else reject(new ChasquiError('ABORTED', 'another tab has taken over this account'));
       };
     });
@@ -155,14 +155,15 @@ export class StoreBrowser implements Store {
 
   async keepFile(file: Blob | string): Promise<string> {
     if (typeof file === 'string')
-      throw new ChasquiError('INVALID_ARGUMENT', 'a page knows no paths: give a File or a Blob');
+      throw new ChasquiError('INVALID_ARGUMENT', 'file paths are not supported in a browser: pass a File or a Blob');
     const reference = crypto.randomUUID();
     await this.#write(['files'], (transaction) => transaction.objectStore('files').put(file, reference));
     return reference;
   }
   async openFile(reference: string): Promise<FileSource> {
     const file = await this.#read('files', reference);
-    if (!(file instanceof Blob)) throw new ChasquiError('NOT_FOUND', 'the browser has deleted this file');
+    if (!(file instanceof Blob))
+      throw new ChasquiError('NOT_FOUND', 'the browser has deleted this file: attach it again');
     return sourceOf(file);
   }
   async forgetFiles(isNeeded: (reference: string) => boolean): Promise<void> {

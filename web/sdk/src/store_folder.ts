@@ -80,7 +80,7 @@ export class StoreFolder implements Store {
     if (typeof file === 'string') {
       const path = resolve(file);
       const { size, mtimeMs } = await stat(path).catch((error: unknown) => {
-        throw new ChasquiError('NOT_FOUND', isMissing(error) ? `there is no file ${path}` : String(error));
+        throw new ChasquiError('NOT_FOUND', isMissing(error) ? `file not found: ${path}` : String(error));
       });
       return JSON.stringify([path, size, mtimeMs]);
     }
@@ -101,12 +101,12 @@ export class StoreFolder implements Store {
       ? [join(this.#folder, 'files', reference.slice(kept.length))]
       : (JSON.parse(reference) as [string, number, number]);
     const file = await open(path, 'r').catch((error: unknown) => {
-      throw new ChasquiError('NOT_FOUND', isMissing(error) ? `${basename(path)} is not there any more` : String(error));
+      throw new ChasquiError('NOT_FOUND', isMissing(error) ? `${basename(path)} no longer exists` : String(error));
     });
     const now = await file.stat();
     if (!isKept && (now.size !== size || now.mtimeMs !== mtimeMs)) {
       await file.close();
-      throw new ChasquiError('DATA_LOSS', `${basename(path)} has changed since it was sent: send it again`);
+      throw new ChasquiError('DATA_LOSS', `${basename(path)} was modified after it was queued: send it again`);
     }
     return {
       sizeBytes: now.size,

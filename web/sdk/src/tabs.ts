@@ -60,7 +60,7 @@ export class Tab implements Holder {
     try {
       if (await tab.#take({ ifAvailable: true })) return tab;
       if (isFree)
-        throw new ChasquiError('ALREADY_EXISTS', `another tab has an account open at ${name}: Account.open() it`);
+        throw new ChasquiError('ALREADY_EXISTS', `store "${name}" is already open in another tab: call Account.open()`);
     } catch (error) {
       await tab.close();
       throw error;

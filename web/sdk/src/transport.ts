@@ -240,7 +240,7 @@ export class Transport {
       if (!this.#socket) return;
       this.#moveAfterMs = Math.min(Math.max(2 * this.#moveAfterMs, moveAgainMs), moveAgainMostMs);
       this.#probeAfterMs = now + this.#moveAfterMs;
-      this.#trouble = `${this.servers.current} could do nothing for us`;
+      this.#trouble = `${this.servers.current} cannot serve requests at the moment`;
       this.#hangUp();
       this.servers.takeOther(this.#probeOther);
       this.#probeOther = 0;

@@ -61,7 +61,7 @@ export class Uploads {
     progress: Progress,
     signal: AbortSignal,
   ): Promise<Uint8Array> {
-    if (source.sizeBytes === 0) throw new ChasquiError('INVALID_ARGUMENT', 'the file is empty');
+    if (source.sizeBytes === 0) throw new ChasquiError('INVALID_ARGUMENT', 'cannot upload an empty file');
     const hash = await hashOf(this.#core, source, signal);
     const key = `${server} ${toHex(conversation)}/${toHex(hash)}`;
     const headers = { Authorization: authorization(login), 'Tus-Resumable': '1.0.0' };
@@ -96,7 +96,7 @@ export class Uploads {
       progress(offset, source.sizeBytes);
       const part = await source.read(offset, Math.min(offset + partBytes, source.sizeBytes));
       if (part.length === 0)
-        throw new ChasquiError('DATA_LOSS', 'the file has changed while it was sent: send it again');
+        throw new ChasquiError('DATA_LOSS', 'the file was modified during the upload: send it again');
       const began = performance.now();
       const response = await request(path, {
         method: 'PATCH',
@@ -116,7 +116,7 @@ export class Uploads {
   }
   #check(hash: Uint8Array, response: Response): Uint8Array {
     if (response.headers.get('Chasqui-Blob') === toHex(hash)) return hash;
-    throw new ChasquiError('DATA_LOSS', 'the file has changed while it was sent: send it again');
+    throw new ChasquiError('DATA_LOSS', 'the file was modified during the upload: send it again');
   }
 
   async #location(key: string): Promise<string | undefined> {

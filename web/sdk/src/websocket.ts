@@ -15,7 +15,7 @@ export function openWebSocket(url: string, listener: SocketListener): Socket {
     listener.closed(why, 0);
   };
   const timer = setTimeout(() => {
-    end('no answer');
+    end('no response');
   }, openMs);
   socket.onopen = () => {
     clearTimeout(timer);
@@ -25,7 +25,7 @@ export function openWebSocket(url: string, listener: SocketListener): Socket {
     if (!isOver && data instanceof ArrayBuffer) listener.message(new Uint8Array(data));
   };
   socket.onclose = ({ code, reason }) => {
-    end(reason || `the connection broke (${String(code)})`);
+    end(reason || `the connection was lost (${String(code)})`);
   };
   return {
     send: (bytes) => {

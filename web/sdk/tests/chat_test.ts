@@ -159,7 +159,7 @@ test('files_go_up_and_come_down_with_progress', limits, async () => {
 
 test('a_file_that_is_gone_fails_its_message_in_words', limits, async () => {
   const message = (await ana.conversation('beto')).send('', { files: ['/nowhere/at all.jpg'] });
-  await assert.rejects(message.until('accepted'), /there is no file .*at all\.jpg/);
+  await assert.rejects(message.until('accepted'), /file not found: .*at all\.jpg/);
   assert.equal(message.state, 'failed');
 });
 
@@ -230,7 +230,7 @@ test('a_journal_becomes_short_again_and_loses_nothing', limits, async () => {
 test('mistakes_are_told_in_words', limits, async () => {
   await assert.rejects(ana.conversation('nobody_at_all'), /nobody/);
   await assert.rejects(server.open('ana'), /in use/);
-  await assert.rejects(server.open('somebody'), /nobody is logged in/);
+  await assert.rejects(server.open('somebody'), /no account is logged in/);
   const store = server.store('other');
   const options = { server: server.url, handle: 'ana', password: 'a wrong password', store };
   await assert.rejects(
@@ -242,5 +242,5 @@ test('mistakes_are_told_in_words', limits, async () => {
     (error) => error instanceof ChasquiError && error.code === 'ALREADY_EXISTS',
   );
   await assert.rejects(Account.login({ ...options, server: 'ana.example' }), /http:\/\/HOST:PORT/);
-  await assert.rejects(Account.login({ ...options, handle: 'a b' }), /cannot be a handle/);
+  await assert.rejects(Account.login({ ...options, handle: 'a b' }), /invalid username "a b"/);
 });
