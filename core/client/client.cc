@@ -159,7 +159,7 @@ void ClientImpl::forget_session(MonoTime now, Outputs& out) {
   for (const Request& request : requests_.take_all()) {
     if (request.call == 0) continue;  // not the application's
     refuse({request.call, request.asked, request.conversation, {}},
-           absl::UnavailableError("the connection broke before the answer came: ask again"), out);
+           absl::UnavailableError("the connection was lost before the response arrived: try again"), out);
   }
 }
 

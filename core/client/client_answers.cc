@@ -157,7 +157,8 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
       if (!frame.has_profile()) return false;
       if (const std::string& picture = frame.profile().picture();
           !picture.empty() && view(blake2b_256(picture)) != frame.profile().picture_hash()) {
-        refuse({request.call, request.asked, {}, {}}, absl::DataLossError("the picture came damaged: ask again"), out);
+        refuse({request.call, request.asked, {}, {}},
+               absl::DataLossError("the downloaded picture does not match its hash: try again"), out);
         return true;
       }
       out.happenings.emplace_back(LookupDone{request.call, absl::OkStatus(), frame.profile()});
@@ -313,7 +314,7 @@ void ClientImpl::on_send_error(MonoTime now, const Request& request, const Error
     Payload payload;
     (void)payload.ParseFromString(outbox_.payload(request.conversation, request.ticket));
     const std::string words =
-        payload.has_about() ? refusal_words(error.code(), payload.about()) : "the server takes no such message";
+        payload.has_about() ? refusal_words(error.code(), payload.about()) : "the server does not accept this message";
     status = {status.code(), words};
   }
   if (error.code() == ABORTED) identity_.on_sends_lost(now);
@@ -335,7 +336,7 @@ bool ClientImpl::on_search_page(const Request& request, const HistoryPage& page,
       accepted(request.conversation, found.ticket, found.seq, found.time, out);
       continue;
     }
-    const char why[] = "the server has refused it, and taken what you wrote later: send it again if it is still meant";
+    const char why[] = "the server rejected this message but accepted later ones: send it again if you still need it";
     out.happenings.emplace_back(SendRefused{request.conversation, found.ticket, absl::FailedPreconditionError(why)});
   }
   return true;

@@ -24,7 +24,7 @@ absl::Status ClientImpl::open(const Credentials& credentials, const std::vector<
     JournalRecord record;
     if (!record.ParseFromString(bytes)) {
       return absl::InvalidArgumentError(absl::StrCat("journal: record ", number, " of ", journal.size(),
-                                                     " cannot be read: this is not a journal, or it is damaged"));
+                                                     " cannot be decoded: the file is damaged or is not a journal"));
     }
     if (absl::Status status = replay(record); !status.ok()) return status;
   }
@@ -73,7 +73,7 @@ absl::Status ClientImpl::replay(const JournalRecord& record) {
   const std::optional<ConversationId> conversation = ConversationId::parse(conversation_of(record));
   if (!conversation) {
     return absl::InvalidArgumentError(absl::StrCat("journal: a record of kind ", static_cast<int>(record.body_case()),
-                                                   " names no conversation: this is not a journal, or it is damaged"));
+                                                   " has no conversation ID: the file is damaged or is not a journal"));
   }
   if (record.has_sent()) return outbox_.replay(*conversation, record.sent());
   if (record.has_hidden()) return hidden_.replay(*conversation, record.hidden());

@@ -24,8 +24,8 @@ FileWanted wanted(FileToBring&& file) {
 absl::StatusOr<OutboxSeq> ClientImpl::send_about(Now now, const ConversationId& conversation, const About& about,
                                                  std::string text_utf8, Outputs& out) {
   if (text_utf8.size() > text_bytes_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a message of ", text_utf8.size(), " bytes, at most ",
-                                                   text_bytes_max, " are possible: send it in parts"));
+    return absl::InvalidArgumentError(absl::StrCat("the message is too long (", text_utf8.size(), " bytes, at most ",
+                                                   text_bytes_max, " allowed): split it into shorter messages"));
   }
   if (!is_text(text_utf8)) {
     return absl::InvalidArgumentError("a message must be UTF-8 without NUL: convert it first");
@@ -42,8 +42,9 @@ absl::StatusOr<OutboxSeq> ClientImpl::send_files(Now now, const ConversationId& 
                                                  std::vector<std::string> references, Outputs& out) {
   const auto files = static_cast<std::size_t>(payload.files().attachments_size());
   if (!references.empty() && (references.size() != files || files > bounds::attachments_max)) {
-    return absl::InvalidArgumentError(absl::StrCat("a message has 1 to ", bounds::attachments_max, " files, this one ",
-                                                   references.size(), ": send them in parts"));
+    return absl::InvalidArgumentError(absl::StrCat("a message must have 1 to ", bounds::attachments_max,
+                                                   " files, but this one has ", references.size(),
+                                                   ": send them in several messages"));
   }
   if (payload.about().kind() == About::REACTION && payload.has_text()) {
     absl::StatusOr<std::string> reaction = to_reaction(payload.text());
@@ -53,12 +54,12 @@ absl::StatusOr<OutboxSeq> ClientImpl::send_files(Now now, const ConversationId& 
   payload.set_nonce(random_.bytes(bounds::nonce_bytes));
   std::string bytes = payload.SerializeAsString();
   if (!std::ranges::all_of(references, is_text) || (!references.empty() && !Payload().ParseFromString(bytes))) {
-    return absl::InvalidArgumentError("what is said of a file must be UTF-8 without NUL");
+    return absl::InvalidArgumentError("file metadata must be UTF-8 without NUL");
   }
   const std::uint64_t to_come = references.size() * known_of_file_bytes;
   if (bytes.size() + to_come > text_bytes_max + bounds::payload_overhead_bytes_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a message of ", bytes.size(), " bytes, at most ", text_bytes_max,
-                                                   " are possible: send it in parts"));
+    return absl::InvalidArgumentError(absl::StrCat("the message is too long (", bytes.size(), " bytes, at most ",
+                                                   text_bytes_max, " allowed): split it into shorter messages"));
   }
   const bool is_unnamed = config_.asks_names && !named_in(payload).empty();
   absl::StatusOr<OutboxSeq> ticket =
@@ -113,7 +114,7 @@ void ClientImpl::file_brought(Now now, const FileWanted& file, const absl::Statu
 }
 
 bool ClientImpl::give_up(Now now, const ConversationId& conversation, OutboxSeq outbox_seq, Outputs& out) {
-  const bool was_waiting = give_up(conversation, outbox_seq, absl::CancelledError("given up"));
+  const bool was_waiting = give_up(conversation, outbox_seq, absl::CancelledError("sending was cancelled"));
   pump(now, out);
   return was_waiting;
 }
@@ -141,12 +142,14 @@ std::vector<FileWanted> ClientImpl::files_to_bring() const {
 
 absl::StatusOr<OutboxSeq> ClientImpl::send_change(Now now, const ConversationId& conversation,
                                                   const GroupChange& change, Outputs& out) {
-  if (!conversation.is_group()) return absl::InvalidArgumentError("only a group can be changed");
+  if (!conversation.is_group())
+    return absl::InvalidArgumentError("this conversation is not a group: only a group can be changed");
   Payload payload;
   payload.set_nonce(random_.bytes(bounds::nonce_bytes));
   *payload.mutable_change() = change;
   if (payload.ByteSizeLong() > text_bytes_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a change of a group of over ", text_bytes_max, " bytes"));
+    return absl::InvalidArgumentError(absl::StrCat("the group change exceeds the limit of ", text_bytes_max,
+                                                   " bytes: split it into smaller changes"));
   }
   absl::StatusOr<OutboxSeq> ticket =
       outbox_.send(conversation, payload.SerializeAsString(), inbox_.taken(conversation));

@@ -127,7 +127,9 @@ std::uint64_t ClientImpl::ask(Now now, Asked asked, const ConversationId& conver
                  requests_.count(Asked::Describe) + requests_.count(Asked::Receipts) +
                  requests_.count(Asked::MarksOf) >=
              calls_max) {
-    refuse(call, absl::ResourceExhaustedError(absl::StrCat(calls_max, " questions are unanswered: ask later")), out);
+    refuse(call,
+           absl::ResourceExhaustedError(absl::StrCat(calls_max, " requests are already pending: try again later")),
+           out);
   } else {
     calls_.push_back(std::move(call));
   }

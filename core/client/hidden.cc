@@ -13,9 +13,9 @@ absl::Status Hidden::hide(const ConversationId& conversation, std::uint64_t firs
   both.merge(lane.wanted);
   if (!both.add(first, last)) return absl::OkStatus();
   if (both.size() > bounds::hidden_ranges_max) {
-    return absl::ResourceExhaustedError(absl::StrCat("at most ", bounds::hidden_ranges_max,
-                                                     " separate stretches of a conversation can be hidden: hide one "
-                                                     "longer one"));
+    return absl::ResourceExhaustedError(
+        absl::StrCat("at most ", bounds::hidden_ranges_max,
+                     " separate ranges of a conversation can be hidden: hide one longer range that covers several"));
   }
   lane.wanted.add(first, last);
   may_want_ = true;
@@ -132,8 +132,7 @@ absl::Status Hidden::replay(const ConversationId& conversation, const JournalHid
   const auto wanted = SeqRanges::from(record.wanted());
   if (!known || !wanted) {
     return absl::InvalidArgumentError(
-        "journal: what is hidden is no set of ranges: this is not a journal, or it is "
-        "damaged");
+        "journal: the ranges of hidden messages are invalid: the file is damaged or is not a journal");
   }
   Lane& lane = lanes_[conversation];
   lane.hides = record.hides();

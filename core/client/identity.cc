@@ -21,13 +21,13 @@ absl::Status Identity::adopt(const Credentials& credentials) {
   if (!is_valid(credentials.user) || credentials.device == DeviceId() || credentials.device.value() > device_max ||
       credentials.secret.size() != bounds::secret_bytes) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "credentials of user ", credentials.user.value(), ", device ", credentials.device.value(), ", secret of ",
-        credentials.secret.size(), " bytes (must be ", bounds::secret_bytes, "): log in again"));
+        "invalid credentials for user ", credentials.user.value(), ", device ", credentials.device.value(),
+        ", secret of ", credentials.secret.size(), " bytes (must be ", bounds::secret_bytes, "): log in again"));
   }
   if (user_ != UserId() && user_ != credentials.user) {
-    return absl::InvalidArgumentError(absl::StrCat("the journal is user ", user_.value(),
-                                                   "'s, the credentials are user ", credentials.user.value(),
-                                                   "'s: use another home for each user"));
+    return absl::InvalidArgumentError(absl::StrCat("the journal belongs to user ", user_.value(),
+                                                   ", but the credentials belong to user ", credentials.user.value(),
+                                                   ": use a separate home directory for each user"));
   }
   credentials_ = credentials;
   const auto named = static_cast<std::uint32_t>(credentials.device.value());
@@ -172,7 +172,8 @@ absl::StatusOr<std::vector<Identity::Found>> Identity::on_search_page(const Conv
   search_outstanding_ = false;
   std::vector<Found> all;
   for (const Event& event : page.events()) {
-    if (event.seq() <= searched_.value()) return absl::InvalidArgumentError("a page of history is not ascending");
+    if (event.seq() <= searched_.value())
+      return absl::InvalidArgumentError("the events of a history page are not in ascending order");
     if (absl::Status status = check_event(event); !status.ok()) return status;
     searched_ = Seq(event.seq());
     if (event.sender() != user_.value()) continue;

@@ -18,11 +18,12 @@ constexpr std::uint64_t seq_max = std::uint64_t{1} << 62;  // above: nobody has 
 
 absl::Status check_event(const Event& event) {
   if (event.seq() == 0 || event.seq() > seq_max) {
-    return absl::InvalidArgumentError(absl::StrCat("an event with seq ", event.seq(), ", which no event can have"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("received an event with seq ", event.seq(), ", which is out of range"));
   }
   if (event.body_case() == Event::kPayload && view(blake2b_256(event.payload())) != event.digest()) {
     return absl::InvalidArgumentError(
-        absl::StrCat("event ", event.seq(), " is not what its digest says: damaged on its way"));
+        absl::StrCat("event ", event.seq(), " does not match its digest: it was corrupted in transit"));
   }
   return absl::OkStatus();
 }

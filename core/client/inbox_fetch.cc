@@ -70,8 +70,8 @@ absl::Status Inbox::on_page(const ConversationId& conversation, const HistoryPag
   for (const Event& event : page.events()) {
     if (absl::Status status = pass_hidden(conversation, lane, page, hidden); !status.ok()) return status;
     if (event.seq() > lane.journaled.value() + 1 && has_room(1)) {
-      return absl::InvalidArgumentError(absl::StrCat("a page of history of conversation ", conversation.hex(),
-                                                     " lacks event ", lane.journaled.value() + 1));
+      return absl::InvalidArgumentError(absl::StrCat("a history page of conversation ", conversation.hex(),
+                                                     " is missing event ", lane.journaled.value() + 1));
     }
     if (absl::Status status = on_event(conversation, event); !status.ok()) return status;
   }
@@ -95,8 +95,9 @@ absl::Status Inbox::pass_hidden(const ConversationId& conversation, Lane& lane, 
   for (; at < page.hidden_size() && page.hidden(at).from() <= lane.journaled.value() + 1; ++at) {
     const SeqRange& range = page.hidden(at);
     if (!conversation.is_group() || range.from() == 0 || range.to() < range.from() || range.to() > page.head()) {
-      return absl::InvalidArgumentError(absl::StrCat("a page of history of conversation ", conversation.hex(),
-                                                     " hides ", range.from(), " to ", range.to(), " of ", page.head()));
+      return absl::InvalidArgumentError(absl::StrCat("a history page of conversation ", conversation.hex(),
+                                                     " has the invalid hidden range ", range.from(), " to ", range.to(),
+                                                     " with head ", page.head()));
     }
     if (!has_room(1)) return absl::OkStatus();
     if (range.to() > lane.journaled.value()) pass(conversation, lane, Seq(range.to()));
@@ -208,7 +209,7 @@ absl::Status Inbox::replay(const ConversationId& conversation, const JournalTake
   Lane* lane = lane_of(conversation);
   if (lane == nullptr || !event.ParseFromString(record.event())) {
     return absl::InvalidArgumentError(absl::StrCat("journal: an event of conversation ", conversation.hex(),
-                                                   " cannot be read: this is not a journal, or it is damaged"));
+                                                   " cannot be decoded: the file is damaged or is not a journal"));
   }
   if (event.seq() <= lane->taken.value()) return absl::OkStatus();  // said before
   if (event.seq() != lane->taken.value() + 1) {
@@ -226,9 +227,9 @@ absl::Status Inbox::replay(const ConversationId& conversation, const JournalTake
 absl::Status Inbox::replay(const ConversationId& conversation, const JournalPosition& record) {
   Lane* lane = lane_of(conversation);
   if (lane == nullptr || record.shown() > record.taken()) {
-    return absl::InvalidArgumentError(absl::StrCat("journal: conversation ", conversation.hex(), " shown up to ",
-                                                   record.shown(), " of ", record.taken(),
-                                                   ": this is not a journal, or it is damaged"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "journal: conversation ", conversation.hex(), " is marked as shown up to event ", record.shown(),
+        ", but was received only up to event ", record.taken(), ": the file is damaged or is not a journal"));
   }
   if (lane->journaled == Seq()) lane->shown_elsewhere = Seq(record.shown());  // a journal that was compacted begins so
   // A lower one goes back (keeping what is below), a higher one is a compaction, which keeps its events after it.

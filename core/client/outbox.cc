@@ -29,9 +29,9 @@ Outbox::Lane::Lane() : window(CHASQUI_FEW(bounds::client_unanswered_max)) {}
 absl::StatusOr<OutboxSeq> Outbox::send(const ConversationId& conversation, std::string payload, Seq after,
                                        bool is_unnamed, std::vector<std::string> files) {
   if (size_ >= bounds::outbox_messages_max) {
-    return absl::ResourceExhaustedError(absl::StrCat("outbox holds ", size_, " of at most ",
+    return absl::ResourceExhaustedError(absl::StrCat("the outbox is full (", size_, " of at most ",
                                                      bounds::outbox_messages_max,
-                                                     " messages that no server has accepted: connect first"));
+                                                     " unsent messages): connect to a server first"));
   }
   Lane& lane = lanes_[conversation];
   Entry entry;

@@ -36,8 +36,8 @@ absl::Status Outbox::replay(const ConversationId& conversation, const JournalSen
   const OutboxSeq number(record.outbox_seq());
   const std::string& payload = record.payload().empty() ? record.unfinished() : record.payload();
   if (ticket == OutboxSeq() || payload.empty() || (record.payload().empty() && !lacks_a_file(record))) {
-    return absl::InvalidArgumentError(absl::StrCat("journal: a message without ticket or payload in conversation ",
-                                                   conversation.hex(), ": this is not a journal, or it is damaged"));
+    return absl::InvalidArgumentError(absl::StrCat("journal: a message has no ticket or payload in conversation ",
+                                                   conversation.hex(), ": the file is damaged or is not a journal"));
   }
   if (ticket <= lane.last_ticket) {  // said before: after a compaction that held it already, or it was named since
     if (number != OutboxSeq()) lane.next_number = std::max(lane.next_number, number.next());
@@ -54,7 +54,7 @@ absl::Status Outbox::replay(const ConversationId& conversation, const JournalSen
   if (size_ >= bounds::outbox_messages_max) {
     return absl::InvalidArgumentError(
         absl::StrCat("journal: more than ", bounds::outbox_messages_max,
-                     " messages without an answer: this is not a journal, or it is damaged"));
+                     " messages are unacknowledged: the file is damaged or is not a journal"));
   }
   if (number != OutboxSeq()) lane.next_number = number.next();
   lane.last_ticket = ticket;

@@ -134,8 +134,9 @@ absl::StatusOr<std::string> to_reaction(std::string_view typed) {
   const std::string text = fold_emoji({bare.data(), bare.size()});
   const std::size_t bytes_max = is_one_emoji(text) ? bounds::reaction_bytes_max : word_bytes_max;
   if (text.size() <= bytes_max) return text;
-  return absl::InvalidArgumentError(absl::StrCat("a reaction is one emoji, or a word of at most ", word_bytes_max,
-                                                 " bytes, this one has ", text.size(), ": to say more, reply"));
+  return absl::InvalidArgumentError(absl::StrCat("a reaction must be one emoji or a word of at most ", word_bytes_max,
+                                                 " bytes, but this one has ", text.size(),
+                                                 ": send longer text as a reply"));
 }
 
 }  // namespace chasqui::client

@@ -16,12 +16,12 @@ struct Kind {
   const char* done;   // of a message: it can be ...
   const char* event;  // what such an event is
 };
-constexpr Kind kinds[] = {{About::REPLY, "answered", "an answer"},
+constexpr Kind kinds[] = {{About::REPLY, "replied to", "a reply"},
                           {About::EDIT, "edited", "an edit"},
                           {About::DELETION, "deleted", "a deletion"},
                           {About::REACTION, "reacted to", "a reaction"},
                           {About::PIN, "pinned", "a pin"},
-                          {About::UNPIN, "unpinned", "the end of a pin"},
+                          {About::UNPIN, "unpinned", "an unpin event"},
                           {About::VOTE, "voted on", "a vote"}};
 
 const Kind& words_of(About::Kind kind) {
@@ -32,34 +32,35 @@ const Kind& words_of(About::Kind kind) {
 
 std::string nothing_there(const About& about, const std::string& message, const Event* event) {
   if (event == nullptr) return absl::StrCat("there is no ", message, " in this conversation");
-  const char* what = event->has_change() ? "a change of the group" : words_of(event->about().kind()).event;
+  const char* what = event->has_change() ? "a group change" : words_of(event->about().kind()).event;
   return absl::StrCat(message, " is ", what, ": only a message can be ", words_of(about.kind()).done);
 }
 
 std::string not_possible(const About& about, const std::string& message, const HistoryPage* page, const Event* event) {
   if (event != nullptr && event->erased_by() != 0) return message + " was deleted";
-  if (event != nullptr && event->expired()) return message + " has disappeared";
+  if (event != nullptr && event->expired()) return message + " has expired";
   const bool is_pinned =
       page != nullptr && std::find(page->pins().begin(), page->pins().end(), about.seq()) != page->pins().end();
   if (about.kind() == About::EDIT) {
     if (event == nullptr) {
-      return absl::StrCat(message, " cannot be edited any more: it was deleted, is older than ", edit_window_min,
+      return absl::StrCat(message, " can no longer be edited: it was deleted, is older than ", edit_window_min,
                           " minutes, or was edited ", bounds::edits_per_message_max, " times");
     }
     if (event->edits() >= bounds::edits_per_message_max) {
-      return absl::StrCat(message, " was edited ", event->edits(), " times, which is the most: send another one");
+      return absl::StrCat(message, " was edited ", event->edits(), " times, which is the limit: send a new message");
     }
-    return absl::StrCat(message, " is older than ", edit_window_min, " minutes, and cannot be edited any more: send ",
-                        "another one");
+    return absl::StrCat(message, " is older than ", edit_window_min,
+                        " minutes and can no longer be edited: send a new message");
   }
-  if (about.kind() == About::VOTE) return message + (event == nullptr ? " is no poll, or was deleted" : " is no poll");
+  if (about.kind() == About::VOTE)
+    return message + (event == nullptr ? " is not a poll, or was deleted" : " is not a poll");
   if (about.kind() == About::UNPIN) return message + " is not pinned";
-  if (about.kind() == About::PIN && is_pinned) return message + " is pinned already";
+  if (about.kind() == About::PIN && is_pinned) return message + " is already pinned";
   if (about.kind() == About::PIN) {
-    return absl::StrCat(event == nullptr ? message + " is pinned already or was deleted, or " : "", bounds::pins_max,
-                        " messages are pinned, which is the most: unpin one first");
+    return absl::StrCat(event == nullptr ? message + " is already pinned or was deleted, or " : "", bounds::pins_max,
+                        " messages are pinned, which is the limit: unpin one first");
   }
-  return message + " was deleted, or has disappeared";
+  return message + " was deleted or has expired";
 }
 
 }  // namespace
@@ -77,12 +78,12 @@ std::string refusal_words(Code code, const About& about, const HistoryPage* page
   if (code == NOT_FOUND) return nothing_there(about, message, event);
   if (code == FAILED_PRECONDITION) return not_possible(about, message, page, event);
   if (code == PERMISSION_DENIED) {
-    return absl::StrCat(message, " is somebody else's: only who wrote it can have it ", done);
+    return absl::StrCat(message, " was sent by another user: only your own messages can be ", done);
   }
   if (code == INVALID_ARGUMENT && about.kind() == About::VOTE) {
-    return message + " has no such option, or lets you choose fewer of them";
+    return message + " has no such poll option, or allows fewer choices";
   }
-  if (code == UNIMPLEMENTED) return "the server is older than this program, and does not know how to do that";
+  if (code == UNIMPLEMENTED) return "the server is older than this client and does not support this action";
   return absl::StrCat(message, " cannot be ", done);
 }
 

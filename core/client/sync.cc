@@ -45,9 +45,9 @@ absl::StatusOr<std::vector<Known>> SyncRun::on_page(const SyncPage& page) {
 
 absl::StatusOr<std::vector<Known>> SyncRun::read(const SyncPage& page) {
   if (page.next_below() != 0 && below_ != 0 && page.next_below() >= below_) {
-    return absl::InvalidArgumentError(absl::StrCat("a page of the index below version ", below_,
-                                                   " is followed by one below ", page.next_below(),
-                                                   ": it would never end"));
+    return absl::InvalidArgumentError(absl::StrCat("the index page below version ", below_,
+                                                   " points to a next page below version ", page.next_below(),
+                                                   ": pagination would never end"));
   }
   if (!top_known_) top_ = Version(page.top_version());
   top_known_ = true;
@@ -55,7 +55,7 @@ absl::StatusOr<std::vector<Known>> SyncRun::read(const SyncPage& page) {
   known.reserve(static_cast<std::size_t>(page.entries_size()));
   for (const IndexEntry& entry : page.entries()) {
     const std::optional<ConversationId> conversation = ConversationId::parse(entry.conversation());
-    if (!conversation) return absl::InvalidArgumentError("an entry of the index names no conversation");
+    if (!conversation) return absl::InvalidArgumentError("an index entry has no conversation ID");
     known.push_back({*conversation, Seq(entry.head()), Seq(entry.read()), entry.hides(), counts_of(entry),
                      Version(entry.version()), entry.gate(), entry.is_invitation()});
     Seq& wanted = waiting_[*conversation];

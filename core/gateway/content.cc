@@ -13,47 +13,47 @@ absl::StatusOr<std::string> fold_handle(std::string_view typed, const Limits& li
   for (const char c : typed.substr(0, limits.handle_bytes_max + 1)) {
     const char lower = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
     const bool legal = (lower >= 'a' && lower <= 'z') || (lower >= '0' && lower <= '9') || lower == '_' || lower == '.';
-    if (!legal) return absl::InvalidArgumentError("a handle is made of a-z, 0-9, '_' and '.' only");
+    if (!legal) return absl::InvalidArgumentError("a handle may contain only a-z, 0-9, '_' and '.'");
     folded.push_back(lower);
   }
   if (folded.size() < limits.handle_bytes_min || folded.size() > limits.handle_bytes_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a handle has ", limits.handle_bytes_min, " to ",
-                                                   limits.handle_bytes_max, " characters, this one has ",
+    return absl::InvalidArgumentError(absl::StrCat("a handle must have ", limits.handle_bytes_min, " to ",
+                                                   limits.handle_bytes_max, " characters, but this one has ",
                                                    typed.size()));
   }
   if (folded.front() == '.' || folded.back() == '.') {
-    return absl::InvalidArgumentError("a handle neither begins nor ends with '.'");
+    return absl::InvalidArgumentError("a handle must not begin or end with '.'");
   }
   return folded;
 }
 
 absl::Status check_payload(std::string_view bytes, const Limits& limits, log::Send& facts) {
   if (bytes.size() > limits.message_bytes_max + bounds::payload_overhead_bytes_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a message has at most ", limits.message_bytes_max,
-                                                   " bytes, this one has ", bytes.size(), ": split it"));
+    return absl::InvalidArgumentError(absl::StrCat("a message can have at most ", limits.message_bytes_max,
+                                                   " bytes, but this one has ", bytes.size(), ": split it"));
   }
   google::protobuf::Arena arena;
   auto* payload = google::protobuf::Arena::CreateMessage<client::Payload>(&arena);
   // Parsing a proto3 string refuses what is not UTF-8.
   if (!payload->ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return absl::InvalidArgumentError("a message's payload is malformed, or its text is not UTF-8");
+    return absl::InvalidArgumentError("the message payload is malformed, or its text is not UTF-8");
   }
   if (payload->nonce().size() != bounds::nonce_bytes) {
-    return absl::InvalidArgumentError(absl::StrCat("a payload's nonce has ", bounds::nonce_bytes, " bytes"));
+    return absl::InvalidArgumentError(absl::StrCat("the payload's nonce must have ", bounds::nonce_bytes, " bytes"));
   }
   std::size_t size = 0;
   switch (payload->content_case()) {
     case client::Payload::kText:
       size = payload->text().size();
       if (payload->text().find('\0') != std::string::npos) {
-        return absl::InvalidArgumentError("a text may not contain NUL");
+        return absl::InvalidArgumentError("message text must not contain NUL");
       }
       break;
     case client::Payload::kSealed: size = payload->sealed().size(); break;
     case client::Payload::kFiles:
       size = payload->files().caption().size();
       if (payload->files().caption().find('\0') != std::string::npos) {
-        return absl::InvalidArgumentError("a caption may not contain NUL");
+        return absl::InvalidArgumentError("a caption must not contain NUL");
       }
       break;
     case client::Payload::kLocation:
@@ -64,26 +64,26 @@ absl::Status check_payload(std::string_view bytes, const Limits& limits, log::Se
     case client::Payload::CONTENT_NOT_SET: break;  // of a kind that only newer clients know: stored as it is
   }
   if (payload->content_case() == client::Payload::kText && size == 0) {
-    return absl::InvalidArgumentError("a text may not be empty");
+    return absl::InvalidArgumentError("message text must not be empty");
   }
   if (size > limits.message_bytes_max) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("a message has at most ", limits.message_bytes_max, " bytes, this one has ", size, ": split it"));
+    return absl::InvalidArgumentError(absl::StrCat("a message can have at most ", limits.message_bytes_max,
+                                                   " bytes, but this one has ", size, ": split it"));
   }
   return check_typed(*payload, facts);
 }
 
 absl::Status check_device_name(std::string_view name, const Limits& limits) {
   if (name.size() > limits.device_name_bytes_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a device's name has at most ", limits.device_name_bytes_max,
-                                                   " bytes, this one has ", name.size()));
+    return absl::InvalidArgumentError(absl::StrCat("a device name can have at most ", limits.device_name_bytes_max,
+                                                   " bytes, but this one has ", name.size()));
   }
   for (const char c : name) {
     if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      return absl::InvalidArgumentError("a device's name may not contain control characters");
+      return absl::InvalidArgumentError("a device name must not contain control characters");
     }
   }
-  if (!is_utf8(name)) return absl::InvalidArgumentError("a device's name must be UTF-8");
+  if (!is_utf8(name)) return absl::InvalidArgumentError("a device name must be UTF-8");
   return absl::OkStatus();
 }
 

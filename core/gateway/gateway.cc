@@ -23,10 +23,9 @@ constexpr std::uint16_t close_going_away = 1001;
 constexpr std::uint16_t close_policy = 1008;
 constexpr std::uint16_t close_bad_frame = 1007;
 constexpr Duration hello_takes = milliseconds(1'500);  // from the socket to Hello, on a slow line
-constexpr char too_many[] = "too many devices come back at once: try again later";
-constexpr char on_its_way_out[] =
-    "this device is on its way out by a Logout or RenewDevice: wait for the answer to that";
-constexpr char about_to_stop[] = "this node is about to stop";
+constexpr char too_many[] = "too many devices are reconnecting: try again later";
+constexpr char on_its_way_out[] = "a Logout or RenewDevice request is pending for this device: wait for its response";
+constexpr char about_to_stop[] = "this node is shutting down";
 
 std::uint16_t close_code(client::GoAway::Reason reason) {
   if (reason == client::GoAway::SHUTTING_DOWN) return close_going_away;
@@ -75,7 +74,8 @@ void Gateway::opened(Now now, const SessionOpened& input, Outputs& out) {
   }
   const Rate rate = Rate::per_token_ms(limits_.connection_address_burst, limits_.connection_address_refill_ms);
   if (!is_loopback(input.address) && !connections_.at(input.address).take(now.mono, rate)) {
-    out.push_back(SessionClose{input.session, close_policy, "too many connections from this address: wait a little"});
+    out.push_back(
+        SessionClose{input.session, close_policy, "too many connections from this IP address: try again later"});
     forget(input.session);
     return;
   }
@@ -88,7 +88,7 @@ void Gateway::make_room(Now now, SessionId newest, Outputs& out) {
   const auto [opened_at, oldest] = *not_logged_in_.begin();
   if (opened_at + hello_takes + hello_takes <= now.mono) {
     CHASQUI_MARK("half_open_closed");
-    out.push_back(SessionClose{oldest, close_policy, "no Hello came, and newer connections wait"});
+    out.push_back(SessionClose{oldest, close_policy, "no Hello was received, and newer connections are waiting"});
     return forget(oldest);
   }
   CHASQUI_MARK("told_when_to_come");
@@ -160,7 +160,7 @@ void Gateway::frame(Now now, const SessionFrame& input, std::vector<Request>& re
   }
   if (message->frames_size() == 0 ||
       static_cast<std::uint64_t>(message->frames_size()) > limits_.frames_per_message_max) {
-    bad_frame(input.session, "a message has 1 to 1,024 frames", out);
+    bad_frame(input.session, "a WebSocket message must contain 1 to 1,024 frames", out);
     return;
   }
   for (client::ClientFrame& frame : *message->mutable_frames()) {
@@ -174,15 +174,15 @@ void Gateway::one_frame(Now now, Session& session, client::ClientFrame& frame, s
                         Outputs& out) {
   const bool is_hello = frame.body_case() == client::ClientFrame::kHello;
   if (session.state == Session::State::Opened && !is_hello) {
-    bad_frame(session.id, "the first frame of a session is Hello", out);
+    bad_frame(session.id, "the first frame of a session must be Hello", out);
     return;
   }
   if (session.state != Session::State::Opened && is_hello) {
-    bad_frame(session.id, "a session says Hello once", out);
+    bad_frame(session.id, "Hello may be sent only once per session", out);
     return;
   }
   if (session.state == Session::State::Checking) {
-    bad_frame(session.id, "nothing may follow Hello before its answer", out);
+    bad_frame(session.id, "wait for the response to Hello before sending other frames", out);
     return;
   }
   const bool is_answered =
@@ -242,7 +242,7 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     if (bucket.take(now.mono, rate, tokens)) return true;
     CHASQUI_MARK("rate_refused");
     refuse(now, session.id, frame.request_id(),
-           {client::RESOURCE_EXHAUSTED, absl::StrCat("too many ", text(what), ": wait a little"),
+           {client::RESOURCE_EXHAUSTED, absl::StrCat("too many ", text(what), ": try again later"),
             bucket.wait_ms(now.mono, rate, tokens), OutboxSeq()},
            out);
     return false;
@@ -296,7 +296,7 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     case client::ClientFrame::kDescribeGroup:
     case client::ClientFrame::kAskReceipts:
     case client::ClientFrame::kAskDevices:
-    case client::ClientFrame::kMarks: return take(session.pages, pages, "pages asked for");
+    case client::ClientFrame::kMarks: return take(session.pages, pages, "pages requested");
     case client::ClientFrame::kHide:
     case client::ClientFrame::kSetGate:
     case client::ClientFrame::kSetPrivacy:
@@ -315,7 +315,7 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
                   Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms), "watches");
     case client::ClientFrame::kLookup:
       // Handles can be guessed; who knows an id has met its user, and asks now and then what they are called today.
-      if (frame.lookup().handle().empty()) return take(session.pages, pages, "pages asked for");
+      if (frame.lookup().handle().empty()) return take(session.pages, pages, "pages requested");
       return take(look_ups_.at(session.user),
                   Rate::per_token_ms(limits_.lookup_user_burst, limits_.lookup_user_refill_ms), "look-ups");
     case client::ClientFrame::kRenewDevice:
@@ -326,7 +326,7 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
       break;
   }
   refuse(now, session.id, frame.request_id(),
-         {client::UNIMPLEMENTED, "this server does not know that kind of request: is it older than the client?", 0,
+         {client::UNIMPLEMENTED, "this server does not support this request type: it may be older than the client", 0,
           OutboxSeq()},
          out);
   return false;
@@ -345,14 +345,14 @@ bool Gateway::register_session(Now now, SessionId id, Outputs& out) {
       CHASQUI_ASSERT(other != nullptr, "a registered session exists");
       if (other->device != session->device) continue;
       if (other->generation > session->generation) {
-        end(id, client::GoAway::SESSION_REPLACED, "a newer session of this device stands", out);
+        end(id, client::GoAway::SESSION_REPLACED, "a newer session of this device is already connected", out);
         return false;
       }
       replaced.push_back(other_id);
     }
   }
   for (const SessionId other : replaced) {
-    end(other, client::GoAway::SESSION_REPLACED, "this device has connected anew", out);
+    end(other, client::GoAway::SESSION_REPLACED, "this device has opened a newer session", out);
   }
   not_logged_in_.erase({session->opened_at, id});
   session->state = Session::State::Greeting;
@@ -519,7 +519,7 @@ void Gateway::tell_missed(Now now, Session& session, Outputs& out) {
 
 bool Gateway::miss(Session& session, const ConversationId& conversation, const Session::Missed& what, Outputs& out) {
   if (session.missed.size() >= Session::missed_max && !session.missed.contains(conversation)) {
-    end(session.id, client::GoAway::TOO_SLOW, "more happened than this session can be told: connect again", out);
+    end(session.id, client::GoAway::TOO_SLOW, "this session has missed too many updates: reconnect", out);
     return false;
   }
   const auto [entry, fresh] = session.missed.try_emplace(conversation);
@@ -672,7 +672,8 @@ void Gateway::caught_up(ShardId shard) {
 }
 
 void Gateway::replaced(UserId user, SessionId session, Outputs& out) {
-  if (belongs(session, user)) end(session, client::GoAway::SESSION_REPLACED, "this device has connected anew", out);
+  if (belongs(session, user))
+    end(session, client::GoAway::SESSION_REPLACED, "this device has opened a newer session", out);
 }
 
 bool Gateway::belongs(SessionId id, UserId user) const {
@@ -739,13 +740,13 @@ void Gateway::tick(Now now, Outputs& out) {
   const Duration hello_timeout = milliseconds(static_cast<std::int64_t>(limits_.hello_timeout_ms));
   while (!not_logged_in_.empty() && not_logged_in_.begin()->first + hello_timeout <= now.mono) {
     const SessionId id = not_logged_in_.begin()->second;
-    out.push_back(SessionClose{id, close_policy, "no Hello came in time"});
+    out.push_back(SessionClose{id, close_policy, "timed out waiting for Hello"});
     forget(id);
   }
   recount_due(now, out);
   const Duration behind_most = milliseconds(static_cast<std::int64_t>(limits_.session_behind_ms_max));
   while (!behind_.empty() && behind_.begin()->first + behind_most <= now.mono) {
-    end(behind_.begin()->second, client::GoAway::TOO_SLOW, "this session does not read what it is sent", out);
+    end(behind_.begin()->second, client::GoAway::TOO_SLOW, "the client is reading too slowly: reconnect", out);
   }
 }
 

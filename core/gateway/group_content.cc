@@ -18,11 +18,11 @@ using client::GroupChange;
 absl::Status check_title(std::string_view title) {
   const std::uint64_t points = points_in(title);
   if (points == 0 || points > bounds::group_title_points_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a group's title has 1 to ", bounds::group_title_points_max,
-                                                   " characters, this one has ", points));
+    return absl::InvalidArgumentError(absl::StrCat("a group title must have 1 to ", bounds::group_title_points_max,
+                                                   " characters, but this one has ", points));
   }
   if (has_control(title) || !is_utf8(title)) {
-    return absl::InvalidArgumentError("a group's title is UTF-8 without control characters");
+    return absl::InvalidArgumentError("a group title must be UTF-8 without control characters");
   }
   return absl::OkStatus();
 }
@@ -30,8 +30,8 @@ absl::Status check_title(std::string_view title) {
 absl::Status check_description(std::string_view text) {
   if (text.size() > bounds::group_description_bytes_max || text.find('\0') != std::string_view::npos ||
       !is_utf8(text)) {
-    return absl::InvalidArgumentError(absl::StrCat("a group's description is UTF-8 without NUL of at most ",
-                                                   bounds::group_description_bytes_max, " bytes, this one has ",
+    return absl::InvalidArgumentError(absl::StrCat("a group description must be UTF-8 without NUL and have at most ",
+                                                   bounds::group_description_bytes_max, " bytes, but this one has ",
                                                    text.size()));
   }
   return absl::OkStatus();
@@ -40,13 +40,13 @@ absl::Status check_description(std::string_view text) {
 // What is brought is brought to a group that there is.
 absl::Status check_first_picture(std::string_view id) {
   if (id.empty() || id.size() == bounds::group_picture_bytes) return absl::OkStatus();
-  return absl::InvalidArgumentError("a group gets its picture once it is there: create it first");
+  return absl::InvalidArgumentError("a picture cannot be set while creating a group: create the group first");
 }
 
 absl::Status check_picture(std::string_view id) {
   if (id.size() == bounds::digest_bytes) return absl::OkStatus();
   if (id.empty() || id.size() == bounds::group_picture_bytes) return absl::OkStatus();
-  return absl::InvalidArgumentError("a picture is named by the BLAKE2b-256 of its bytes: 32 bytes");
+  return absl::InvalidArgumentError("a picture hash must be the 32-byte BLAKE2b-256 of the picture");
 }
 
 template <class Users>
@@ -54,19 +54,21 @@ absl::Status check_users(const Users& users) {
   std::set<std::uint64_t> all;
   for (const std::uint64_t user : users) {
     if (!is_valid(UserId(user)) || !all.insert(user).second) {
-      return absl::InvalidArgumentError(absl::StrCat("user ", user, " is none, or is named twice: name each once"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("user ID ", user, " is invalid or listed twice: list each user once"));
     }
   }
   if (all.size() >= bounds::group_members_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a group has at most ", bounds::group_members_max, " members, and ",
-                                                   all.size(), " are named: start another group"));
+    return absl::InvalidArgumentError(absl::StrCat("a group can have at most ", bounds::group_members_max,
+                                                   " members including you, but ", all.size(),
+                                                   " users are listed: create another group"));
   }
   return absl::OkStatus();
 }
 
 absl::Status check_hash(std::string_view hash) {
   if (hash.size() == bounds::digest_bytes) return absl::OkStatus();
-  return absl::InvalidArgumentError("a link is named by the BLAKE2b-256 of its secret: 32 bytes");
+  return absl::InvalidArgumentError("an invite link must be identified by the 32-byte BLAKE2b-256 of its secret");
 }
 
 absl::Status check_create(const client::CreateGroup& create) {
@@ -83,7 +85,7 @@ absl::Status check_edit(const client::EditGroup& edit) {
   if (edit.has_description()) status.Update(check_description(edit.description()));
   if (edit.has_picture()) status.Update(check_picture(edit.picture()));
   if (!edit.has_title() && !edit.has_description() && !edit.has_picture()) {
-    status.Update(absl::InvalidArgumentError("nothing is to be changed: say a title, a description or a picture"));
+    status.Update(absl::InvalidArgumentError("the group edit is empty: specify a title, a description or a picture"));
   }
   return status;
 }
@@ -98,8 +100,9 @@ absl::Status find_group_change(std::string_view bytes, log::Send& facts) {
   facts.set_change(payload.change().SerializeAsString());
   const std::string& picture = payload.change().edit().picture();
   if (picture.size() == bounds::digest_bytes) facts.add_blobs(picture);
-  if (facts.change().empty()) return absl::InvalidArgumentError("a change of a group that changes nothing: say what");
-  if (payload.has_about()) return absl::InvalidArgumentError("a change of a group is not about an earlier event");
+  if (facts.change().empty()) return absl::InvalidArgumentError("the group change is empty: specify an action");
+  if (payload.has_about())
+    return absl::InvalidArgumentError("a group change must not refer to an earlier event: omit the about field");
   return check_group_change(payload.change());
 }
 
@@ -107,7 +110,7 @@ absl::Status check_group_change(const GroupChange& change) {
   switch (change.what_case()) {
     case GroupChange::kCreate: return check_create(change.create());
     case GroupChange::kAdd:
-      if (change.add().users().empty()) return absl::InvalidArgumentError("nobody is to be added: name somebody");
+      if (change.add().users().empty()) return absl::InvalidArgumentError("no users to add: specify at least one user");
       return check_users(change.add().users());
     case GroupChange::kEdit: return check_edit(change.edit());
     case GroupChange::kCreateLink: return check_hash(change.create_link().secret_hash());
@@ -115,7 +118,7 @@ absl::Status check_group_change(const GroupChange& change) {
     case GroupChange::kJoin:
       if (change.join().secret().empty()) return absl::OkStatus();  // who is invited
       if (change.join().secret().size() == bounds::group_link_secret_bytes) return absl::OkStatus();
-      return absl::InvalidArgumentError("the secret of a link has 16 bytes: copy the whole link");
+      return absl::InvalidArgumentError("the secret of an invite link must have 16 bytes: copy the whole link");
     case GroupChange::kRemove:
     case GroupChange::kLeave:
     case GroupChange::kSetRole:

@@ -23,11 +23,11 @@ bool breaks_line(std::string_view name) {
 
 absl::Status check_shown_name(std::string_view name) {
   if (!is_utf8(name) || has_control(name) || breaks_line(name)) {
-    return absl::InvalidArgumentError("a name is one line of UTF-8 without control characters");
+    return absl::InvalidArgumentError("a display name must be one line of UTF-8 without control characters");
   }
   if (points_in(name) > bounds::name_points_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a name has at most ", bounds::name_points_max,
-                                                   " characters, this one has ", points_in(name), ": shorten it"));
+    return absl::InvalidArgumentError(absl::StrCat("a display name can have at most ", bounds::name_points_max,
+                                                   " characters, but this one has ", points_in(name), ": shorten it"));
   }
   return absl::OkStatus();
 }
@@ -40,11 +40,11 @@ bool is_picture(std::string_view bytes) {
 
 absl::Status check_own_picture(std::string_view bytes) {
   if (bytes.size() > bounds::picture_bytes_max) {
-    return absl::InvalidArgumentError(absl::StrCat("a picture has at most ", bounds::picture_bytes_max,
-                                                   " bytes, this one has ", bytes.size(), ": make it smaller"));
+    return absl::InvalidArgumentError(absl::StrCat("a profile picture can have at most ", bounds::picture_bytes_max,
+                                                   " bytes, but this one has ", bytes.size(), ": make it smaller"));
   }
   if (bytes.empty() || is_picture(bytes)) return absl::OkStatus();
-  return absl::InvalidArgumentError("a picture is JPEG, PNG or WebP: convert it");
+  return absl::InvalidArgumentError("a profile picture must be JPEG, PNG or WebP: convert it");
 }
 
 }  // namespace

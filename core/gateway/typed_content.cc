@@ -26,27 +26,28 @@ bool is_empty(const Payload& payload) {
 absl::Status check_about(const Payload& payload) {
   const About& about = payload.about();
   if (about.kind() <= About::NOTHING || about.seq() == 0) {
-    return refused("what a message is about is a kind and the seq of an earlier one");
+    return refused("the about field requires a kind and the seq of an earlier message");
   }
-  if (about.kind() > About::VOTE) return refused("this server does not know what that message does to an earlier one");
+  if (about.kind() > About::VOTE) return refused("this server does not support this value of about.kind");
   if (about.kind() == About::REPLY || about.kind() == About::EDIT) {
-    return is_empty(payload) ? refused("a reply or an edit has a content") : absl::OkStatus();
+    return is_empty(payload) ? refused("a reply or an edit must have content") : absl::OkStatus();
   }
   if (about.kind() == About::REACTION) {
     const bool fits = payload.text().size() <= bounds::reaction_bytes_max &&
                       payload.sealed().size() <= bounds::sealed_reaction_bytes_max;
     return fits ? absl::OkStatus()
-                : refused(absl::StrCat("a reaction has at most ", bounds::reaction_bytes_max, " bytes: shorten it"));
+                : refused(
+                      absl::StrCat("a reaction can have at most ", bounds::reaction_bytes_max, " bytes: shorten it"));
   }
-  return is_empty(payload) ? absl::OkStatus() : refused("a deletion, a pin or a vote has no content");
+  return is_empty(payload) ? absl::OkStatus() : refused("a deletion, a pin or a vote must not have content");
 }
 
 absl::Status check_votes(const Payload& payload) {
-  if (payload.about().kind() != About::VOTE) return refused("only a vote names options");
+  if (payload.about().kind() != About::VOTE) return refused("only a vote may set the votes field");
   std::uint32_t least = 0;
   for (const std::uint32_t vote : payload.votes()) {
     if (vote < least || vote >= bounds::poll_options_max) {
-      return refused("a vote names options from 0, each once, in ascending order");
+      return refused("a vote must list valid option indexes (from 0), each once, in ascending order");
     }
     least = vote + 1;
   }
@@ -55,58 +56,61 @@ absl::Status check_votes(const Payload& payload) {
 
 absl::Status check_mentions(const Payload& payload) {
   if (static_cast<std::uint64_t>(payload.mentions_size()) > bounds::mentions_max) {
-    return refused(absl::StrCat("a message mentions at most ", bounds::mentions_max, " users, this one ",
-                                payload.mentions_size()));
+    return refused(absl::StrCat("a message can mention at most ", bounds::mentions_max,
+                                " users, but this one mentions ", payload.mentions_size()));
   }
   std::vector<std::uint64_t> users(payload.mentions().begin(), payload.mentions().end());
   std::sort(users.begin(), users.end());
   const bool are_users = std::all_of(users.begin(), users.end(), [](std::uint64_t id) { return is_valid(UserId(id)); });
   const bool once = std::adjacent_find(users.begin(), users.end()) == users.end();
-  return are_users && once ? absl::OkStatus() : refused("mentions are ids of users, each once");
+  return are_users && once ? absl::OkStatus() : refused("mentions must be valid user IDs without duplicates");
 }
 
 absl::Status check_location(const client::Location& place) {
   const bool on_earth = place.latitude_e7() >= -900'000'000 && place.latitude_e7() <= 900'000'000 &&
                         place.longitude_e7() >= -1'800'000'000 && place.longitude_e7() <= 1'800'000'000;
-  if (!on_earth) return refused("a place lies within 90 degrees of latitude and 180 of longitude");
+  if (!on_earth)
+    return refused("a location must have a latitude from -90 to 90 and a longitude from -180 to 180 degrees");
   if (place.name().size() > bounds::place_name_bytes_max) {
-    return refused(absl::StrCat("a place's name has at most ", bounds::place_name_bytes_max, " bytes: shorten it"));
+    return refused(
+        absl::StrCat("a location name can have at most ", bounds::place_name_bytes_max, " bytes: shorten it"));
   }
   return absl::OkStatus();
 }
 
 absl::Status check_contact(const client::Contact& card) {
-  if (card.name().empty() && card.phone().empty() && card.user() == 0) return refused("a contact card is empty");
+  if (card.name().empty() && card.phone().empty() && card.user() == 0)
+    return refused("the contact card is empty: specify a name, a phone number or a user");
   if (card.name().size() > bounds::contact_name_bytes_max || card.phone().size() > bounds::contact_phone_bytes_max) {
-    return refused(absl::StrCat("a contact has a name of at most ", bounds::contact_name_bytes_max,
+    return refused(absl::StrCat("a contact card can have a name of at most ", bounds::contact_name_bytes_max,
                                 " bytes and a phone number of at most ", bounds::contact_phone_bytes_max));
   }
-  if (card.user() != 0 && !is_valid(UserId(card.user()))) return refused("a contact card names a user by a valid id");
+  if (card.user() != 0 && !is_valid(UserId(card.user()))) return refused("the contact card has an invalid user ID");
   return absl::OkStatus();
 }
 
 absl::Status check_poll(const client::Poll& poll) {
   if (poll.question().empty() || poll.question().size() > bounds::poll_question_bytes_max) {
-    return refused(absl::StrCat("a poll's question has 1 to ", bounds::poll_question_bytes_max, " bytes"));
+    return refused(absl::StrCat("a poll question must have 1 to ", bounds::poll_question_bytes_max, " bytes"));
   }
   const auto options = static_cast<std::uint64_t>(poll.options_size());
   if (options < bounds::poll_options_min || options > bounds::poll_options_max) {
-    return refused(absl::StrCat("a poll has ", bounds::poll_options_min, " to ", bounds::poll_options_max,
-                                " options, this one has ", options));
+    return refused(absl::StrCat("a poll must have ", bounds::poll_options_min, " to ", bounds::poll_options_max,
+                                " options, but this one has ", options));
   }
   for (const std::string& option : poll.options()) {
     if (option.empty() || option.size() > bounds::poll_option_bytes_max) {
-      return refused(absl::StrCat("an option of a poll has 1 to ", bounds::poll_option_bytes_max, " bytes"));
+      return refused(absl::StrCat("a poll option must have 1 to ", bounds::poll_option_bytes_max, " bytes"));
     }
   }
-  if (poll.choices_max() > options) return refused("a poll lets nobody choose more options than there are");
+  if (poll.choices_max() > options) return refused("a poll cannot allow more choices than it has options");
   return absl::OkStatus();
 }
 
 absl::Status check_timer(const Payload& payload) {
-  if (payload.has_about()) return refused("a timer is a message by itself");
+  if (payload.has_about()) return refused("a disappearing-message timer must not refer to another message");
   if (payload.timer().seconds() > bounds::timer_s_max) {
-    return refused(absl::StrCat("messages disappear after at most ", bounds::timer_s_max, " s"));
+    return refused(absl::StrCat("a disappearing-message timer can be at most ", bounds::timer_s_max, " s"));
   }
   return absl::OkStatus();
 }
@@ -119,25 +123,28 @@ bool is_name(std::string_view name) {
 
 absl::Status check_files(const Payload& payload) {
   const client::Files& files = payload.files();
-  if (payload.about().kind() > About::EDIT) return refused("files are a message, perhaps a reply or an edit");
+  if (payload.about().kind() > About::EDIT)
+    return refused("files can be attached only to a new message, a reply or an edit");
   const auto count = static_cast<std::uint64_t>(files.attachments_size());
   if (count == 0 || count > bounds::attachments_max) {
-    return refused(absl::StrCat("a message has 1 to ", bounds::attachments_max, " files, this one ", count));
+    return refused(
+        absl::StrCat("a message must have 1 to ", bounds::attachments_max, " files, but this one has ", count));
   }
   std::uint64_t preview_bytes = 0;
   for (const client::Attachment& file : files.attachments()) {
     if (file.hash().size() != bounds::digest_bytes || file.size_bytes() == 0) {
-      return refused("a file is named by its hash of 32 bytes, and has a size");
+      return refused("an attachment requires a 32-byte hash and a non-zero size");
     }
     if (!is_name(file.name()) || file.type().size() > bounds::file_type_bytes_max) {
-      return refused(absl::StrCat("a file's name has at most ", bounds::file_name_bytes_max,
-                                  " bytes and no folders, its type at most ", bounds::file_type_bytes_max));
+      return refused(absl::StrCat("a file name must not contain a path and can have at most ",
+                                  bounds::file_name_bytes_max, " bytes, and its media type at most ",
+                                  bounds::file_type_bytes_max));
     }
     preview_bytes += file.preview().size();
   }
   if (preview_bytes > bounds::preview_bytes_max) {
-    return refused(absl::StrCat("the previews of a message have at most ", bounds::preview_bytes_max,
-                                " bytes together, these have ", preview_bytes));
+    return refused(absl::StrCat("the previews of a message can have at most ", bounds::preview_bytes_max,
+                                " bytes in total, but these have ", preview_bytes));
   }
   return absl::OkStatus();
 }
@@ -147,7 +154,8 @@ absl::Status check_sealed_blobs(const Payload& payload) {
                     static_cast<std::uint64_t>(payload.sealed_blobs_size()) <= bounds::attachments_max;
   const bool are_hashes = std::ranges::all_of(
       payload.sealed_blobs(), [](const std::string& hash) { return hash.size() == bounds::digest_bytes; });
-  return fits && are_hashes ? absl::OkStatus() : refused("a sealed message names at most 10 files by their hashes");
+  return fits && are_hashes ? absl::OkStatus()
+                            : refused("a sealed message can reference at most 10 files, each by its 32-byte hash");
 }
 
 absl::Status check_content(const Payload& payload) {
@@ -157,7 +165,7 @@ absl::Status check_content(const Payload& payload) {
   if (payload.has_timer()) return check_timer(payload);
   if (!payload.has_poll()) return absl::OkStatus();
   if (payload.about().kind() != About::NOTHING && payload.about().kind() != About::REPLY) {
-    return refused("a poll is a message, perhaps a reply: it cannot edit, and is not a reaction");
+    return refused("a poll can be sent only as a new message or a reply");
   }
   return check_poll(payload.poll());
 }

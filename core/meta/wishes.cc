@@ -25,7 +25,7 @@ bool has_node(const state::Process& process, NodeId node) {
 }
 
 absl::Status no_such(std::uint64_t number) {
-  return absl::NotFoundError(absl::StrCat("no node of this cluster has the number ", number));
+  return absl::NotFoundError(absl::StrCat("this cluster has no node ", number));
 }
 
 class Granting {
@@ -51,7 +51,8 @@ class Granting {
 };
 
 absl::Status Granting::invite(const Wish::Invite& invite) {
-  if (invite.word_hash().size() != bounds::digest_bytes) return absl::InvalidArgumentError("an invitation has a word");
+  if (invite.word_hash().size() != bounds::digest_bytes)
+    return absl::InvalidArgumentError("an invitation requires the 32-byte hash of a join token");
   for (const Wish::Process& said : invite.known()) {
     const state::Process* known = find_process(map_, said.number());
     if (known == nullptr || !is_in(*known)) continue;
@@ -74,24 +75,25 @@ absl::Status Granting::check_newcomer(const Wish::Process& newcomer) const {
   const std::set<std::uint64_t> nodes(newcomer.nodes().begin(), newcomer.nodes().end());
   if (nodes.empty() || *nodes.begin() == 0 || *nodes.rbegin() > UINT32_MAX ||
       std::ssize(nodes) != newcomer.nodes_size() || newcomer.number() == 0 || newcomer.address().empty()) {
-    return absl::InvalidArgumentError("who joins has a number, nodes and an address");
+    return absl::InvalidArgumentError("a joining node must have a node ID, distinct core nodes and an address");
   }
   for (const state::Process& process : map_.processes()) {
     const bool shares_node =
         std::ranges::any_of(process.nodes(), [&](std::uint64_t one) { return nodes.contains(one); });
     if (process.number() == newcomer.number() || shares_node) {
-      return absl::AbortedError("another node has joined meanwhile: try again");
+      return absl::AbortedError("another node joined at the same time: try again");
     }
     if (!is_in(process)) continue;
     if (process.address() == newcomer.address()) {
-      return absl::AlreadyExistsError(absl::StrCat("node ", process.number(), " has the address ", process.address(),
-                                                   ": take another one, or drain and remove that node first"));
+      return absl::AlreadyExistsError(absl::StrCat("node ", process.number(), " already has the address ",
+                                                   process.address(),
+                                                   ": use another address, or drain and remove that node first"));
     }
     if (process.zone_name().empty() != newcomer.zone_name().empty()) {
       return absl::InvalidArgumentError(
           process.zone_name().empty()
               ? "the nodes of this cluster have no zones: join without --zone"
-              : absl::StrCat("the nodes of this cluster have zones, such as ", process.zone_name(), ": say --zone"));
+              : absl::StrCat("the nodes of this cluster have zones, such as ", process.zone_name(), ": pass --zone"));
     }
   }
   return absl::OkStatus();
@@ -108,17 +110,19 @@ std::uint32_t Granting::zone_named(const std::string& name) const {
 
 absl::Status Granting::admit(const Wish::Admit& admit) {
   const Wish::Process& newcomer = admit.process();
-  if (newcomer.key().size() != bounds::digest_bytes) return absl::InvalidArgumentError("who joins has a key");
+  if (newcomer.key().size() != bounds::digest_bytes)
+    return absl::InvalidArgumentError("a joining node must have a key");
   const auto same = std::ranges::find(map_.processes(), newcomer.key(), &state::Process::key);
   if (same != map_.processes().end()) {
     if (is_in(*same)) return absl::OkStatus();  // its answer was lost
-    return absl::PermissionDeniedError("this is the key of a node that was removed: join with an empty data directory");
+    return absl::PermissionDeniedError(
+        "this key belongs to a node that was removed: join with an empty data directory");
   }
   auto& open = *map_.mutable_invitations();
   const auto invitation = std::ranges::find(open, admit.word_hash(), &state::Invitation::word_hash);
   if (invitation == open.end() || invitation->until_ms() <= now_.ms) {
     return absl::PermissionDeniedError(
-        "this word was used, or is older than 10 minutes: get another one with chasqui cluster invite");
+        "this join token was already used or is older than 10 minutes: create a new one with `chasqui cluster invite`");
   }
   if (absl::Status status = check_newcomer(newcomer); !status.ok()) return status;
   open.erase(invitation);
@@ -154,7 +158,7 @@ absl::Status Granting::check_leaving(const state::Process& process, bool is_for_
   const std::uint64_t number = process.number();
   const std::string advice = process.standing() == state::Process::DRAINS
                                  ? "wait until it is drained (chasqui cluster status)"
-                                 : absl::StrCat("first say chasqui cluster drain ", number);
+                                 : absl::StrCat("first run chasqui cluster drain ", number);
   if (is_for_good && held > 0) {
     return absl::OutOfRangeError(absl::StrCat("node ", number, " holds ", held, held == 1 ? " shard" : " shards",
                                               ", which would lose a replica: ", advice));
@@ -166,12 +170,13 @@ absl::Status Granting::check_leaving(const state::Process& process, bool is_for_
   if (process.standing() != state::Process::SERVES || (held == 0 && !are_three_needed)) return absl::OkStatus();
   const auto others = std::ranges::count(map_.processes(), state::Process::SERVES, &state::Process::standing) - 1;
   if (others < static_cast<std::ptrdiff_t>(replicas_wanted)) {
-    return absl::OutOfRangeError(absl::StrCat("without node ", number, " the shards would have ", others,
-                                              " nodes to lie on, and they need three: let another one join first"));
+    return absl::OutOfRangeError(absl::StrCat("without node ", number, " the cluster would have only ", others,
+                                              " nodes for its shards, which need three: add another node first"));
   }
   if (zones_without(0).size() >= replicas_wanted && zones_without(number).size() < replicas_wanted) {
-    return absl::OutOfRangeError(absl::StrCat("node ", number, " is the last of its zone, and the shards need three ",
-                                              "zones: let another one join there first"));
+    return absl::OutOfRangeError(
+        absl::StrCat("node ", number,
+                     " is the last in its zone, and the shards need three zones: add another node to that zone first"));
   }
   return absl::OkStatus();
 }
@@ -203,7 +208,7 @@ absl::Status Granting::move(const Wish::Move& move) {
   if (from == nullptr || !is_in(*from)) return no_such(move.from());
   if (to == nullptr || !is_in(*to)) return no_such(move.to());
   if (move.shard() >= shards_.value) {
-    return absl::NotFoundError(absl::StrCat("the shards of this cluster are 0 to ", shards_.value - 1));
+    return absl::NotFoundError(absl::StrCat("no such shard: the shards of this cluster are 0 to ", shards_.value - 1));
   }
   const ShardId shard(move.shard());
   const Placement placement(map_, {}, shards_);
@@ -213,16 +218,18 @@ absl::Status Granting::move(const Wish::Move& move) {
   std::vector<NodeId> replicas = placement.replicas_of(shard);
   const auto leaving = std::ranges::find_if(replicas, [&](NodeId node) { return has_node(*from, node); });
   if (std::ranges::any_of(replicas, [&](NodeId node) { return has_node(*to, node); })) {
-    return leaving == replicas.end() ? absl::OkStatus() : refuse(" has a replica at node ", move.to(), " already");
+    return leaving == replicas.end() ? absl::OkStatus()
+                                     : refuse(" already has a replica on node ", move.to(), ": choose another node");
   }
-  if (leaving == replicas.end()) return refuse(" has no replica at node ", move.from());
-  if (placement.moves_since(shard) != 0) return refuse(" is moving: wait until it has arrived");
-  if (replicas.size() == 1) return refuse(" has one replica, which moves once the cluster has three nodes");
-  if (to->standing() == state::Process::DRAINS) return refuse(" cannot go to node ", move.to(), ", which is drained");
+  if (leaving == replicas.end()) return refuse(" has no replica on node ", move.from());
+  if (placement.moves_since(shard) != 0) return refuse(" is already moving: wait until that move finishes");
+  if (replicas.size() == 1) return refuse(" has only one replica and cannot move until the cluster has three nodes");
+  if (to->standing() == state::Process::DRAINS)
+    return refuse(" cannot move to node ", move.to(), ", which is draining or drained");
   for (const Member& member : placement.described()) {
     const bool stays = member.node != *leaving && std::ranges::count(replicas, member.node) > 0;
     if (stays && member.zone == to->zone() && zones_without(0).size() >= replicas_wanted) {
-      return refuse(" has a replica in the zone of node ", move.to(), " already, at node ", member.domain);
+      return refuse(" already has a replica in the zone of node ", move.to(), ", on node ", member.domain);
     }
   }
   const NodeId pinned = *leaving = emptiest_node(*to, placement);
@@ -276,7 +283,7 @@ absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, s
     case Wish::kRescue:                         // of no leader
     case Wish::WHAT_NOT_SET: break;
   }
-  return absl::UnimplementedError("the node that decides on the map does not know that wish: upgrade it");
+  return absl::UnimplementedError("the leader of the cluster map does not support this change: upgrade that node");
 }
 
 }  // namespace chasqui::meta

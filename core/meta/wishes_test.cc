@@ -62,7 +62,7 @@ TEST(Wishes, a_word_lets_one_in_for_ten_minutes_and_that_one_may_ask_again) {
   t.now.ms += invitation_lasts_ms - 1;
   EXPECT_TRUE(t.admit(9, t.process(4)).ok());
   EXPECT_TRUE(t.admit(9, t.process(4)).ok());
-  EXPECT_THAT(why(t.admit(9, t.process(5))), HasSubstr("was used"));
+  EXPECT_THAT(why(t.admit(9, t.process(5))), HasSubstr("was already used"));
   ASSERT_TRUE(t.invite(10).ok());
   t.now.ms += invitation_lasts_ms;
   EXPECT_TRUE(absl::IsPermissionDenied(t.admit(10, t.process(5))));
@@ -74,19 +74,19 @@ TEST(Wishes, who_is_refused_for_its_address_or_zone_has_not_used_the_word) {
   ASSERT_TRUE(t.invite(9).ok());
   peer::MapWish::Process newcomer = t.process(4);
   newcomer.clear_zone_name();
-  EXPECT_THAT(why(t.admit(9, newcomer)), HasSubstr("say --zone"));
+  EXPECT_THAT(why(t.admit(9, newcomer)), HasSubstr("pass --zone"));
   newcomer = t.process(4);
   newcomer.set_address(t.process(1).address());
-  EXPECT_THAT(why(t.admit(9, newcomer)), HasSubstr("node 1 has the address"));
+  EXPECT_THAT(why(t.admit(9, newcomer)), HasSubstr("node 1 already has the address"));
   EXPECT_TRUE(t.admit(9, t.process(4)).ok());
 }
 
 TEST(Wishes, a_node_is_drained_only_if_three_stay_in_three_zones_and_removed_only_once_it_is_empty) {
   TestMap t(3, 6, 3);
-  EXPECT_THAT(why(t.drain(1)), HasSubstr("they need three"));
+  EXPECT_THAT(why(t.drain(1)), HasSubstr("which need three"));
   ASSERT_TRUE(t.join().ok());  // in the zone of node 1
-  EXPECT_THAT(why(t.drain(2)), HasSubstr("the last of its zone"));
-  EXPECT_THAT(why(remove(t, 1)), HasSubstr("first say chasqui cluster drain 1"));
+  EXPECT_THAT(why(t.drain(2)), HasSubstr("the last in its zone"));
+  EXPECT_THAT(why(remove(t, 1)), HasSubstr("first run chasqui cluster drain 1"));
   ASSERT_TRUE(t.drain(1).ok());
   EXPECT_THAT(why(remove(t, 1)), HasSubstr("wait until it is drained"));
   EXPECT_EQ(t.run(), 6);
@@ -99,8 +99,8 @@ TEST(Wishes, a_node_is_drained_only_if_three_stay_in_three_zones_and_removed_onl
 
 TEST(Wishes, what_an_operator_has_moved_stays_and_others_make_room) {
   TestMap t(4, 8);
-  EXPECT_THAT(why(move(t, 0, 4, 4)), HasSubstr("no replica at node 4"));
-  EXPECT_THAT(why(move(t, 0, 1, 2)), HasSubstr("at node 2 already"));
+  EXPECT_THAT(why(move(t, 0, 4, 4)), HasSubstr("no replica on node 4"));
+  EXPECT_THAT(why(move(t, 0, 1, 2)), HasSubstr("already has a replica on node 2"));
   EXPECT_THAT(why(move(t, 8, 1, 4)), HasSubstr("0 to 7"));
   ASSERT_TRUE(move(t, 0, 1, 4).ok());
   EXPECT_TRUE(move(t, 0, 1, 4).ok());

@@ -15,13 +15,13 @@
 namespace chasqui {
 
 // One sentence for both: a stranger learns nothing about whether it exists.
-inline constexpr char not_a_member[] = "you are not a member of this conversation, or there is none";
-inline constexpr char too_many_reads[] = "the server is busy reading: try again";
+inline constexpr char not_a_member[] = "you are not a member of this conversation, or it does not exist";
+inline constexpr char too_many_reads[] = "the server has too many pending reads: try again";
 
 inline constexpr char bad_token[] = "the token is not valid: log in again";
-inline constexpr char nobody[] = "nobody has that handle";
+inline constexpr char nobody[] = "no user has that handle";
 inline constexpr char malformed_conversation[] =
-    "a conversation is named by 16 bytes: for two people, their ids in ascending order";
+    "a conversation ID must have 16 bytes: for a direct chat, the two user IDs in ascending order";
 
 inline constexpr Version last_version{~std::uint64_t{0}};
 

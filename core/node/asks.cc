@@ -179,7 +179,7 @@ void ShardAsks::dispatch(Now now, std::uint64_t id, Outputs& out) {
   auto* session = std::get_if<SessionAsk>(&asked->body);
   if (session != nullptr && is_in_doubt(*session->request)) {
     CHASQUI_MARK("asked_in_doubt");
-    const char why[] = "this node stood still, and makes sure that your device is still logged in: try again";
+    const char why[] = "this node stalled and is verifying that your device is still logged in: try again";
     return outcome(now, id, gateway::Refusal{client::UNAVAILABLE, why, 100, OutboxSeq()}, out);
   }
   const router::Route route = router_.of(asked->shard);
@@ -236,9 +236,10 @@ void ShardAsks::expire(Now now, Outputs& out) {
     CHASQUI_MARK("ask_expired");
     const auto* asked = asks_.find(id);
     const bool is_unknown = asked->may_be_proposed || asked->at != NodeId();
-    gateway::Refusal refusal{client::UNAVAILABLE, "this shard has no leader just now: try again", 200, OutboxSeq()};
+    gateway::Refusal refusal{client::UNAVAILABLE, "this shard has no leader right now: try again", 200, OutboxSeq()};
     if (is_unknown) {
-      refusal = {client::ABORTED, "no answer in time: it may be stored, repeat it under its number", 200, OutboxSeq()};
+      refusal = {client::ABORTED, "the request timed out and may have been stored: resend it unchanged", 200,
+                 OutboxSeq()};
     }
     outcome(now, id, std::move(refusal), out);
     asks_.erase(id);
@@ -299,7 +300,7 @@ void ShardAsks::outcome(Now now, std::uint64_t id, Outcome what, Outputs& out) {
     const bool certain = refusal->code == client::UNAVAILABLE || refusal->code == client::RESOURCE_EXHAUSTED;
     if (certain && asked->may_be_proposed) {
       refusal->code = client::ABORTED;
-      refusal->message = "the shard's leader changed: it may be stored, repeat it under its number";
+      refusal->message = "the leader changed, and the request may have been stored: resend it unchanged";
     }
   }
   if (auto* of_shard = std::get_if<ShardAsk>(&asked->body)) {
@@ -338,14 +339,14 @@ void ShardAsks::session_outcome(Now now, std::uint64_t id, SessionAsk& ask, Outc
     // A reader is not told that its question "may be stored".
     if (refusal->code == client::ABORTED && !requests::stores(request->frame)) {
       refusal->code = client::UNAVAILABLE;
-      refusal->message = "this shard has no leader just now: try again";
+      refusal->message = "this shard has no leader right now: try again";
     }
     return gateway_.refuse(now, request->session, request_id, *refusal, out);
   }
   auto* frame = std::get_if<client::ServerFrame>(&what);
   if (frame == nullptr) {
     return gateway_.refuse(now, request->session, request_id,
-                           {client::INTERNAL, "another node answered something else", 0, OutboxSeq()}, out);
+                           {client::INTERNAL, "another node sent an unexpected response", 0, OutboxSeq()}, out);
   }
   if (frame->has_device_renewed() && frame->device_renewed().device() == request->device.value()) {
     gateway_.stays(request->session);  // it asked once more, and is the new one

@@ -24,7 +24,7 @@ void Node::Impl::request(Now now, gateway::Request& in, Outputs& out) {
   if (!shard) return;
   if (frame_case != client::ClientFrame::kAck) {
     if (leadership_.is_draining() && CHASQUI_CANARY("drain_serves_nobody")) {
-      const char why[] = "this node is about to stop";
+      const char why[] = "this node is shutting down";
       return gateway_.refuse(now, in.session, in.request_id, {client::UNAVAILABLE, why, 0, OutboxSeq()}, out);
     }
     auto request = part_of(in);
@@ -49,7 +49,7 @@ std::optional<ShardId> Node::Impl::shard_of_request(Now now, gateway::Request& i
   if (in.frame.has_lookup()) {
     client::Lookup& look_up = *in.frame.mutable_lookup();
     if (look_up.handle().empty() == (look_up.user() == 0)) {
-      return refuse(client::INVALID_ARGUMENT, "look up by either a handle or a user id");
+      return refuse(client::INVALID_ARGUMENT, "a lookup requires either a handle or a user ID, but not both");
     }
     if (look_up.handle().empty()) {
       if (!is_valid(UserId(look_up.user()))) return refuse(client::NOT_FOUND, nobody);

@@ -24,7 +24,7 @@ void Node::Impl::serve(Now now, Shard& shard, const RequestPtr& request, Outputs
     case client::ClientFrame::kPing:
     case client::ClientFrame::BODY_NOT_SET: break;  // none of these is asked of a leader
   }
-  refuse(now, request->asker, client::UNIMPLEMENTED, "this server does not know that kind of request", out);
+  refuse(now, request->asker, client::UNIMPLEMENTED, "this server does not support this request type", out);
 }
 
 void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfShard& what, MonoTime deadline,
@@ -106,7 +106,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::Ask& ask, Outputs& out) 
     case peer::Ask::kTyping: return ephemeral_.tell_group_typing(now, *shard, user, ask.typing(), out);
     case peer::Ask::WHAT_NOT_SET: break;
   }
-  refuse(now, asker, client::UNIMPLEMENTED, "this node does not know that kind of request", out);
+  refuse(now, asker, client::UNIMPLEMENTED, "this node does not support this request type", out);
 }
 
 }  // namespace chasqui

@@ -102,9 +102,9 @@ EncodedConfiguration::EncodedConfiguration(EncodedConfiguration&& other) noexcep
 
 absl::Status check_change(const peer::Configuration& before, const peer::Configuration& after, ReplicaId self) {
   if (!is_valid(after)) {
-    return absl::InvalidArgumentError(absl::StrCat("a configuration of ", after.servers_size(),
-                                                   " servers is not valid: 1 to ", configuration_servers_max,
-                                                   ", distinct, at least one voter"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("a configuration of ", after.servers_size(), " servers is not valid: it must have 1 to ",
+                     configuration_servers_max, " distinct servers and at least one voter"));
   }
   int differences = 0;
   int next = 0;  // where the servers that stay are looked for in `before`: they keep their order
@@ -114,7 +114,7 @@ absl::Status check_change(const peer::Configuration& before, const peer::Configu
       ++differences;
       if (server.role() != peer::Server::STANDBY) {
         return absl::FailedPreconditionError(absl::StrCat(
-            "replica ", server.replica(), " is new: add it as a standby first, promote it when it is equal"));
+            "replica ", server.replica(), " is new: add it as a standby first, and promote it when it has caught up"));
       }
       if (&server != &after.servers()[after.servers_size() - 1]) {
         return absl::InvalidArgumentError(absl::StrCat("replica ", server.replica(), " is new: put it at the end"));
@@ -132,15 +132,15 @@ absl::Status check_change(const peer::Configuration& before, const peer::Configu
   differences += before.servers_size() - next;
   if (differences != 1) {
     return absl::InvalidArgumentError(
-        absl::StrCat("a change of ", differences, " servers at once: exactly one may differ"));
+        absl::StrCat("the change affects ", differences, " servers: exactly one may differ"));
   }
   const peer::Server* own = find(after, self.value());
   if (own == nullptr || own->role() != peer::Server::VOTER) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("replica ", self.value(), " leads: transfer the leadership before it is demoted or removed"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "replica ", self.value(), " is the leader: transfer the leadership before it is demoted or removed"));
   }
   if (voters(before) == 2 && voters(after) == 1) {
-    return absl::FailedPreconditionError("two voters may not become one: add a third first");
+    return absl::FailedPreconditionError("cannot reduce two voters to one: add a third first");
   }
   return absl::OkStatus();
 }

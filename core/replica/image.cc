@@ -11,8 +11,9 @@ namespace chasqui::replica {
 namespace {
 
 absl::Status lost(const ReplicaImage& image, const std::string& what) {
-  return absl::DataLossError(absl::StrCat("log of shard ", image.shard.value(), ": ", what,
-                                          "; this replica must not run: restore the store, or join anew"));
+  return absl::DataLossError(
+      absl::StrCat("log of shard ", image.shard.value(), ": ", what,
+                   "; this replica must not run: restore the store, or rejoin with an empty one"));
 }
 
 }  // namespace
@@ -42,27 +43,28 @@ absl::Status check_image(const ReplicaImage& image, RaftIndex applied, const std
       return lost(image, "the snapshot's term is wrong");
     }
     if (!parse_configuration(image.snapshot.configuration)) {
-      return lost(image, "the snapshot's configuration does not decode");
+      return lost(image, "the snapshot's configuration cannot be decoded");
     }
     if (!image.snapshot.configuration_index || image.snapshot.configuration_index > image.snapshot.index) {
-      return lost(image, "the snapshot's configuration is not of its time");
+      return lost(image, "the snapshot's configuration index is out of range");
     }
   }
   if (!image.entries.empty()) {
     if (first == 0 || first > image.snapshot.index.value() + 1) {
-      return lost(image,
-                  absl::StrCat("entries begin at ", first, ", the snapshot ends at ", image.snapshot.index.value()));
+      return lost(
+          image, absl::StrCat("entries begin at ", first, ", but the snapshot ends at ", image.snapshot.index.value()));
     }
-    if (!has_snapshot && image.entries.front().type != EntryType::Change) return lost(image, "entry 1 is no CHANGE");
+    if (!has_snapshot && image.entries.front().type != EntryType::Change)
+      return lost(image, "entry 1 is not a CHANGE entry");
   }
   const bool as_ingested =
       ingested && ingested->applied == applied && image.snapshot.index >= ingested->descriptor.index;
   if (last < image.snapshot.index.value() || (last < applied.value() && !as_ingested)) {
-    return lost(image, absl::StrCat("it ends at ", last, ", but the snapshot at ", image.snapshot.index.value(),
+    return lost(image, absl::StrCat("the log ends at ", last, ", but the snapshot is at ", image.snapshot.index.value(),
                                     " and the state at ", applied.value()));
   }
   if (applied < image.snapshot.index) {
-    return lost(image, absl::StrCat("it begins after ", image.snapshot.index.value(), ", but the state ends at ",
+    return lost(image, absl::StrCat("the log begins after ", image.snapshot.index.value(), ", but the state ends at ",
                                     applied.value()));
   }
   RaftTerm term;
@@ -70,14 +72,14 @@ absl::Status check_image(const ReplicaImage& image, RaftIndex applied, const std
     const LogEntry& entry = image.entries[i];
     const std::uint64_t index = first + i;
     if (!entry.term || entry.term < term || entry.term > image.hard_state.term) {
-      return lost(image, absl::StrCat("entry ", index, " has term ", entry.term.value()));
+      return lost(image, absl::StrCat("entry ", index, " has the invalid term ", entry.term.value()));
     }
     if (has_snapshot && index == image.snapshot.index.value() && entry.term != image.snapshot.term) {
       return lost(image, absl::StrCat("entry ", index, " and the snapshot differ in term"));
     }
     term = entry.term;
     if (entry.type == EntryType::Change && (!entry.payload || !parse_configuration(*entry.payload))) {
-      return lost(image, absl::StrCat("entry ", index, " is a CHANGE that does not decode"));
+      return lost(image, absl::StrCat("entry ", index, " is a CHANGE entry that cannot be decoded"));
     }
   }
   return absl::OkStatus();

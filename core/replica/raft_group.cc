@@ -180,14 +180,14 @@ void RaftGroup::take_new_term(Outputs& out) {
 }
 
 absl::Status RaftGroup::propose(Now now, std::shared_ptr<const std::string> payload, RaftIndex& index, Outputs& out) {
-  if (!is_leader()) return absl::UnavailableError("this replica does not lead: try its leader");
+  if (!is_leader()) return absl::UnavailableError("this replica is not the leader: send the request to the leader");
   now_ = now;
   clock_.advance(now.mono);
   return submit(LogEntry{term(), EntryType::Command, std::move(payload)}, index, out);
 }
 
 absl::Status RaftGroup::change(Now now, const peer::Configuration& next, Outputs& out) {
-  if (!is_leader()) return absl::UnavailableError("this replica does not lead: try its leader");
+  if (!is_leader()) return absl::UnavailableError("this replica is not the leader: send the request to the leader");
   // Rule 14: before an entry of this term is committed, an earlier leader's change may still win.
   if (rules_->barrier_at_once && !leads()) {
     return absl::FailedPreconditionError("no entry of this term is committed yet: try again shortly");
@@ -213,15 +213,15 @@ absl::Status RaftGroup::change(Now now, const peer::Configuration& next, Outputs
 }
 
 absl::Status RaftGroup::transfer(Now now, ReplicaId to, Outputs& out) {
-  if (!is_leader()) return absl::UnavailableError("this replica does not lead: ask its leader");
+  if (!is_leader()) return absl::UnavailableError("this replica is not the leader: send the request to the leader");
   raft_index match = 0;
   if (raft_match_index(&raft_, to.value(), &match) != 0 || to == settings_.self) {
-    return absl::InvalidArgumentError(absl::StrCat("replica ", to.value(), " is no other replica of this group"));
+    return absl::InvalidArgumentError(absl::StrCat("replica ", to.value(), " is not a peer in this Raft group"));
   }
   // Rule 19: to one that lags, TimeoutNow goes out early, once, and is ignored.
   if (rules_->check_transfers && match != tail_.last().value()) {
     return absl::FailedPreconditionError(absl::StrCat("replica ", to.value(), " has the log up to ", match, " of ",
-                                                      tail_.last().value(), ": stop proposing and wait for it"));
+                                                      tail_.last().value(), ": stop proposing until it catches up"));
   }
   now_ = now;
   clock_.advance(now.mono);
@@ -229,14 +229,15 @@ absl::Status RaftGroup::transfer(Now now, ReplicaId to, Outputs& out) {
   raft_event event = event_of(RAFT_TRANSFER);
   event.transfer.server_id = to.value();
   if (const int rv = step(event, {}, out); rv != 0) {
-    return absl::FailedPreconditionError(absl::StrCat("no transfer to replica ", to.value(), ": ", raft_strerror(rv)));
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot transfer the leadership to replica ", to.value(), ": ", raft_strerror(rv)));
   }
   settle(out);
   return absl::OkStatus();
 }
 
 absl::Status RaftGroup::barrier(Now now, RaftIndex& index, Outputs& out) {
-  if (!is_leader()) return absl::UnavailableError("this replica does not lead: try its leader");
+  if (!is_leader()) return absl::UnavailableError("this replica is not the leader: send the request to the leader");
   now_ = now;
   clock_.advance(now.mono);
   return submit(LogEntry{term(), EntryType::Barrier, std::make_shared<const std::string>()}, index, out);
@@ -266,7 +267,7 @@ absl::Status RaftGroup::submit(LogEntry entry, RaftIndex& index, Outputs& out) {
   const int rv = step(event, {at, std::span(&entry, 1)}, out);
   if (wake) raft_set_heartbeat_timeout(&raft_, settings_.heartbeat_ms);
   CHASQUI_ASSERT(rv != RAFT_NOMEM, "out of memory inside a step");
-  if (rv == RAFT_NOTLEADER) return absl::UnavailableError("the leadership is being handed over: try again");
+  if (rv == RAFT_NOTLEADER) return absl::UnavailableError("a leadership transfer is in progress: try again");
   if (rv != 0) return absl::FailedPreconditionError(absl::StrCat("refused: ", raft_strerror(rv)));
   CHASQUI_ASSERT(tail_.last() == at, "a SUBMIT appends exactly one entry (rule 15)");
   submitted_ = clock_.now();

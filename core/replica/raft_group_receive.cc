@@ -70,8 +70,8 @@ void RaftGroup::receive_plain(const peer::RaftMessage& message, Outputs& out) {
   event.type = RAFT_RECEIVE;
   event.receive.message = &shown;
   if (const int rv = step(event, {}, out); rv != 0) {
-    stop(absl::DataLossError(absl::StrCat("a message of replica ", message.from(),
-                                          " was answered with: ", raft_strerror(rv), "; this replica has stopped")),
+    stop(absl::DataLossError(absl::StrCat("a message from replica ", message.from(),
+                                          " caused a Raft error: ", raft_strerror(rv), "; this replica has stopped")),
          out);
   }
 }
@@ -148,8 +148,9 @@ void RaftGroup::receive_append(const peer::RaftMessage& message, Outputs& out) {
     }
     if (append.stored() > tail_.last().value() && !CHASQUI_CANARY("wiped_same_id")) {
       out.has_forgotten = true;
-      return stop(absl::DataLossError(absl::StrCat("the log ends at entry ", tail_.last().value(), ", and replica ",
-                                                   message.from(), " was told of ", append.stored())),
+      return stop(absl::DataLossError(
+                      absl::StrCat("the log ends at entry ", tail_.last().value(), ", but replica ", message.from(),
+                                   " holds an acknowledgement from this replica for entry ", append.stored())),
                   out);
     }
     incoming.entries.reserve(static_cast<std::size_t>(append.entries_size()));
@@ -189,8 +190,9 @@ bool RaftGroup::trim_committed(Incoming& incoming, Outputs& out) {
     const RaftTerm ours = tail_.term_of(index);
     if (ours && ours != incoming.entries[i].term) {
       stop(absl::DataLossError(absl::StrCat("entry ", index.value(), " is committed here with term ", ours.value(),
-                                            ", and replica ", incoming.from.value(), " leads with term ",
-                                            incoming.entries[i].term.value(), " there: the replicas differ")),
+                                            ", but the leader, replica ", incoming.from.value(), ", has term ",
+                                            incoming.entries[i].term.value(),
+                                            " at that index: the replicas have diverged")),
            out);
       return false;
     }
@@ -247,7 +249,7 @@ void RaftGroup::receive_append_part(Incoming& incoming, std::span<LogEntry> part
   event.receive.message = &message;
   bool kept = false;
   if (const int rv = step(event, {first, part}, out, &kept); rv != 0) {  // the batch is freed
-    stop(absl::DataLossError(absl::StrCat("entries after ", incoming.prev.value(), " of replica ",
+    stop(absl::DataLossError(absl::StrCat("entries after ", incoming.prev.value(), " from replica ",
                                           incoming.from.value(), " contradict what is committed here (",
                                           raft_strerror(rv), "): this replica has stopped")),
          out);

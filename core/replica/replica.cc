@@ -78,11 +78,12 @@ class Replica::Impl {
   }
 
   absl::Status may_propose() const {
-    if (!group_->leads()) return absl::UnavailableError("this replica does not lead: try its leader");
+    if (!group_->leads())
+      return absl::UnavailableError("this replica is not the leader: send the request to the leader");
     const std::uint64_t in_flight = group_->last_index().value() - group_->delivered().value();
     if (in_flight < limits_.entries_in_flight_max) return absl::OkStatus();
-    return absl::UnavailableError(
-        absl::StrCat(in_flight, " entries are under way, at most ", limits_.entries_in_flight_max, ": wait for one"));
+    return absl::UnavailableError(absl::StrCat(in_flight, " entries are in flight, and the limit is ",
+                                               limits_.entries_in_flight_max, ": wait for one to commit"));
   }
 
   absl::StatusOr<RaftIndex> barrier(Now now, Outputs& out) {

@@ -15,7 +15,7 @@
 namespace chasqui::shard {
 
 inline constexpr char no_files_yet[] =
-    "files are taken once all servers of the cluster run this version: try again then";
+    "files cannot be sent until all nodes of the cluster run this version: try again after the upgrade";
 inline constexpr std::int64_t unnamed_kept_ms = std::int64_t{24} * 3'600 * 1'000;  // of log time
 // When a blob goes that no payload names from then on.
 [[nodiscard]] std::int64_t unnamed_until_ms(LogTime since);

@@ -53,19 +53,19 @@ void drop_device(const ShardView& view, UserId user, state::Account& account, De
 std::string credential_fault(std::string_view credential) {
   constexpr std::size_t credential_bytes_max = 256;  // argon2id strings of libsodium have at most 128
   if (credential.size() <= credential_bytes_max) return "";
-  return absl::StrCat("a credential has at most ", credential_bytes_max, " bytes: hash with argon2id");
+  return absl::StrCat("a credential can have at most ", credential_bytes_max, " bytes: hash with argon2id");
 }
 
 std::string device_name_fault(std::string_view name) {
   constexpr std::uint64_t name_bytes_max = Limits{}.device_name_bytes_max;
   if (name.size() <= name_bytes_max) return "";
-  return absl::StrCat("the device's name has ", name.size(), " of at most ", name_bytes_max, " bytes: shorten it");
+  return absl::StrCat("the device name has ", name.size(), " bytes, but the limit is ", name_bytes_max, ": shorten it");
 }
 
 std::string device_fault(std::string_view name, std::string_view secret_hash) {
   if (secret_hash.size() != bounds::digest_bytes) {
-    return absl::StrCat("a secret's hash has ", bounds::digest_bytes, " bytes, this one ", secret_hash.size(),
-                        ": send BLAKE2b-256 of the secret");
+    return absl::StrCat("secret_hash must have ", bounds::digest_bytes, " bytes, but this one has ", secret_hash.size(),
+                        ": send the BLAKE2b-256 of the secret");
   }
   return device_name_fault(name);
 }

@@ -30,8 +30,8 @@ DeviceId put_new_device(const ShardView& view, UserId user, state::Account& acco
 void drop_device(const ShardView& view, UserId user, state::Account& account, DeviceId device, Effects& effects);
 
 inline constexpr char no_account_changes_yet[] =
-    "devices are renamed, passwords changed and accounts deleted once all servers of the cluster run this version: try "
-    "again then";
+    "you cannot rename a device, change a password or delete an account until all nodes of the cluster run this "
+    "version: try again after the upgrade";
 
 // What is wrong with it; empty: nothing.
 [[nodiscard]] std::string credential_fault(std::string_view credential);

@@ -72,7 +72,8 @@ struct Effects {
 
 // Of a newer program.
 [[nodiscard]] inline Effects unknown_command() {
-  return Effects::refused(client::UNIMPLEMENTED, "this server does not know that command: upgrade it, then try again");
+  return Effects::refused(client::UNIMPLEMENTED,
+                          "this server does not support that command: upgrade it, then try again");
 }
 
 }  // namespace chasqui::shard

@@ -165,8 +165,8 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
     return Effects::refused(client::PERMISSION_DENIED, not_a_member(conversation));
   }
   if (row == nullptr && is_of_a_stranger(by, command)) {
-    return Effects::only(
-        Refused{client::ABORTED, "you are a member now: say it again with this known_seq", {}, joined(*by.member)});
+    return Effects::only(Refused{
+        client::ABORTED, "you are now a member: resend the message with this known_seq", {}, joined(*by.member)});
   }
 
   const std::uint64_t digest = command_digest("send", conversation, command.digest());
@@ -220,8 +220,8 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
 Effects unknown_epoch(const ShardView& view, HistoryEpoch epoch) {
   CHASQUI_ASSERT(epoch > view.history_epoch(), "an older epoch is ignored, not refused (R14)");
   return Effects::refused(client::INVALID_ARGUMENT,
-                          absl::StrCat("history epoch ", epoch.value(), " is not known here, the present one is ",
-                                       view.history_epoch().value(), ": say Hello again"));
+                          absl::StrCat("history epoch ", epoch.value(), " is unknown, and the current epoch is ",
+                                       view.history_epoch().value(), ": reconnect and send Hello again"));
 }
 
 Effects mark_in_group(const ShardView& view, const ConversationId& conversation, const log::Mark& command) {

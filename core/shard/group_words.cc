@@ -8,17 +8,20 @@ namespace chasqui::shard {
 std::string refusal_words(std::uint32_t code, const client::GroupChange* change) {
   const bool joins = change != nullptr && change->has_join();
   if (code == client::PERMISSION_DENIED) {
-    if (joins) return "that link or invitation does not let you in (any more): ask for another one";
-    if (change != nullptr) return "your role in this group does not allow that, or it is about somebody who is banned";
-    return "you may not write that here: you are no member any more, are muted, your role may not, or it is another's";
+    if (joins) return "that invite link or invitation is not valid for you, or has expired: ask for a new one";
+    if (change != nullptr) return "your role in this group does not allow that, or the affected user is banned";
+    return "you cannot send this to the group: you are no longer a member, you are muted, your role does not allow it, "
+           "or it changes another user's message";
   }
   if (change == nullptr) return {};
-  if (code == client::NOT_FOUND) return "whom or what that names is not in this group: see how the group stands";
+  if (code == client::NOT_FOUND)
+    return "that user or invite link was not found in this group: check the group's details";
   if (code == client::FAILED_PRECONDITION) {
-    if (joins) return "an admin of the group is to let you in, or you are in already: wait";
-    if (change->edit().has_picture()) return "the server has no such picture (any more): bring it again";
-    return absl::StrCat("it is so already, or the group is full: at most ", bounds::group_members_max, " members, ",
-                        bounds::group_links_max, " links and ", bounds::group_banned_max, " banned");
+    if (joins) return "your join request is waiting for an admin's approval, or you are already a member";
+    if (change->edit().has_picture()) return "the picture was not found on the server: upload it again";
+    return absl::StrCat("the change is already in effect, or the group is full: at most ", bounds::group_members_max,
+                        " members, ", bounds::group_links_max, " invite links and ", bounds::group_banned_max,
+                        " banned users");
   }
   return {};
 }

@@ -7,7 +7,8 @@
 namespace chasqui::shard {
 
 inline constexpr char no_profiles_yet[] =
-    "names and pictures are taken once all servers of the cluster run this version: try again then";
+    "display names and pictures cannot be set until all nodes of the cluster run this version: try again after the "
+    "upgrade";
 
 // `gate`: the user's, towards who asks. Whom the user has blocked sees the handle alone.
 [[nodiscard]] bool shows_profile(const state::Account& account, client::Gate gate);

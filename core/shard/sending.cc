@@ -16,7 +16,8 @@
 namespace chasqui::shard {
 namespace {
 
-constexpr char renew_advice[] = ": renew this device (RenewDevice), take what history has, and number the rest anew";
+constexpr char renew_advice[] =
+    ": renew this device (RenewDevice), check the history for stored messages, and renumber the rest";
 
 // The next link: BLAKE2b-256(chain before, digest of the event); before the first event stand 32 zero bytes.
 std::string next_link(const std::string& chain, const std::string& digest) {
@@ -46,17 +47,19 @@ Effects repeated_answer(const state::SenderRow& row, OutboxSeq number, std::uint
   const state::Sent* first = answered(row, number);
   if (first == nullptr) {
     CHASQUI_MARK("answer_forgotten");
-    return Effects::refused(client::ALREADY_EXISTS,
-                            absl::StrCat("number ", number.value(), " was taken, and its answer is forgotten (next is ",
-                                         next.value(), ")", renew_advice),
-                            next);
+    return Effects::refused(
+        client::ALREADY_EXISTS,
+        absl::StrCat("outbox_seq ", number.value(), " was already used, and its result is no longer stored (next is ",
+                     next.value(), ")", renew_advice),
+        next);
   }
   if (first->digest() != digest && !CHASQUI_CANARY("restored_phone")) {
     CHASQUI_MARK("number_of_another");
-    return Effects::refused(client::ALREADY_EXISTS,
-                            absl::StrCat("number ", number.value(), " was taken by another message (next is ",
-                                         next.value(), ")", renew_advice),
-                            next);
+    return Effects::refused(
+        client::ALREADY_EXISTS,
+        absl::StrCat("outbox_seq ", number.value(), " was already used by another message (next is ", next.value(), ")",
+                     renew_advice),
+        next);
   }
   CHASQUI_MARK("retry_answered");
   if (first->code() != 0) return Effects::only(kept_refusal(first->code(), next, why));
@@ -66,9 +69,10 @@ Effects repeated_answer(const state::SenderRow& row, OutboxSeq number, std::uint
 Effects leaves_a_gap(OutboxSeq number, OutboxSeq next) {
   CHASQUI_ASSERT(number > next, "a gap lies between the next number and a higher one");
   CHASQUI_MARK("number_too_high");
-  return Effects::refused(
-      client::OUT_OF_RANGE,
-      absl::StrCat("number ", number.value(), " leaves a gap, next is ", next.value(), ": send that one first"), next);
+  return Effects::refused(client::OUT_OF_RANGE,
+                          absl::StrCat("outbox_seq ", number.value(), " leaves a gap (next is ", next.value(),
+                                       "): send that message first"),
+                          next);
 }
 
 client::Event next_event(const ShardView& view, const log::Send& command, state::Header& header) {

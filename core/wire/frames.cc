@@ -56,19 +56,19 @@ std::optional<std::uint64_t> count_frames(std::string_view bytes) {
 template <class Message>
 absl::StatusOr<Message> parse_message(std::string_view bytes, const MessageBounds& bounds) {
   if (bytes.size() > std::min<std::uint64_t>(bounds.bytes_max, std::numeric_limits<int>::max())) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("message has ", bytes.size(), " of at most ", bounds.bytes_max, " bytes: send less at once"));
+    return absl::InvalidArgumentError(absl::StrCat("the message has ", bytes.size(), " bytes, but the limit is ",
+                                                   bounds.bytes_max, ": send smaller messages"));
   }
   const std::optional<std::uint64_t> frames = count_frames(bytes);
   if (frames && *frames > bounds.frames_max) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("message has ", *frames, " of at most ", bounds.frames_max, " frames: send fewer at once"));
+    return absl::InvalidArgumentError(absl::StrCat("the message has ", *frames, " frames, but the limit is ",
+                                                   bounds.frames_max, ": send fewer frames per message"));
   }
-  if (frames && *frames == 0) return absl::InvalidArgumentError("message has no frame: send at least one");
+  if (frames && *frames == 0) return absl::InvalidArgumentError("the message has no frames: send at least one");
   Message message;
   if (!frames || !parse(bytes, message)) {
-    return absl::InvalidArgumentError(absl::StrCat("message of ", bytes.size(), " bytes is not a ",
-                                                   Message::descriptor()->full_name(), " of at most ",
+    return absl::InvalidArgumentError(absl::StrCat("the message of ", bytes.size(), " bytes is not a valid ",
+                                                   Message::descriptor()->full_name(), " with at most ",
                                                    nesting_levels_max, " nested levels"));
   }
   return message;
@@ -114,8 +114,8 @@ std::uint64_t appended_bytes(const client::ServerFrame& frame) {
 
 absl::StatusOr<peer::PeerFrame> parse_peer_frame(std::string_view body) {
   if (body.size() > bounds::peer_frame_bytes_max) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("peer frame has ", body.size(), " of at most ", bounds::peer_frame_bytes_max, " bytes"));
+    return absl::InvalidArgumentError(absl::StrCat("the peer frame has ", body.size(), " bytes, but the limit is ",
+                                                   bounds::peer_frame_bytes_max, " bytes"));
   }
   peer::PeerFrame frame;
   if (!parse(body, frame)) {
@@ -149,8 +149,9 @@ absl::Status FrameSplitter::take(std::string_view chunk, std::vector<std::string
     if (source.size() < prefix_bytes) break;
     const std::uint32_t length = read_u32(source);
     if (length > body_bytes_max_) {
-      error_ = absl::InvalidArgumentError(absl::StrCat("peer announces a frame of ", length, " of at most ",
-                                                       body_bytes_max_, " bytes: the link is closed"));
+      error_ =
+          absl::InvalidArgumentError(absl::StrCat("the peer announced a frame of ", length, " bytes, but the limit is ",
+                                                  body_bytes_max_, ": closing the connection"));
       break;
     }
     const std::size_t whole = length + peer_frame_overhead_bytes;
@@ -160,7 +161,7 @@ absl::Status FrameSplitter::take(std::string_view chunk, std::vector<std::string
     }
     if (crc32c(source.substr(0, prefix_bytes + length)) != read_u32(source.substr(prefix_bytes + length))) {
       error_ = absl::DataLossError(
-          absl::StrCat("peer frame of ", length, " bytes has a wrong checksum: the link is closed"));
+          absl::StrCat("peer frame of ", length, " bytes has a wrong checksum: closing the connection"));
       break;
     }
     bodies.emplace_back(source.substr(prefix_bytes, length));

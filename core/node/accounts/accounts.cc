@@ -117,7 +117,7 @@ void Accounts::asked(Now now, HttpCall& in, Outputs& out) {
   call.body = std::move(in.body);
   calls_.insert(in.call, call);
   if (calls_.size() > node_.limits().calls_max) {
-    return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many requests are under way: try again", out, 1'000);
+    return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many requests are in flight: try again", out, 1'000);
   }
   const auto handle = gateway::fold_handle(handle_of(call.body), node_.limits());
   const absl::Status name = gateway::check_device_name(name_of(call.body), node_.limits());
@@ -127,8 +127,8 @@ void Accounts::asked(Now now, HttpCall& in, Outputs& out) {
   }
   const std::string* secret_hash = secret_hash_of(call.body);
   if (secret_hash != nullptr && secret_hash->size() != bounds::digest_bytes) {
-    return refuse_call(in.call, client::INVALID_ARGUMENT, "secret_hash is BLAKE2b-256 of the device's secret: 32 bytes",
-                       out);
+    return refuse_call(in.call, client::INVALID_ARGUMENT,
+                       "secret_hash must be the 32-byte BLAKE2b-256 of the device's secret", out);
   }
   Call& kept = *calls_.find(in.call);
   kept.handle = *handle;
@@ -140,16 +140,17 @@ void Accounts::asked(Now now, HttpCall& in, Outputs& out) {
                                    node_.limits().registration_address_refill_ms);
     gateway::Bucket& bucket = (login ? logins_ : registrations_).at(in.address);
     if (!bucket.take(now.mono, rate)) {
-      return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many requests from this address: wait a little", out,
-                         bucket.wait_ms(now.mono, rate));
+      return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many requests from this IP address: try again later",
+                         out, bucket.wait_ms(now.mono, rate));
     }
   }
   // Before the password is looked at: else many guesses that come at once would all be.
   if (login && !CHASQUI_CANARY("guesses_uncounted")) {
     gateway::Bucket& failures = login_failures_.at(failures_key(kept.handle, kept.address));
     if (!failures.take(now.mono, failure_rate())) {
-      return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many failed logins for this account: wait a little",
-                         out, failures.wait_ms(now.mono, failure_rate()));
+      return refuse_call(in.call, client::RESOURCE_EXHAUSTED,
+                         "too many failed logins for this account: try again later", out,
+                         failures.wait_ms(now.mono, failure_rate()));
     }
     kept.is_guess = true;
   }
@@ -198,7 +199,7 @@ void Accounts::answered(Now now, CallId id, bool is_question, Outcome& what, Out
     return answer_call(id, std::move(done), out);
   }
   if (std::holds_alternative<CommandTaken>(what) && call->is_proven) return answer_proven(id, *call, out);
-  refuse_call(id, client::INTERNAL, "another node answered something else", out);
+  refuse_call(id, client::INTERNAL, "another node sent an unexpected response", out);
 }
 
 void Accounts::ask_credential(Now now, CallId id, const Call& call, Outputs& out) {
@@ -252,12 +253,12 @@ void Accounts::hashed(Now now, PasswordHashed& in, Outputs& out) {
   if (call == nullptr) return;
   call->is_hashed = false;
   if (in.result == PasswordHashed::Result::Overloaded) {
-    return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many people log in at once: try again", out, 2'000);
+    return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many logins are in progress: try again", out, 2'000);
   }
   if (call->made_before) {
     if (in.result != PasswordHashed::Result::Done) {
       return refuse_call(in.call, client::ALREADY_EXISTS,
-                         "this account was made with another password: log in with that one", out);
+                         "this account was created with a different password: log in with that password", out);
     }
     HttpAnswer done;
     done.user = call->user;

@@ -60,7 +60,7 @@ absl::Status FeatureLevel::can_rise(const IsLinked& is_linked) {
   };
   const auto old = std::ranges::find_if(config_.members, is_old);
   if (old == config_.members.end()) {
-    return absl::UnavailableError("a node cannot be reached, and may run an older version: start it");
+    return absl::UnavailableError("a node is unreachable and may run an older version: start that node");
   }
   return absl::OutOfRangeError(absl::StrCat("node ", old->domain, " runs an older version: upgrade it first"));
 }
@@ -168,8 +168,8 @@ void FeatureLevel::see(Shard& shard, Outputs& out) {
   if (level > config_.level) {
     return stop_(shard,
                  absl::FailedPreconditionError(absl::StrCat("the shard is at feature level ", level,
-                                                            ", this program applies up to ", config_.level,
-                                                            ": start the newer one again")),
+                                                            ", but this version supports only levels up to ",
+                                                            config_.level, ": run the newer version again")),
                  out);
   }
   if (level <= level_in_force_) return;

@@ -143,7 +143,7 @@ void Holdings::advance(Shard& shard, Erased& erased, bool has_turn, Outputs& out
     case Step::Runs:
       if (shard.replica.installing()) return;  // that ends, one way or the other
       shard.has_stopped = true;                // and that is nothing to note
-      proposals_.stop(shard, absl::NotFoundError("the shard lies elsewhere now"), out);
+      proposals_.stop(shard, absl::NotFoundError("the shard has moved to another node"), out);
       erased.step = Step::Stopped;
       return;
     case Step::Stopped:

@@ -20,7 +20,7 @@
 namespace chasqui {
 namespace {
 
-constexpr char kept_elsewhere[] = "another node decides on the cluster map now: try again";
+constexpr char kept_elsewhere[] = "the leader of the cluster map has changed: try again";
 constexpr std::size_t wished_max = 1'024;
 constexpr std::int64_t told_before_gone = 10;  // times that neighbours say whom they miss, within gone_after_ms
 
@@ -92,11 +92,12 @@ void MapChanges::serve(Now now, Shard& shard, const Asker& asker, const peer::Ma
     return node_.respond(now, asker, CommandTaken{}, out);
   }
   if (shard.machine.level() < levels::moves && !shards_.is_of_map(shard.id)) {
-    return node_.refuse(now, asker, client::FAILED_PRECONDITION,
-                        "the cluster changes once all of its servers run this version, and have been up together", out);
+    return node_.refuse(
+        now, asker, client::FAILED_PRECONDITION,
+        "the cluster cannot be changed until all nodes run this version and have been up at the same time", out);
   }
   if (wished_.size() >= wished_max) {
-    return node_.refuse(now, asker, client::UNAVAILABLE, "many changes of the cluster wait: try again", out, 1'000);
+    return node_.refuse(now, asker, client::UNAVAILABLE, "too many cluster changes are pending: try again", out, 1'000);
   }
   wished_.push_back({asker, wish});
   shards_.touch(placement_.shard_of_map());

@@ -15,7 +15,7 @@
 namespace chasqui {
 namespace {
 
-constexpr char being_tried[] = "it is not known yet which nodes are up: try again";
+constexpr char being_tried[] = "this node does not know yet which nodes are up: try again";
 
 }  // namespace
 
@@ -24,7 +24,8 @@ absl::Status MapChanges::check_lost(Now now) {
   const std::vector<NodeId> holders = placement_.nodes_of(placement_.shard_of_map());
   const auto is_missed = [this](NodeId node) { return neighbours_.is_missed(node); };
   const auto first = std::ranges::find_if_not(placement_.described(), is_missed, &Member::node);
-  if (!placement_.is_member(config_.node)) return absl::OutOfRangeError("this node was removed: say it at another one");
+  if (!placement_.is_member(config_.node))
+    return absl::OutOfRangeError("this node was removed: run the command on another node");
   if (!are_linked(holders) || !are_linked({first->node})) return absl::UnavailableError(being_tried);
   std::vector<NodeId> missed;
   std::vector<NodeId> gone;
@@ -33,33 +34,37 @@ absl::Status MapChanges::check_lost(Now now) {
     if (neighbours_.is_gone(now, node)) gone.push_back(node);
   }
   if (!meta::is_map_lost_with(missed, placement_)) {
-    return absl::OutOfRangeError("most of the nodes that keep the cluster map are up: it needs no rescue");
+    return absl::OutOfRangeError("a majority of the cluster map's replicas are up: it needs no rescue");
   }
   if (first->node != config_.node) {
-    return absl::OutOfRangeError(absl::StrCat("say it at node ", first->domain, ", the first that is up"));
+    return absl::OutOfRangeError(
+        absl::StrCat("run the command on node ", first->domain, ", the first node that is up"));
   }
   if (meta::is_map_lost_with(gone, placement_)) return absl::OkStatus();
-  return absl::OutOfRangeError(
-      absl::StrCat("the nodes that keep the cluster map may come back: wait until this one has ", "missed them for ",
-                   config_.limits.gone_after_ms / 1'000, " s"));
+  return absl::OutOfRangeError(absl::StrCat(
+      "the nodes that hold the cluster map may come back: wait until they have been unreachable from this node for ",
+      config_.limits.gone_after_ms / 1'000, " s"));
 }
 
 absl::Status MapChanges::rescue(Now now, bool is_trial, Outputs& out) {
   if (stores_.newest_version() != stores_.version())
-    return absl::UnavailableError("a newer map is being kept: try again");
+    return absl::UnavailableError("a newer cluster map is being saved: try again");
   if (absl::Status status = check_lost(now); !status.ok()) return status;
   const auto has_level = [](const Shard* shard) { return shard->machine.level() >= levels::moves; };
   if (!placement_.is_mapped() && std::ranges::none_of(shards_.held(), has_level)) {
-    return absl::OutOfRangeError("the cluster map can be rescued only if all nodes have run this version together");
+    return absl::OutOfRangeError(
+        "the cluster map can be rescued only if all nodes have run this version at the same time");
   }
   state::ClusterMap map = stores_.map();
   map.set_version(map.version() + meta::rescue_leap);
   map = meta::next_version(std::move(map), placement_.described());
   if (!can_found(map) || map.version() > UINT32_MAX - meta::rescue_leap) {
-    return absl::OutOfRangeError("this cluster has too many shards, or has had too many rescues, for another one");
+    return absl::OutOfRangeError(
+        "cannot rescue the cluster map: the cluster has too many shards or has been rescued too many times");
   }
   const std::vector<NodeId> founders = meta::map_founders(placement_, [&](NodeId node) { return life_of(now, node); });
-  if (founders.size() < 2) return absl::OutOfRangeError("the cluster map needs two nodes that are up and well");
+  if (founders.size() < 2)
+    return absl::OutOfRangeError("rescuing the cluster map requires two nodes that are up and healthy");
   if (!are_linked(founders)) return absl::UnavailableError(being_tried);
   if (is_trial) return absl::OkStatus();
   meta::found_map_shard(founders, config_.shards, map);

@@ -70,10 +70,10 @@ TEST(MapShard, is_rescued_at_one_node_and_not_in_a_hurry_and_those_that_come_bac
   t.found();
   for (const std::size_t node : {1U, 2U, 3U}) t.world.kill(node);
   t.world.run_for(seconds(3));
-  EXPECT_THAT(t.rescue(4).message, HasSubstr("missed them for 10 s"));
+  EXPECT_THAT(t.rescue(4).message, HasSubstr("unreachable from this node for 10 s"));
   EXPECT_NE(t.invite(4).code, 0U);
   t.world.run_for(seconds(8));
-  EXPECT_THAT(t.rescue(6).message, HasSubstr("say it at node 4"));
+  EXPECT_THAT(t.rescue(6).message, HasSubstr("run the command on node 4"));
   EXPECT_EQ(t.rescue(4, true).code, 0U);
   EXPECT_EQ(t.with_map(4), (std::vector<std::uint64_t>{1, 2, 3, 4, 5}));
   ASSERT_EQ(t.rescue(4).code, 0U);

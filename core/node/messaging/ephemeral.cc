@@ -19,9 +19,9 @@
 namespace chasqui {
 namespace {
 
-constexpr char too_many_watched[] = "a session watches at most 64 users at a time";
-constexpr char not_led[] = "this shard has no leader just now: try again";
-constexpr char too_many_watchers[] = "too many watch this user already: try again later";
+constexpr char too_many_watched[] = "a session can watch at most 64 users at a time";
+constexpr char not_led[] = "this shard has no leader right now: try again";
+constexpr char too_many_watchers[] = "too many sessions are watching this user: try again later";
 
 std::int64_t last_seen_ms(const RangeResult& devices) {
   std::int64_t last_ms = 0;

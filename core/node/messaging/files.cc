@@ -78,7 +78,7 @@ void Files::asked(Now now, FileCall& in, bool has_room, Outputs& out) {
   calls_.insert(call, in);
   const DeviceProof& proof = in.proof;
   if (calls_.size() > config_.limits.calls_max) {
-    return refuse(call, client::RESOURCE_EXHAUSTED, "too many requests are under way: try again", out, 1'000);
+    return refuse(call, client::RESOURCE_EXHAUSTED, "too many requests are in flight: try again", out, 1'000);
   }
   if (!is_valid(proof.user) || proof.secret_hash.size() != bounds::digest_bytes) {
     return refuse(call, client::UNAUTHENTICATED, "the token is not valid: log in again", out);
@@ -86,13 +86,13 @@ void Files::asked(Now now, FileCall& in, bool has_room, Outputs& out) {
   const auto* upload = std::get_if<UploadCall>(&in.body);
   if (upload != nullptr && upload->size_bytes > 0 && !has_room) {
     return refuse(call, client::RESOURCE_EXHAUSTED,
-                  "the server's disk is filling up: it takes no files until there is room", out, 60'000);
+                  "the server is low on disk space: uploads are rejected until space is freed", out, 60'000);
   }
   if (upload != nullptr && upload->size_bytes > config_.limits.blob_bytes_max) {
-    return refuse(
-        call, client::OUT_OF_RANGE,
-        absl::StrCat("a file has at most ", config_.limits.blob_bytes_max, " bytes, this one has ", upload->size_bytes),
-        out);
+    return refuse(call, client::OUT_OF_RANGE,
+                  absl::StrCat("a file can have at most ", config_.limits.blob_bytes_max, " bytes, but this one has ",
+                               upload->size_bytes),
+                  out);
   }
   ask(now, call, node_.router().of_user(proof.user).shard, proof, out);
 }
@@ -113,7 +113,7 @@ void Files::answered(Now now, CallId id, Outcome& what, Outputs& out) {
   }
   if (std::holds_alternative<DeviceProven>(what)) return ask_conversation(now, id, out);
   const auto* granted = std::get_if<FileGranted>(&what);
-  if (granted == nullptr) return refuse(id, client::INTERNAL, "another node answered something else", out);
+  if (granted == nullptr) return refuse(id, client::INTERNAL, "another node sent an unexpected response", out);
   FileAnswer yes{id, 0, "", 0, granted->size_bytes, {}};
   if (std::holds_alternative<DownloadCall>(call->body)) {
     const router::Route route = CHASQUI_CANARY("file_sought_at_the_askers")
@@ -134,7 +134,7 @@ void Files::ask_conversation(Now now, CallId id, Outputs& out) {
     const std::uint64_t tokens = upload->size_bytes / mib + 1;
     gateway::Bucket& bucket = uploads_.at(call.proof.user);
     if (!bucket.take(now.mono, rate, tokens)) {
-      return refuse(id, client::RESOURCE_EXHAUSTED, "you have uploaded much lately: wait a little", out,
+      return refuse(id, client::RESOURCE_EXHAUSTED, "you have reached your upload rate limit: try again later", out,
                     bucket.wait_ms(now.mono, rate, tokens));
     }
   }
@@ -159,7 +159,8 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
   const auto conversation = ConversationId::parse(query.conversation());
   const bool has_hash = query.kind() == peer::FileQuery::UPLOAD || query.hash().size() == bounds::digest_bytes;
   if (!conversation || !has_hash) {
-    return node_.refuse(now, asker, client::INVALID_ARGUMENT, "a file is named by a conversation and a hash", out);
+    return node_.refuse(now, asker, client::INVALID_ARGUMENT,
+                        "a file request requires a conversation ID and a file hash", out);
   }
   if (shard.machine.level() < levels::blobs) {
     return node_.refuse(now, asker, client::FAILED_PRECONDITION, shard::no_files_yet, out);
@@ -172,8 +173,9 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
     const std::uint64_t tokens = ask.query.size_bytes() / mib + 1;
     gateway::Bucket& bucket = conversations_.at(*ConversationId::parse(ask.query.conversation()));
     if (ask.query.size_bytes() > 0 && !bucket.take(later.mono, rate, tokens)) {
-      return node_.refuse(later, asker, client::RESOURCE_EXHAUSTED, "much was uploaded here lately: wait a little",
-                          more, bucket.wait_ms(later.mono, rate, tokens));
+      return node_.refuse(later, asker, client::RESOURCE_EXHAUSTED,
+                          "this conversation has reached its upload rate limit: try again later", more,
+                          bucket.wait_ms(later.mono, rate, tokens));
     }
     node_.respond(later, asker, FileGranted{}, more);
   };
@@ -185,7 +187,7 @@ void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask
   if (!gathered_.contains(key)) {
     forget_old(now);
     if (gathered_.size() >= config_.limits.blobs_gathered_max) {
-      return node_.refuse(now, asker, client::UNAVAILABLE, "many files are being stored: try again", out, 1'000);
+      return node_.refuse(now, asker, client::UNAVAILABLE, "too many files are being stored: try again", out, 1'000);
     }
   }
   Gathered& blob = gathered_[key];
@@ -266,7 +268,7 @@ void Files::forget_old(Now now) {
 
 // Who asked will ask the next leader.
 void Files::follows(Now now, ShardId shard, Outputs& out) {
-  const gateway::Refusal moved{client::UNAVAILABLE, "the shard has another leader now: try again", 100, OutboxSeq()};
+  const gateway::Refusal moved{client::UNAVAILABLE, "the shard's leader changed: try again", 100, OutboxSeq()};
   for (auto it = gathered_.lower_bound({shard, "", ConversationId()});
        it != gathered_.end() && std::get<ShardId>(it->first) == shard;
        it = gathered_.lower_bound({shard, "", ConversationId()})) {

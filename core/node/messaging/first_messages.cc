@@ -16,8 +16,8 @@
 namespace chasqui {
 namespace {
 
-constexpr char not_asked[] = "the other's shard did not answer in time: it was not stored, try again";
-constexpr char too_many_wait[] = "too many first messages wait for an answer: try again";
+constexpr char not_asked[] = "another user's shard did not respond in time, so the message was not stored: try again";
+constexpr char too_many_wait[] = "too many first messages are pending: try again";
 
 // Whom a change would make members of the group, but for who does it.
 std::vector<UserId> added_by(const log::Send& send) {

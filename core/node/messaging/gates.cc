@@ -40,7 +40,8 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
   const bool is_charge = query.first_messages() > 0 || query.adds() > 0;
   if (!is_valid(who) || asked_about >= bounds::group_members_max || (!is_here && (is_about_who || is_charge)) ||
       !std::all_of(query.users().begin(), query.users().end(), lives_here)) {
-    return node_.refuse(now, asker, client::INVALID_ARGUMENT, "that is not asked of this shard", out);
+    return node_.refuse(now, asker, client::INVALID_ARGUMENT,
+                        "the gate query is invalid or was sent to the wrong shard", out);
   }
   const auto again = [this, &shard, asker, query](Now then, Outputs& more) { serve(then, shard, asker, query, more); };
   if (!node_.fresh(now, shard, asker, again, out)) return;
@@ -74,8 +75,8 @@ bool Gates::takes_turn(Now now, const Asker& asker, const peer::GateQuery& query
     CHASQUI_MARK("stranger_rate_refused");
     node_.refuse(
         now, asker, client::RESOURCE_EXHAUSTED,
-        absl::StrCat("too many ", query.adds() > 0 ? "people added" : "messages to people who have not answered",
-                     ": wait a little"),
+        absl::StrCat("too many ", query.adds() > 0 ? "people added" : "messages to people who have not replied",
+                     ": try again later"),
         out, bucket.wait_ms(now.mono, rate, tokens));
     return false;
   };

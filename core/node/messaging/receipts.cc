@@ -21,7 +21,7 @@
 namespace chasqui {
 namespace {
 
-constexpr char too_many_asked[] = "marks are asked for at most 64 conversations at a time";
+constexpr char too_many_asked[] = "a Marks request can list at most 64 conversations";
 constexpr std::uint64_t events_bytes_max = 256 * 1024;
 constexpr std::size_t groups_per_step = 16;
 constexpr std::size_t own_counted_max = 8;  // messages of one member, at a time

@@ -29,7 +29,7 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
     return node_.refuse(now, request->asker, client::PERMISSION_DENIED, not_a_member, out);
   }
   if (send.outbox_seq() == 0)
-    return node_.refuse(now, request->asker, client::INVALID_ARGUMENT, "outbox_seq counts from 1", out);
+    return node_.refuse(now, request->asker, client::INVALID_ARGUMENT, "outbox_seq must be 1 or greater", out);
   if (!takes_turn(now, shard, *conversation, *request, out)) return;
   log::Command command;
   log::Send& entry = *command.mutable_send();
@@ -80,9 +80,10 @@ bool Sends::takes_turn(Now now, Shard& shard, const ConversationId& conversation
   rate.token_ns = std::max(rate.token_ns, members * second_ns / limits.send_conversation_deliveries_per_s);
   gateway::Bucket& bucket = sends_.at(conversation);
   if (bucket.take(now.mono, rate)) return true;
-  node_.refuse(now, request.asker, client::RESOURCE_EXHAUSTED,
-               absl::StrCat("too much is said in this conversation: at most ", second_ns / rate.token_ns, " a second"),
-               out, bucket.wait_ms(now.mono, rate));
+  node_.refuse(
+      now, request.asker, client::RESOURCE_EXHAUSTED,
+      absl::StrCat("too many messages in this conversation: the limit is ", second_ns / rate.token_ns, " per second"),
+      out, bucket.wait_ms(now.mono, rate));
   return false;
 }
 

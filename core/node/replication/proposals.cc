@@ -36,17 +36,17 @@ std::optional<Outcome> Proposals::enqueue(Shard& shard, const log::Command& comm
   if (stores_content) {
     if (pressure_.disk == Pressure::Disk::NoWrites) {
       return gateway::Refusal{client::RESOURCE_EXHAUSTED,
-                              "the server's disk is nearly full: nothing is stored until there is room", 5'000,
+                              "the server's disk is nearly full: writes are rejected until space is freed", 5'000,
                               OutboxSeq()};
     }
     if (pressure_.store_behind || bytes_in_flight_ > limits_.uncommitted_node_bytes_max ||
         shard.replica.uncommitted_bytes() > limits_.uncommitted_group_bytes_max) {
-      return gateway::Refusal{client::RESOURCE_EXHAUSTED, "the server's store falls behind: try again", 500,
+      return gateway::Refusal{client::RESOURCE_EXHAUSTED, "the server's storage is overloaded: try again", 500,
                               OutboxSeq()};
     }
   }
   if (CHASQUI_MAYBE("shard_full") || !shard.leading->batch.add(command, std::move(proposer), now, deadline)) {
-    return gateway::Refusal{client::RESOURCE_EXHAUSTED, "too many commands wait for this shard: try again", 500,
+    return gateway::Refusal{client::RESOURCE_EXHAUSTED, "too many commands are queued for this shard: try again", 500,
                             OutboxSeq()};
   }
   shards_.touch(shard.id);
@@ -60,7 +60,8 @@ void Proposals::tell_late(Shard& shard, Now now, Outputs& out) {
     CHASQUI_MARK("command_waited_long");
     out.push_back(Note{NoteKind::CommandExpired, shard.id, {}, 0, 0});
     tell(proposer,
-         gateway::Refusal{client::UNAVAILABLE, "the shard is too busy: it was not stored, try again", 200, OutboxSeq()},
+         gateway::Refusal{client::UNAVAILABLE, "the shard is overloaded, so the request was not stored: try again", 200,
+                          OutboxSeq()},
          now, out);
   }
   for (InFlight& entry : shard.leading->in_flight) {
@@ -69,7 +70,7 @@ void Proposals::tell_late(Shard& shard, Now now, Outputs& out) {
     for (const Proposer& proposer : entry.proposers) {
       tell(proposer,
            gateway::Refusal{client::ABORTED,
-                            "no answer from the disks in time: it may be stored, repeat it under its number", 500,
+                            "the commit timed out, and the request may have been stored: resend it unchanged", 500,
                             OutboxSeq()},
            now, out);
     }

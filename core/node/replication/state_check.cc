@@ -120,8 +120,8 @@ void StateCheck::judge(Shard& shard, Outputs& out) {
   shard.check.differs = true;
   out.push_back(Note{NoteKind::ReplicaDiffers, shard.id, {}, index.value(), 0});
   stop_(shard,
-        absl::DataLossError(absl::StrCat("the state at index ", index.value(),
-                                         " is not what the log makes of it at the other replicas")),
+        absl::DataLossError(
+            absl::StrCat("the state at index ", index.value(), " differs from the state of the other replicas")),
         out);
 }
 

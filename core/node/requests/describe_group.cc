@@ -8,7 +8,7 @@
 namespace chasqui::requests {
 namespace {
 
-constexpr char malformed_group[] = "a group is named by 16 bytes";
+constexpr char malformed_group[] = "invalid group ID: expected the 16-byte ID of a group";
 
 google::protobuf::RepeatedPtrField<client::MemberInterval> shown(const shard::Intervals& intervals) {
   google::protobuf::RepeatedPtrField<client::MemberInterval> lines;

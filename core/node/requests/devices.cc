@@ -12,7 +12,7 @@
 namespace chasqui::requests {
 namespace {
 
-constexpr char no_secret_hash[] = "secret_hash has 32 bytes: BLAKE2b-256 of the new secret";
+constexpr char no_secret_hash[] = "secret_hash must be the 32-byte BLAKE2b-256 of the new secret";
 
 std::uint32_t device_of(const shard::Reply& reply) {
   const auto* created = std::get_if<shard::AccountCreated>(&reply);
@@ -57,7 +57,7 @@ void name_device(Service& node, Now now, Shard& shard, const RequestPtr& request
   const client::NameDevice& wanted = request->frame.name_device();
   const std::string called(absl::StripAsciiWhitespace(wanted.name()));
   absl::Status fault = gateway::check_device_name(called, node.limits());
-  if (called.empty()) fault = absl::InvalidArgumentError("a device is called something: say a name");
+  if (called.empty()) fault = absl::InvalidArgumentError("the device name is empty: specify a name");
   if (!fault.ok()) {
     return node.refuse(now, request->asker, client::INVALID_ARGUMENT, std::string(std_view(fault.message())), out);
   }
@@ -77,7 +77,8 @@ void name_device(Service& node, Now now, Shard& shard, const RequestPtr& request
 void end_device(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   const std::uint32_t device = request->frame.end_device().device();
   if (device == request->device.value()) {
-    return node.refuse(now, request->asker, client::INVALID_ARGUMENT, "this is that device: log it out instead", out);
+    return node.refuse(now, request->asker, client::INVALID_ARGUMENT, "a device cannot revoke itself: log out instead",
+                       out);
   }
   const auto answer = [](const shard::Reply&) -> Outcome {
     client::ServerFrame frame;

@@ -13,7 +13,7 @@
 namespace chasqui::requests {
 namespace {
 
-constexpr char no_such_file[] = "that message has no such file (any more)";
+constexpr char no_such_file[] = "that message has no such file, or the file was deleted";
 
 // A group's picture belongs to no message: its members fetch it as of message 0.
 bool is_picture(const ReadDone& done, std::size_t group_at, const FileAsk& ask) {

@@ -11,7 +11,7 @@
 namespace chasqui::requests {
 namespace {
 
-constexpr char not_seen[] = "you do not see the event with that seq";
+constexpr char not_seen[] = "the event with that seq is not visible to you";
 constexpr char nothing_there[] = "there is no event with that seq in this conversation: see its history";
 
 }  // namespace

@@ -9,7 +9,7 @@
 namespace chasqui::requests {
 namespace {
 
-constexpr char malformed_gate[] = "a gate is towards another user: OPEN, REQUEST or BLOCKED";
+constexpr char malformed_gate[] = "a gate requires another user's ID and one of OPEN, REQUEST or BLOCKED";
 
 state::Stance stance_of(client::Gate gate) {
   if (gate == client::BLOCKED) return state::BLOCKED;

@@ -13,7 +13,7 @@
 namespace chasqui::requests {
 namespace {
 
-constexpr char malformed_hide[] = "what is hidden is a conversation of 16 bytes, and there a first and a last seq";
+constexpr char malformed_hide[] = "hiding messages requires a 16-byte conversation ID and 1 <= first_seq <= last_seq";
 
 void hide_known(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   const client::HideEvents& wanted = request->frame.hide();
@@ -58,7 +58,8 @@ void hide(Service& node, Now now, Shard& shard, const RequestPtr& request, Outpu
         // What is still to be said would be hidden for good.
         if (request->frame.hide().last_seq() > head) {
           return node.refuse(then, request->asker, client::NOT_FOUND,
-                             absl::StrCat("nothing is known to have been said there after ", head, ": hide up to that"),
+                             absl::StrCat("the last known message in this conversation is ", head,
+                                          ": hide messages only up to that one"),
                              more, 500);
         }
         hide_known(node, then, shard, request, more);
@@ -97,7 +98,7 @@ void set_privacy(Service& node, Now now, Shard& shard, const RequestPtr& request
                         client::Audience_IsValid(wanted.profile());
   if (!is_known) {
     return node.refuse(now, request->asker, client::INVALID_ARGUMENT,
-                       "presence, adds and profile are for EVERYONE, CONTACTS or NOBODY", out);
+                       "presence, adds and profile must each be EVERYONE, CONTACTS or NOBODY", out);
   }
   if (wanted.has_profile() && shard.machine.level() < levels::profiles) {
     return node.refuse(now, request->asker, client::FAILED_PRECONDITION, shard::no_profiles_yet, out);

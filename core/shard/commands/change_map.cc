@@ -17,25 +17,26 @@ bool is_map_elsewhere(const ShardView& view) {
 }
 
 Effects map_is_elsewhere() {
-  return Effects::refused(client::UNAVAILABLE, "the cluster map is on its way to its own shard: try again");
+  return Effects::refused(client::UNAVAILABLE, "the cluster map is moving to its own shard: try again");
 }
 
 Effects change_map(const ShardView& view, const log::ChangeMap& command) {
   if (view.level() < levels::moves) {
     return Effects::refused(client::FAILED_PRECONDITION,
-                            "shards move once all servers of the cluster run this version");
+                            "shards cannot move until all nodes of the cluster run this version");
   }
   state::ClusterMap delta;
   const state::ClusterMap* stored = view.cluster_map();
   const bool is_founding = view.shard() == map_shard_of(view.shards()) && stored == nullptr;
   if (!may_keep_map(view) || !delta.ParseFromString(command.delta()) || !wire::is_well_formed(delta, view.shards()) ||
       (is_founding ? wire::founded(delta) != delta.version() : !delta.stores().empty())) {
-    return Effects::refused(client::INVALID_ARGUMENT, "this is no change of the cluster map, or not of its shard");
+    return Effects::refused(client::INVALID_ARGUMENT,
+                            "the cluster map change is invalid or was sent to the wrong shard");
   }
   if (!is_founding && is_map_elsewhere(view)) return map_is_elsewhere();
   state::ClusterMap map = stored == nullptr ? state::ClusterMap() : *stored;
   if (!is_founding && delta.version() != map.version() + 1) {
-    return Effects::refused(client::ABORTED, "the cluster map has changed meanwhile: try again");
+    return Effects::refused(client::ABORTED, "the cluster map was changed concurrently: try again");
   }
   wire::merge(delta, map);
   Effects effects;

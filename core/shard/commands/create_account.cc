@@ -26,15 +26,15 @@ bool is_folded_handle(std::string_view handle) {
 std::string fault(const ShardView& view, const log::CreateAccount& command) {
   const UserId user(command.user());
   if (!is_folded_handle(command.handle())) {
-    return absl::StrCat("a handle is ", handle_bytes_min, " to ", handle_bytes_max,
-                        " of a-z, 0-9, _ and . : choose another");
+    return absl::StrCat("a handle must have ", handle_bytes_min, " to ", handle_bytes_max,
+                        " characters from a-z, 0-9, '_' and '.': choose another");
   }
-  if (!is_valid(user)) return absl::StrCat("user id ", command.user(), " is none: draw another");
+  if (!is_valid(user)) return absl::StrCat("user ID ", command.user(), " is invalid: generate another");
   if (std::string why = credential_fault(command.credential()); !why.empty()) return why;
   if (shard_of_handle(command.handle(), view.shards()) != view.shard() ||
       shard_of(user, view.shards()) != view.shard()) {
-    return absl::StrCat("handle ", command.handle(), " and user ", user.value(), " do not both live on shard ",
-                        view.shard().value(), ": draw a user id that falls on the handle's shard");
+    return absl::StrCat("handle ", command.handle(), " and user ", user.value(), " do not both belong to shard ",
+                        view.shard().value(), ": generate a user ID that maps to the handle's shard");
   }
   return device_fault(command.device_name(), command.secret_hash());
 }
@@ -60,7 +60,7 @@ Effects create_account(const ShardView& view, const log::CreateAccount& command)
   if (const state::Handle* taken = view.handle(command.handle())) return repeat(view, command, UserId(taken->user()));
   if (view.account(user) != nullptr) {
     return Effects::refused(client::ALREADY_EXISTS,
-                            absl::StrCat("user id ", user.value(), " is taken: draw another and try again"));
+                            absl::StrCat("user ID ", user.value(), " is taken: generate another and try again"));
   }
 
   Effects effects;

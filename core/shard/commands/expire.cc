@@ -20,8 +20,8 @@ namespace chasqui::shard {
 Effects expire(const ShardView& view, const log::Expire& command) {
   if (static_cast<std::uint64_t>(command.events_size()) > bounds::expiries_per_command_max) {
     return Effects::refused(client::INVALID_ARGUMENT,
-                            absl::StrCat("an expire has ", command.events_size(), " of at most ",
-                                         bounds::expiries_per_command_max, " events: split it"));
+                            absl::StrCat("the expire command has ", command.events_size(), " events, but the limit is ",
+                                         bounds::expiries_per_command_max, ": split it"));
   }
   Effects effects;
   std::map<ConversationId, state::Header> headers;

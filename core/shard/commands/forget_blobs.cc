@@ -15,8 +15,8 @@ namespace chasqui::shard {
 Effects forget_blobs(const ShardView& view, const log::ForgetBlobs& command) {
   if (static_cast<std::uint64_t>(command.blobs_size()) > bounds::expiries_per_command_max) {
     return Effects::refused(client::INVALID_ARGUMENT,
-                            absl::StrCat("a forget_blobs has ", command.blobs_size(), " of at most ",
-                                         bounds::expiries_per_command_max, " blobs: split it"));
+                            absl::StrCat("the forget_blobs command has ", command.blobs_size(),
+                                         " blobs, but the limit is ", bounds::expiries_per_command_max, ": split it"));
   }
   Effects effects;
   std::set<std::pair<ConversationId, std::string>> gone;

@@ -31,13 +31,12 @@ Effects hide(const ShardView& view, const log::Hide& command) {
   const auto conversation = ConversationId::parse(command.conversation());
   const UserId user(command.user());
   if (!conversation || command.first_seq() == 0 || command.first_seq() > command.last_seq()) {
-    return Effects::refused(
-        client::INVALID_ARGUMENT,
-        "what is hidden is a conversation of 16 bytes, and there a first and a last seq: correct it");
+    return Effects::refused(client::INVALID_ARGUMENT,
+                            "hiding messages requires a 16-byte conversation ID and 1 <= first_seq <= last_seq");
   }
   const state::Index* entry = view.index_entry(user, *conversation);
   if (entry == nullptr || (!conversation->is_group() && !conversation->has_direct_member(user))) {
-    return Effects::refused(client::NOT_FOUND, "there is nothing to hide in this conversation, or there is none");
+    return Effects::refused(client::NOT_FOUND, "this conversation has no messages to hide, or it does not exist");
   }
   SeqRanges ranges = ranges_of(view.hidden(user, *conversation));
   const std::vector<std::uint64_t> before = ranges.numbers();
@@ -45,8 +44,9 @@ Effects hide(const ShardView& view, const log::Hide& command) {
   if (ranges.size() > bounds::hidden_ranges_max) {
     return Effects::refused(
         client::FAILED_PRECONDITION,
-        absl::StrCat("more than ", bounds::hidden_ranges_max,
-                     " separate stretches of this conversation would be hidden: hide one longer one"));
+        absl::StrCat(
+            "more than ", bounds::hidden_ranges_max,
+            " separate ranges of this conversation would be hidden: hide one longer range that covers several"));
   }
   Effects effects;
   state::Hidden row;

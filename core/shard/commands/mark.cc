@@ -17,7 +17,7 @@ namespace chasqui::shard {
 Effects mark(const ShardView& view, const log::Mark& command) {
   const auto conversation = ConversationId::parse(command.conversation());
   if (!conversation) {
-    return Effects::refused(client::INVALID_ARGUMENT, "a mark names a conversation of 16 bytes: correct it");
+    return Effects::refused(client::INVALID_ARGUMENT, "a mark requires a 16-byte conversation ID");
   }
   const UserId user(command.user());
   if (conversation->is_group()) return mark_in_group(view, *conversation, command);

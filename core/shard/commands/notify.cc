@@ -107,8 +107,9 @@ void merge_into_header(const ShardView& view, UserId user, const ConversationId&
 
 Effects notify(const ShardView& view, const log::Notify& command) {
   if (command.marks_size() > marks_max) {
-    return Effects::refused(client::INVALID_ARGUMENT, absl::StrCat("a notify has ", command.marks_size(),
-                                                                   " of at most ", marks_max, " marks: split it"));
+    return Effects::refused(client::INVALID_ARGUMENT,
+                            absl::StrCat("the notify command has ", command.marks_size(), " marks, but the limit is ",
+                                         marks_max, ": split it"));
   }
   Effects effects;
   std::map<ConversationId, state::Header> headers;  // both members of one may say something

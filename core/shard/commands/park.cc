@@ -10,8 +10,9 @@ namespace chasqui::shard {
 
 Effects park(const ShardView& view, const log::Park& command) {
   if (command.marks_size() > marks_max) {
-    return Effects::refused(client::INVALID_ARGUMENT, absl::StrCat("a park has ", command.marks_size(), " of at most ",
-                                                                   marks_max, " marks: split it"));
+    return Effects::refused(client::INVALID_ARGUMENT,
+                            absl::StrCat("the park command has ", command.marks_size(), " marks, but the limit is ",
+                                         marks_max, ": split it"));
   }
   std::map<std::string, Owed> rows;
   for (const log::IndexMark& mark : command.marks()) {

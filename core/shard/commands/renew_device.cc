@@ -20,7 +20,7 @@ Effects renew_device(const ShardView& view, const log::RenewDevice& command) {
   }
   if (!stands(*stored, old)) {
     return Effects::refused(client::NOT_FOUND,
-                            absl::StrCat("device ", old.value(), " is logged out already: log in with the password"));
+                            absl::StrCat("device ", old.value(), " is already logged out: log in with the password"));
   }
 
   Effects effects;

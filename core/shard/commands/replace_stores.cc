@@ -20,11 +20,12 @@ bool is_well_formed(const log::ReplaceStores& command) {
 Effects replace_stores(const ShardView& view, const log::ReplaceStores& command) {
   if (view.level() < levels::new_stores) {
     return Effects::refused(client::FAILED_PRECONDITION,
-                            "a lost store is replaced once all servers of the cluster run this version");
+                            "a lost store cannot be replaced until all nodes of the cluster run this version");
   }
   if (!may_keep_map(view) || !is_well_formed(command)) {
-    return Effects::refused(client::INVALID_ARGUMENT,
-                            "a node's new store is named to the map's shard, by its 16 bytes");
+    return Effects::refused(
+        client::INVALID_ARGUMENT,
+        "a store replacement requires a node and a 16-byte store ID, and must be sent to the cluster map's shard");
   }
   if (is_map_elsewhere(view)) return map_is_elsewhere();
   const state::ClusterMap* stored = view.cluster_map();

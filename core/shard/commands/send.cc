@@ -114,9 +114,9 @@ Effects send(const ShardView& view, const log::Send& command) {
   const auto conversation = ConversationId::parse(command.conversation());
   if (!conversation || command.digest().size() != bounds::digest_bytes || command.device() == 0 ||
       command.outbox_seq() == 0) {
-    return Effects::refused(client::INVALID_ARGUMENT,
-                            "a send names a conversation of 16 bytes, a device and a number from 1, and a digest of 32 "
-                            "bytes: correct it");
+    return Effects::refused(
+        client::INVALID_ARGUMENT,
+        "a send requires a 16-byte conversation ID, a non-zero device and outbox_seq, and a 32-byte digest");
   }
   if (conversation->is_group()) return send_to_group(view, *conversation, command);
   const UserId sender(command.sender());

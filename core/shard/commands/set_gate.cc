@@ -49,7 +49,8 @@ Effects set_gate(const ShardView& view, const log::SetGate& command) {
   const UserId other(command.other());
   if (!is_valid(user) || !is_valid(other) || user == other ||
       !state::Stance_IsValid(static_cast<int>(command.stance()))) {
-    return Effects::refused(client::INVALID_ARGUMENT, "a gate is towards another user: OPEN, REQUEST or BLOCKED");
+    return Effects::refused(client::INVALID_ARGUMENT,
+                            "a gate requires another user's ID and one of OPEN, REQUEST or BLOCKED");
   }
   const state::Account* account = view.account(user);
   if (account == nullptr) return Effects::refused(client::NOT_FOUND, "there is no such account");
@@ -65,8 +66,9 @@ Effects set_gate(const ShardView& view, const log::SetGate& command) {
     return Effects::only(GateNow{command.stance(), version, gate_of(after, conversation)});
   }
   if (!says_something(before) && account->gates() >= bounds::gates_max) {
-    return Effects::refused(client::FAILED_PRECONDITION, absl::StrCat("you have accepted or blocked ",
-                                                                      bounds::gates_max, " users: unblock one first"));
+    return Effects::refused(client::FAILED_PRECONDITION,
+                            absl::StrCat("you have accepted or blocked ", bounds::gates_max,
+                                         " users, which is the limit: unblock one first"));
   }
 
   Effects effects;

@@ -18,7 +18,7 @@ Effects set_privacy(const ShardView& view, const log::SetPrivacy& command) {
                         client::Audience_IsValid(static_cast<int>(profile));
   if (!is_known) {
     return Effects::refused(client::INVALID_ARGUMENT,
-                            "presence, adds and profile are for EVERYONE, CONTACTS or NOBODY");
+                            "presence, adds and profile must each be EVERYONE, CONTACTS or NOBODY");
   }
   const std::uint32_t presence = command.has_presence() ? command.presence() : stored->presence();
   const std::uint32_t adds = command.has_adds() ? command.adds() : stored->adds();

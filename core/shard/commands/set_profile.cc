@@ -25,8 +25,9 @@ std::string hash_of(const std::string& picture) {
 Effects set_profile(const ShardView& view, const log::SetProfile& command) {
   if (view.level() < levels::profiles) return Effects::refused(client::FAILED_PRECONDITION, no_profiles_yet);
   if (command.name().size() > name_bytes_max || command.picture().size() > bounds::picture_bytes_max) {
-    return Effects::refused(client::INVALID_ARGUMENT, absl::StrCat("a name has at most ", name_bytes_max,
-                                                                   " bytes, a picture ", bounds::picture_bytes_max));
+    return Effects::refused(client::INVALID_ARGUMENT,
+                            absl::StrCat("a display name can have at most ", name_bytes_max,
+                                         " bytes, and a profile picture at most ", bounds::picture_bytes_max));
   }
   const UserId user(command.user());
   const state::Account* stored = view.account(user);

@@ -14,7 +14,7 @@ Effects store_blob(const ShardView& view, const log::StoreBlob& command) {
   const auto conversation = ConversationId::parse(command.conversation());
   if (!conversation || command.hash().size() != bounds::digest_bytes || command.size_bytes() == 0) {
     return Effects::refused(client::INVALID_ARGUMENT,
-                            "a blob has a conversation of 16 bytes, a hash of 32 and a size: correct it");
+                            "a blob requires a 16-byte conversation ID, a 32-byte hash and a non-zero size");
   }
   if (view.level() < levels::blobs) {
     return Effects::refused(client::FAILED_PRECONDITION, no_files_yet);

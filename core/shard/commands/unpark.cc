@@ -5,8 +5,9 @@ namespace chasqui::shard {
 
 Effects unpark(const ShardView& view, const log::Unpark& command) {
   if (command.marks_size() > marks_max) {
-    return Effects::refused(client::INVALID_ARGUMENT, absl::StrCat("an unpark has ", command.marks_size(),
-                                                                   " of at most ", marks_max, " marks: split it"));
+    return Effects::refused(client::INVALID_ARGUMENT,
+                            absl::StrCat("the unpark command has ", command.marks_size(), " marks, but the limit is ",
+                                         marks_max, ": split it"));
   }
   Effects effects;
   for (const log::IndexMark& mark : command.marks()) {
