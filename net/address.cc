@@ -12,8 +12,8 @@ namespace ip = boost::asio::ip;
 
 absl::StatusOr<Endpoint> parse_endpoint(std::string_view given) {
   const auto wrong = [&](std::string_view why) {
-    return absl::InvalidArgumentError(absl::StrCat("\"", text(given), "\" is no address to listen on (", text(why),
-                                                   "): write ADDR:PORT, e.g. 127.0.0.1:8080 or [::1]:8080"));
+    return absl::InvalidArgumentError(absl::StrCat("\"", text(given), "\" is not a valid listen address (", text(why),
+                                                   "): use ADDR:PORT, e.g. 127.0.0.1:8080 or [::1]:8080"));
   };
   const std::size_t colon = given.rfind(':');
   if (colon == std::string_view::npos) {
@@ -29,7 +29,7 @@ absl::StatusOr<Endpoint> parse_endpoint(std::string_view given) {
   if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
     host = host.substr(1, host.size() - 2);
   } else if (host.find(':') != std::string_view::npos) {
-    return wrong("an IPv6 address stands in brackets");
+    return wrong("an IPv6 address must be in brackets");
   }
   boost::system::error_code code;
   const ip::address address = ip::make_address(std::string(host == "localhost" ? "127.0.0.1" : host), code);

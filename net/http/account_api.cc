@@ -63,7 +63,7 @@ absl::StatusOr<std::uint32_t> device_number(const json::object& object, std::str
   if (found == nullptr) return 0U;
   json::error_code unfit;
   const auto number = found->to_number<std::uint32_t>(unfit);
-  if (unfit) return missing(name, "the number of a device");
+  if (unfit) return missing(name, "a device ID");
   return number;
 }
 

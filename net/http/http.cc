@@ -43,13 +43,13 @@ bool is_plain_http(const ErrorCode& handshake) {
 
 // RFC 2817, section 4.2.
 HttpResponse tls_required() {
-  HttpResponse response = http_problem(426, "this port speaks TLS: write https:// before the address");
+  HttpResponse response = http_problem(426, "this port requires TLS: use an https:// URL");
   response.fields.emplace_back("Upgrade", "TLS/1.2, HTTP/1.1");
   return response;
 }
 
 HttpResponse method_not_allowed(std::string_view allowed) {
-  HttpResponse response = http_problem(405, "this method is not served here: see the Allow field");
+  HttpResponse response = http_problem(405, "this method is not allowed for this path: see the Allow header");
   response.fields.emplace_back("Allow", std::string(allowed));
   return response;
 }
@@ -202,7 +202,7 @@ void HttpConnection::on_request(HttpRequest request) {
     if (!why.empty()) return respond({403, "text/plain; charset=utf-8", std::move(why), {}, false});
     return respond(*file);
   }
-  respond(http_problem(404, "there is nothing at this path"));
+  respond(http_problem(404, "this path was not found"));
 }
 
 HttpResponse HttpConnection::ready_response() {
@@ -247,7 +247,7 @@ void HttpConnection::answer(CallId call, AccountAnswer answer) {
 
 std::optional<HttpResponse> HttpConnection::refuse_upgrade(const HttpRequest& request, std::string& subprotocol) const {
   if (!boost::beast::websocket::is_upgrade(request)) {
-    HttpResponse response = http_problem(426, "this path speaks WebSocket: ask for an upgrade");
+    HttpResponse response = http_problem(426, "this path requires a WebSocket upgrade");
     response.fields.emplace_back("Upgrade", "websocket");
     return response;
   }
@@ -257,7 +257,7 @@ std::optional<HttpResponse> HttpConnection::refuse_upgrade(const HttpRequest& re
     const bool is_ours =
         !server_.config_.web.empty() && is_own_page(given, std_text(request[http::field::host]), stream_.is_tls());
     if (!is_ours && !server_.is_named(given)) {
-      return http_problem(403, "pages of this origin may not connect: it is not in the server's http.origins");
+      return http_problem(403, "this origin is not allowed to connect: add it to http.origins on the server");
     }
   }
   const auto offers = request.equal_range(http::field::sec_websocket_protocol);
@@ -270,7 +270,7 @@ std::optional<HttpResponse> HttpConnection::refuse_upgrade(const HttpRequest& re
     }
   }
   if (offers.first != offers.second && subprotocol.empty()) {
-    return http_problem(400, "of the subprotocols that were offered none is chasqui.v1");
+    return http_problem(400, "unsupported WebSocket subprotocol: offer chasqui.v1");
   }
   if (server_.is_stopping_) {
     return problem(14, "this server is shutting down", 1'000);
@@ -346,13 +346,13 @@ MonoTime HttpConnection::check(MonoTime now) {
   if (phase_ == Phase::Answering) {
     keep_alive_ = false;
     server_.abandon(std::exchange(call_, CallId()));
-    respond(http_problem(504, "no answer came in time: it may have been done; repeat the same request"));
+    respond(http_problem(504, "the request timed out and may have been applied: retry the same request"));
     return deadline_;
   }
   if ((phase_ == Phase::Header && has_begun) || phase_ == Phase::Body) {
     keep_alive_ = false;
     if (call_) server_.abandon(std::exchange(call_, CallId()));
-    respond(http_problem(408, "the request did not come in time"));
+    respond(http_problem(408, "timed out waiting for the complete request"));
     return deadline_;
   }
   end();

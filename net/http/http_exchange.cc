@@ -34,7 +34,7 @@ void HttpConnection::begin_exchange(HttpRequest request) {
   is_head_ = request.method() == http::verb::head;
   if (request.chunked()) {
     keep_alive_ = false;
-    return respond(http_problem(411, "a file's length must be said: Content-Length is missing"));
+    return respond(http_problem(411, "an upload requires a Content-Length header"));
   }
   ExchangeRequest asked;
   asked.method = string_of(request.method_string());

@@ -95,7 +95,7 @@ HttpReader::State HttpReader::parse() {
     boost::system::error_code code;
     const std::size_t used = parser_->put(asio::buffer(in_), code);
     if (code == http::error::body_limit) {
-      return fail({413, absl::StrCat("the body is over ", limits_.body_bytes, " bytes")});
+      return fail({413, absl::StrCat("the request body exceeds ", limits_.body_bytes, " bytes")});
     }
     if (code && code != http::error::need_more) {
       return fail({400, absl::StrCat("not an HTTP/1.1 request: ", code.message())});
@@ -104,7 +104,7 @@ HttpReader::State HttpReader::parse() {
     if (code == http::error::need_more) {
       // Only chunk headers wait for more in here: each is short, or it is an attack.
       if (in_.size() > limits_.header_bytes + limits_.body_bytes) {
-        return fail({400, "a chunk's header has no end"});
+        return fail({400, "a chunk header is too long"});
       }
       break;
     }

@@ -50,64 +50,65 @@ std::optional<HttpRefusal> refuse_request_line(std::string_view line, const Http
   }
   const std::string_view target = line.substr(first + 1, last - first - 1);
   if (target.size() > limits.target_bytes) {
-    return refusal(414, absl::StrCat("the target is ", target.size(), " bytes of at most ", limits.target_bytes));
+    return refusal(
+        414, absl::StrCat("the request target has ", target.size(), " bytes, but the limit is ", limits.target_bytes));
   }
   const auto is_visible = [](char c) { return c > ' ' && c < '\x7f'; };
   const bool is_path = !target.empty() && target.front() == '/';
   if (!(is_path || is_absolute(target)) || !std::all_of(target.begin(), target.end(), is_visible)) {
-    return refusal(400, "the target does not begin with / or holds a byte that must be percent-encoded");
+    return refusal(400, "the request target does not begin with / or contains a byte that must be percent-encoded");
   }
   framing.is_1_0 = line.substr(last + 1) == "HTTP/1.0";
   if (!framing.is_1_0 && line.substr(last + 1) != "HTTP/1.1") {
-    return refusal(505, "only HTTP/1.1 and 1.0 are spoken here");
+    return refusal(505, "only HTTP/1.1 and HTTP/1.0 are supported");
   }
   return std::nullopt;
 }
 
 std::optional<HttpRefusal> refuse_field(std::string_view line, Framing& framing) {
   if (line.front() == ' ' || line.front() == '\t') {
-    return refusal(400, "a field is continued on a second line (obs-fold)");
+    return refusal(400, "a header must not continue on a second line (obs-fold)");
   }
   const std::size_t colon = line.find(':');
   if (colon == std::string_view::npos || !is_token(line.substr(0, colon))) {
-    return refusal(400, "a field has no name, or a byte in it that no name may have");
+    return refusal(400, "a header name is missing or contains an invalid character");
   }
   const absl::string_view name = text(line.substr(0, colon));
   const absl::string_view value = absl::StripAsciiWhitespace(text(line.substr(colon + 1)));
   const auto is_control = [](char c) { return (c >= 0 && c < ' ' && c != '\t') || c == '\x7f'; };
   if (std::any_of(value.begin(), value.end(), is_control)) {
-    return refusal(400, "a field holds a control character");
+    return refusal(400, "a header value contains a control character");
   }
   if (absl::EqualsIgnoreCase(name, "host")) {
     framing.hosts++;
   } else if (absl::EqualsIgnoreCase(name, "content-length")) {
     framing.lengths++;
     if (value.empty() || value.size() > 18 || !std::all_of(value.begin(), value.end(), absl::ascii_isdigit)) {
-      return refusal(400, "Content-Length is not one decimal number");
+      return refusal(400, "Content-Length must be a single decimal number");
     }
   } else if (absl::EqualsIgnoreCase(name, "transfer-encoding")) {
     framing.encodings++;
     if (!absl::EqualsIgnoreCase(value, "chunked")) {
-      return refusal(400, "Transfer-Encoding is not chunked alone");
+      return refusal(400, "the only supported Transfer-Encoding is chunked");
     }
   } else if (absl::EqualsIgnoreCase(name, "expect")) {
-    return refusal(417, "send the body at once: Expect is not served");
+    return refusal(417, "the Expect header is not supported: send the body without waiting");
   }
   return std::nullopt;
 }
 
 std::optional<HttpRefusal> refuse_framing(const Framing& framing) {
   if (framing.hosts != 1 && !(framing.is_1_0 && framing.hosts == 0)) {
-    return refusal(400, absl::StrCat("there are ", framing.hosts, " Host fields instead of one"));
+    return refusal(400, absl::StrCat("the request has ", framing.hosts, " Host headers, but must have exactly one"));
   }
   if (framing.lengths > 1 || framing.encodings > 1) {
-    return refusal(400, "Content-Length or Transfer-Encoding stands there twice");
+    return refusal(400, "the request has a duplicate Content-Length or Transfer-Encoding header");
   }
   if (framing.is_1_0 && framing.encodings > 0) {
-    return refusal(400, "HTTP/1.0 knows no Transfer-Encoding");
+    return refusal(400, "HTTP/1.0 does not support Transfer-Encoding");
   }
   if (framing.lengths + framing.encodings > 1) {
-    return refusal(400, "Content-Length and Transfer-Encoding stand there both");
+    return refusal(400, "a request must not have both Content-Length and Transfer-Encoding");
   }
   return std::nullopt;
 }
@@ -131,7 +132,7 @@ bool is_of_files(std::string_view path) {
 
 std::optional<HttpRefusal> refuse_partial_header(std::string_view bytes, const HttpLimits& limits) {
   if (bytes.size() > limits.header_bytes) {
-    return refusal(431, absl::StrCat("the header is over ", limits.header_bytes, " bytes"));
+    return refusal(431, absl::StrCat("the request headers exceed ", limits.header_bytes, " bytes"));
   }
   for (std::size_t i = bytes.find_first_of(std::string_view("\n\r\0", 3)); i != std::string_view::npos;
        i = bytes.find_first_of(std::string_view("\n\r\0", 3), i + 1)) {
@@ -139,7 +140,7 @@ std::optional<HttpRefusal> refuse_partial_header(std::string_view bytes, const H
       i++;  // a line's end, or the half of one
       continue;
     }
-    return refusal(400, "a line ends with a bare CR or LF, or there is a NUL");
+    return refusal(400, "a header line contains a bare CR, a bare LF or a NUL");
   }
   return std::nullopt;
 }
@@ -161,7 +162,7 @@ std::optional<HttpRefusal> refuse_header(std::string_view block, const HttpLimit
       break;
     }
     if (++fields > limits.fields) {
-      return refusal(431, absl::StrCat("there are over ", limits.fields, " fields"));
+      return refusal(431, absl::StrCat("the request has more than ", limits.fields, " headers"));
     }
     if (auto refused = refuse_field(line, framing)) {
       return refused;

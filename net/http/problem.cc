@@ -135,7 +135,7 @@ HttpResponse problem(std::uint32_t code, std::string_view detail, std::uint32_t 
 
 HttpResponse crowded(std::uint32_t come_after_ms) {
   constexpr std::uint32_t unavailable = 14;
-  return make(503, unavailable, "too many devices come back at once: try again later", come_after_ms,
+  return make(503, unavailable, "too many devices are reconnecting: try again later", come_after_ms,
               {{"crowded", true}});
 }
 

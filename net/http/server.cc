@@ -32,8 +32,9 @@ constexpr Duration time_to_begin = milliseconds(1'500);  // from the socket to i
 constexpr Duration time_enough = seconds(3);
 
 absl::Status cannot_listen(const Endpoint& endpoint, const ErrorCode& error) {
-  return absl::UnavailableError(absl::StrCat("cannot listen on ", endpoint_text(endpoint), ": ", error.message(),
-                                             ": choose another address with --listen, or stop what has it"));
+  return absl::UnavailableError(
+      absl::StrCat("cannot listen on ", endpoint_text(endpoint), ": ", error.message(),
+                   ": choose another address with --listen, or stop the process that is using this one"));
 }
 
 }  // namespace
@@ -92,7 +93,7 @@ void Server::accept() {
       return accept();
     }
     // Out of descriptors, most likely: the sockets that wait are not lost, but trying at once would burn the CPU.
-    owner_.on_net_event(absl::StrCat("cannot accept a socket: ", error.message()));
+    owner_.on_net_event(absl::StrCat("cannot accept a connection: ", error.message()));
     accept_timer_.expires_after(std::chrono::milliseconds(100));
     accept_timer_.async_wait([this](ErrorCode cancelled) {
       if (!cancelled) {

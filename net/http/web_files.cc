@@ -93,9 +93,9 @@ bool is_own_page(std::string_view origin, std::string_view host, bool is_tls) {
 
 std::string why_no_page(std::string_view host) {
   if (is_in_figures(host)) return {};
-  return absl::StrCat("This server does not know that it is called ", text(host),
-                      ", so pages opened here may not connect.\n",
-                      "Its operator writes the address into chasquid.toml, as the browser shows it:\n\n",
+  return absl::StrCat("This server is not configured for the host name ", text(host),
+                      ", so the web client cannot connect.\n",
+                      "If you operate the server, add the URL shown in the browser to chasquid.toml:\n\n",
                       "[http]\npublic = [\"https://", text(host), "\"]\n");
 }
 

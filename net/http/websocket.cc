@@ -70,7 +70,7 @@ void WebSocketSession::on_read(ErrorCode error) {
   reading_ = false;
   if (error) {
     if (error == websocket::error::message_too_big) {
-      server_.owner_.on_net_event("a session sent a message over the limit: closed with 1009");
+      server_.owner_.on_net_event("a session sent a message over the size limit and was closed with code 1009");
     }
     report_closed();
     return close_begun_ ? void() : end();  // else the close under way ends it
@@ -82,7 +82,7 @@ void WebSocketSession::on_read(ErrorCode error) {
   }
   if (socket_.got_text()) {
     report_closed();
-    return close(websocket::close_code::unknown_data, "text frames are not spoken here: send binary messages");
+    return close(websocket::close_code::unknown_data, "text frames are not supported: send binary messages");
   }
   std::string bytes = boost::beast::buffers_to_string(in_.data());
   in_.consume(in_.size());

@@ -117,7 +117,7 @@ Certificate begin_certificate(EVP_PKEY* key, const std::string& common_name, int
 absl::StatusOr<Authority> make_authority(const std::string& cluster, const std::string& stem) {
   Authority authority{Key(EVP_EC_gen("P-256")), nullptr};
   if (!authority.key) {
-    return openssl_failed("make a key");
+    return openssl_failed("generate a key");
   }
   authority.certificate =
       begin_certificate(authority.key.get(), fitting(absl::StrCat("chasqui cluster ", cluster)), authority_days);
@@ -128,7 +128,7 @@ absl::StatusOr<Authority> make_authority(const std::string& cluster, const std::
                     add_extension(x, x, NID_subject_key_identifier, "hash") &&
                     X509_sign(x, authority.key.get(), EVP_sha256()) != 0;
   if (!made) {
-    return openssl_failed("make the authority");
+    return openssl_failed("create the CA certificate");
   }
   if (absl::Status status = write_pair(stem, x, authority.key.get()); !status.ok()) {
     return status;
@@ -149,8 +149,9 @@ absl::StatusOr<Authority> read_authority(const std::string& stem) {
   }
   if (!authority.key || !authority.certificate ||
       X509_check_private_key(authority.certificate.get(), authority.key.get()) != 1) {
-    return absl::FailedPreconditionError(absl::StrCat("cannot read ", stem, ".key and ", stem,
-                                                      ".pem as one authority: restore them, or use another --out"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot read ", stem, ".key and ", stem,
+                     ".pem as a matching CA key and certificate: restore them, or use another --out"));
   }
   return authority;
 }
@@ -160,7 +161,7 @@ absl::Status check_cluster(const Authority& authority, const std::string& cluste
   X509_NAME_get_text_by_NID(X509_get_subject_name(authority.certificate.get()), NID_commonName, name, sizeof name);
   if (fitting(absl::StrCat("chasqui cluster ", cluster)) != name) {
     return absl::FailedPreconditionError(
-        absl::StrCat(stem, ".pem is the authority of another cluster (", name, "): use another --out"));
+        absl::StrCat(stem, ".pem is the CA certificate of another cluster (", name, "): use another --out"));
   }
   return absl::OkStatus();
 }
@@ -168,7 +169,7 @@ absl::Status check_cluster(const Authority& authority, const std::string& cluste
 absl::Status make_node(const Authority& authority, const PeerName& name, const std::string& stem, int days) {
   const Key key(EVP_EC_gen("P-256"));
   if (!key) {
-    return openssl_failed("make a key");
+    return openssl_failed("generate a key");
   }
   const Certificate certificate = begin_certificate(
       key.get(), fitting(absl::StrCat("chasqui ", name.cluster, " node ", name.process.value())), days);
@@ -181,7 +182,7 @@ absl::Status make_node(const Authority& authority, const PeerName& name, const s
                     add_extension(x, issuer, NID_authority_key_identifier, "keyid") &&
                     add_extension(x, issuer, NID_subject_alt_name, absl::StrCat("URI:", peer_uri(name))) &&
                     X509_sign(x, authority.key.get(), EVP_sha256()) != 0;
-  return made ? write_pair(stem, x, key.get()) : openssl_failed("make a certificate");
+  return made ? write_pair(stem, x, key.get()) : openssl_failed("create a certificate");
 }
 
 }  // namespace
@@ -192,7 +193,7 @@ absl::Status make_own_certificate(const std::string& stem) {
   X509* x = certificate.get();
   const bool made = x != nullptr && X509_set_issuer_name(x, X509_get_subject_name(x)) == 1 &&
                     X509_sign(x, key.get(), EVP_sha256()) != 0;
-  return made ? write_pair(stem, x, key.get()) : openssl_failed("make a key and its certificate");
+  return made ? write_pair(stem, x, key.get()) : openssl_failed("create a key and its certificate");
 }
 
 absl::Status write_private_file(const std::string& directory, const std::string& name, const std::string& bytes) {
@@ -210,16 +211,16 @@ absl::Status make_cluster_certificates(const std::string& cluster, const std::ve
                                        const std::string& directory, int node_days) {
   if (!is_cluster_name(cluster)) {
     return absl::InvalidArgumentError(
-        absl::StrCat("\"", cluster, "\" is no name of a cluster: 1 to 63 of a-z, 0-9 and -"));
+        absl::StrCat("\"", cluster, "\" is not a valid cluster name: use 1 to 63 characters from a-z, 0-9 and -"));
   }
   for (const ProcessId process : processes) {
     if (!process || process.value() > processes_max) {
       return absl::InvalidArgumentError(
-          absl::StrCat("there is no node ", process.value(), ": numbers go from 1 to ", processes_max));
+          absl::StrCat("invalid node ID ", process.value(), ": use a number from 1 to ", processes_max));
     }
   }
   if (mkdir(directory.c_str(), 0700) != 0 && errno != EEXIST) {
-    return absl::FailedPreconditionError(absl::StrCat("cannot make ", directory, ": ", std::strerror(errno)));
+    return absl::FailedPreconditionError(absl::StrCat("cannot create ", directory, ": ", std::strerror(errno)));
   }
   const std::string stem = directory + "/ca";
   struct stat info{};

@@ -58,8 +58,9 @@ class Asking final : private PeerLinkOwner {
   // The secret goes to nobody else.
   void on_link_open(PeerLink& link) override {
     if (!word_.key.empty() && !absl::StartsWith(PeerTls::key_of(link.ssl()), word_.key)) {
-      return end(absl::PermissionDeniedError(
-          "another node answers there than gave this word: use the address that chasqui cluster invite has said"));
+      return end(
+          absl::PermissionDeniedError("the node at that address did not issue this join token: use the address printed "
+                                      "by `chasqui cluster invite`"));
     }
     link.expect_large_frames();
     link.say(frame_.SerializeAsString());
@@ -78,7 +79,7 @@ class Asking final : private PeerLinkOwner {
 
   static absl::Status no_node() {
     return absl::FailedPreconditionError(
-        "what answers there is no node's port for peers: use the address that chasqui cluster invite has said");
+        "that address is not the peer port of a node: use the address printed by `chasqui cluster invite`");
   }
 
   boost::asio::io_context io_;
@@ -87,7 +88,7 @@ class Asking final : private PeerLinkOwner {
   const PeerTimes times_;
   peer::PeerFrame frame_;
   std::shared_ptr<PeerLink> link_;
-  absl::StatusOr<peer::Welcome> answer_ = absl::UnavailableError("there was no answer");
+  absl::StatusOr<peer::Welcome> answer_ = absl::UnavailableError("the node did not respond");
 };
 
 }  // namespace
@@ -102,7 +103,7 @@ absl::StatusOr<JoinWord> JoinWord::parse(std::string_view typed) {
   const bool is_hex = digits.find_first_not_of("0123456789abcdefABCDEF") == std::string::npos;
   if (!is_hex || (digits.size() != 2 * part_bytes && digits.size() != 4 * part_bytes)) {
     return absl::InvalidArgumentError(
-        "this is no word to join with, or only a part of one: paste all that chasqui cluster invite has said");
+        "invalid or incomplete join token: copy the full token printed by `chasqui cluster invite`");
   }
   const std::string bytes = absl::HexStringToBytes(digits);
   return JoinWord{bytes.substr(0, part_bytes), bytes.substr(part_bytes)};
@@ -118,13 +119,16 @@ absl::StatusOr<std::shared_ptr<PeerTls>> own_peer_tls(const std::string& directo
 
 absl::StatusOr<peer::Welcome> read_member(const std::string& directory) {
   const std::string path = directory + "/MEMBER";
-  if (::access(path.c_str(), F_OK) != 0) return absl::NotFoundError("it has joined no cluster");
+  if (::access(path.c_str(), F_OK) != 0) return absl::NotFoundError("this node has not joined a cluster");
   std::ifstream file(path, std::ios::binary);
-  if (!file) return absl::FailedPreconditionError(absl::StrCat("cannot read ", path, ": is it of another user?"));
+  if (!file)
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot read ", path, ": check the file's owner and permissions"));
   const std::string all(std::istreambuf_iterator<char>(file), {});
   peer::Welcome member;
   if (!parse_with_checksum(all, member) || member.process() == 0) {
-    return absl::DataLossError(absl::StrCat(path, " is damaged: restore it, or remove this node and let it join anew"));
+    return absl::DataLossError(
+        absl::StrCat(path, " is damaged: restore it, or remove this node from the cluster and join it again"));
   }
   return member;
 }

@@ -31,7 +31,7 @@ absl::Status PeerLinks::listen(const Endpoint& endpoint) {
   }
   if (error) {
     return absl::UnavailableError(absl::StrCat("cannot listen for peers on ", endpoint_text(endpoint), ": ",
-                                               error.message(), ": see cluster.listen_peers"));
+                                               error.message(), ": check cluster.listen_peers"));
   }
   accept();
   return absl::OkStatus();
@@ -47,7 +47,7 @@ void PeerLinks::accept() {
           on_accepted(std::move(socket));
           return accept();
         }
-        owner_.on_peer_event(true, absl::StrCat("cannot accept a peer's socket: ", error.message()), "");
+        owner_.on_peer_event(true, absl::StrCat("cannot accept a peer connection: ", error.message()), "");
         accept_timer_.expires_after(std::chrono::milliseconds(100));
         accept_timer_.async_wait([this, again = std::weak_ptr<int>(alive_)](ErrorCode cancelled) {
           if (!cancelled && !again.expired()) {
@@ -104,15 +104,16 @@ PeerRefusal PeerLinks::check_certificate(PeerLink& link, ProcessId process) cons
     if (PeerTls::key_of(link.ssl()) == peer->second->process.key) {
       return {};
     }
-    return {"certificate", absl::StrCat("it says that it is process ", process.value(), ", and has not its key")};
+    return {"certificate",
+            absl::StrCat("the peer claims to be node ", process.value(), ", but does not have that node's key")};
   }
   const absl::StatusOr<PeerName> name = PeerTls::name_of(link.ssl());
   if (!name.ok()) {
     return {"certificate", std::string(name.status().message())};
   }
   if (*name != PeerName{config_.tls->self().cluster, process}) {
-    return {"certificate",
-            absl::StrCat("it says that it is process ", process.value(), ", its certificate is of ", peer_uri(*name))};
+    return {"certificate", absl::StrCat("the peer claims to be node ", process.value(), ", but its certificate is for ",
+                                        peer_uri(*name))};
   }
   return {};
 }
@@ -140,8 +141,8 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
   }
   Peer* peer = find(process);
   if (checked.ok() && link.is_dialled() && (peer == nullptr || peer->outgoing.get() != &link)) {
-    checked.refusal = {"address", absl::StrCat("process ", process.value(),
-                                               " answers at the address of another one: see cluster.peers")};
+    checked.refusal = {"address", absl::StrCat("node ", process.value(),
+                                               " responded at the address of another node: check cluster.peers")};
   }
   if (!checked.ok()) {
     return on_hello_refused(link, checked.refusal);
@@ -150,7 +151,7 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
   // Between the two of them there is no third: the lower number's stays.
   if (!link.is_dialled() && peer->outgoing && config_.self.process < process) {
     const auto kept = take_stranger(link);
-    return link.finish(peer::PeerClosing::TIE, "both dialled: the other link stays");
+    return link.finish(peer::PeerClosing::TIE, "both nodes connected at the same time: keeping the other connection");
   }
   if (const absl::Status written = owner_.remember_stores(checked.identity); !written.ok()) {
     return on_hello_refused(link, {"store", std::string(written.message())});
@@ -176,14 +177,15 @@ void PeerLinks::say_hello(PeerLink& link, ProcessId to) {
 void PeerLinks::on_link_joining(PeerLink& link, const peer::PeerFrame& frame) {
   const peer::Join& join = frame.join();
   if (link.is_dialled() || !frame.has_join() || (config_.tls && join.key() != PeerTls::key_of(link.ssl()))) {
-    return on_hello_refused(link, {"garbage", "who joins dials, and names the key that it shows"});
+    return on_hello_refused(
+        link, {"garbage", "a joining node must open the connection and send the key of its TLS certificate"});
   }
   if (join.feature_level() < config_.self.level_in_force) {
     return on_hello_refused(link,
-                            {"feature level", "who wants to join runs an older Chasqui than the cluster: upgrade it"});
+                            {"feature level", "the joining node runs an older Chasqui than the cluster: upgrade it"});
   }
   if (!link.asks_to_join()) {
-    return on_hello_refused(link, {"garbage", "who joins asks once"});
+    return on_hello_refused(link, {"garbage", "a joining node may send only one join request per connection"});
   }
   // Meanwhile it stays a stranger, of whom there are few and none for long.
   owner_.on_peer_join(join, [this, asking = link.weak_from_this(),
@@ -213,7 +215,7 @@ void PeerLinks::on_link_confirmed(PeerLink& link) {
 
 void PeerLinks::on_hello_refused(PeerLink& link, const PeerRefusal& refusal) {
   refused_++;
-  log_refusal(refusal.cause, address_of(link), absl::StrCat("a link was refused: ", refusal.sentence));
+  log_refusal(refusal.cause, address_of(link), absl::StrCat("a peer connection was refused: ", refusal.sentence));
   const auto stranger = take_stranger(link);
   std::shared_ptr<PeerLink> outgoing;
   Peer* dialled = nullptr;

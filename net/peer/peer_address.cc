@@ -16,8 +16,8 @@ bool PeerEndpoint::is_on_loopback() const {
 
 absl::StatusOr<PeerEndpoint> parse_peer_endpoint(const std::string& address) {
   const auto wrong = [&](const char* why) {
-    return absl::InvalidArgumentError(absl::StrCat("\"", address, "\" is no address of a peer (", why,
-                                                   "): write HOST:PORT, e.g. 10.0.0.2:7400 or [fd00::2]:7400"));
+    return absl::InvalidArgumentError(absl::StrCat("\"", address, "\" is not a valid peer address (", why,
+                                                   "): use HOST:PORT, e.g. 10.0.0.2:7400 or [fd00::2]:7400"));
   };
   const std::size_t colon = address.rfind(':');
   if (colon == std::string::npos) {
@@ -32,14 +32,14 @@ absl::StatusOr<PeerEndpoint> parse_peer_endpoint(const std::string& address) {
   if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
     host = host.substr(1, host.size() - 2);
   } else if (host.find(':') != std::string::npos) {
-    return wrong("an IPv6 address stands in brackets");
+    return wrong("an IPv6 address must be in brackets");
   }
   const bool is_plain = std::all_of(host.begin(), host.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' ||
            c == ':';
   });
   if (host.empty() || host.size() > 253 || !is_plain) {
-    return wrong("its host is neither an address nor a name");
+    return wrong("its host is neither an IP address nor a host name");
   }
   return endpoint;
 }

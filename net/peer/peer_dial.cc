@@ -23,7 +23,7 @@ class Dial final : public PeerDial, public std::enable_shared_from_this<Dial> {
     timer_.expires_after(std::chrono::nanoseconds(timeout.ns));
     timer_.async_wait([self = shared_from_this()](ErrorCode cancelled) {
       if (!cancelled) {
-        self->finish(absl::UnavailableError("no answer in time"));
+        self->finish(absl::UnavailableError("the connection attempt timed out"));
       }
     });
     ErrorCode error;
@@ -34,7 +34,8 @@ class Dial final : public PeerDial, public std::enable_shared_from_this<Dial> {
     question_ = NameLookup::of_system().ask(
         io_, host, [self = shared_from_this(), port](const ErrorCode& failed, const NameLookup::Addresses& found) {
           if (failed) {
-            return self->finish(absl::UnavailableError(absl::StrCat("its name is not known: ", failed.message())));
+            return self->finish(
+                absl::UnavailableError(absl::StrCat("cannot resolve the host name: ", failed.message())));
           }
           self->connect(with_port(found, port));
         });
@@ -50,14 +51,15 @@ class Dial final : public PeerDial, public std::enable_shared_from_this<Dial> {
     if (!done_) {
       return;
     }
-    race_ = ConnectRace::start(
-        io_, std::move(endpoints), [self = shared_from_this()](const ErrorCode& error, Socket socket) {
-          if (!error) {
-            return self->finish(std::move(socket));
-          }
-          self->finish(error == asio::error::connection_refused ? absl::NotFoundError("nobody listens there")
-                                                                : absl::UnavailableError(error.message()));
-        });
+    race_ = ConnectRace::start(io_, std::move(endpoints),
+                               [self = shared_from_this()](const ErrorCode& error, Socket socket) {
+                                 if (!error) {
+                                   return self->finish(std::move(socket));
+                                 }
+                                 self->finish(error == asio::error::connection_refused
+                                                  ? absl::NotFoundError("no process is listening at that address")
+                                                  : absl::UnavailableError(error.message()));
+                               });
   }
 
   void finish(absl::StatusOr<Socket> result) {

@@ -47,48 +47,50 @@ std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGener
 
 PeerChecked check_hello(const peer::PeerHello& hello, const PeerIdentity& self,
                         const std::map<ProcessId, std::vector<NodeId>>& others) {
-  const std::string who = absl::StrCat("process ", hello.node());
+  const std::string who = absl::StrCat("node ", hello.node());
   if (hello.protocol_version() != peer_protocol_version) {
     const bool is_newer = hello.protocol_version() > peer_protocol_version;
-    return refused("protocol version", absl::StrCat(who, " speaks version ", hello.protocol_version(),
-                                                    " of the peer protocol, this one speaks ", peer_protocol_version,
-                                                    ": upgrade ", is_newer ? "this one" : "the other one", " first"));
+    return refused("protocol version", absl::StrCat(who, " uses version ", hello.protocol_version(),
+                                                    " of the peer protocol, but this node uses ", peer_protocol_version,
+                                                    ": upgrade ", is_newer ? "this node" : "the other node", " first"));
   }
   if (hello.cluster() != self.cluster) {
-    return refused("cluster", absl::StrCat(who, " is of another cluster (", short_hex(hello.cluster()), "..., this is ",
-                                           short_hex(self.cluster), "...): see cluster.id and cluster.peers"));
+    return refused("cluster", absl::StrCat(who, " belongs to another cluster (", short_hex(hello.cluster()),
+                                           "..., but this cluster is ", short_hex(self.cluster),
+                                           "...): check cluster.id and cluster.peers"));
   }
   const auto known = others.find(ProcessId(hello.node()));
   if (hello.node() == self.process.value()) {
-    return refused("same number", absl::StrCat("another process says that it is process ", self.process.value(),
-                                               ", as this one is: node.id must differ on each"));
+    return refused("same number", absl::StrCat("another node claims this node's ID ", self.process.value(),
+                                               ": node.id must be unique in the cluster"));
   }
   if (known == others.end()) {
-    return refused("no member", absl::StrCat(who, " is no member of this cluster: see cluster.peers"));
+    return refused("no member", absl::StrCat(who, " is not a member of this cluster: check cluster.peers"));
   }
   if (hello.to() != self.process.value()) {
-    return refused("address", absl::StrCat(who, " means to speak to process ", hello.to(), ", this is ",
+    return refused("address", absl::StrCat(who, " tried to reach node ", hello.to(), ", but this is node ",
                                            self.process.value(), ": an address in cluster.peers is wrong"));
   }
   if (hello.shards() != self.shards.value) {
-    return refused("shards", absl::StrCat(who, " has ", hello.shards(), " shards, this one ", self.shards.value,
-                                          ": node.shards must be the same everywhere"));
+    return refused("shards", absl::StrCat(who, " has ", hello.shards(), " shards, but this node has ",
+                                          self.shards.value, ": node.shards must be the same on all nodes"));
   }
   if (hello.zones() != self.zones_hash) {
-    return refused("zones", absl::StrCat(who, " has other zones than this one, and would look for shards elsewhere: ",
-                                         "cluster.peers must be the same everywhere"));
+    return refused("zones",
+                   absl::StrCat(who, " has different zones from this node and would place shards differently: ",
+                                "cluster.peers must be the same on all nodes"));
   }
   const std::uint32_t level = std::max(hello.feature_level(), levels::first);
   if (level < self.level_in_force) {
-    return refused("feature level",
-                   absl::StrCat(who, " runs an older Chasqui (feature level ", level, "), this cluster is at ",
-                                self.level_in_force, " and cannot go back: upgrade ", who));
+    return refused("feature level", absl::StrCat(who, " runs an older Chasqui (feature level ", level,
+                                                 "), but this cluster is at level ", self.level_in_force,
+                                                 " and cannot be downgraded: upgrade ", who));
   }
   PeerChecked checked;
   checked.identity = {known->first, hello.cluster(), self.shards, {}, level};
   for (const peer::PeerStore& store : hello.stores()) {
     if (store.store().size() != id_bytes) {
-      return refused("garbage", absl::StrCat(who, " sent a hello that makes no sense"));
+      return refused("garbage", absl::StrCat(who, " sent a malformed hello"));
     }
     checked.identity.stores[NodeId(store.node())] = store.store();
     if (store.replaces().size() == id_bytes) checked.identity.quarantined[NodeId(store.node())] = store.replaces();
@@ -99,8 +101,8 @@ PeerChecked check_hello(const peer::PeerHello& hello, const PeerIdentity& self,
                                 [&](NodeId node) { return stores.find(node) != stores.end(); });
   if (!same) {
     return refused("nodes",
-                   absl::StrCat(who, " has ", hello.stores_size(), " nodes, this one expects ", known->second.size(),
-                                ": cluster.nodes_per_process must be the same everywhere"));
+                   absl::StrCat(who, " has ", hello.stores_size(), " core nodes, but this node expects ",
+                                known->second.size(), ": cluster.nodes_per_process must be the same on all nodes"));
   }
   return checked;
 }

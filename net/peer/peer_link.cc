@@ -36,7 +36,7 @@ void PeerLink::start() {
     if (error) {
       // Whoever came without a word is a probe or a client that changed its mind: no news.
       return self->end(error == asio::error::eof
-                           ? absl::UnavailableError("closed before a word was said")
+                           ? absl::UnavailableError("the peer closed the connection during the TLS handshake")
                            : absl::UnauthenticatedError(absl::StrCat("the TLS handshake failed: ", error.message())));
     }
     self->state_ = State::Greeting;
@@ -122,7 +122,8 @@ void PeerLink::read() {
       return;
     }
     if (error) {
-      return self->end(absl::UnavailableError(error == asio::error::eof ? "the other side closed" : error.message()));
+      return self->end(
+          absl::UnavailableError(error == asio::error::eof ? "the peer closed the connection" : error.message()));
     }
     self->on_bytes(bytes);
     if (self->state_ == State::Greeting || self->state_ == State::Greeted) {
@@ -154,7 +155,7 @@ bool PeerLink::is_closing(const std::string& body) {
 void PeerLink::take(std::string body) {
   const std::optional<wire::PeerAddress> address = wire::take_address(body);
   if (!address || (state_ == State::Greeting && address->to)) {
-    return end(absl::InvalidArgumentError("what came is no frame of a peer link"));
+    return end(absl::InvalidArgumentError("the received data is not a valid peer frame"));
   }
   // Whoever closes at once has refused what we said.
   if (state_ == State::Greeted && !is_confirmed_ && (address->to || !is_closing(body))) {
@@ -169,8 +170,9 @@ void PeerLink::take(std::string body) {
   }
   // A process speaks for its own nodes alone.
   if (process_of(address->from) != process_ || process_of(address->to) != self_) {
-    return end(absl::InvalidArgumentError(absl::StrCat("it sent a frame from node ", address->from.value(), " to node ",
-                                                       address->to.value(), ", which are not the link's")));
+    return end(absl::InvalidArgumentError(absl::StrCat("the peer sent a frame from core node ", address->from.value(),
+                                                       " to core node ", address->to.value(),
+                                                       ", which does not belong on this connection")));
   }
   got_frame_ = mono_now();
   owner_->on_link_frame(*this, *address, std::move(body));
@@ -189,7 +191,7 @@ void PeerLink::take_own(const std::string& body) {
       return owner_->on_link_joining(*this, *frame);
     }
     if (!frame->has_hello()) {
-      return end(absl::InvalidArgumentError("its first frame is no hello"));
+      return end(absl::InvalidArgumentError("the peer's first frame is not a hello"));
     }
     is_confirmed_ = dialled_;  // we confirm, not the other side
     return owner_->on_link_hello(*this, frame->hello());
@@ -218,7 +220,8 @@ void PeerLink::look() {
 
 absl::Status PeerLink::check(MonoTime now) {
   if (state_ == State::Finishing || !is_confirmed_) {
-    return now - begun_ < times_.hello ? absl::OkStatus() : absl::UnavailableError("it did not say who it is in time");
+    return now - begun_ < times_.hello ? absl::OkStatus()
+                                       : absl::UnavailableError("timed out waiting for the peer's hello");
   }
   const MonoTime heard = stream_.heard();
   if (asked_ != MonoTime::never() && asked_ >= heard) {
@@ -229,7 +232,7 @@ absl::Status PeerLink::check(MonoTime now) {
         asked_ = now;
         return absl::OkStatus();
       }
-      return absl::UnavailableError(absl::StrCat("nothing was heard for ", waited.ns / 1'000'000, " ms"));
+      return absl::UnavailableError(absl::StrCat("no data was received for ", waited.ns / 1'000'000, " ms"));
     }
     if (waited.ns * 4 >= times_.dead.ns && !has_pinged_) {
       has_pinged_ = true;

@@ -52,7 +52,7 @@ void PeerLinks::remove(Peer& peer) {
 }
 
 std::string PeerLinks::removed_sentence(ProcessId process) {
-  return absl::StrCat("process ", process.value(), " was removed from this cluster: stop it");
+  return absl::StrCat("node ", process.value(), " was removed from this cluster: stop it");
 }
 
 PeerLinks::~PeerLinks() {
@@ -210,8 +210,8 @@ void PeerLinks::failed(Peer& peer, const absl::Status& why) {
   peer.queue.clear();
   if (was_linked || peer.told == Peer::Told::Nothing) {
     owner_.on_peer_event(
-        false,
-        absl::StrCat("process ", peer.process.process.value(), " cannot be reached: ", std::string(why.message())), "");
+        false, absl::StrCat("node ", peer.process.process.value(), " cannot be reached: ", std::string(why.message())),
+        "");
   }
   if (absl::IsNotFound(why)) {
     tell(peer, Peer::Told::Dead);
@@ -280,7 +280,7 @@ void PeerLinks::stand(Peer& peer, std::shared_ptr<PeerLink> link) {
   peer.link = std::move(link);
   peer.stood_since = mono_now();
   if (peer.told != Peer::Told::Reachable) {
-    owner_.on_peer_event(false, absl::StrCat("process ", peer.process.process.value(), " is linked"), "");
+    owner_.on_peer_event(false, absl::StrCat("node ", peer.process.process.value(), " is connected"), "");
   }
   tell(peer, Peer::Told::Reachable);
   write(peer);
@@ -291,7 +291,7 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
   if (is_wrong) {
     refused_++;
     log_refusal(absl::IsUnauthenticated(why) ? "certificate" : "garbage", address_of(link),
-                absl::StrCat("a link was refused: ", std::string(why.message())));
+                absl::StrCat("a peer connection was refused: ", std::string(why.message())));
   }
   if (take_stranger(link)) {
     return;
@@ -309,7 +309,7 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
       }
       if (closing.reason() == peer::PeerClosing::REFUSED) {
         log_refusal("refused by", address_of(link),
-                    absl::StrCat("process ", process.value(), " refused this one: ", closing.why()));
+                    absl::StrCat("node ", process.value(), " refused this node: ", closing.why()));
       }
       return failed(peer, why);
     }
@@ -351,7 +351,7 @@ void PeerLinks::close_idle() {
     for (const auto& [process, peer] : peers_) {
       if (peer->link && peer->queue.is_empty() && now - peer->link->last_frame() >= config_.times.idle) {
         const auto link = std::exchange(peer->link, nullptr);
-        link->finish(peer::PeerClosing::IDLE, "nothing was said for a while");
+        link->finish(peer::PeerClosing::IDLE, "the connection was idle");
       }
     }
     close_idle();

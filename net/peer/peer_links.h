@@ -71,7 +71,7 @@ class PeerLinksOwner {
   // Somebody wants to become a process, and has the key that it names. Aborted: it may ask again in a moment.
   using Welcomed = std::function<void(absl::StatusOr<peer::Welcome>)>;
   virtual void on_peer_join(const peer::Join& /*join*/, Welcomed done) {
-    done(absl::UnimplementedError("nobody joins here"));
+    done(absl::UnimplementedError("this node does not accept join requests"));
   }
   // For the log. `address`: of the other side, empty if it is the configured one.
   virtual void on_peer_event(bool is_warning, std::string sentence, const std::string& address) = 0;

@@ -34,7 +34,7 @@ absl::StatusOr<PeerName> parse_peer_uri(const std::string& uri) {
     name = {parts[2], ProcessId(process)};
   }
   if (!name.process || peer_uri(name) != uri) {
-    return absl::InvalidArgumentError("the certificate names no process of a cluster");
+    return absl::InvalidArgumentError("the certificate does not identify a cluster node");
   }
   return name;
 }

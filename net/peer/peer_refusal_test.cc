@@ -54,21 +54,21 @@ class Refusals : public ::testing::Test {
 };
 
 TEST_F(Refusals, a_hello_that_does_not_fit_is_refused_with_its_reason) {
-  expect_hello_refused("is of another cluster", [](auto& hello) { hello.set_cluster(std::string(16, 'x')); });
-  expect_hello_refused("upgrade this one first", [](auto& hello) { hello.set_protocol_version(2); });
+  expect_hello_refused("belongs to another cluster", [](auto& hello) { hello.set_cluster(std::string(16, 'x')); });
+  expect_hello_refused("upgrade this node first", [](auto& hello) { hello.set_protocol_version(2); });
   expect_hello_refused("has 32 shards", [](auto& hello) { hello.set_shards(32); });
-  expect_hello_refused("process 9 is no member", [](auto& hello) { hello.set_node(9); });
-  expect_hello_refused("node.id must differ", [](auto& hello) { hello.set_node(1); });
-  expect_hello_refused("means to speak to process 3", [](auto& hello) { hello.set_to(3); });
+  expect_hello_refused("node 9 is not a member", [](auto& hello) { hello.set_node(9); });
+  expect_hello_refused("node.id must be unique", [](auto& hello) { hello.set_node(1); });
+  expect_hello_refused("tried to reach node 3", [](auto& hello) { hello.set_to(3); });
   expect_hello_refused("nodes_per_process must be the same", [](auto& hello) {
     hello.add_stores()->set_node(4098);
     hello.mutable_stores(1)->set_store(std::string(16, 's'));
   });
-  expect_hello_refused("makes no sense", [](auto& hello) { hello.mutable_stores(0)->set_store("short"); });
+  expect_hello_refused("malformed hello", [](auto& hello) { hello.mutable_stores(0)->set_store("short"); });
 }
 
 TEST_F(Refusals, garbage_is_refused_in_every_shape) {
-  expect_refused("GET / HTTP/1.1\r\nHost: a\r\n\r\n", "announces a frame of");
+  expect_refused("GET / HTTP/1.1\r\nHost: a\r\n\r\n", "announced a frame of");
   PeerEnd four(io_, 1, 3);
   const RawClient malformed(four.port());
   malformed.send(framed("\xff\xff\xff"));
@@ -82,11 +82,11 @@ TEST_F(Refusals, garbage_is_refused_in_every_shape) {
   PeerEnd three(io_, 3, 3);
   const RawClient hasty(three.port());
   hasty.send(framed("frame before a hello", 2, 3));
-  EXPECT_TRUE(run_until(io_, [&] { return three.has_event("no frame of a peer link"); }));
+  EXPECT_TRUE(run_until(io_, [&] { return three.has_event("not a valid peer frame"); }));
 }
 
 TEST_F(Refusals, a_stranger_may_not_announce_more_than_a_hello) {
-  expect_refused(std::string("\x00\x00\x40\x01", 4), "16385 of at most 16384");
+  expect_refused(std::string("\x00\x00\x40\x01", 4), "16385 bytes, but the limit is 16384");
 }
 
 TEST_F(Refusals, a_line_is_written_once_a_minute_for_each_cause) {
@@ -96,7 +96,7 @@ TEST_F(Refusals, a_line_is_written_once_a_minute_for_each_cause) {
     ASSERT_TRUE(run_until(io_, [&] { return one_.links->stats().refused == static_cast<std::uint64_t>(i + 1); }));
   }
   EXPECT_EQ(one_.events_with("WARN"), 1U);
-  expect_hello_refused("is of another cluster", [](auto& hello) { hello.set_cluster(""); });
+  expect_hello_refused("belongs to another cluster", [](auto& hello) { hello.set_cluster(""); });
   EXPECT_EQ(one_.events_with("WARN"), 2U) << "another cause";
 }
 
@@ -127,7 +127,7 @@ TEST_F(Refusals, a_process_speaks_for_its_own_nodes_alone) {
   two.send(framed(hello_frame(PeerEnd::identity(2), ProcessId(1))) + framed(ping_frame(false)));
   ASSERT_TRUE(run_until(io_, [&] { return one_.told == Strings{"+2"}; }));
   two.send(framed("forged", 3, 1));
-  EXPECT_TRUE(run_until(io_, [&] { return one_.has_event("from node 3 to node 1"); }));
+  EXPECT_TRUE(run_until(io_, [&] { return one_.has_event("from core node 3 to core node 1"); }));
   EXPECT_TRUE(run_until(io_, [&] { return one_.told.size() >= 2 && one_.told[1] == "-2"; }));
   EXPECT_TRUE(one_.heard.empty());
 }
@@ -139,7 +139,7 @@ TEST_F(Refusals, a_peer_with_another_disk_than_before_is_refused_and_hears_why) 
   two.say(1, "a", 2);
   EXPECT_TRUE(run_until(io_, [&] { return one_.has_event("another store"); }));
   EXPECT_TRUE(
-      run_until(io_, [&] { return two.has_event("process 1 refused this one: it came back with another store"); }));
+      run_until(io_, [&] { return two.has_event("node 1 refused this node: it came back with another store"); }));
   EXPECT_EQ(two.told, Strings{"-1"});
   EXPECT_TRUE(one_.told.empty());
 }
@@ -170,9 +170,9 @@ TEST_F(Refusals, an_older_program_is_refused_once_the_level_is_raised_and_hears_
   again.knows(1, one_.port());
   again.say(1, "b", 2);
   const std::string why =
-      absl::StrCat("process 2 runs an older Chasqui (feature level 1), this cluster is at ", levels::newest);
+      absl::StrCat("node 2 runs an older Chasqui (feature level 1), but this cluster is at level ", levels::newest);
   EXPECT_TRUE(run_until(io_, [&] { return one_.has_event(why); }));
-  EXPECT_TRUE(run_until(io_, [&] { return again.has_event("process 1 refused this one: " + why); }));
+  EXPECT_TRUE(run_until(io_, [&] { return again.has_event("node 1 refused this node: " + why); }));
   EXPECT_TRUE(run_until(io_, [&] { return again.told == Strings{"-1"}; }));
   EXPECT_EQ(one_.heard.size(), 1U);
 
@@ -243,7 +243,7 @@ TEST_F(PeerLinksTls, a_certificate_of_another_node_is_refused) {
   PeerEnd two(io_, 2, 3, 1, tls("a", 3));  // the certificate of 3, the hello of 2
   two.knows(1, one.port());
   two.say(1, "a", 2);
-  EXPECT_TRUE(run_until(io_, [&] { return one.has_event("its certificate is of chasqui://home/node/3"); }));
+  EXPECT_TRUE(run_until(io_, [&] { return one.has_event("its certificate is for chasqui://home/node/3"); }));
   EXPECT_TRUE(run_until(io_, [&] { return two.told == Strings{"-1"}; }));
   EXPECT_TRUE(one.told.empty());
 }
@@ -259,8 +259,9 @@ TEST_F(PeerLinksTls, plain_text_and_no_certificate_are_refused) {
 }
 
 TEST_F(PeerLinksTls, a_certificate_must_be_ones_own) {
-  EXPECT_NE(load("a", 2, 1).status().message().find("not of chasqui://home/node/1 but of chasqui://home/node/2"),
-            absl::string_view::npos);
+  EXPECT_NE(
+      load("a", 2, 1).status().message().find("for chasqui://home/node/1, but it identifies chasqui://home/node/2"),
+      absl::string_view::npos);
   EXPECT_FALSE(load("a", 1, 1, "office").ok());
   ASSERT_EQ(chmod((directory_ + "/a/node-1.key").c_str(), 0640), 0);
   EXPECT_TRUE(load("a", 1, 1).ok()) << "as for the client port: a group may read it";

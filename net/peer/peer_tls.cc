@@ -14,7 +14,7 @@ namespace chasqui {
 namespace {
 
 absl::StatusOr<PeerName> name_in(const X509* certificate) {
-  absl::StatusOr<PeerName> name = absl::InvalidArgumentError("the certificate names no process of a cluster");
+  absl::StatusOr<PeerName> name = absl::InvalidArgumentError("the certificate does not identify a cluster node");
   void* extension = X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr);
   const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names(static_cast<GENERAL_NAMES*>(extension),
                                                                             GENERAL_NAMES_free);
@@ -31,7 +31,7 @@ absl::StatusOr<PeerName> name_in(const X509* certificate) {
     name = parse_peer_uri(std::string(bytes, static_cast<std::size_t>(ASN1_STRING_length(value))));
   }
   if (uris > 1) {
-    return absl::InvalidArgumentError("the certificate names more than one process");
+    return absl::InvalidArgumentError("the certificate identifies more than one node");
   }
   return name;
 }
@@ -84,16 +84,16 @@ absl::StatusOr<std::shared_ptr<PeerTls>> PeerTls::load(const Files& files, const
   if (!made.ok()) return made;
   SSL_CTX* context = (*made)->context_.get();
   if (SSL_CTX_load_verify_file(context, files.ca.c_str()) != 1) {
-    return absl::InvalidArgumentError(absl::StrCat("cannot use the authority ", files.ca, ": ", tls_error_text()));
+    return absl::InvalidArgumentError(absl::StrCat("cannot use the CA certificate ", files.ca, ": ", tls_error_text()));
   }
   if (absl::Status status = use_certificate(context, files.certificate, files.key); !status.ok()) {
     return status;
   }
   const absl::StatusOr<PeerName> named = name_in(SSL_CTX_get0_certificate(context));
   if (!named.ok() || *named != self) {
-    return absl::InvalidArgumentError(absl::StrCat("the certificate ", files.certificate, " is not of ", peer_uri(self),
-                                                   " but of ", named.ok() ? peer_uri(*named) : "no process",
-                                                   ": see cluster.id, node.id, cluster.certificate"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the certificate ", files.certificate, " must be issued for ", peer_uri(self), ", but it identifies ",
+        named.ok() ? peer_uri(*named) : "no node", ": check cluster.id, node.id and cluster.certificate"));
   }
   return made;
 }
@@ -143,7 +143,7 @@ std::string PeerTls::authority() const {
 absl::StatusOr<PeerName> PeerTls::name_of(SSL* ssl) {
   const X509* certificate = SSL_get0_peer_certificate(ssl);
   if (certificate == nullptr || SSL_get_verify_result(ssl) != X509_V_OK) {
-    return absl::InvalidArgumentError("it showed no certificate of this cluster's authority");
+    return absl::InvalidArgumentError("the peer did not present a certificate signed by this cluster's CA");
   }
   return name_in(certificate);
 }

@@ -56,10 +56,10 @@ absl::StatusOr<Pem> read_pem(const char* what, const std::string& path) {
   }
   pem.content.resize(bytes);
   if (!pem.has("-----BEGIN ")) {
-    return wrong(absl::StrCat("the ", what, " ", path,
-                              " is no PEM file, which has a line -----BEGIN ...-----: convert it, for example with "
-                              "openssl ",
-                              std::string_view(what) == "key" ? "pkey" : "x509", " -inform DER -in ", path));
+    return wrong(
+        absl::StrCat("the ", what, " ", path,
+                     " is not a PEM file (it has no -----BEGIN ...----- line): convert it, for example with openssl ",
+                     std::string_view(what) == "key" ? "pkey" : "x509", " -inform DER -in ", path));
   }
   return pem;
 }
@@ -77,23 +77,24 @@ absl::Status use_chain(SSL_CTX* context, const Pem& pem, const std::string& path
   };
   const auto first = next(PEM_read_bio_X509_AUX);
   if (!first && !pem.has("-----BEGIN CERTIFICATE") && !pem.has("-----BEGIN TRUSTED CERTIFICATE")) {
-    return wrong(absl::StrCat("there is no certificate in ", path, ": are certificate and key exchanged?"));
+    return wrong(
+        absl::StrCat("there is no certificate in ", path, ": check whether the certificate and key paths are swapped"));
   }
   if (!first || SSL_CTX_use_certificate(context, first.get()) != 1) {
     return wrong(absl::StrCat("cannot use the certificate ", path, ": ", tls_error_text(),
-                              ". Is it whole, or still being written?"));
+                              ". The file may be truncated or still being written"));
   }
   SSL_CTX_clear_chain_certs(context);
   ERR_clear_error();
   for (auto more = next(PEM_read_bio_X509); more; more = next(PEM_read_bio_X509)) {
     if (SSL_CTX_add0_chain_cert(context, more.get()) != 1) {
-      return wrong(absl::StrCat("cannot use the chain in ", path, ": ", tls_error_text()));
+      return wrong(absl::StrCat("cannot use the certificate chain in ", path, ": ", tls_error_text()));
     }
     static_cast<void>(more.release());
   }
   if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
-    return wrong(
-        absl::StrCat("the chain in ", path, " is not whole: ", tls_error_text(), ". Is it still being written?"));
+    return wrong(absl::StrCat("the certificate chain in ", path, " is incomplete: ", tls_error_text(),
+                              ". The file may be truncated or still being written"));
   }
   ERR_clear_error();
   return absl::OkStatus();
@@ -105,21 +106,21 @@ absl::Status use_key(SSL_CTX* context, const Pem& pem, const std::string& path, 
       PEM_read_bio_PrivateKey(pem.reader().get(), nullptr, refuse_to_ask, &was_asked), EVP_PKEY_free);
   if (was_asked) {
     ERR_clear_error();
-    return wrong(absl::StrCat("the key ", path,
-                              " has a pass phrase, and a server cannot be asked for it: write the key without one, "
-                              "openssl pkey -in ",
-                              path, " -out NEW, and keep it readable by its owner alone"));
+    return wrong(absl::StrCat(
+        "the key ", path, " has a passphrase, which the server cannot prompt for: remove it with `openssl pkey -in ",
+        path, " -out NEW`, and make the new file readable only by its owner"));
   }
   if (!key && !pem.has("PRIVATE KEY-----")) {
-    return wrong(absl::StrCat("there is no key in ", path, ": are certificate and key exchanged?"));
+    return wrong(
+        absl::StrCat("there is no private key in ", path, ": check whether the certificate and key paths are swapped"));
   }
   if (!key) {
-    return wrong(
-        absl::StrCat("cannot use the key ", path, ": ", tls_error_text(), ". Is it whole, or still being written?"));
+    return wrong(absl::StrCat("cannot use the key ", path, ": ", tls_error_text(),
+                              ". The file may be truncated or still being written"));
   }
   if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1) {
-    return wrong(absl::StrCat("the key ", path, " is not that of the certificate ", certificate_file, " (",
-                              tls_error_text(), "): give the two that were made together"));
+    return wrong(absl::StrCat("the key ", path, " does not match the certificate ", certificate_file, " (",
+                              tls_error_text(), "): use the key that the certificate was issued for"));
   }
   return absl::OkStatus();
 }
@@ -163,13 +164,12 @@ absl::Status check_dates(const std::string& certificate_file) {
   const ASN1_TIME* from = X509_get0_notBefore(certificate.get());
   const ASN1_TIME* until = X509_get0_notAfter(certificate.get());
   if (X509_cmp_current_time(until) < 0) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the certificate was valid until ", date_text(until), ": renew it"));
+    return absl::FailedPreconditionError(absl::StrCat("the certificate expired on ", date_text(until), ": renew it"));
   }
   if (X509_cmp_current_time(from) > 0) {
-    return absl::FailedPreconditionError(absl::StrCat("the certificate is valid from ", date_text(from),
-                                                      ", and by this machine's clock it is ", date_text_now(),
-                                                      ": is the clock right?"));
+    return absl::FailedPreconditionError(absl::StrCat("the certificate is not valid before ", date_text(from),
+                                                      ", and this machine's clock reads ", date_text_now(),
+                                                      ": check the clock"));
   }
   return absl::OkStatus();
 }

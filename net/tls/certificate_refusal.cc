@@ -76,7 +76,7 @@ std::string names_of(const X509* certificate) {
     found.resize(names_max);
     found.emplace_back("others");
   }
-  return found.empty() ? "nobody" : absl::StrJoin(found, ", ");
+  return found.empty() ? "no host name" : absl::StrJoin(found, ", ");
 }
 
 int remember(int is_good, X509_STORE_CTX* store) {
@@ -112,28 +112,27 @@ std::string certificate_refusal(const SSL* ssl, const std::string& host, const s
   switch (refused->error) {
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      return absl::StrCat("its certificate is that of ", refused->names, ", not of ", host,
-                          ": write the server's address with a name that the certificate has, or have one made for ",
-                          host);
+      return absl::StrCat("the server's certificate is for ", refused->names, ", not for ", host,
+                          ": connect with a host name that the certificate lists, or get a certificate for ", host);
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return absl::StrCat("its certificate was valid until ", refused->until, ", and by this machine's clock it is ",
-                          date_text_now(), ": who runs the server must renew it, unless the clock is wrong");
+      return absl::StrCat("the server's certificate expired on ", refused->until, ", and this machine's clock reads ",
+                          date_text_now(), ": if the clock is correct, ask the server's operator to renew it");
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return absl::StrCat("its certificate is valid from ", refused->from, ", and by this machine's clock it is ",
-                          date_text_now(), ": set the clock, unless it is right");
+      return absl::StrCat("the server's certificate is not valid before ", refused->from,
+                          ", and this machine's clock reads ", date_text_now(), ": check the clock");
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
       return ca_file.empty()
-                 ? "its certificate comes from an authority that this machine does not know: if you trust it, name the "
-                   "file with the authority's certificate, --ca-file FILE"
-                 : absl::StrCat("its certificate does not come from an authority in ", ca_file,
-                                ": ask who runs the server for the certificate of the right one");
+                 ? "the server's certificate is signed by an unknown certificate authority (CA): if you trust that CA, "
+                   "pass its certificate with --ca-file FILE"
+                 : absl::StrCat("the server's certificate is not signed by a certificate authority (CA) in ", ca_file,
+                                ": ask the server's operator for the correct CA certificate");
     default:
-      return absl::StrCat("its certificate is not accepted: ", X509_verify_cert_error_string(refused->error),
-                          ": who runs the server must renew it");
+      return absl::StrCat("the server's certificate was rejected: ", X509_verify_cert_error_string(refused->error),
+                          ": ask the server's operator to renew it");
   }
 }
 

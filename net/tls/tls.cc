@@ -53,8 +53,8 @@ absl::Status check_key_mode(const std::string& file) {
   }
   if ((status.st_mode & (S_IRWXO | S_IWGRP | S_IXGRP)) != 0) {
     return absl::FailedPreconditionError(
-        absl::StrCat("the key ", file, " is open to others (mode ", absl::Hex(status.st_mode >> 6 & 7),
-                     absl::Hex(status.st_mode >> 3 & 7), absl::Hex(status.st_mode & 7), "): chmod 600 ", file));
+        absl::StrCat("the key ", file, " is accessible to other users (mode ", absl::Hex(status.st_mode >> 6 & 7),
+                     absl::Hex(status.st_mode >> 3 & 7), absl::Hex(status.st_mode & 7), "): run chmod 600 ", file));
   }
   return absl::OkStatus();
 }
@@ -97,8 +97,9 @@ absl::StatusOr<std::shared_ptr<TlsContext>> TlsContext::client(const std::string
   const int loaded =
       ca_file.empty() ? SSL_CTX_set_default_verify_paths(context) : SSL_CTX_load_verify_file(context, ca_file.c_str());
   if (loaded != 1) {
-    return absl::InvalidArgumentError(absl::StrCat("cannot read whom to trust from ",
-                                                   ca_file.empty() ? "the system" : ca_file, ": ", tls_error_text()));
+    return absl::InvalidArgumentError(absl::StrCat("cannot load trusted CA certificates from ",
+                                                   ca_file.empty() ? "the system trust store" : ca_file, ": ",
+                                                   tls_error_text()));
   }
   verify_and_remember(context);
   SSL_CTX_set_alpn_protos(context, alpn_http11, sizeof alpn_http11);

@@ -134,7 +134,7 @@ TEST_F(ServerTls, a_key_that_others_can_read_is_refused) {
 TEST_F(ServerTls, a_key_with_a_pass_phrase_is_refused_and_nobody_is_asked) {
   ASSERT_TRUE(testing::make_certificate(directory_, {.pass_phrase = "secret"}));
   const std::string message = refusal();
-  EXPECT_NE(message.find("pass phrase"), std::string::npos) << message;
+  EXPECT_NE(message.find("passphrase"), std::string::npos) << message;
   EXPECT_NE(message.find("openssl pkey"), std::string::npos) << message;
 }
 
@@ -153,11 +153,11 @@ TEST_F(ServerTls, files_that_are_copied_just_now_or_exchanged_are_named) {
   says("cert.pem", certificate.substr(0, certificate.size() / 2), "still being written");
   says("cert.pem", certificate + certificate.substr(0, certificate.size() / 2), "chain");
   says("cert.pem", key, "no certificate in");
-  says("cert.pem", "0\x82\x03", "no PEM file");
+  says("cert.pem", "0\x82\x03", "not a PEM file");
   says("key.pem", key.substr(0, key.size() / 2), "still being written");
-  says("key.pem", certificate, "no key in");
+  says("key.pem", certificate, "no private key in");
   ASSERT_TRUE(testing::make_certificate(directory_));
-  says("key.pem", read("key.pem"), "not that of the certificate");
+  says("key.pem", read("key.pem"), "does not match the certificate");
 }
 
 TEST_F(ServerTls, files_saved_by_a_windows_editor_are_as_good) {
@@ -176,8 +176,8 @@ TEST_F(ServerTls, a_certificate_out_of_its_time_is_told) {
     return std::string(check_dates(path("cert.pem")).message());
   };
   EXPECT_EQ(dates(-60, 60), "");
-  EXPECT_NE(dates(-60, -30).find("valid until"), std::string::npos);
-  EXPECT_NE(dates(30, 60).find("valid from"), std::string::npos);
+  EXPECT_NE(dates(-60, -30).find("expired on"), std::string::npos);
+  EXPECT_NE(dates(30, 60).find("not valid before"), std::string::npos);
 }
 
 TEST_F(ServerTls, who_speaks_plain_http_is_told_to_write_https) {
