@@ -104,7 +104,8 @@ absl::StatusOr<std::shared_ptr<const BlobReader>> BlobFiles::read(std::string_vi
   absl::StatusOr<BlobSums> sums = read_sums(path + sums_end);
   if (!sums.ok()) return sums.status();
   if (sums->size_bytes != static_cast<std::uint64_t>(info.st_size)) {
-    return absl::DataLossError(absl::StrCat(path, " has ", info.st_size, " of ", sums->size_bytes, " bytes"));
+    return absl::DataLossError(
+        absl::StrCat(path, " has ", info.st_size, " bytes, but should have ", sums->size_bytes, " bytes"));
   }
   return std::make_shared<const BlobReader>(std::move(file), path, *std::move(sums));
 }
@@ -219,7 +220,7 @@ absl::Status BlobFiles::move_out(std::string_view hash, const std::vector<std::s
   const std::lock_guard lock(moving_);
   if (held_since(hash) > since) {
     ::unlink((path_of(hash) + moved_end).c_str());
-    return absl::AbortedError("it is wanted here again");
+    return absl::AbortedError("the local copy of the file is needed again");
   }
   const std::string path = path_of(hash);
   return ::unlink(path.c_str()) == 0 ? absl::OkStatus() : io_error("cannot remove", path, errno);

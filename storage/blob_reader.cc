@@ -50,7 +50,7 @@ absl::Status BlobReader::read_block(std::uint64_t block, char* into) const {
   const std::size_t size = std::min<std::uint64_t>(sum_block_bytes, size_bytes() - begin);
   if (absl::Status read = fetch_ ? fetch_(begin, size, into) : read_file(begin, size, into); !read.ok()) return read;
   if (sums_.fit(begin, std::string_view(into, size))) return absl::OkStatus();
-  return absl::DataLossError(absl::StrCat(path_, " is damaged at ", begin));
+  return absl::DataLossError(absl::StrCat(path_, " is damaged at byte ", begin));
 }
 
 absl::Status BlobReader::read_file(std::uint64_t offset, std::size_t bytes, char* into) const {

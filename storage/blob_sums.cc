@@ -36,13 +36,13 @@ absl::StatusOr<BlobSums> BlobSums::parse(std::string_view text) {
   const bool is_ours = reader.bytes(sums_begin.size()) == sums_begin;
   parsed.size_bytes = reader.number<8>();
   if (!is_ours || !reader.ok() || text.size() != text_bytes(parsed.size_bytes)) {
-    return absl::DataLossError("the sums of a file are damaged");
+    return absl::DataLossError("the checksums of a file are damaged");
   }
   const std::uint64_t blocks = blocks_of(parsed.size_bytes);
   parsed.sums.reserve(blocks);
   for (std::uint64_t i = 0; i < blocks; ++i) parsed.sums.push_back(static_cast<std::uint32_t>(reader.number<4>()));
   if (reader.number<4>() != crc32c(text.substr(0, text.size() - 4)) || !reader.done()) {
-    return absl::DataLossError("the sums of a file are damaged");
+    return absl::DataLossError("the checksums of a file are damaged");
   }
   return parsed;
 }

@@ -192,7 +192,7 @@ TEST(Damage, a_forgotten_vote_is_refused) {
   cut(wal_path(directory.path()), size);
   const absl::Status status = NodeStore::open(small_options(directory.path())).status();
   EXPECT_TRUE(absl::IsDataLoss(status)) << status;
-  EXPECT_NE(status.message().find("vote of term 2"), absl::string_view::npos) << status;
+  EXPECT_NE(status.message().find("vote in term 2"), absl::string_view::npos) << status;
 }
 
 TEST(Damage, a_table_that_is_gone_or_rotten_is_refused) {

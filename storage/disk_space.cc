@@ -59,7 +59,8 @@ void DiskSpace::set_room_needed(std::uint64_t bytes) {
 
 absl::Status DiskSpace::look() {
   struct statvfs info{};
-  if (::statvfs(directory_.c_str(), &info) != 0) return io_error("cannot ask for the free space of", directory_, errno);
+  if (::statvfs(directory_.c_str(), &info) != 0)
+    return io_error("cannot get the free disk space of", directory_, errno);
   const std::uint64_t total = std::uint64_t{info.f_blocks} * info.f_frsize / options_.sharers;
   available_bytes_ = std::uint64_t{info.f_bavail} * info.f_frsize / options_.sharers;
   disk_bytes_ = total;
@@ -87,8 +88,8 @@ absl::Status DiskSpace::start() {
   const std::lock_guard lock(mutex_);
   if (disk_bytes_ < 4 * room_needed_bytes_) {
     return absl::FailedPreconditionError(absl::StrCat("the disk of ", directory_, " has ", disk_bytes_ / mib,
-                                                      " MiB, a store needs ", 4 * room_needed_bytes_ / mib,
-                                                      " at least: use another --data-dir"));
+                                                      " MiB in total, but a store needs at least ",
+                                                      4 * room_needed_bytes_ / mib, " MiB: use another --data-dir"));
   }
   if (auto status = give_back_ballast(); !status.ok()) return status;
   const std::uint64_t wanted = std::max(open_bytes, room_needed_bytes_);
@@ -97,8 +98,8 @@ absl::Status DiskSpace::start() {
     if (auto status = look(); !status.ok()) return status;
     if (available_bytes_ < std::min(wanted, open_bytes)) {
       return absl::ResourceExhaustedError(absl::StrCat("the disk of ", directory_, " has ", available_bytes_ / mib,
-                                                       " MiB free, opening a store needs ", open_bytes / mib,
-                                                       ": make room, nothing was lost"));
+                                                       " MiB free, but opening a store needs ", open_bytes / mib,
+                                                       " MiB: free up disk space; no data was lost"));
     }
   }
   level_ = decide(thresholds_, Pressure::Disk::Ok, free_for_new());
@@ -123,7 +124,7 @@ absl::Status DiskSpace::room_for_file(std::uint64_t bytes) {
   const std::uint64_t share = bytes / options_.sharers;
   if (level_ == Pressure::Disk::Ok && free_for_new() >= thresholds_.no_uploads_bytes + share) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat("the disk of ", directory_, " has ", available_bytes_ / mib,
-                                                   " MiB free, which are kept for messages: make room"));
+                                                   " MiB free, which is reserved for messages: free up disk space"));
 }
 
 absl::Status DiskSpace::room_for(std::uint64_t bytes) {
@@ -137,9 +138,9 @@ absl::Status DiskSpace::room_for(std::uint64_t bytes) {
   release_ballast();
   if (auto status = look(); !status.ok()) return status;
   if (available_bytes_ >= wanted) return absl::OkStatus();
-  return absl::ResourceExhaustedError(absl::StrCat("the disk of ", directory_, " has ", available_bytes_ / 1024,
-                                                   " KiB free, the log needs ", wanted / 1024,
-                                                   ": stopping before it is full; make room, nothing was lost"));
+  return absl::ResourceExhaustedError(
+      absl::StrCat("the disk of ", directory_, " has ", available_bytes_ / 1024, " KiB free, but the log needs ",
+                   wanted / 1024, " KiB: stopping before the disk is full. Free up disk space; no data was lost"));
 }
 
 std::uint64_t DiskSpace::ballast_needed() const {
@@ -171,7 +172,7 @@ absl::Status DiskSpace::reserve(std::uint64_t bytes) {
     ballast_missing_ = 0;
     can_reserve_ = false;
     if (why == EOPNOTSUPP || why == ENOSPC || why == EDQUOT || why == EFBIG) return absl::OkStatus();
-    return io_error("cannot reserve", ballast_path_, why);
+    return io_error("cannot reserve disk space for", ballast_path_, why);
   }
   ballast_bytes_ = bytes;
   ballast_missing_ = 0;

@@ -19,13 +19,14 @@ absl::Status make_directory(const std::string& path) {
   struct stat info{};
   if (::stat(path.c_str(), &info) == 0) {
     if (S_ISDIR(info.st_mode)) return absl::OkStatus();
-    return absl::FailedPreconditionError(absl::StrCat(path, " is not a directory: name another, or move it away"));
+    return absl::FailedPreconditionError(
+        absl::StrCat(path, " is not a directory: use another path, or move the file away"));
   }
   const auto slash = path.find_last_of('/');
   const std::string parent = slash == std::string::npos ? "." : slash == 0 ? "/" : path.substr(0, slash);
   if (slash != std::string::npos && slash + 1 == path.size()) return make_directory(parent);  // "a/" is "a"
   if (auto status = make_directory(parent); !status.ok()) return status;
-  if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return io_error("cannot make directory", path, errno);
+  if (::mkdir(path.c_str(), 0700) != 0 && errno != EEXIST) return io_error("cannot create directory", path, errno);
   return sync_directory(parent);
 }
 
@@ -66,12 +67,12 @@ absl::StatusOr<std::string> read_file(const std::string& path, std::uint64_t byt
   const Fd file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK));
   if (!file) return io_error("cannot open", path, errno);
   struct stat info{};
-  if (::fstat(file.get(), &info) != 0) return io_error("cannot look at", path, errno);
-  if (!S_ISREG(info.st_mode)) return absl::FailedPreconditionError(absl::StrCat(path, " is no ordinary file"));
+  if (::fstat(file.get(), &info) != 0) return io_error("cannot stat", path, errno);
+  if (!S_ISREG(info.st_mode)) return absl::FailedPreconditionError(absl::StrCat(path, " is not a regular file"));
   const auto size = static_cast<std::uint64_t>(info.st_size);
   if (size > bytes_max) {
     return absl::FailedPreconditionError(
-        absl::StrCat(path, " has ", size, " of at most ", bytes_max, " bytes: it is not one of ours"));
+        absl::StrCat(path, " has ", size, " bytes, but the limit is ", bytes_max, ": Chasqui did not write this file"));
   }
   std::string bytes(size, '\0');
   std::size_t have = 0;

@@ -17,13 +17,14 @@ int exit_code(const absl::Status& status) {
 absl::Status io_error(const std::string& what, const std::string& path, int error_number) {
   const std::string message = absl::StrCat(what, " ", path, ": ", std::generic_category().message(error_number));
   if (error_number == ENOSPC || error_number == EDQUOT) {
-    return absl::ResourceExhaustedError(absl::StrCat(message, "; make room on that disk, then start again"));
+    return absl::ResourceExhaustedError(absl::StrCat(message, "; free up disk space, then restart"));
   }
   if (error_number == ENOENT) return absl::NotFoundError(message);
   if (error_number == EACCES || error_number == EPERM || error_number == EROFS || error_number == ELOOP ||
       error_number == ENOTDIR) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(message, "; the directory and what is in it must be ordinary files of the user that runs this"));
+    return absl::FailedPreconditionError(absl::StrCat(message,
+                                                      "; the directory must be writable and contain only regular files "
+                                                      "and directories owned by the user that runs the server"));
   }
   return absl::InternalError(message);
 }
@@ -39,7 +40,7 @@ absl::Status from_rocksdb(const std::string& what, const rocksdb::Status& status
   if (status.ok()) return absl::OkStatus();
   const std::string message = absl::StrCat(what, ": ", status.ToString());
   if (is_no_room(status)) {
-    return absl::ResourceExhaustedError(absl::StrCat(message, "; make room on that disk, then start again"));
+    return absl::ResourceExhaustedError(absl::StrCat(message, "; free up disk space, then restart"));
   }
   if (status.IsCorruption()) return absl::DataLossError(message);
   return absl::InternalError(message);

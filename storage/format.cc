@@ -61,11 +61,12 @@ absl::StatusOr<Format> parse_format(const std::string& text, const std::string& 
   std::string value;
   Format format;
   if (lines.size() < 2 || lines[0] != "chasqui store") return damaged("its first line is not \"chasqui store\"");
-  if (!take(lines[1], "version", value) || !absl::SimpleAtoi(value, &format.version)) return damaged("no version");
+  if (!take(lines[1], "version", value) || !absl::SimpleAtoi(value, &format.version))
+    return damaged("the version is missing");
   if (format.version > format_version) {
-    return absl::FailedPreconditionError(absl::StrCat(path, ": the store was made by a newer Chasqui (format ",
-                                                      format.version, ", this one reads up to ", format_version,
-                                                      "): upgrade, or use another --data-dir"));
+    return absl::FailedPreconditionError(absl::StrCat(path, ": the store was created by a newer Chasqui (format ",
+                                                      format.version, ", but this version reads formats up to ",
+                                                      format_version, "): upgrade, or use another --data-dir"));
   }
   const std::size_t crc_at = text.rfind("crc32c ");
   if (crc_at == std::string::npos ||
@@ -77,7 +78,7 @@ absl::StatusOr<Format> parse_format(const std::string& text, const std::string& 
       !absl::SimpleAtoi(value, &format.shards.value) || format.shards.value == 0 ||
       format.shards.value > bounds::shards_max || !take(lines[5], "created_ms", value) ||
       !absl::SimpleAtoi(value, &format.created_ms)) {
-    return damaged("a line is missing or makes no sense");
+    return damaged("a line is missing or invalid");
   }
   return format;
 }

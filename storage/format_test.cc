@@ -54,8 +54,9 @@ TEST(Format, a_store_of_a_newer_chasqui_is_refused_with_what_to_do) {
   ASSERT_TRUE(write_format(directory.path(), newer).ok());
   const absl::Status status = NodeStore::open(small_options(directory.path())).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
-  const std::string why = absl::StrCat("made by a newer Chasqui (format ", newer.version, ", this one reads up to ",
-                                       levels::newest, "): upgrade, or use another --data-dir");
+  const std::string why =
+      absl::StrCat("created by a newer Chasqui (format ", newer.version, ", but this version reads formats up to ",
+                   levels::newest, "): upgrade, or use another --data-dir");
   EXPECT_NE(status.message().find(why), absl::string_view::npos) << status;
   // Whatever else a newer format looks like.
   EXPECT_TRUE(absl::IsFailedPrecondition(parse_format("chasqui store\nversion 99\n{}", "F").status()));
@@ -80,7 +81,8 @@ TEST(Format, another_cluster_or_number_of_shards_is_refused) {
   options.shards = ShardCount{5};
   const absl::Status status = NodeStore::open(options).status();
   EXPECT_TRUE(absl::IsFailedPrecondition(status));
-  EXPECT_NE(status.message().find("has 4 shards, the configuration says 5"), absl::string_view::npos) << status;
+  EXPECT_NE(status.message().find("has 4 shards, but the configuration specifies 5"), absl::string_view::npos)
+      << status;
 }
 
 TEST(Lock, a_second_process_is_refused_and_told_who_has_it) {

@@ -19,7 +19,7 @@ absl::StatusOr<DirectoryLock> DirectoryLock::take(const std::string& directory) 
     if (errno != EWOULDBLOCK) return io_error("cannot lock", path, errno);
     std::string holder = read_file(path, 64).value_or("");
     while (!holder.empty() && holder.back() == '\n') holder.pop_back();
-    return absl::FailedPreconditionError(absl::StrCat("another process (pid ", holder.empty() ? "not known" : holder,
+    return absl::FailedPreconditionError(absl::StrCat("another process (pid ", holder.empty() ? "unknown" : holder,
                                                       ") has the store in ", directory,
                                                       " open: stop it first, or use another --data-dir"));
   }

@@ -11,9 +11,9 @@ namespace chasqui::storage {
 namespace {
 
 absl::Status damaged(ShardId shard, const std::string& what) {
-  return absl::DataLossError(absl::StrCat("the log of shard ", shard.value(), " is damaged: ", what,
-                                          ". Never start it again as it is: restore it, or in a cluster use a new "
-                                          "--data-dir"));
+  return absl::DataLossError(
+      absl::StrCat("the log of shard ", shard.value(), " is damaged: ", what,
+                   ". Do not restart the node on this store: restore it, or in a cluster use a new --data-dir"));
 }
 
 // nullopt-like NotFound if there is no such row.
@@ -27,7 +27,7 @@ absl::StatusOr<std::string> row(const RocksDb& rocks, const std::string& key) {
 
 absl::Status read_numbers(const RocksDb& rocks, ReplicaImage& image, LogTail& tail) {
   const auto bounds = row(rocks, log_rows::bounds_key(image.shard));
-  if (absl::IsNotFound(bounds.status())) return damaged(image.shard, "it has rows and no bounds");
+  if (absl::IsNotFound(bounds.status())) return damaged(image.shard, "it has rows but no bounds record");
   if (!bounds.ok()) return bounds.status();
   const auto first = log_rows::parse_bounds(image.shard, *bounds);
   if (!first.ok()) return first.status();
@@ -70,12 +70,14 @@ absl::StatusOr<bool> has_rows(const RocksDb& rocks, ShardId first, ShardId last)
 
 absl::Status add_entry(RaftIndex index, std::string_view value, ReplicaImage& image, LogTail& tail) {
   if (const RaftIndex expected = tail.last().next(); index != expected) {
-    return damaged(image.shard, absl::StrCat("entry ", expected.value(), " is missing, ", index.value(), " is there"));
+    return damaged(image.shard,
+                   absl::StrCat("entry ", expected.value(), " is missing, and the next entry is ", index.value()));
   }
   auto parsed = log_rows::parse_entry(image.shard, index, value);
   if (!parsed.ok()) return parsed.status();
   if (!tail.entries.empty() && parsed->crc_before != tail.entries.back().crc) {
-    return damaged(image.shard, absl::StrCat("entry ", index.value(), " was not written behind the one before it"));
+    return damaged(image.shard,
+                   absl::StrCat("entry ", index.value(), " does not match the checksum of the previous entry"));
   }
   tail.entries.push_back({parsed->entry.term, parsed->crc});
   image.entries.push_back(std::move(parsed->entry));
@@ -103,7 +105,7 @@ absl::Status check_state(const RocksStore& store, ShardId shard, const LogTail* 
   const RaftIndex applied(numbers.ok() ? numbers->applied_index() : 0);
   if (tail == nullptr) {
     if (!applied) return absl::OkStatus();
-    return damaged(shard, absl::StrCat("there is none, and the state has applied ", applied.value()));
+    return damaged(shard, absl::StrCat("it is missing, but the state has applied entry ", applied.value()));
   }
   const auto ingested = store.ingested(shard);
   if (!ingested.ok() && !absl::IsNotFound(ingested.status())) return ingested.status();
@@ -115,12 +117,12 @@ absl::Status check_state(const RocksStore& store, ShardId shard, const LogTail* 
     if (applied.value() == ingested->applied() && applied > tail->last()) return absl::OkStatus();
   }
   if (applied > tail->last()) {
-    return damaged(shard,
-                   absl::StrCat("it ends at ", tail->last().value(), ", and the state has applied ", applied.value()));
+    return damaged(shard, absl::StrCat("it ends at ", tail->last().value(), ", but the state has applied entry ",
+                                       applied.value()));
   }
   if (tail->first > applied.next()) {
-    return damaged(shard, absl::StrCat("it begins at ", tail->first.value(), ", and the state has applied only ",
-                                       applied.value()));
+    return damaged(shard, absl::StrCat("it begins at ", tail->first.value(),
+                                       ", but the state has applied entries only up to ", applied.value()));
   }
   if (tail->snapshot_index > tail->last()) {
     return damaged(shard, absl::StrCat("it ends at ", tail->last().value(), ", before its snapshot at ",
@@ -128,9 +130,9 @@ absl::Status check_state(const RocksStore& store, ShardId shard, const LogTail* 
   }
   if (applied >= tail->first &&
       numbers->applied_term() != tail->entries[applied.value() - tail->first.value()].term.value()) {
-    return damaged(shard,
-                   absl::StrCat("its entry ", applied.value(), " is of another term than the state has applied (",
-                                numbers->applied_term(), ")"));
+    return damaged(
+        shard, absl::StrCat("its entry ", applied.value(), " has a different term from the one the state has applied (",
+                            numbers->applied_term(), ")"));
   }
   return absl::OkStatus();
 }
@@ -158,8 +160,8 @@ absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store
     const absl::StatusOr<bool> found = has_rows(rocks, ShardId(raft_groups_most(shards)), ShardId(65'535));
     if (!found.ok()) return found.status();
     if (*found) {
-      return absl::DataLossError(absl::StrCat("the log has rows of shards above the ", shards.value,
-                                              " of this store: it is not the log that belongs to FORMAT"));
+      return absl::DataLossError(absl::StrCat("the log has rows for shards beyond the ", shards.value,
+                                              " shards of this store: the log does not match the FORMAT file"));
     }
   }
   CHASQUI_ASSERT(loaded.images.size() == loaded.tails.size(), "every shard that was found has both");

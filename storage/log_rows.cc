@@ -30,7 +30,7 @@ std::string with_crc(const std::string& key, const std::string& fields) {
 
 absl::Status damaged(ShardId shard, std::string_view what) {
   return absl::DataLossError(absl::StrCat("the log's ", absl::string_view(what.data(), what.size()), " of shard ",
-                                          shard.value(), " is damaged: its checksum or its form is wrong"));
+                                          shard.value(), " is damaged: its checksum or format is invalid"));
 }
 
 // False: the row is not as it was written.

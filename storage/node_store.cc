@@ -34,10 +34,9 @@ absl::StatusOr<Format> open_format(const NodeStore::Options& options) {
   if (absl::IsNotFound(format.status())) {
     for (const char* rest : {"db", "TAIL.0", "TAIL.1"}) {
       if (!exists(absl::StrCat(options.directory, "/", rest))) continue;
-      return absl::DataLossError(absl::StrCat(options.directory, " has ", rest,
-                                              " and no FORMAT: it is a part of a "
-                                              "store. Restore it, or use another "
-                                              "--data-dir"));
+      return absl::DataLossError(
+          absl::StrCat(options.directory, " has ", rest,
+                       " but no FORMAT file: the store is incomplete. Restore it, or use another --data-dir"));
     }
     Format made;
     made.store = random_store_id();
@@ -50,8 +49,9 @@ absl::StatusOr<Format> open_format(const NodeStore::Options& options) {
   if (!format.ok()) return format.status();
   if (format->shards.value != options.shards.value) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "the store in ", options.directory, " has ", format->shards.value, " shards, the configuration says ",
-        options.shards.value, ": their number is fixed when a cluster is made; say ", format->shards.value));
+        "the store in ", options.directory, " has ", format->shards.value, " shards, but the configuration specifies ",
+        options.shards.value, ": the shard count cannot change after a cluster is created; set node.shards to ",
+        format->shards.value));
   }
   if (options.cluster && *options.cluster != format->cluster) {
     return absl::FailedPreconditionError(
@@ -71,9 +71,9 @@ absl::Status check_wal(const std::string& directory, const LogEnds& ends) {
   if (::stat(path.c_str(), &info) != 0 || static_cast<std::uint64_t>(info.st_size) >= ends.wal_bytes) {
     return absl::OkStatus();
   }
-  return absl::DataLossError(absl::StrCat(path, " has ", info.st_size, " bytes, ", ends.wal_bytes,
-                                          " of it were synced: it was cut. Never start it again as it is: restore it, "
-                                          "or in a cluster use a new --data-dir"));
+  return absl::DataLossError(absl::StrCat(path, " has ", info.st_size, " bytes, but ", ends.wal_bytes,
+                                          " bytes were synced: the file was truncated. Do not restart the node on this "
+                                          "store: restore it, or in a cluster use a new --data-dir"));
 }
 
 std::map<ShardId, LogEnd> ends_of(const std::map<ShardId, LogTail>& tails) {
@@ -136,7 +136,8 @@ absl::Status NodeStore::open_rows(const Options& options) {
   rocks_options.env = options.env;
   if (auto status = make_directory(db_directory); !status.ok()) return status;
   // RocksDB gives its files no mode of their own: the directory closes them off.
-  if (::chmod(db_directory.c_str(), 0700) != 0) return io_error("cannot close off", db_directory, errno);
+  if (::chmod(db_directory.c_str(), 0700) != 0)
+    return io_error("cannot restrict the permissions of", db_directory, errno);
   auto rocks = RocksDb::open(rocks_options);
   if (!rocks.ok()) return rocks.status();
   rocks_ = *std::move(rocks);
@@ -151,8 +152,8 @@ absl::Status NodeStore::open_rows(const Options& options) {
   std::map<ShardId, LogEnd> found = ends_of(loaded->tails);
   if (is_new && !found.empty()) {
     return absl::DataLossError(absl::StrCat("TAIL.0 and TAIL.1 are missing in ", options.directory,
-                                            ": nothing says whether the log is whole. Never start it again as it is: "
-                                            "restore it, or in a cluster use a new --data-dir"));
+                                            ": cannot verify that the log is complete. Do not restart the node on this "
+                                            "store: restore it, or in a cluster use a new --data-dir"));
   }
   if (!is_new) {
     if (auto status = check_tail(*promised, found); !status.ok()) return status;

@@ -66,7 +66,7 @@ absl::Status PartialBlob::append(std::string_view bytes) {
 absl::Status PartialBlob::back_to(const Place& place) {
   const auto size = static_cast<off_t>(place.size_bytes);
   if (::ftruncate(file_.get(), size) != 0 || ::lseek(file_.get(), size, SEEK_SET) != size) {
-    return io_error("cannot shorten", path_, errno);
+    return io_error("cannot truncate", path_, errno);
   }
   if (&place != &at_) at_ = place;
   return absl::OkStatus();

@@ -25,8 +25,8 @@ class RocksDb::Listener : public rocksdb::EventListener {
   }
 
   void OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* error) override {
-    const absl::Status status =
-        from_rocksdb(absl::StrCat("RocksDB failed beside the writes (reason ", static_cast<int>(reason), ")"), *error);
+    const absl::Status status = from_rocksdb(
+        absl::StrCat("a RocksDB background operation failed (reason ", static_cast<int>(reason), ")"), *error);
     if (absl::IsResourceExhausted(status) && reason == rocksdb::BackgroundErrorReason::kCompaction) {
       met_full_disk_.store(true);  // what it wanted to replace is still there, and it goes on when there is room
       return;
@@ -66,9 +66,9 @@ absl::StatusOr<std::unique_ptr<RocksDb>> RocksDb::open(const Options& options) {
   if (!opened.ok()) {
     // Its words for a database that is not there, whole or in part.
     if (opened.IsInvalidArgument() || opened.IsPathNotFound()) {
-      return absl::DataLossError(absl::StrCat("the rows of the store in ", options.directory,
-                                              " are gone, or some of them: ", opened.ToString(),
-                                              ". Never start it again as it is: restore it, or use a new --data-dir"));
+      return absl::DataLossError(absl::StrCat(
+          "the database of the store in ", options.directory, " is missing or incomplete: ", opened.ToString(),
+          ". Do not restart the node on this store: restore it, or use a new --data-dir"));
     }
     // Nothing was acknowledged yet, and the disk may be sound (no descriptors left, another tool has it open).
     if (opened.IsIOError() && !is_no_room(opened)) {

@@ -113,7 +113,7 @@ RaftIndex RocksStore::flushed_applied(ShardId shard) const {
   if (!get_row(options, keys::numbers(shard), value).ok()) return RaftIndex{};
   state::Shard numbers;
   if (!numbers.ParseFromString(value)) {
-    rocks_.fail(absl::DataLossError(absl::StrCat("the numbers of shard ", shard.value(), " do not decode")));
+    rocks_.fail(absl::DataLossError(absl::StrCat("the metadata row of shard ", shard.value(), " cannot be decoded")));
   }
   return RaftIndex(numbers.applied_index());
 }
@@ -134,18 +134,20 @@ void RocksStore::set_on_flushed(std::function<void(std::vector<StoreFlushed::Sha
 
 absl::StatusOr<state::Shard> RocksStore::numbers(ShardId shard) const {
   const auto value = get(keys::numbers(shard));
-  if (!value) return absl::NotFoundError(absl::StrCat("shard ", shard.value(), " has applied nothing"));
+  if (!value) return absl::NotFoundError(absl::StrCat("shard ", shard.value(), " has not applied any entries"));
   state::Shard numbers;
   if (numbers.ParseFromString(*value)) return numbers;
-  return absl::DataLossError(absl::StrCat("the numbers of shard ", shard.value(), " do not decode"));
+  return absl::DataLossError(absl::StrCat("the metadata row of shard ", shard.value(), " cannot be decoded"));
 }
 
 absl::StatusOr<state::Ingested> RocksStore::ingested(ShardId shard) const {
   const auto value = get(keys::ingested(shard));
-  if (!value) return absl::NotFoundError(absl::StrCat("the state of shard ", shard.value(), " is its own"));
+  if (!value)
+    return absl::NotFoundError(
+        absl::StrCat("the state of shard ", shard.value(), " was not installed from a snapshot"));
   state::Ingested row;
   if (row.ParseFromString(*value)) return row;
-  return absl::DataLossError(absl::StrCat("row `L ingested` of shard ", shard.value(), " does not decode"));
+  return absl::DataLossError(absl::StrCat("row `L ingested` of shard ", shard.value(), " cannot be decoded"));
 }
 
 StoreLoad RocksStore::load() const {

@@ -20,7 +20,7 @@ constexpr std::uint64_t file_bytes_max = 64 << 20;
 constexpr auto compaction_waited_for = std::chrono::seconds(20);  // a busy store may never be without one
 
 absl::Status checked(const rocksdb::Status& status) {
-  return status.ok() ? absl::OkStatus() : from_rocksdb("cannot take in the state of another replica", status);
+  return status.ok() ? absl::OkStatus() : from_rocksdb("cannot install a snapshot from another replica", status);
 }
 
 }  // namespace

@@ -22,12 +22,12 @@ absl::Status check_not_suspect(const std::string& directory) {
   const std::optional<std::string> why = suspect_reason(directory);
   if (!why) return absl::OkStatus();
   return absl::DataLossError(absl::StrCat(
-      "the store in ", directory, " has failed before and may have lost what it had promised (", *why,
-      "). Check the disk and make a copy of the directory. What was acknowledged before the failure is on the other "
-      "nodes of a cluster, which go on without this one; a node that stands alone may lack it. Then remove ",
+      "the store in ", directory, " has failed before and may have lost acknowledged writes (", *why,
+      "). Check the disk and make a copy of the directory. In a cluster, the other nodes have the acknowledged writes "
+      "and continue without this node; a standalone server may have lost them. Then remove ",
       path,
-      " to take it back as it is. In a cluster rather empty the store, start the node, and say chasqui cluster "
-      "replace at another one"));
+      " to use the store as it is. In a cluster, it is safer to empty the store, start the node, and run `chasqui "
+      "cluster replace` on another node"));
 }
 
 }  // namespace chasqui::storage

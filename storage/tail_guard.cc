@@ -71,26 +71,26 @@ absl::StatusOr<LogEnds> parse_log_ends(std::string_view bytes) {
 absl::Status check_tail(const LogEnds& promised, const std::map<ShardId, LogEnd>& found) {
   const auto lost = [](ShardId shard, const std::string& what) {
     return absl::DataLossError(
-        absl::StrCat("the log of shard ", shard.value(), " has lost what was synced: ", what,
-                     ". A file of the store was cut, removed or replaced by an older one. Never start it again as it "
-                     "is: restore it, or in a cluster use a new --data-dir"));
+        absl::StrCat("the log of shard ", shard.value(), " has lost synced data: ", what,
+                     ". A file of the store was truncated, removed or replaced by an older copy. Do not restart the "
+                     "node on this store: restore it, or in a cluster use a new --data-dir"));
   };
   for (const auto& [shard, end] : promised.shards) {
     const auto at = found.find(shard);
     if (at == found.end()) {
-      return lost(shard, absl::StrCat("it had come to index ", end.last_index.value(), ", and there is none"));
+      return lost(shard, absl::StrCat("it had reached index ", end.last_index.value(), ", but is now missing"));
     }
     const LogEnd& has = at->second;
     // By term first: a new leader's log may be shorter.
     if (std::tie(has.last_term, has.last_index) < std::tie(end.last_term, end.last_index)) {
       return lost(shard,
-                  absl::StrCat("it had come to index ", end.last_index.value(), " of term ", end.last_term.value(),
-                               ", it ends at ", has.last_index.value(), " of term ", has.last_term.value()));
+                  absl::StrCat("it had reached index ", end.last_index.value(), " of term ", end.last_term.value(),
+                               ", but now ends at ", has.last_index.value(), " of term ", has.last_term.value()));
     }
     if (has.hard_state.term < end.hard_state.term ||
         (has.hard_state.term == end.hard_state.term && end.hard_state.vote &&
          has.hard_state.vote != end.hard_state.vote)) {
-      return lost(shard, absl::StrCat("its vote of term ", end.hard_state.term.value()));
+      return lost(shard, absl::StrCat("its vote in term ", end.hard_state.term.value()));
     }
     if (has.snapshot_index < end.snapshot_index) {
       return lost(shard, absl::StrCat("its snapshot at ", end.snapshot_index.value()));
@@ -112,10 +112,10 @@ absl::StatusOr<LogEnds> TailGuard::read(const std::string& directory) {
     }
   }
   if (absl::IsDataLoss(newer.status())) {
-    return absl::DataLossError(absl::StrCat(directory,
-                                            "/TAIL.0 and TAIL.1 are damaged: nothing says whether the log "
-                                            "is whole. Never start it again as it is: restore it, or in a "
-                                            "cluster use a new --data-dir"));
+    return absl::DataLossError(
+        absl::StrCat(directory,
+                     "/TAIL.0 and TAIL.1 are damaged: cannot verify that the log is complete. Do not restart the node "
+                     "on this store: restore it, or in a cluster use a new --data-dir"));
   }
   return newer;
 }

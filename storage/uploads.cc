@@ -31,7 +31,7 @@ bool is_id(const std::string& id) {
 }
 
 absl::Status no_such_upload() {
-  return absl::NotFoundError("there is no such upload (any more): begin it anew");
+  return absl::NotFoundError("the upload does not exist or has expired: start a new upload");
 }
 
 }  // namespace
@@ -137,14 +137,14 @@ std::uint64_t Uploads::Writing::offset() const {
 
 absl::Status Uploads::Writing::append(std::string_view bytes) {
   const std::lock_guard lock(part_->mutex);
-  if (part_->turn != turn_) return absl::AbortedError("another request goes on with this upload");
+  if (part_->turn != turn_) return absl::AbortedError("another request has taken over this upload");
   if (absl::Status status = uploads_.blobs_.room_for(bytes.size()); !status.ok()) return status;
   return part_->blob->append(bytes);
 }
 
 absl::Status Uploads::Writing::take_back() {
   const std::lock_guard lock(part_->mutex);
-  if (part_->turn != turn_) return absl::AbortedError("another request goes on with this upload");
+  if (part_->turn != turn_) return absl::AbortedError("another request has taken over this upload");
   return part_->blob->back_to(begun_);
 }
 

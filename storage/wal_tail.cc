@@ -107,7 +107,7 @@ absl::StatusOr<std::uint64_t> cut_file(const std::string& path, std::uint64_t sy
     size += block->size();
   }
   if (!torn_at || *torn_at < synced) return 0;
-  if (::ftruncate(file.get(), static_cast<off_t>(*torn_at)) != 0) return io_error("cannot cut", path, errno);
+  if (::ftruncate(file.get(), static_cast<off_t>(*torn_at)) != 0) return io_error("cannot truncate", path, errno);
   if (::fdatasync(file.get()) != 0) return io_error("cannot sync", path, errno);
   return size - *torn_at;
 }
