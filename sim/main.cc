@@ -37,7 +37,7 @@ bool write_page(const std::string& path, const std::string& page) {
   std::ofstream file(path, std::ios::binary);
   file << page;
   if (file.flush()) return true;
-  std::fprintf(stderr, "chasqui-sim: %s could not be written\n", path.c_str());
+  std::fprintf(stderr, "chasqui-sim: cannot write %s: check that its directory exists and is writable\n", path.c_str());
   return false;
 }
 
@@ -91,7 +91,8 @@ int run_own_cluster(const Options& options) {
   if (!options.fault) return rehearse(options, *cluster);
   const std::vector<SingleFault> faults = single_faults(*cluster);
   if (*options.fault >= faults.size()) {
-    std::fprintf(stderr, "chasqui-sim: --fault %zu: there are 0 to %zu\n", *options.fault, faults.size() - 1);
+    std::fprintf(stderr, "chasqui-sim: --fault %zu is out of range: pass a number from 0 to %zu\n", *options.fault,
+                 faults.size() - 1);
     return 2;
   }
   const Plan plan = plan_with(*cluster, faults[*options.fault]);

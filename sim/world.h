@@ -31,14 +31,14 @@ namespace chasqui::sim {
 
 // Ways in which the world can be told to lie, against its own contract, so that it is seen that the judges notice.
 // X(name, word, what it does)
-#define CHASQUI_SIM_LIES(X)                                                                          \
-  X(LoseAckedLog, "lose_acked_log", "a crash takes acknowledged entries from the end of each log")   \
-  X(EarlyAck, "early_ack", "an append is acknowledged before it is on the disk")                     \
-  X(AlterPush, "alter_push", "some pushed messages say something else, with a digest to match")      \
-  X(AlterAnswer, "alter_answer", "some answers name the seq after the true one")                     \
-  X(PhoneForgets, "phone_forgets", "a phone crash takes synced records from the end of the journal") \
-  X(DoubleSight, "double_sight", "some events are shown to the application twice")                   \
-  X(TailTruncated, "tail_truncated", "damage at the end of the log is taken for a torn record")
+#define CHASQUI_SIM_LIES(X)                                                                           \
+  X(LoseAckedLog, "lose_acked_log", "a crash loses acknowledged entries from the end of each log")    \
+  X(EarlyAck, "early_ack", "an append is acknowledged before it is synced to disk")                   \
+  X(AlterPush, "alter_push", "some pushed messages have altered content and a matching digest")       \
+  X(AlterAnswer, "alter_answer", "some responses carry a sequence number that is one too high")       \
+  X(PhoneForgets, "phone_forgets", "a device crash loses synced records from the end of its journal") \
+  X(DoubleSight, "double_sight", "some events are delivered to the application twice")                \
+  X(TailTruncated, "tail_truncated", "corruption at the end of the log is mistaken for a torn write")
 
 enum class Lie : std::uint8_t {
   None,

@@ -131,7 +131,8 @@ int run_canaries(const Options& options) {
   std::size_t running = 0;
   const std::vector<const Canary*> all = chosen(options);
   if (all.empty()) {
-    std::fprintf(stderr, "chasqui-sim: no canary of that name; `chasqui-sim canaries` without names runs all\n");
+    std::fprintf(stderr,
+                 "chasqui-sim: unknown injected bug name: run `chasqui-sim canaries` to test and list them all\n");
     return 2;
   }
   const auto reap = [&] {

@@ -62,13 +62,14 @@ absl::Status take_servers(const toml::node& node, OwnCluster& cluster) {
     }
     if (server.name.empty()) return absl::InvalidArgumentError(form);
     if (std::ranges::find(cluster.servers, server.name, &OwnCluster::Server::name) != cluster.servers.end()) {
-      return absl::InvalidArgumentError(absl::StrCat("has two servers with the name ", server.name));
+      return absl::InvalidArgumentError(
+          absl::StrCat("has two servers with the name ", server.name, ": give each server a unique name"));
     }
     cluster.servers.push_back(std::move(server));
   }
   if (cluster.servers.size() == 2 || cluster.servers.size() > servers_max) {
     return absl::InvalidArgumentError(
-        absl::StrCat("has ", cluster.servers.size(), ": take one, or 3 to ", servers_max));
+        absl::StrCat("has ", cluster.servers.size(), " entries: list one server, or 3 to ", servers_max));
   }
   return absl::OkStatus();
 }
@@ -115,14 +116,15 @@ absl::StatusOr<OwnCluster> read_cluster_file(const std::string& path) {
     if (key == keys().end()) {
       std::string known;
       for (const auto& [word, take] : keys()) absl::StrAppend(&known, known.empty() ? "" : ", ", string_of(word));
-      return absl::InvalidArgumentError(absl::StrCat(where, "is no key of this file, whose keys are ", known));
+      return absl::InvalidArgumentError(absl::StrCat(where, "is not a known key. Use one of: ", known));
     }
     if (const absl::Status status = key->second(node, cluster); !status.ok()) {
       return absl::InvalidArgumentError(absl::StrCat(where, status.message()));
     }
   }
   if (cluster.servers.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(path, R"(: servers is missing, such as servers = ["a", "b", "c"])"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, R"(: servers is missing: add a line such as servers = ["a", "b", "c"])"));
   }
   return cluster;
 }

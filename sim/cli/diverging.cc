@@ -59,10 +59,10 @@ std::optional<Lines> output_of(const Lines& words) {
   int status = 0;
   ::waitpid(pid, &status, 0);
   if (WIFEXITED(status) && WEXITSTATUS(status) != 0) {
-    std::fprintf(stderr, "%s ended with status %d\n", words[0].c_str(), WEXITSTATUS(status));
+    std::fprintf(stderr, "%s exited with status %d\n", words[0].c_str(), WEXITSTATUS(status));
     return std::nullopt;
   }
-  if (WIFSIGNALED(status)) std::fprintf(stderr, "%s ended with signal %d\n", words[0].c_str(), WTERMSIG(status));
+  if (WIFSIGNALED(status)) std::fprintf(stderr, "%s was killed by signal %d\n", words[0].c_str(), WTERMSIG(status));
   return absl::StrSplit(text, '\n', absl::SkipEmpty());
 }
 

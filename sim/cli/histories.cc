@@ -18,7 +18,7 @@ bool HistoryFile::open(const std::string& path, Time settle_bound, const std::st
   path_ = path;
   file_ = std::fopen(path.c_str(), "w");
   if (file_ == nullptr) {
-    std::fprintf(stderr, "chasqui-sim: %s: %s\n", path.c_str(), std::strerror(errno));
+    std::fprintf(stderr, "chasqui-sim: cannot create history file %s: %s\n", path.c_str(), std::strerror(errno));
     return false;
   }
   write(head_line({settle_bound, from}));
@@ -42,7 +42,7 @@ bool HistoryFile::close(const Report& report) {
   const bool failed = std::ferror(file_) != 0;
   const bool closed = std::fclose(std::exchange(file_, nullptr)) == 0;
   if (!failed && closed) return true;
-  std::fprintf(stderr, "chasqui-sim: %s could not be written: %s\n", path_.c_str(), std::strerror(errno));
+  std::fprintf(stderr, "chasqui-sim: cannot write history file %s: %s\n", path_.c_str(), std::strerror(errno));
   return false;
 }
 
@@ -53,7 +53,7 @@ int run_judge(const Options& options) {
     HistoryJudge judge;
     absl::Status status;
     for (std::string line; status.ok() && std::getline(file, line);) status = judge.take(line);
-    if (status.ok() && file.bad()) status = absl::UnavailableError("it could not be read to its end");
+    if (status.ok() && file.bad()) status = absl::UnavailableError("cannot read the whole history file");
     if (!status.ok()) {
       std::fprintf(stderr, "%s: %s\n", path.c_str(), std::string(status.message()).c_str());
       result = 3;

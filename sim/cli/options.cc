@@ -12,8 +12,12 @@ namespace {
 
 constexpr const char* lies_help =
 #define CHASQUI_SIM_LIE(name, word, meaning) "\n  " word ": " meaning
-    "let the world break its own contract, to see that the judges notice:" CHASQUI_SIM_LIES(CHASQUI_SIM_LIE);
+    "Test the checkers by making the simulated environment violate its contract. One of:" CHASQUI_SIM_LIES(
+        CHASQUI_SIM_LIE);
 #undef CHASQUI_SIM_LIE
+
+constexpr const char* points_off_help =
+    "Disable forced rare branches and faults at coverage points, so that the run matches an uninstrumented core";
 
 bool parse_seeds(const std::string& range, Options& options) {
   const std::size_t dots = range.find("..");
@@ -81,117 +85,143 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   Options options;
   std::string seeds, plan_class, lie, nodes;
   std::uint32_t shards = 0, devices = 0, seconds = 0, count = 300, shrink_jobs = 0;
-  CLI::App app("chasqui-sim: the production core in a simulated world. One seed gives one run, byte for byte.");
+  CLI::App app(
+      "Deterministic simulator that tests the Chasqui core under injected faults.\nTo replay a failing seed, run "
+      "`chasqui-sim run --seed N` with the options of the failed run.");
   app.require_subcommand(1);
   const auto drawn = [&](CLI::App* sub, const char* seed = "--seed") {
-    sub->add_option(seed, options.first_seed, "the seed (default 0)");
-    sub->add_option("--nodes", nodes, "of one cluster: N, or A..B of which each seed draws; default: drawn");
-    sub->add_flag("--unconnected", options.overrides.unconnected, "each node stands alone, a cluster of its own");
-    sub->add_flag("--changing", options.overrides.changing,
-                  "a cluster whose nodes join, are drained and removed, or vanish, and whose shards move");
-    sub->add_option("--shards", shards, "default: drawn, 1 to 16, or one for each node of a large cluster")
+    sub->add_option(seed, options.first_seed, "Seed from which the run is generated (default: 0)");
+    sub->add_option("--nodes", nodes,
+                    "Number of nodes: N, or a range A..B from which each seed picks (default: random)");
+    sub->add_flag("--unconnected", options.overrides.unconnected, "Run each node as a standalone server");
+    sub->add_flag(
+        "--changing", options.overrides.changing,
+        "Simulate membership changes: nodes join, are drained, are removed or fail permanently, and shards move");
+    sub->add_option("--shards", shards,
+                    "Number of shards (default: random from 1 to 16, or one per node in a large cluster)")
         ->check(CLI::Range(1, 65'536));
-    sub->add_option("--devices", devices, "default: drawn, 2 to 100")->check(CLI::Range(2, 100'000));
-    sub->add_option("--seconds", seconds, "of workload and faults, before all heals; default: drawn, 60 to 200")
+    sub->add_option("--devices", devices, "Number of devices (default: random from 2 to 100)")
+        ->check(CLI::Range(2, 100'000));
+    sub->add_option("--seconds", seconds, "Simulated seconds of workload and faults (default: random from 60 to 200)")
         ->check(CLI::Range(1, 86'400));
-    sub->add_flag("--points-off", options.overrides.points_off,
-                  "nothing rare is made to happen, no fault is aimed: so that a core without points runs alike");
-    sub->add_option("--class", plan_class, "calm, single, swarm, hostile or beyond; default: drawn, and never beyond")
+    sub->add_flag("--points-off", options.overrides.points_off, points_off_help);
+    sub->add_option("--class", plan_class,
+                    "Fault class: calm (no faults), single (one fault family), swarm (many families), hostile "
+                    "(malicious clients) or beyond (disks lose synced data). Default: random, but never beyond")
         ->check(CLI::IsMember({"calm", "single", "swarm", "hostile", "beyond"}));
   };
   const auto lying = [&](CLI::App* sub) {
     sub->add_option("--lie", lie, lies_help);
-    sub->add_option("--canary", options.canary, "switch a bug of the core on: `chasqui-sim canaries` lists them");
+    sub->add_option("--canary", options.canary,
+                    "Enable the injected bug with this name (`chasqui-sim canaries` tests and lists them all)");
   };
   const auto running = [&](CLI::App* sub) {
-    sub->add_flag("--json", options.json, "one JSON object for each seed");
-    sub->add_flag("--trace", options.trace, "one line for each step, frame and fault, on stderr");
+    sub->add_flag("--json", options.json, "Print one JSON object per seed");
+    sub->add_flag("--trace", options.trace, "Print every step, frame and fault to stderr");
     sub->add_flag("--print-hash", options.print_hash,
-                  "the trace hash and nothing else; with many seeds: SEED HASH of each");
+                  "Print only the trace hash, or one SEED HASH line per seed if there are several");
     lying(sub);
   };
-  CLI::App* run = app.add_subcommand("run", "draw a plan from a seed and run it");
+  CLI::App* run = app.add_subcommand("run", "Generate a plan (topology, workload and faults) from a seed and run it");
   drawn(run);
   running(run);
-  run->add_option("--seeds", seeds, "A..B, both included: many seeds, each in a process of its own");
+  run->add_option("--seeds", seeds, "Run the inclusive range of seeds A..B, each in its own process");
   run->add_option("--from-text", options.from_text,
-                  "--count seeds from one on that this text gives, e.g. the hash of a commit");
-  run->add_option("--count", count, "with --from-text (default 300)")->check(CLI::Range(1, 1'000'000));
-  run->add_flag("--keep-going", options.keep_going, "with --seeds: do not stop at the first that fails");
-  run->add_option("-j,--jobs", options.jobs, "with --seeds: processes at a time")->check(CLI::Range(1, 1'024));
-  run->add_option("--wall-seconds", options.wall_seconds, "with --seeds: begin no new seed after this");
-  CLI::App* plan = app.add_subcommand("plan", "print the plan of a seed as text");
+                  "Derive the first seed from this text, such as a commit hash, and run --count seeds");
+  run->add_option("--count", count, "Number of seeds to run with --from-text (default: 300)")
+      ->check(CLI::Range(1, 1'000'000));
+  run->add_flag("--keep-going", options.keep_going, "Continue with the remaining seeds after a seed fails");
+  run->add_option("-j,--jobs", options.jobs,
+                  "Number of parallel processes for --seeds, --from-text or --config (default: 1)")
+      ->check(CLI::Range(1, 1'024));
+  run->add_option("--wall-seconds", options.wall_seconds, "Start no new seed after this many seconds of real time");
+  CLI::App* plan = app.add_subcommand("plan", "Print the plan of a seed as editable text");
   drawn(plan);
   std::size_t fault = 0;
   for (CLI::App* sub : {run, plan}) {
-    sub->add_option("--config", options.config,
-                    "your own cluster: plays every single fault (docs/internals/simulator.md)")
+    sub->add_option(
+           "--config", options.config,
+           "Simulate the cluster described in this TOML file, one fault at a time (see docs/internals/simulator.md)")
         ->type_name("FILE");
-    sub->add_option("--fault", fault, "with --config: only that one, by its number in the list");
+    sub->add_option("--fault", fault, "Select one fault by its number in the output of `run --config`");
   }
-  CLI::App* replay = app.add_subcommand("replay", "run a plan from a file, as `plan` prints it");
-  replay->add_option("file", options.file, "the plan")->required()->check(CLI::ExistingFile);
+  CLI::App* replay = app.add_subcommand("replay", "Run a plan file written by `plan` or `shrink`");
+  replay->add_option("file", options.file, "Plan file or regression file")->required()->check(CLI::ExistingFile);
   running(replay);
-  CLI::App* hunt = app.add_subcommand("canaries", "switch bugs on, one by one, until their invariant notices");
-  hunt->add_option("names", options.names, "these; default: all");
-  hunt->add_option("--seed", options.first_seed, "the first seed (default 1)");
-  hunt->add_option("--seeds-max", options.seeds_max, "of each; then it is not found (default 300)");
-  hunt->add_option("--some", options.some, "so many, drawn from --from-text");
-  hunt->add_option("--from-text", options.from_text, "e.g. a commit's hash");
-  hunt->add_option("-j,--jobs", options.jobs, "processes at a time")->check(CLI::Range(1, 1'024));
-  CLI::App* marks = app.add_subcommand("marks", "which rare branches of the core which seeds have reached");
+  CLI::App* hunt =
+      app.add_subcommand("canaries", "Enable injected bugs one at a time, and run seeds until a checker detects each");
+  hunt->add_option("names", options.names, "Names of the injected bugs to test (default: all)");
+  hunt->add_option("--seed", options.first_seed, "First seed to try (default: 1)");
+  hunt->add_option("--seeds-max", options.seeds_max,
+                   "Number of seeds to try before a bug is reported as not found (default: 300)");
+  hunt->add_option("--some", options.some, "Test only this many bugs, selected by --from-text");
+  hunt->add_option("--from-text", options.from_text,
+                   "Text, such as a commit hash, that seeds the selection for --some");
+  hunt->add_option("-j,--jobs", options.jobs, "Number of parallel processes (default: 1)")->check(CLI::Range(1, 1'024));
+  CLI::App* marks = app.add_subcommand("marks", "Report which coverage points of the core the seeds reach");
   drawn(marks);
-  CLI::App* answers = app.add_subcommand("answers", "which answers to which requests which seeds have brought about");
+  CLI::App* answers = app.add_subcommand("answers", "Report which responses the seeds produce for each request type");
   drawn(answers);
   for (CLI::App* sub : {marks, answers}) {
-    sub->add_option("--seeds", seeds, "A..B, both included");
-    sub->add_option("-j,--jobs", options.jobs, "processes at a time")->check(CLI::Range(1, 1'024));
+    sub->add_option("--seeds", seeds, "Run the inclusive range of seeds A..B");
+    sub->add_option("-j,--jobs", options.jobs, "Number of parallel processes (default: 1)")
+        ->check(CLI::Range(1, 1'024));
   }
   // A plan from a file, or a seed's.
   const auto explaining = [&](CLI::App* sub) {
-    sub->add_option("file", options.file, "the plan; none: that of --seed")->check(CLI::ExistingFile);
+    sub->add_option("file", options.file, "Plan file (default: the plan generated from --seed)")
+        ->check(CLI::ExistingFile);
     drawn(sub);
     lying(sub);
   };
-  CLI::App* shrink = app.add_subcommand("shrink", "make a failing plan smaller, as long as the same invariant fails");
+  CLI::App* shrink =
+      app.add_subcommand("shrink", "Minimize a failing plan so that it still violates the same invariant");
   explaining(shrink);
-  shrink->add_option("-o,--out", options.out, "where the smaller plan goes; none: stdout");
-  shrink->add_option("-j,--jobs", shrink_jobs, "processes at a time; default: as many as cores")
+  shrink->add_option("-o,--out", options.out, "Write the minimized plan to this file (default: stdout)");
+  shrink->add_option("-j,--jobs", shrink_jobs, "Number of parallel processes (default: one per CPU core)")
       ->check(CLI::Range(1, 1'024));
-  shrink->add_option("--wall-seconds", options.wall_seconds, "begin no new run after this (default 60)");
-  CLI::App* why = app.add_subcommand("why", "the events that led to a violation, instead of the whole log");
+  shrink->add_option("--wall-seconds", options.wall_seconds,
+                     "Start no new run after this many seconds of real time (default: 60)");
+  CLI::App* why = app.add_subcommand("why", "Print the events that led to an invariant violation");
   explaining(why);
-  CLI::App* diverge = app.add_subcommand("diverge", "run a seed twice, and find the first event that differs");
+  CLI::App* diverge = app.add_subcommand("diverge", "Run a seed twice and print the first event that differs");
   drawn(diverge, "--seed,seed");
-  diverge->add_option("--against", options.against, "the second run is another program's")->check(CLI::ExistingFile);
+  diverge->add_option("--against", options.against, "Use this chasqui-sim executable for the second run")
+      ->check(CLI::ExistingFile);
   diverge->add_option("--perturb", options.perturb,
-                      "the second run has another byte in record N: a test of diverge itself");
+                      "Change one byte of the trace record with this number in the second run, to test `diverge`");
   lying(diverge);
-  CLI::App* records = app.add_subcommand("records", "what diverge compares: checkpoints of the trace hash, or records");
+  CLI::App* records =
+      app.add_subcommand("records", "Print the trace hash checkpoints or trace records that `diverge` compares");
   explaining(records);
-  records->add_option("--from", options.from_record, "the first record, from 1 on; none: checkpoints");
-  records->add_option("--to", options.to_record, "the last one; with its bytes if it is the only one");
-  records->add_option("--perturb", options.perturb);
+  records->add_option("--from", options.from_record,
+                      "First record to print, counted from 1 (default: print only checkpoints)");
+  records->add_option("--to", options.to_record,
+                      "Last record to print. If it equals --from, the record's bytes are printed too");
+  records->add_option("--perturb", options.perturb, "Change one byte of the trace record with this number");
   CLI::App* regressions =
-      app.add_subcommand("regressions", "replay plans that must pass, and reach what they are there for");
-  regressions->add_option("files", options.files, "tests/regressions/*.txt")->required()->check(CLI::ExistingFile);
-  CLI::App* hashes =
-      app.add_subcommand("hashes", "run seeds one after the other in this one process: SEED HASH of each");
-  hashes->add_option("seeds", options.seeds, "in the order in which they are run")->required();
-  hashes->add_option("--seconds", seconds, "as for run")->check(CLI::Range(1, 86'400));
-  hashes->add_option("--devices", devices, "as for run")->check(CLI::Range(2, 100'000));
-  hashes->add_flag("--points-off", options.overrides.points_off, "as for run");
+      app.add_subcommand("regressions", "Check that regression plans pass and reach their coverage points");
+  regressions->add_option("files", options.files, "Regression files, such as tests/regressions/*.txt")
+      ->required()
+      ->check(CLI::ExistingFile);
+  CLI::App* hashes = app.add_subcommand("hashes", "Run seeds sequentially in one process and print SEED HASH for each");
+  hashes->add_option("seeds", options.seeds, "Seeds to run, in this order")->required();
+  hashes->add_option("--seconds", seconds, "Simulated seconds of workload and faults (default: random from 60 to 200)")
+      ->check(CLI::Range(1, 86'400));
+  hashes->add_option("--devices", devices, "Number of devices (default: random from 2 to 100)")
+      ->check(CLI::Range(2, 100'000));
+  hashes->add_flag("--points-off", options.overrides.points_off, points_off_help);
   lying(hashes);
   CLI::App* judge =
-      app.add_subcommand("judge", "judge histories, of a run or of real processes (docs/internals/history.md)");
-  judge->add_option("files", options.files, "one JSON line for each fact")->required()->check(CLI::ExistingFile);
+      app.add_subcommand("judge", "Check history files from simulated or real runs (see docs/internals/history.md)");
+  judge->add_option("files", options.files, "History files in JSON Lines format")->required()->check(CLI::ExistingFile);
   for (CLI::App* sub : {run, replay}) {
     sub->add_option("--history", options.history,
-                    "write what devices did and saw, for `judge` (docs/internals/history.md)");
-    sub->add_option("--html", options.html, "write the run as a page: nodes, leaders, faults, and each message's way")
+                    "Write the history of the run to this file, for `judge` (see docs/internals/history.md)");
+    sub->add_option("--html", options.html, "Write an HTML visualization of nodes, leaders, faults and message paths")
         ->type_name("FILE");
     sub->add_flag("--devices-judge", options.devices_judge,
-                  "only by what devices saw, as `judge` does: no judge sees into nodes");
+                  "Check only the events that devices observe, as `judge` does, and ignore node internals");
   }
   try {
     app.parse(argc, argv);
@@ -216,10 +246,11 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   }
   if (*hunt && options.first_seed == 0) options.first_seed = 1;
   if (!options.canary.empty() && canary_named(options.canary) == nullptr) {
-    return refuse("--canary: there is no canary '" + options.canary + "'");
+    return refuse("--canary: unknown injected bug '" + options.canary +
+                  "'. Run `chasqui-sim canaries` to test and list them all");
   }
   if (!nodes.empty() && !parse_nodes(nodes, options.overrides))
-    return refuse("--nodes: N, or A..B with A <= B, from 1 to 4,000");
+    return refuse("--nodes: invalid value '" + nodes + "'. Pass N, or A..B with A <= B, from 1 to 4000");
   if (shards > 0) options.overrides.shards = shards;
   if (devices > 0) options.overrides.devices = devices;
   if (seconds > 0) options.overrides.seconds = seconds;
@@ -233,11 +264,13 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
     if (options.config.empty() || !*sub) continue;
     for (const char* drawn_by_seed :
          {"--seed", "--nodes", "--shards", "--devices", "--seconds", "--class", "--changing"}) {
-      if (sub->count(drawn_by_seed) > 0) return refuse(std::string(drawn_by_seed) + ": --config says what is played");
+      if (sub->count(drawn_by_seed) > 0)
+        return refuse(std::string(drawn_by_seed) + " cannot be combined with --config, which defines the whole run");
     }
   }
-  if (options.fault && options.config.empty()) return refuse("--fault: of which cluster? --config FILE says it");
-  if (*plan && !options.config.empty() && !options.fault) return refuse("--config: whose plan? --fault N says it");
+  if (options.fault && options.config.empty()) return refuse("--fault requires --config FILE");
+  if (*plan && !options.config.empty() && !options.fault)
+    return refuse("`plan --config` requires --fault N. Run `chasqui-sim run --config FILE` to list the faults");
   options.last_seed = options.first_seed;
   if (options.command == Options::Command::Shrink) options.jobs = shrink_jobs;
   options.many = *run && (!seeds.empty() || !options.from_text.empty());
@@ -246,11 +279,14 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
     options.last_seed = options.first_seed + count - 1;
   }
   if (!seeds.empty() && !parse_seeds(seeds, options))
-    return refuse("--seeds: A..B with A <= B, both included, e.g. 1..100");
-  if (options.many && !options.history.empty()) return refuse("--history: of one run; with --seed, not --seeds");
-  if (options.many && !options.html.empty()) return refuse("--html: of one run; with --seed, not --seeds");
+    return refuse("--seeds: invalid range '" + seeds + "'. Pass A..B with A <= B, such as 1..100");
+  if (options.many && !options.history.empty())
+    return refuse("--history records a single run: pass --seed instead of --seeds or --from-text");
+  if (options.many && !options.html.empty())
+    return refuse("--html records a single run: pass --seed instead of --seeds or --from-text");
   options.lie = lie_named(lie);
-  if (!lie.empty() && options.lie == Lie::None) return refuse("--lie: there is no lie '" + lie + "'");
+  if (!lie.empty() && options.lie == Lie::None)
+    return refuse("--lie: unknown contract violation '" + lie + "'. Run `chasqui-sim run --help` to list them");
   return options;
 }
 

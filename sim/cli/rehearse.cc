@@ -135,7 +135,8 @@ int rehearse(const Options& options, const OwnCluster& cluster) {
   while (::wait(nullptr) > 0) {
   }
   if (next != faults.size()) {
-    std::fprintf(stderr, "chasqui-sim: a run ended before its time: %s\n", faults[next].words.c_str());
+    std::fprintf(stderr, "chasqui-sim: the simulation of this fault exited without a result: %s\n",
+                 faults[next].words.c_str());
     return 3;
   }
   if (!options.json) {

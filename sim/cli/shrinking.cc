@@ -94,7 +94,7 @@ bool write_file(const std::string& path, const std::string& text) {
   file << text;
   file.close();
   if (file.good()) return true;
-  std::fprintf(stderr, "%s cannot be written\n", path.c_str());
+  std::fprintf(stderr, "cannot write %s: check that its directory exists and is writable\n", path.c_str());
   return false;
 }
 
@@ -133,11 +133,11 @@ int run_shrink(const Options& options, Plan plan) {
     std::string path =
         absl::StrCat(options.out, ".", finding.failure.invariant > 0 ? "I" : word(finding.failure.outcome));
     if (finding.failure.invariant > 0) absl::StrAppend(&path, finding.failure.invariant);
-    std::fprintf(stderr, "another failure was met on the way: %s: %s\n", name.c_str(), finding.failure.what.c_str());
+    std::fprintf(stderr, "shrinking found a different failure: %s: %s\n", name.c_str(), finding.failure.what.c_str());
     if (options.out.empty()) {
-      std::fprintf(stderr, "  with -o FILE its plan is kept\n");
+      std::fprintf(stderr, "  pass -o FILE to save its plan\n");
     } else if (write_file(path, with_head(absl::StrCat(name, ": ", finding.failure.what), finding.plan))) {
-      std::fprintf(stderr, "  its plan: %s\n", path.c_str());
+      std::fprintf(stderr, "  plan saved to %s\n", path.c_str());
     }
   }
   if (options.out.empty()) {

@@ -62,24 +62,26 @@ void Film::see(Time at, const Fact& fact) {
     note(at, node(crashed->node), "goes down");
   } else if (const auto* hindered = std::get_if<NodeHindered>(&fact)) {
     spans_.push_back({hindered->node, 0, "still", at, at + hindered->length});
-    note(at, node(hindered->node), absl::StrCat("stands still for ", ms(hindered->length), " ms"));
+    note(at, node(hindered->node), absl::StrCat("stalls for ", ms(hindered->length), " ms"));
   } else if (const auto* filled = std::get_if<DiskFilled>(&fact)) {
     spans_.push_back({filled->node, 0, "full", at, at + filled->length});
     note(at, node(filled->node), "has a full disk");
   } else if (const auto* path = std::get_if<PathChanged>(&fact)) {
     path->open ? end(paths_, at, path->from, path->to, "cut") : paths_.push_back({path->from, path->to, "cut", at, 0});
-    note(at, "", absl::StrCat("process ", path->to, path->open ? " hears " : " does not hear ", path->from));
+    note(at, "",
+         absl::StrCat("process ", path->to,
+                      path->open ? " is reachable from process " : " is unreachable from process ", path->from));
   } else if (const auto* slowed = std::get_if<PathSlowed>(&fact)) {
     paths_.push_back({slowed->from, slowed->to, "slow", at, at + slowed->length});
   } else if (const auto* lead = std::get_if<LeadChanged>(&fact)) {
     leads_.push_back({at, lead->node, lead->shard.value(), lead->leads});
-    note(at, node(lead->node), absl::StrCat(lead->leads ? "leads" : "leads no more", " shard ", lead->shard.value()));
+    note(at, node(lead->node), absl::StrCat(lead->leads ? "leads" : "no longer leads", " shard ", lead->shard.value()));
   } else if (const auto* refused = std::get_if<NodeRefused>(&fact)) {
     note(at, node(refused->node), refused->why);
   } else if (std::holds_alternative<Healed>(fact)) {
-    note(at, "", "all faults are over");
+    note(at, "", "all faults have ended");
   } else if (std::holds_alternative<Settled>(fact)) {
-    note(at, "", "everything has arrived everywhere");
+    note(at, "", "all messages are delivered");
   } else if (const auto* missing = std::get_if<NotSettled>(&fact)) {
     note(at, "", missing->missing);
   }
@@ -98,7 +100,7 @@ void Film::see_messages(Time at, const Fact& fact) {
     if (++sent_ > messages_max) return;
     by_text_[sent->text] = messages_.size();
     by_number_[{sent->device, sent->conversation, sent->number}] = messages_.size();
-    messages_.push_back({sent->text, {{at, device(sent->device), "writes it"}}});
+    messages_.push_back({sent->text, {{at, device(sent->device), "sends the message"}}});
   } else if (const auto* taken = std::get_if<FrameTaken>(&fact)) {
     client::Payload payload;
     const auto conversation = ConversationId::parse(taken->frame->send().conversation());
@@ -107,19 +109,20 @@ void Film::see_messages(Time at, const Fact& fact) {
     if (message == by_text_.end()) return;
     const OutboxSeq number(taken->frame->send().outbox_seq());
     by_key_[{*conversation, taken->user, taken->id, number}] = message->second;
-    step(by_text_, payload.text(), node(taken->node), "is sent it");
+    step(by_text_, payload.text(), node(taken->node), "receives the send request");
   } else if (const auto* appended = std::get_if<AppendHandedOut>(&fact)) {
-    for (const SendKey& key : appended->sends) step(by_key_, key, node(appended->node), "writes it to its log");
+    for (const SendKey& key : appended->sends)
+      step(by_key_, key, node(appended->node), "appends the message to its log");
   } else if (const auto* answered = std::get_if<AnswerLeft>(&fact)) {
     const std::string what = answered->code == client::OK
-                                 ? absl::StrCat("answers: accepted as #", answered->seq.value())
-                                 : absl::StrCat("refuses it: ", answered->why);
+                                 ? absl::StrCat("accepts the message as #", answered->seq.value())
+                                 : absl::StrCat("rejects the message: ", answered->why);
     step(by_key_, answered->key, node(answered->node), what);
   } else if (const auto* heard = std::get_if<AcceptedHeard>(&fact)) {
     const std::tuple number(heard->device, heard->conversation, heard->number);
-    step(by_number_, number, device(heard->device), "hears that it is accepted");
+    step(by_number_, number, device(heard->device), "receives the acknowledgement");
   } else if (const auto* seen = std::get_if<EventSeen>(&fact)) {
-    step(by_text_, seen->text, device(seen->device), "gets it");
+    step(by_text_, seen->text, device(seen->device), "receives the message");
   }
 }
 
@@ -147,7 +150,8 @@ std::string Film::page(const Report& report, const std::string& replay) const {
   for (std::uint32_t i = 0; i < plan_.nodes; ++i) processes.push_back(plan_.process_of(i));
   std::string verdict = report.verdict.text();
   for (const Violation& violation : report.verdict.violations) absl::StrAppend(&verdict, ": ", violation.what);
-  if (sent_ > messages_max) absl::StrAppend(&verdict, " (the first ", messages_max, " of ", sent_, " messages)");
+  if (sent_ > messages_max)
+    absl::StrAppend(&verdict, " (showing the first ", messages_max, " of ", sent_, " messages)");
 
   JsonLine facts;
   facts.text("title",

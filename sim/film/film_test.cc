@@ -24,8 +24,9 @@ TEST(Film, shows_a_message_from_who_writes_it_to_who_gets_it_and_what_befell_the
   film.watch(options);
   const std::string page = film.page(World(plan, options).run(), "chasqui-sim run --seed 5");
   EXPECT_GT(facts, 0) << "whoever looked before sees it, too";
-  for (const char* what : {"writes it", "is sent it", "writes it to its log", "answers: accepted as #",
-                           "hears that it is accepted", "gets it", "leads shard ", "everything has arrived"}) {
+  for (const char* what :
+       {"sends the message", "receives the send request", "appends the message to its log", "accepts the message as #",
+        "receives the acknowledgement", "receives the message", "leads shard ", "all messages are delivered"}) {
     EXPECT_THAT(page, HasSubstr(what));
   }
   EXPECT_THAT(page, Not(HasSubstr("%RUN%")));

@@ -137,26 +137,31 @@ std::string refusal(const std::vector<std::string>& lines) {
 }
 
 TEST(HistoryFile, what_is_wrong_is_said_with_its_line) {
-  EXPECT_EQ(refusal({joined}), "line 1: the first line must be a head: {\"what\":\"history\",...}");
-  EXPECT_EQ(refusal({head, head}), "line 2: a second head: one file is one history");
+  EXPECT_EQ(refusal({joined}), "line 1: the first line must be a header: {\"what\":\"history\",...}");
+  EXPECT_EQ(refusal({head, head}), "line 2: duplicate header: put each history in its own file");
   EXPECT_EQ(refusal({R"({"what":"history","format":2,"settle_ns":1,"from":""})"}),
-            "line 1: \"format\" is 2: this program reads 1");
-  EXPECT_EQ(refusal({head, "hola"}), "line 2: column 1: a line is one JSON object");
+            "line 1: \"format\" is 2, but this version supports only format 1");
+  EXPECT_EQ(refusal({head, "hola"}), "line 2: column 1: expected one JSON object per line");
   EXPECT_EQ(refusal({std::string("\xff\xfe{\0\"\0", 6)}), "line 1: column 1: this is UTF-16: save the file as UTF-8");
-  EXPECT_EQ(refusal({head, "", R"({"t_ns":1,"what":"sung"})"}), "line 3: \"what\": 'sung' is no line of a history");
-  EXPECT_EQ(refusal({head, R"({"t_ns":1,"what":"settled","mood":"good"})"}), "line 2: \"mood\" does not belong here");
+  EXPECT_EQ(refusal({head, "", R"({"t_ns":1,"what":"sung"})"}),
+            "line 3: \"what\": 'sung' is not a known event type (see docs/internals/history.md)");
+  EXPECT_EQ(refusal({head, R"({"t_ns":1,"what":"settled","mood":"good"})"}),
+            "line 2: \"mood\" is not a valid member of this line");
   EXPECT_EQ(refusal({head, R"({"t_ns":1,"what":"asked","device":0})"}), "line 2: \"request\" is missing");
   EXPECT_EQ(refusal({head, R"({"t_ns":1,"what":"disconnected","device":4294967296})"}),
-            "line 2: \"device\" is 4294967296 of at most 4294967295");
-  EXPECT_EQ(refusal({head, R"({"t_ns":1,"what":"disconnected","device":0})"}), "line 2: device 0 has not joined");
-  EXPECT_EQ(refusal({head, joined, R"({"t_ns":0,"what":"settled"})"}), "line 3: time goes back from 1 to 0 ns");
-  EXPECT_EQ(refusal({head, R"({"t_ns":0,"what":"end","ending":"over"})", joined}), "line 3: it stands behind the end");
+            "line 2: \"device\" is 4294967296, but the maximum is 4294967295");
+  EXPECT_EQ(refusal({head, R"({"t_ns":1,"what":"disconnected","device":0})"}),
+            "line 2: device 0 appears before its \"joined\" line");
+  EXPECT_EQ(refusal({head, joined, R"({"t_ns":0,"what":"settled"})"}),
+            "line 3: t_ns must not decrease, but goes from 1 to 0 ns");
+  EXPECT_EQ(refusal({head, R"({"t_ns":0,"what":"end","ending":"over"})", joined}),
+            "line 3: no line may follow the \"end\" line");
   EXPECT_EQ(refusal({head, R"({"t_ns":0,"what":"end","ending":"soon"})"}),
-            "line 2: \"ending\": 'soon' is none of over, stuck, stopped");
+            "line 2: \"ending\": 'soon' is invalid: use over, stuck or stopped");
   EXPECT_EQ(refusal({head, R"({"t_ns":1,"what":"joined","device":0,"user":"A","id":1})"}),
-            "line 2: \"user\": 'A' is no user's id of 16 lower-case hex digits");
+            "line 2: \"user\": 'A' is not a user ID of 16 lower-case hex digits");
   EXPECT_EQ(refusal({head, joined, R"({"t_ns":1,"what":"read","device":0,"conversation":"00","seq":1})"}),
-            "line 3: \"conversation\": '00' is no conversation's id of 32 lower-case hex digits");
+            "line 3: \"conversation\": '00' is not a conversation ID of 32 lower-case hex digits");
 }
 
 TEST(HistoryFile, a_history_that_nobody_ended_is_undecided) {
@@ -177,7 +182,7 @@ TEST(HistoryFile, a_node_that_said_that_it_lost_data_comes_back_as_it_was) {
     EXPECT_EQ(refused.devices, devices);
   }
   EXPECT_EQ(refusal({head, R"({"t_ns":1,"what":"data_loss","node":0,"why":"x","devices":[4294967296]})"}),
-            "line 2: \"devices\" has 4294967296 of at most 4294967295");
+            "line 2: \"devices\" has 4294967296, but the maximum is 4294967295");
   EXPECT_EQ(refusal({head, R"({"t_ns":1,"what":"data_loss","node":0,"why":"x","devices":[["a",1]]})"}),
             "line 2: \"devices\" must be a list of whole numbers");
 }
@@ -255,7 +260,7 @@ TEST(JsonFields, what_is_no_such_object_is_refused) {
                            "{a:1}"}) {
     EXPECT_NE(parse_error(line), "") << line;
   }
-  EXPECT_EQ(parse_error("{\"a\":1,\"a\":2}"), "column 13: this member is there twice");
+  EXPECT_EQ(parse_error("{\"a\":1,\"a\":2}"), "column 13: duplicate member");
 }
 
 }  // namespace

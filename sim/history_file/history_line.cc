@@ -184,7 +184,8 @@ class Reader {
   std::vector<std::pair<ConversationId, Seq>> seqs(std::string_view name) {
     std::vector<std::pair<ConversationId, Seq>> all;
     for (const JsonFields::Row& row : fields_.rows(name)) {
-      if (!row.text.empty()) fields_.wrong(absl::StrCat("\"", std::string(name), "\": a list of [conversation, seq]"));
+      if (!row.text.empty())
+        fields_.wrong(absl::StrCat("\"", std::string(name), "\" must be a list of [conversation, seq]"));
       all.emplace_back(conversation_of(name, row.name), Seq(row.number));
     }
     return all;
@@ -208,13 +209,13 @@ class Reader {
     const auto conversation = ConversationId::from_hex(digits);
     if (!conversation) {
       fields_.wrong(absl::StrCat("\"", std::string(name), "\": '", digits,
-                                 "' is no conversation's id of 32 lower-case hex digits"));
+                                 "' is not a conversation ID of 32 lower-case hex digits"));
     }
     return conversation.value_or(ConversationId());
   }
   UserId no_user(std::string_view name, const std::string& digits) {
     fields_.wrong(
-        absl::StrCat("\"", std::string(name), "\": '", digits, "' is no user's id of 16 lower-case hex digits"));
+        absl::StrCat("\"", std::string(name), "\": '", digits, "' is not a user ID of 16 lower-case hex digits"));
     return {};
   }
 
@@ -246,10 +247,10 @@ std::variant<HistoryHead, Fact, Ending> read(const std::string& what, Reader& in
                    true,
                    false};
     seen.erased = in.fields().has("payload");
-    if (seen.erased && in.text("payload") != "erased") in.fields().wrong("\"payload\" is \"erased\", or is not there");
+    if (seen.erased && in.text("payload") != "erased") in.fields().wrong("\"payload\" must be \"erased\" or absent");
     if (in.fields().has("digest")) {
       seen.digest_right = false;
-      if (in.text("digest") != "wrong") in.fields().wrong("\"digest\" is \"wrong\", or is not there");
+      if (in.text("digest") != "wrong") in.fields().wrong("\"digest\" must be \"wrong\" or absent");
     }
     return Fact(std::move(seen));
   }
@@ -289,10 +290,10 @@ std::variant<HistoryHead, Fact, Ending> read(const std::string& what, Reader& in
     for (const Ending ending : {Ending::Over, Ending::Stuck, Ending::Stopped}) {
       if (how == word(ending)) return ending;
     }
-    in.fields().wrong(absl::StrCat("\"ending\": '", how, "' is none of over, stuck, stopped"));
+    in.fields().wrong(absl::StrCat("\"ending\": '", how, "' is invalid: use over, stuck or stopped"));
     return Ending::Stopped;
   }
-  in.fields().wrong(absl::StrCat("\"what\": '", what, "' is no line of a history"));
+  in.fields().wrong(absl::StrCat("\"what\": '", what, "' is not a known event type (see docs/internals/history.md)"));
   return Ending::Stopped;
 }
 
@@ -320,7 +321,8 @@ absl::StatusOr<HistoryLine> parse_history_line(std::string_view line) {
   if (what == "history") {
     const std::uint64_t format = in.fields().number("format");
     if (in.fields().error().empty() && format != history_format) {
-      in.fields().wrong(absl::StrCat("\"format\" is ", format, ": this program reads ", history_format));
+      in.fields().wrong(
+          absl::StrCat("\"format\" is ", format, ", but this version supports only format ", history_format));
     }
     out.said = HistoryHead{in.time("settle_ns"), in.text("from")};
   } else {

@@ -48,7 +48,7 @@ void append_quoted(std::string_view text, std::string& out) {
 JsonFields::JsonFields(std::string_view line) : line_(line), rest_(line) {
   if (object()) {
     skip_blanks();
-    if (!rest_.empty()) bad("something stands behind the object");
+    if (!rest_.empty()) bad("unexpected text after the JSON object");
   }
   if (!error_.empty()) members_.clear();
 }
@@ -71,7 +71,7 @@ std::string JsonFields::text(std::string_view name) {
   Value* value = find(name);
   if (value == nullptr) return {};
   if (auto* text = std::get_if<std::string>(value); text != nullptr) return *text;
-  wrong(absl::StrCat("\"", std::string(name), "\" must be a text"));
+  wrong(absl::StrCat("\"", std::string(name), "\" must be a string"));
   return {};
 }
 
@@ -80,11 +80,11 @@ std::uint64_t JsonFields::number(std::string_view name, std::uint64_t most) {
   if (value == nullptr) return 0;
   const auto* number = std::get_if<std::uint64_t>(value);
   if (number == nullptr) {
-    wrong(absl::StrCat("\"", std::string(name), "\" must be a whole number, not negative"));
+    wrong(absl::StrCat("\"", std::string(name), "\" must be a non-negative whole number"));
     return 0;
   }
   if (*number > most) {
-    wrong(absl::StrCat("\"", std::string(name), "\" is ", *number, " of at most ", most));
+    wrong(absl::StrCat("\"", std::string(name), "\" is ", *number, ", but the maximum is ", most));
     return 0;
   }
   return *number;
@@ -102,7 +102,7 @@ JsonFields::Rows JsonFields::rows(std::string_view name) {
   Value* value = find(name);
   if (value == nullptr) return {};
   if (auto* rows = std::get_if<Rows>(value); rows != nullptr) return *rows;
-  wrong(absl::StrCat("\"", std::string(name), "\" must be a list of [text, number] or [text, number, text]"));
+  wrong(absl::StrCat("\"", std::string(name), "\" must be a list of [string, number] or [string, number, string]"));
   return {};
 }
 
@@ -116,14 +116,14 @@ JsonFields::Numbers JsonFields::numbers(std::string_view name, std::uint64_t mos
     return {};
   }
   for (const std::uint64_t number : *numbers) {
-    if (number > most) wrong(absl::StrCat("\"", std::string(name), "\" has ", number, " of at most ", most));
+    if (number > most) wrong(absl::StrCat("\"", std::string(name), "\" has ", number, ", but the maximum is ", most));
   }
   return *numbers;
 }
 
 void JsonFields::finish() {
   for (const auto& [name, member] : members_) {
-    if (!member.asked) return wrong(absl::StrCat("\"", std::string(name), "\" does not belong here"));
+    if (!member.asked) return wrong(absl::StrCat("\"", std::string(name), "\" is not a valid member of this line"));
   }
 }
 
@@ -154,7 +154,7 @@ bool JsonFields::take(std::string_view word) {
 
 bool JsonFields::object() {
   const bool is_utf16 = line_.find('\0') != std::string_view::npos;
-  if (!take('{')) return bad(is_utf16 ? "this is UTF-16: save the file as UTF-8" : "a line is one JSON object");
+  if (!take('{')) return bad(is_utf16 ? "this is UTF-16: save the file as UTF-8" : "expected one JSON object per line");
   if (take('}')) return true;
   do {
     if (!member()) return false;
@@ -164,14 +164,14 @@ bool JsonFields::object() {
 
 bool JsonFields::member() {
   std::string name;
-  if (!text_value(name)) return bad("a member's name in quotes is missing");
+  if (!text_value(name)) return bad("expected a member name in double quotes");
   if (!take(':')) return bad("':' is missing");
   Member member;
   if (!value(member.value))
     return bad(
-        "a text, a whole number, true, false, or a list of numbers, [text, number] or [text, number, text] must "
-        "follow");
-  return members_.emplace(name, std::move(member)).second || bad("this member is there twice");
+        "expected a string, a whole number, true, false, or a list of numbers, [string, number] or [string, number, "
+        "string]");
+  return members_.emplace(name, std::move(member)).second || bad("duplicate member");
 }
 
 bool JsonFields::value(Value& out) {
@@ -194,16 +194,16 @@ bool JsonFields::text_value(std::string& out) {
   if (!take('"')) return false;
   while (!rest_.empty()) {
     const char c = rest_.front();
-    if (static_cast<unsigned char>(c) < 0x20) return bad("a control character stands in a text");
+    if (static_cast<unsigned char>(c) < 0x20) return bad("unescaped control character in a string");
     rest_.remove_prefix(1);
     if (c == '"') return true;
     if (c != '\\') {
       out.push_back(c);
     } else if (!escaped(out)) {
-      return bad("no such escape");
+      return bad("invalid escape sequence");
     }
   }
-  return bad("a text does not end");
+  return bad("unterminated string");
 }
 
 bool JsonFields::escaped(std::string& out) {
@@ -244,7 +244,8 @@ bool JsonFields::number_value(std::uint64_t& out) {
   std::size_t digits = 0;
   for (; !rest_.empty() && rest_.front() >= '0' && rest_.front() <= '9'; ++digits) {
     const auto digit = static_cast<std::uint64_t>(rest_.front() - '0');
-    if (out > (std::numeric_limits<std::uint64_t>::max() - digit) / 10) return bad("a number above 64 bits");
+    if (out > (std::numeric_limits<std::uint64_t>::max() - digit) / 10)
+      return bad("the number does not fit in 64 bits");
     out = out * 10 + digit;
     rest_.remove_prefix(1);
   }

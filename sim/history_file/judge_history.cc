@@ -25,15 +25,16 @@ absl::Status HistoryJudge::take(std::string_view line) {
 
 absl::Status HistoryJudge::take(HistoryLine line) {
   if (const auto* head = std::get_if<HistoryHead>(&line.said)) {
-    if (judge_) return absl::InvalidArgumentError("a second head: one file is one history");
+    if (judge_) return absl::InvalidArgumentError("duplicate header: put each history in its own file");
     judge_.emplace(head->settle_bound, std::vector<int>(), Sight::Devices);
     told_.from = head->from;
     return absl::OkStatus();
   }
-  if (!judge_) return absl::InvalidArgumentError("the first line must be a head: {\"what\":\"history\",...}");
-  if (ending_) return absl::InvalidArgumentError("it stands behind the end");
+  if (!judge_) return absl::InvalidArgumentError("the first line must be a header: {\"what\":\"history\",...}");
+  if (ending_) return absl::InvalidArgumentError("no line may follow the \"end\" line");
   if (line.at < now_) {
-    return absl::InvalidArgumentError(absl::StrCat("time goes back from ", now_, " to ", line.at, " ns"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("t_ns must not decrease, but goes from ", now_, " to ", line.at, " ns"));
   }
   now_ = line.at;
   if (const auto* ending = std::get_if<Ending>(&line.said)) {
@@ -44,7 +45,7 @@ absl::Status HistoryJudge::take(HistoryLine line) {
   if (const auto* joined = std::get_if<DeviceJoined>(&fact)) joined_.insert(joined->device);
   const auto device = std::visit([](const auto& known) { return device_of(known); }, fact);
   if (device && !joined_.contains(*device)) {
-    return absl::InvalidArgumentError(absl::StrCat("device ", *device, " has not joined"));
+    return absl::InvalidArgumentError(absl::StrCat("device ", *device, " appears before its \"joined\" line"));
   }
   if (std::holds_alternative<MessageSent>(fact)) ++told_.sent;
   if (std::holds_alternative<EventSeen>(fact)) ++told_.seen;

@@ -65,10 +65,9 @@ class DiskFaultDraw {
 
 }  // namespace
 
-// The class beyond is drawn only when it is asked for. A node that stands alone has nobody who remembers what it had
-// acknowledged: what its disk lost within the second that the tail guard lags behind, or together with the guard (an
-// old image), it cannot know, and goes on silently wrong. So I27 is violated there, as it must be, until peers tell a
-// replica what it had acknowledged (R3 d); then 5 % of the seeds are to be of this class.
+// Class `beyond` is never chosen at random; it requires `--class beyond`. A standalone node has no peer that remembers
+// its acknowledged writes (R3 d, f). It cannot detect that its disk lost the last second, by which the tail guard lags,
+// or was replaced by an old image together with the guard. Such plans are expected to violate I27.
 void draw_disks_and_clocks(Plan& plan) {
   Dice dice(plan.seed, Concern::Disks, 1);
   const std::uint64_t only = dice.roll(0, 10);

@@ -45,14 +45,15 @@ class Parser {
       const Words words = absl::StrSplit(line, ' ', absl::SkipEmpty());
       if (words.empty()) continue;
       if (!take(words)) {
-        return absl::InvalidArgumentError(absl::StrCat("plan, line ", line_number, ": cannot read '", line, "'"));
+        return absl::InvalidArgumentError(absl::StrCat("plan, line ", line_number, ": cannot parse '", line,
+                                                       "'. Run `chasqui-sim plan` to see the format"));
       }
     }
     if (!fits()) {
       return absl::InvalidArgumentError(
-          "plan: it needs at least one node, shard, second and device, contacts for each person in the person's "
-          "cluster, "
-          "and items whose subjects exist; zones, if any, for each process");
+          "invalid plan: check that nodes, shards, seconds and the knobs round_ns and per_process are at least 1, that "
+          "there is a device, that every user has contacts in the same cluster, that items are sorted by time and "
+          "their subjects exist, and that zones, if present, cover every process");
     }
     return plan_;
   }

@@ -63,19 +63,21 @@ absl::StatusOr<Regression> parse_regression(std::string_view text) {
   Regression regression;
   regression.story = std::move(head.story);
   if (regression.story.empty() || head.must_reach.empty()) {
-    return absl::InvalidArgumentError("regression: it needs a line `story ...` and a line `must_reach ...`");
+    return absl::InvalidArgumentError("regression: the file needs a `story ...` line and a `must_reach ...` line");
   }
   if (!head.invariant.empty()) {
     absl::string_view number = head.invariant;
     if (!absl::ConsumePrefix(&number, "I") || !absl::SimpleAtoi(number, &regression.invariant)) {
-      return absl::InvalidArgumentError(absl::StrCat("regression: 'invariant ", head.invariant, "': e.g. I2"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("regression: invalid invariant '", head.invariant, "': use a name such as I2"));
     }
   }
   for (const std::string& word : head.must_reach) {
     const std::vector<std::string> parts = absl::StrSplit(word, '=');
     std::uint64_t least = 1;
     if (parts.size() > 2 || (parts.size() == 2 && (!absl::SimpleAtoi(parts[1], &least) || least == 0))) {
-      return absl::InvalidArgumentError(absl::StrCat("regression: 'must_reach ", word, "': a name, or name=times"));
+      return absl::InvalidArgumentError(absl::StrCat("regression: invalid must_reach entry '", word,
+                                                     "': use NAME, or NAME=COUNT with a count of at least 1"));
     }
     regression.must_reach.emplace_back(parts[0], least);
   }
