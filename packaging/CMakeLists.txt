@@ -61,9 +61,9 @@ set(CPACK_DEBIAN_SERVER_PACKAGE_NAME chasqui-server)
 set(CPACK_DEBIAN_CLIENT_PACKAGE_NAME chasqui)
 set(CPACK_DEBIAN_SIM_PACKAGE_NAME chasqui-sim)
 set(CPACK_DEBIAN_CLIENT_PACKAGE_SUGGESTS "libvips-tools, ffmpeg")  # for previews
-set(CPACK_COMPONENT_SERVER_DESCRIPTION "chat server that loses nothing it has accepted")
-set(CPACK_COMPONENT_CLIENT_DESCRIPTION "chat from the command line, for people and scripts")
-set(CPACK_COMPONENT_SIM_DESCRIPTION "the chat server's core in a simulated world that fails")
+set(CPACK_COMPONENT_SERVER_DESCRIPTION "chat server with durable, replicated message storage")
+set(CPACK_COMPONENT_CLIENT_DESCRIPTION "command line chat client for interactive use and scripts")
+set(CPACK_COMPONENT_SIM_DESCRIPTION "deterministic fault simulator for the Chasqui chat server")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/conffiles
   ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm)
 include(CPack)

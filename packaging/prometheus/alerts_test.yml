@@ -23,37 +23,37 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, instance: a}
             exp_annotations:
-              summary: "a knows no leader of 3 shards: messages there are not accepted"
-              action: "Start the nodes that are down: a shard needs two of its three. Then look at the links between them."
+              summary: "a sees no leader for 3 shards and cannot accept messages for them"
+              action: "Start the nodes that are down: a shard needs two of its three replicas. Then check for a network partition."
       - {eval_time: 5m, alertname: ChasquiReplicasBehind, exp_alerts: []}
       - eval_time: 8m
         alertname: ChasquiReplicasBehind
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a, node: "1"}
             exp_annotations:
-              summary: "a does not keep up with the others, or does not reach them all"
-              action: "One more failure may stop its shards. Look for 'peer' in its log: a certificate, a firewall, a full disk."
+              summary: "a has lagging replicas or cannot reach all of its peers"
+              action: "One more failure may make shards unavailable. Search the node's log for 'peer', and check certificates, firewalls and disk space."
       - eval_time: 13m
         alertname: ChasquiDiskFilling
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a, node: "1"}
             exp_annotations:
               summary: "The disk of a is nearly full"
-              action: "Make room, or give it a larger disk: it refuses messages before it is full, and loses none."
+              action: "Free disk space or enlarge the disk. The node rejects new messages before the disk is full, and loses no accepted message."
       - eval_time: 4m
         alertname: ChasquiQueueNearlyFull
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a, node: "1", queue: reads}
             exp_annotations:
-              summary: "reads of a is at 90% of its limit"
-              action: "More is asked of it than it can do: look at its CPU and disk, and add nodes."
+              summary: "Queue reads on a is at 90% of its limit"
+              action: "The node is overloaded. Check its CPU and disk usage, and add nodes."
       - eval_time: 12m
         alertname: ChasquiSlowToAccept
         exp_alerts:
           - exp_labels: {severity: ticket, instance: a}
             exp_annotations:
-              summary: "One message in a hundred waits 1.98s at a"
-              action: "Its disk is slow, or the links to the others are: chasqui_events_total{event=\"disk_slow\"} tells."
+              summary: "The 99th percentile of message acceptance latency is 1.98s at a"
+              action: "The node's disk or its network to peers is slow. If chasqui_events_total{event=\"disk_slow\"} is rising, check the disk."
   - interval: 1m
     input_series:
       - {series: 'chasqui_store_damaged{instance="a",node="1"}', values: "0+0x800 1+0x800"}
