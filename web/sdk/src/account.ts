@@ -15,10 +15,17 @@ import { exportLines } from './export.js';
 import { About_Kind, Audience, CreateGroupSchema, Gate, type Event } from './gen/proto/client_pb.js';
 import { Group, parseLink, permissionsMessage, type Permissions } from './group.js';
 import { logIn, logInByLink, type LoginOptions, type RegisterOptions } from './login.js';
-import type { Message, Person } from './message.js';
+import type { Message } from './message.js';
 import type { ConversationState, News, Operations, Overview, OwnDevice, Place } from './news.js';
+import type { Person } from './person.js';
 import type { Holder, Store } from './platform.js';
 import { within } from './within.js';
+
+declare module './parents.js' {
+  interface Parents {
+    account: Account;
+  }
+}
 
 export interface AccountEvents {
   message: Message; // somebody has written; told again in the next life if the program ends before its listeners have

@@ -11,7 +11,7 @@ import {
   type GroupChange,
   type Payload,
 } from './gen/proto/client_pb.js';
-import type { Person } from './message.js';
+import type { Person } from './person.js';
 
 export interface Place {
   latitude: number; // degrees

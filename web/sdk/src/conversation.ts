@@ -1,30 +1,24 @@
 // A conversation with somebody, or a group (group.ts).
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import type { Account } from './account.js';
 import { attach, type FileToSend } from './attach.js';
 import { isGroup, otherOf } from './bytes.js';
-import {
-  contactContent,
-  placeContent,
-  pollContent,
-  timerContent,
-  type Contact,
-  type PayloadContent,
-  type Place,
-  type Poll,
-} from './contents.js';
+import { contactContent, placeContent, pollContent, timerContent } from './contents.js';
+import type { Contact, PayloadContent, Place, Poll } from './contents.js';
+import type { ConversationHost } from './conversation_host.js';
 import { ChasquiError } from './error.js';
 import { About_Kind, AboutSchema, Gate, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
 import { numberOf, peopleIn, readPage, type HistoryOptions } from './history.js';
-import { Message, Remarks, type MessageState, type Person } from './message.js';
+import { Message, Remarks, type MessageState, type SendOptions } from './message.js';
 import type { ConversationState, Original, Sent } from './news.js';
+import type { Parents } from './parents.js';
+import type { Person } from './person.js';
 import type { FileLinks } from './shared_file.js';
 
-export interface SendOptions {
-  replyTo?: Message | number;
-  mentions?: (string | Person)[]; // beside those whom the text names by @handle
-  files?: FileToSend[]; // 1 to 10
+declare module './parents.js' {
+  interface Parents {
+    conversation: Conversation;
+  }
 }
 
 const messagesMax = 5_000; // kept; older ones are asked for again
@@ -36,7 +30,7 @@ interface Marks {
 
 export class Conversation {
   readonly id: string; // 32 hexadecimal digits
-  readonly account: Account;
+  readonly account: Parents['account'];
   // Internal: what the account tells.
   readonly messages = new Map<number, Message>();
   readonly marks = new Map<bigint, Marks>(); // of the others
@@ -50,25 +44,28 @@ export class Conversation {
   #last: Message | undefined; // that has a number
   #lastSent: Message | undefined;
 
-  constructor(account: Account, state: ConversationState) {
+  constructor(account: Parents['account'], state: ConversationState) {
     this.account = account;
     this.id = state.conversation;
     this.state = state;
   }
 
+  protected get host(): ConversationHost {
+    return this.account;
+  }
   get isGroup(): boolean {
     return isGroup(this.id);
   }
   // The other one; undefined: it is a group.
   get other(): Person | undefined {
-    return this.isGroup ? undefined : this.account.person(this.#otherUser);
+    return this.isGroup ? undefined : this.host.person(this.#otherUser);
   }
   get #otherUser(): bigint {
-    return (this.#otherId ??= otherOf(this.id, this.account.userId));
+    return (this.#otherId ??= otherOf(this.id, this.host.userId));
   }
   // The handle of the other one; a group's title.
   get name(): string {
-    return this.account.person(this.#otherUser).handle;
+    return this.host.person(this.#otherUser).handle;
   }
   // The last message, or change of a group, as far as one has come here; undefined also if it is hidden.
   get last(): Message | undefined {
@@ -115,8 +112,12 @@ export class Conversation {
       files,
     );
   }
+  sendLocation(location: Place): Message {
+    return this.#sendContent(placeContent(location));
+  }
+  // An alias of sendLocation(), kept for existing applications.
   sendPlace(place: Place): Message {
-    return this.#sendContent(placeContent(place));
+    return this.sendLocation(place);
   }
   sendContact(contact: Contact): Message {
     return this.#sendContent(contactContent(contact));
@@ -142,9 +143,9 @@ export class Conversation {
     return this.#send(create(PayloadSchema, { content }), [], []);
   }
   #send(payload: Payload, handles: string[], files: FileToSend[], original?: Original): Message {
-    const message = Message.sending(this, this.account.me, payload);
+    const message = Message.sending(this, this.host.me, payload);
     if (!message.isRemark) this.#lastSent = message;
-    this.account.write(message, {
+    this.host.write(message, {
       payload: toBinary(PayloadSchema, payload),
       handles,
       files: files.map(attach),
@@ -158,11 +159,11 @@ export class Conversation {
   }
 
   typing(isOver = false): Promise<void> {
-    return this.account.ask('type', { conversation: this.id, isOver });
+    return this.host.ask('type', { conversation: this.id, isOver });
   }
   cancel(message: Message): Promise<boolean> {
     if (message.outboxSeq === undefined) return Promise.resolve(false);
-    return this.account.ask('giveUp', { conversation: this.id, outboxSeq: message.outboxSeq });
+    return this.host.ask('giveUp', { conversation: this.id, outboxSeq: message.outboxSeq });
   }
 
   // ---------------------------------------------------------------------------------------------------------- reading
@@ -175,8 +176,8 @@ export class Conversation {
     let at = isUpwards ? numberOf(after) : numberOf(before);
     const found: Message[] = [];
     while (found.length < limit) {
-      const page = await readPage(this.account, this.id, isUpwards, at, limit);
-      await this.account.learn(page.events.flatMap(peopleIn));
+      const page = await readPage(this.host, this.id, isUpwards, at, limit);
+      await this.host.learn(page.events.flatMap(peopleIn));
       const messages = page.events
         .map((event) => this.take(event))
         .filter((message) => message !== undefined)
@@ -192,7 +193,7 @@ export class Conversation {
   }
   // Of what another device has sent nobody tells how far it is, unless it is asked for.
   async #askMarks(): Promise<void> {
-    const page = await this.account.ask('marks', this.id).catch(() => undefined);
+    const page = await this.host.ask('marks', this.id).catch(() => undefined);
     for (const { user, deliveredSeq, readSeq } of page?.receipts ?? [])
       this.onMarks(user, Number(deliveredSeq), Number(readSeq));
   }
@@ -201,7 +202,7 @@ export class Conversation {
     const seq = this.#editedBy.get(message);
     this.#editedBy.delete(message);
     if (seq === undefined || message.isEdited) return;
-    const page = await this.account.ask('history', {
+    const page = await this.host.ask('history', {
       conversation: this.id,
       afterSeq: seq - 1,
       limit: 1,
@@ -214,7 +215,7 @@ export class Conversation {
   // What is pinned there, and after how long new messages disappear; 0: they stay.
   async standing(): Promise<{ pinned: Message[]; timerSeconds: number }> {
     const asked = { conversation: this.id, afterSeq: 0, limit: 1, newest: true };
-    const { pins, timerS } = await this.account.ask('history', asked);
+    const { pins, timerS } = await this.host.ask('history', asked);
     const pinned = await Promise.all(pins.map((seq) => this.history({ before: Number(seq) + 1, limit: 1 })));
     return { pinned: pinned.flat(), timerSeconds: timerS };
   }
@@ -222,12 +223,12 @@ export class Conversation {
   // Up to that message, or all there is.
   markRead(message?: Message): Promise<void> {
     const seq = message ? (message.number ?? 0) : Math.max(this.state.taken, this.#heard);
-    return this.account.ask('markRead', { conversation: this.id, seq });
+    return this.host.ask('markRead', { conversation: this.id, seq });
   }
   // From oneself alone, on all devices.
   async hide(first: number, last: number): Promise<void> {
-    await this.account.ask('hide', { conversation: this.id, first, last });
-    await this.account.refresh();
+    await this.host.ask('hide', { conversation: this.id, first, last });
+    await this.host.refresh();
   }
   isHidden(number: number): boolean {
     const { hidden } = this.state;
@@ -252,24 +253,24 @@ export class Conversation {
   }
   async #setGate(gate: Gate): Promise<void> {
     if (this.isGroup) throw new ChasquiError('INVALID_ARGUMENT', 'a group cannot be blocked: call group.leave()');
-    await this.account.ask('setGate', { user: this.#otherUser, gate });
+    await this.host.ask('setGate', { user: this.#otherUser, gate });
     this.state = { ...this.state, gate };
   }
 
   // --------------------------------------------------------------------------------------- internal: for the account
 
   person(user: bigint): Person {
-    return this.account.person(user);
+    return this.host.person(user);
   }
   links(number: number): FileLinks {
     return {
-      link: (hash) => this.account.ask('link', { conversation: this.id, seq: number, hash }),
-      core: () => this.account.core,
+      link: (hash) => this.host.ask('link', { conversation: this.id, seq: number, hash }),
+      core: () => this.host.core,
     };
   }
   async receiptsOf(seq: number): Promise<{ person: Person; delivered?: Date; read?: Date }[]> {
-    const { members } = await this.account.ask('receipts', { conversation: this.id, seq });
-    await this.account.learn(members.map(({ user }) => user));
+    const { members } = await this.host.ask('receipts', { conversation: this.id, seq });
+    await this.host.learn(members.map(({ user }) => user));
     return members.map(({ user, delivered, deliveredMs, read, readMs }) => ({
       person: this.person(user),
       ...(delivered ? { delivered: new Date(Number(deliveredMs)) } : {}),
@@ -295,7 +296,7 @@ export class Conversation {
     const known = this.messages.get(seq);
     known?.complete(event);
     if (known) return known;
-    const isMine = event.sender === this.account.userId;
+    const isMine = event.sender === this.host.userId;
     const message = Message.of(this, this.person(event.sender), isMine, event, this.#remarksOf(seq));
     if (event.editedBy !== 0n) this.#editedBy.set(message, Number(event.editedBy));
     this.#keep(seq, message);
@@ -324,7 +325,7 @@ export class Conversation {
   accepted(message: Message, seq: number, timeMs: number): void {
     const { about, content } = message.payload;
     if (message.isRemark && content.case !== 'change') {
-      if (about) this.#remarksOf(Number(about.seq)).take(seq, this.account.userId, message.payload, about.kind);
+      if (about) this.#remarksOf(Number(about.seq)).take(seq, this.host.userId, message.payload, about.kind);
       message.reach('accepted');
       return;
     }
@@ -333,7 +334,7 @@ export class Conversation {
     this.#keep(seq, message);
   }
   left(sent: Sent): Message {
-    const message = Message.left(this, this.account.me, sent);
+    const message = Message.left(this, this.host.me, sent);
     if (!message.isRemark) this.#lastSent = message;
     return message;
   }
@@ -343,7 +344,7 @@ export class Conversation {
     return [this.#otherUser];
   }
   onMarks(user: bigint, deliveredSeq: number, readSeq: number): void {
-    if (user === this.account.userId) {
+    if (user === this.host.userId) {
       for (const [number, message] of this.messages) {
         if (!message.isMine && number <= readSeq) message.reach('read');
       }
@@ -373,7 +374,7 @@ export class Conversation {
   #reach(message: Message, delivered: number, read: number, of: number): void {
     if (delivered === 0) return;
     const state: MessageState = read >= of ? 'read' : delivered >= of ? 'delivered' : 'accepted';
-    if (message.reach(state, { delivered, read, of })) this.account.ticked(message);
+    if (message.reach(state, { delivered, read, of })) this.host.ticked(message);
     if (state === 'read') this.#unticked.delete(message);
   }
 

@@ -1,14 +1,24 @@
-// All that the server holds of an account, as JSON lines (docs/reference/sdk.md, "All of one's data").
+// All that the server holds of an account, as JSON lines (docs/reference/sdk.md, "Exporting account data").
 import { fromBinary } from '@bufbuild/protobuf';
 
-import type { Account } from './account.js';
 import { isRemark } from './archive.js';
 import type { Conversation } from './conversation.js';
+import type { ConversationHost } from './conversation_host.js';
 import { asError } from './error.js';
 import { PayloadSchema } from './gen/proto/client_pb.js';
 import { Group } from './group.js';
 import { askPage, peopleIn } from './history.js';
 import { Message, Remarks } from './message.js';
+import type { Person } from './person.js';
+
+// The part of an account that an export reads. The results are serialized as they are.
+interface ExportSource extends ConversationHost {
+  readonly conversations: Conversation[];
+  profile(who: Person): Promise<object>;
+  setPrivacy(): Promise<object>; // without an argument, only reads the settings
+  devices(): Promise<object[]>;
+  untilSynced(): Promise<void>;
+}
 
 // Not by `value`: Node's Buffer has made something else of itself by then.
 function withBytes(this: Record<string, unknown>, key: string, value: unknown): unknown {
@@ -26,7 +36,7 @@ function closed(thrown: unknown): { error: { code: string; message: string } } {
   return { error: { code, message } };
 }
 
-export async function* exportLines(account: Account): AsyncGenerator<string> {
+export async function* exportLines(account: ExportSource): AsyncGenerator<string> {
   yield line({ profile: { ...account.me, ...(await account.profile(account.me)) } });
   yield line({ privacy: await account.setPrivacy() });
   yield line({ devices: await account.devices() });
@@ -37,14 +47,14 @@ export async function* exportLines(account: Account): AsyncGenerator<string> {
     if (other) await account.learn([BigInt(other.id)]);
     const group = conversation instanceof Group ? await conversation.info().catch(closed) : undefined;
     yield line({ conversation: { id, other, group, isBlocked, isRequest } });
-    yield* await messageLines(conversation).catch((error: unknown) => [line(closed(error))]);
+    yield* await messageLines(account, conversation).catch((error: unknown) => [line(closed(error))]);
   }
 }
 
 // Read from the end, so that all that was said about a message is known when it comes. Not by history(), which would
 // push what the application shows out of the conversation's memory.
-async function messageLines(conversation: Conversation): Promise<string[]> {
-  const { account, id } = conversation;
+async function messageLines(account: ExportSource, conversation: Conversation): Promise<string[]> {
+  const { id } = conversation;
   const lines: string[] = [];
   const remarks = new Map<bigint, Remarks>();
   for (let at: number | undefined; ;) {

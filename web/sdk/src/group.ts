@@ -15,7 +15,7 @@ import {
   type GroupDescription,
   type GroupPermissions,
 } from './gen/proto/client_pb.js';
-import type { Person } from './message.js';
+import type { Person } from './person.js';
 
 export type Role = 'member' | 'admin' | 'owner';
 // The least role that may do it.
@@ -96,7 +96,7 @@ export class Group extends Conversation {
   async picture(): Promise<Uint8Array> {
     const { picture: hash } = await this.describe();
     if (!pictureId(hash)) return new Uint8Array();
-    const response = await fetch(await this.account.ask('link', { conversation: this.id, seq: 0, hash }));
+    const response = await fetch(await this.host.ask('link', { conversation: this.id, seq: 0, hash }));
     if (!response.ok) throw await problemOf(response);
     if (Number(response.headers.get('Content-Length') ?? 0) > pictureBytesMax) {
       await response.body?.cancel();
@@ -106,10 +106,10 @@ export class Group extends Conversation {
   }
 
   async info(): Promise<GroupInfo> {
-    if (this.account.isOnline && this.#described) this.forget(); // no event tells of who asks to be let in
+    if (this.host.isOnline && this.#described) this.forget(); // no event tells of who asks to be let in
     const group = await this.describe();
     const people = [...group.members.map(({ user }) => user), ...group.requests, ...group.invited, ...group.banned];
-    await this.account.learn(people);
+    await this.host.learn(people);
     return {
       title: group.title,
       description: group.description,
@@ -127,13 +127,13 @@ export class Group extends Conversation {
 
   // Who does not want to be added is invited instead.
   async add(...handles: string[]): Promise<void> {
-    await this.change({ case: 'add', value: { users: await this.account.users(handles) } });
+    await this.change({ case: 'add', value: { users: await this.host.users(handles) } });
   }
   async remove(handle: string, { ban = false } = {}): Promise<void> {
-    await this.change({ case: 'remove', value: { user: await this.account.user(handle), ban } });
+    await this.change({ case: 'remove', value: { user: await this.host.user(handle), ban } });
   }
   async liftBan(handle: string): Promise<void> {
-    await this.change({ case: 'liftBan', value: { user: await this.account.user(handle) } });
+    await this.change({ case: 'liftBan', value: { user: await this.host.user(handle) } });
   }
   leave(): Promise<void> {
     return this.change({ case: 'leave', value: {} });
@@ -146,12 +146,12 @@ export class Group extends Conversation {
   async edit({ picture, ...words }: { title?: string; description?: string; picture?: Blob }): Promise<void> {
     if (!picture) return this.change({ case: 'edit', value: words });
     const hash =
-      picture.size === 0 ? new Uint8Array() : await this.account.ask('bring', { conversation: this.id, file: picture });
+      picture.size === 0 ? new Uint8Array() : await this.host.ask('bring', { conversation: this.id, file: picture });
     return this.change({ case: 'edit', value: { ...words, picture: hash } });
   }
   // "owner" passes the group on.
   async setRole(handle: string, role: Role): Promise<void> {
-    await this.change({ case: 'setRole', value: { user: await this.account.user(handle), role: roles[role] } });
+    await this.change({ case: 'setRole', value: { user: await this.host.user(handle), role: roles[role] } });
   }
   async setPermissions(what: Partial<Permissions>): Promise<void> {
     const now = permissionsOf((await this.describe()).permissions);
@@ -160,23 +160,23 @@ export class Group extends Conversation {
   // 0: they may write again.
   async mute(handle: string, seconds: number): Promise<void> {
     const untilMs = seconds === 0 ? 0n : BigInt(Date.now() + seconds * 1_000);
-    await this.change({ case: 'mute', value: { user: await this.account.user(handle), untilMs } }, seconds);
+    await this.change({ case: 'mute', value: { user: await this.host.user(handle), untilMs } }, seconds);
   }
   // Who waits to be let in.
   async answer(handle: string, isAdmitted: boolean): Promise<void> {
-    await this.change({ case: 'answer', value: { user: await this.account.user(handle), admit: isAdmitted } });
+    await this.change({ case: 'answer', value: { user: await this.host.user(handle), admit: isAdmitted } });
   }
 
   // Who has it may join: account.join(link), or `chasqui group join LINK`.
   async createLink({ asksApproval = false, lastsSeconds = 0, usesMax = 0 }: LinkOptions = {}): Promise<string> {
-    const secret = this.account.random(linkSecretBytes);
+    const secret = this.host.random(linkSecretBytes);
     const expiresMs = lastsSeconds === 0 ? 0n : BigInt(Date.now() + lastsSeconds * 1_000);
-    const secretHash = this.account.core.hashOf(secret);
+    const secretHash = this.host.core.hashOf(secret);
     await this.change({ case: 'createLink', value: { secretHash, asksApproval, expiresMs, usesMax } }, lastsSeconds);
     return `${this.id}.${toHex(secret)}`;
   }
   revokeLink(link: string): Promise<void> {
-    return this.change({ case: 'revokeLink', value: { secretHash: this.account.core.hashOf(parseLink(link).secret) } });
+    return this.change({ case: 'revokeLink', value: { secretHash: this.host.core.hashOf(parseLink(link).secret) } });
   }
 
   // Internal.
@@ -200,7 +200,7 @@ export class Group extends Conversation {
     }
   }
   describe(): Promise<GroupDescription> {
-    this.#describing ??= this.account.ask('describe', this.id).then(
+    this.#describing ??= this.host.ask('describe', this.id).then(
       (group) => {
         this.#described = group;
         for (const { user, deliveredSeq, readSeq } of group.members)
@@ -224,7 +224,7 @@ export class Group extends Conversation {
       );
     const members = this.#described?.members ?? [];
     return members
-      .filter(({ user, joinedSeq }) => user !== this.account.userId && Number(joinedSeq) <= number)
+      .filter(({ user, joinedSeq }) => user !== this.host.userId && Number(joinedSeq) <= number)
       .map(({ user }) => user);
   }
 }

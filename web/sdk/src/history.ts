@@ -1,6 +1,6 @@
 // Pages of a conversation: from what is kept here, if that is all there is, else from the server.
-import type { Account } from './account.js';
 import { peopleOf } from './contents.js';
+import type { ConversationHost } from './conversation_host.js';
 import type { Event } from './gen/proto/client_pb.js';
 import type { Message } from './message.js';
 
@@ -29,7 +29,7 @@ export function peopleIn({ sender, body }: Event): bigint[] {
 
 // Below `at`, or above it if `isUpwards`.
 export async function readPage(
-  account: Account,
+  account: ConversationHost,
   conversation: string,
   isUpwards: boolean,
   at: number | undefined,
@@ -45,7 +45,12 @@ export async function readPage(
   return askPage(account, conversation, isUpwards, at);
 }
 // Likewise, from the server.
-export async function askPage(account: Account, conversation: string, isUpwards: boolean, at?: number): Promise<Page> {
+export async function askPage(
+  account: ConversationHost,
+  conversation: string,
+  isUpwards: boolean,
+  at?: number,
+): Promise<Page> {
   const asked = { conversation, afterSeq: at ?? 0, limit: pageEvents, newest: !isUpwards };
   const { events, head } = await account.ask('history', asked);
   const next = events.at(isUpwards ? -1 : 0)?.seq ?? (isUpwards ? head : 1n);

@@ -2,12 +2,13 @@
 export { Account, type AccountEvents, type Privacy, type PrivacySettings } from './account.js';
 export type { FileDetails, FileToSend } from './attach.js';
 export type { Contact, Content, Place, Poll } from './contents.js';
-export { Conversation, type SendOptions } from './conversation.js';
+export { Conversation } from './conversation.js';
 export { ChasquiError, type ErrorCode } from './error.js';
 export { folded } from './folded.js';
 export { Group, type GroupInfo, type LinkOptions, type Permissions, type Role } from './group.js';
 export type { LoginOptions, RegisterOptions } from './login.js';
-export { Message, type MessageState, type Person, type Reach } from './message.js';
+export { Message, type MessageState, type Reach, type SendOptions } from './message.js';
 export type { OwnDevice } from './news.js';
+export type { Person } from './person.js';
 export { useCore } from './platform.js';
 export { SharedFile } from './shared_file.js';

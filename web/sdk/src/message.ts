@@ -1,22 +1,39 @@
 // A message, and what becomes of it: ticks, edits, reactions, votes.
 import { create, fromBinary } from '@bufbuild/protobuf';
 
+import type { FileToSend } from './attach.js';
 import { contentOf, type Content } from './contents.js';
-import type { Conversation, SendOptions } from './conversation.js';
 import { Emitter } from './emitter.js';
 import { ChasquiError } from './error.js';
 import { About_Kind, AboutSchema, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
 import type { Sent } from './news.js';
+import type { Parents } from './parents.js';
+import type { Person } from './person.js';
+import type { FileLinks } from './shared_file.js';
 
 // sending: written down here. accepted ✓: on the servers' disks for good. delivered ✓✓: on a device of everybody else.
 // read: seen by them. failed: it is not sent, and never will be; `reason` says why. A message of somebody else is
 // delivered, and read once markRead() has passed it.
 export type MessageState = 'sending' | 'accepted' | 'delivered' | 'read' | 'failed';
 
-export interface Person {
-  readonly id: string; // decimal
-  readonly handle: string; // what people see
-  readonly name: string; // what they show beside it, as it was heard last; anybody may take any. "": nothing
+export interface SendOptions {
+  replyTo?: Message | number;
+  mentions?: (string | Person)[]; // beside those whom the text names by @handle
+  files?: FileToSend[]; // 1 to 10
+}
+
+type Conversation = Parents['conversation'];
+
+// The services that a message needs from its conversation. Conversation implements them.
+interface MessageHost {
+  person(user: bigint): Person;
+  links(number: number): FileLinks;
+  send(text: string, options: SendOptions): Message;
+  say(payload: Payload): Promise<Message>;
+  cancel(message: Message): Promise<boolean>;
+  hide(first: number, last: number): Promise<void>;
+  markRead(message: Message): Promise<void>;
+  receiptsOf(seq: number): Promise<{ person: Person; delivered?: Date; read?: Date }[]>;
 }
 
 export interface Reach {
@@ -83,6 +100,10 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     this.isMine = isMine;
     this.#payload = payload;
     this.#state = state;
+  }
+
+  get #host(): MessageHost {
+    return this.conversation;
   }
 
   // Internal, down to progress().
@@ -195,8 +216,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   get content(): Content {
     if (this.#isErased || this.#remarks.erasedBy !== 0) return { kind: 'deleted' };
     if (this.#hasExpired || (this.#expires && this.#expires.getTime() <= Date.now())) return { kind: 'expired' };
-    const { conversation } = this;
-    return contentOf(this.payloadNow, conversation.links(this.#number ?? 0), (user) => conversation.person(user));
+    return contentOf(this.payloadNow, this.#host.links(this.#number ?? 0), (user) => this.#host.person(user));
   }
   // Of a text, an edit, or the caption of files; else "".
   get text(): string {
@@ -220,11 +240,11 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     return this.payloadNow.mentions.map(String);
   }
   get reactions(): { from: Person; text: string }[] {
-    return this.#remarks.reactions.map(([user, text]) => ({ from: this.conversation.person(user), text }));
+    return this.#remarks.reactions.map(([user, text]) => ({ from: this.#host.person(user), text }));
   }
   // Of a poll: who chose which options, from 0 on.
   get votes(): { from: Person; options: number[] }[] {
-    return this.#remarks.votes.map(([user, options]) => ({ from: this.conversation.person(user), options }));
+    return this.#remarks.votes.map(([user, options]) => ({ from: this.#host.person(user), options }));
   }
 
   // Accepted, and something that can be said elsewhere, too.
@@ -250,7 +270,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   }
 
   reply(text: string, options: Omit<SendOptions, 'replyTo'> = {}): Message {
-    return this.conversation.send(text, { ...options, replyTo: this });
+    return this.#host.send(text, { ...options, replyTo: this });
   }
   // The following resolve once the server has taken them, and reject if it does not.
   edit(text: string): Promise<void> {
@@ -277,18 +297,18 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   // From oneself alone, on all devices.
   hide(): Promise<void> {
     const number = this.#placed();
-    return this.conversation.hide(number, number);
+    return this.#host.hide(number, number);
   }
   markRead(): Promise<void> {
-    return this.conversation.markRead(this);
+    return this.#host.markRead(this);
   }
   // Who has it, and who has read it since when.
   receipts(): Promise<{ person: Person; delivered?: Date; read?: Date }[]> {
-    return this.conversation.receiptsOf(this.#placed());
+    return this.#host.receiptsOf(this.#placed());
   }
   // Gives up a message whose files are still on their way. False: it is too late, or has none.
   cancel(): Promise<boolean> {
-    return this.conversation.cancel(this);
+    return this.#host.cancel(this);
   }
 
   #placed(): number {
@@ -302,6 +322,6 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   async #say(kind: About_Kind, said: Partial<Pick<Payload, 'content' | 'votes'>> = {}): Promise<void> {
     await this.until('accepted');
     const about = create(AboutSchema, { kind, seq: BigInt(this.#placed()) });
-    await this.conversation.say(create(PayloadSchema, { ...said, about }));
+    await this.#host.say(create(PayloadSchema, { ...said, about }));
   }
 }

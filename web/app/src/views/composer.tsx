@@ -272,7 +272,7 @@ function Add({
   const sendPlace = (): void => {
     navigator.geolocation.getCurrentPosition(
       ({ coords: { latitude, longitude, accuracy } }) => {
-        showSent(conversation.sendPlace({ latitude, longitude, accuracyMeters: accuracy }));
+        showSent(conversation.sendLocation({ latitude, longitude, accuracyMeters: accuracy }));
       },
       () => {
         tell(t.noPlace);

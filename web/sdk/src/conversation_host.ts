@@ -1,0 +1,29 @@
+// The services that a conversation needs from its account. Account implements them.
+import type { Core } from './core.js';
+import type { Message } from './message.js';
+import type { Operations } from './news.js';
+import type { Person } from './person.js';
+
+export interface ConversationHost {
+  readonly me: Person;
+  readonly userId: bigint;
+  readonly core: Core;
+  readonly isOnline: boolean;
+
+  // Runs an operation on the device, which may be in another tab.
+  ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]>;
+  // Queues `message` for sending. A failure is reported through the message's state.
+  write(message: Message, sent: Omit<Parameters<Operations['send']>[0], 'conversation' | 'key'>): void;
+  // Emits the `receipt` event for `message`.
+  ticked(message: Message): void;
+  // Reloads the state of all conversations from the device.
+  refresh(): Promise<void>;
+  random(bytes: number): Uint8Array;
+
+  // Returns the cached person, whose username is a placeholder until learn() has fetched it.
+  person(user: bigint): Person;
+  learn(users: bigint[]): Promise<void>;
+  // Resolve usernames to user IDs.
+  user(handle: string): Promise<bigint>;
+  users(handles: string[]): Promise<bigint[]>;
+}

@@ -1,0 +1,7 @@
+// A user, as other users see them.
+
+export interface Person {
+  readonly id: string; // decimal
+  readonly handle: string; // what people see
+  readonly name: string; // what they show beside it, as it was heard last; anybody may take any. "": nothing
+}
