@@ -26,7 +26,7 @@ let hasFailed = false;
 
 function say(what: string, figure: string, must = '', holds = true): void {
   hasFailed ||= !holds;
-  console.log(`${what.padEnd(64)}${figure.padStart(12)}  ${must}${holds ? '' : '  <-- does not hold'}`);
+  console.log(`${what.padEnd(64)}${figure.padStart(12)}  ${must}${holds ? '' : '  <-- target missed'}`);
 }
 function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(2)} s`;
@@ -61,12 +61,12 @@ async function measureStart(browser: Browser, server: Server): Promise<void> {
     await context.close();
   }
   const bytes = median(all, (one) => one.bytes);
-  say('loaded before the first use, compressed', `${(bytes / 1_000).toFixed(0)} KB`, 'under 200 KB', bytes < 200_000);
-  const where = 'until it can be used: processor 4 times slower, 1.6 Mbit/s, 150 ms';
+  say('initial download size, compressed', `${(bytes / 1_000).toFixed(0)} KB`, 'under 200 KB', bytes < 200_000);
+  const where = 'time to interactive (CPU 4x slower, 1.6 Mbit/s, 150 ms)';
   const form = median(all, (one) => one.form);
   say(where, seconds(form), 'at most 3 s', form <= 3_000);
   const account = median(all, (one) => one.all);
-  say('and until an account can be made', seconds(account), 'at most 3 s', account <= 3_000);
+  say('time until sign-up is possible', seconds(account), 'at most 3 s', account <= 3_000);
 }
 
 // ------------------------------------------------------------------------------------------------------------ scroll
@@ -121,9 +121,9 @@ async function scroll(page: Page, session: CDPSession, where: string, pixels: nu
 function sayFrames(where: string, { perSecond, unfinished, longestMs }: Frames): void {
   const figure = perSecond.toFixed(0);
   const holds = Number(figure) >= 59; // one may fall between two clocks
-  say(`frames a second in ${where}`, figure, '60', holds);
-  say('  with parts that were not drawn yet', String(unfinished));
-  say('  longest pause of the page itself', `${longestMs.toFixed(0)} ms`);
+  say(`frames per second in ${where}`, figure, '60', holds);
+  say('  partially rendered frames', String(unfinished));
+  say('  longest main-thread pause', `${longestMs.toFixed(0)} ms`);
 }
 
 // --------------------------------------------------------------------------------------------------------- histories
@@ -179,10 +179,10 @@ async function untilKept(page: Page, most: number): Promise<void> {
 
 async function measureConversation(browser: Browser, server: Server): Promise<void> {
   const [ana, beto] = [await Writer.register(server.url, 'ana'), await Writer.register(server.url, 'beto')];
-  await timed(`${String(messages)} messages are written`, () => writeHistory(ana, beto));
+  await timed(`send ${String(messages)} messages`, () => writeHistory(ana, beto));
   await Promise.all([ana.stop(), beto.stop()]);
   const { page } = await logIn(browser, server, 'ana');
-  await timed('and come to a new device', () => untilKept(page, messages));
+  await timed('initial sync of a new device', () => untilKept(page, messages));
   await page.getByRole('button', { name: /^beto/ }).click();
   await page.locator('.bubble').first().waitFor();
   const session = await page.context().newCDPSession(page);
@@ -193,14 +193,14 @@ async function measureConversation(browser: Browser, server: Server): Promise<vo
 async function measureList(browser: Browser, server: Server): Promise<void> {
   const [carla, dora] = [await Writer.register(server.url, 'carla'), await Writer.register(server.url, 'dora')];
   const groups: string[] = [];
-  await timed(`${String(conversations)} groups are made, with a message each`, async () => {
+  await timed(`create ${String(conversations)} groups with one message each`, async () => {
     for (let i = 0; i < conversations; i++) groups.push(await carla.createGroup(`Team ${String(i)}`, [dora.user]));
     for (const group of groups) await carla.write(group, 'welcome to this team');
     await carla.settled();
   });
   await dora.stop();
   const visitor = await logIn(browser, server, 'dora');
-  await timed('and come to a new device', () => untilKept(visitor.page, 2 * conversations));
+  await timed('initial sync of a new device', () => untilKept(visitor.page, 2 * conversations));
   if (isWanted('scroll')) {
     await visitor.page.locator('.rows .row').first().waitFor();
     const session = await visitor.page.context().newCDPSession(visitor.page);
@@ -244,13 +244,10 @@ async function measureReturn(context: BrowserContext, server: Server, writer: Wr
     all.push(await page.evaluate(() => (globalThis as unknown as { seen: Seen }).seen));
   }
   const after = median(all, ({ news, online }) => Math.max(0, news - online));
+  say(`reopen: time to list ${String(conversations)} conversations`, seconds(median(all, ({ list }) => list)));
+  say('reopen: time to connect', seconds(median(all, ({ online }) => online)));
   say(
-    `a page with ${String(conversations)} conversations is opened again, and lists them`,
-    seconds(median(all, ({ list }) => list)),
-  );
-  say('and is online', seconds(median(all, ({ online }) => online)));
-  say(
-    `and shows what is new in ${String(changed)} of them, since it is online`,
+    `reopen: time from connecting to ${String(changed)} updated conversations`,
     seconds(after),
     'at most 1 s',
     after <= 1_000,
