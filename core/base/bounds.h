@@ -6,170 +6,227 @@
 #include <cstdint>
 
 // X(name, default, bench, unit, reason and what happens at the limit)
-#define CHASQUI_LIMITS(X)                                                                                            \
-  X(message_bytes_max, 65536, 65536, "bytes",                                                                        \
-    "text or sealed content of one message; above: INVALID_ARGUMENT, and the number is taken")                       \
-  X(websocket_message_bytes_max, 262144, 262144, "bytes",                                                            \
-    "one WebSocket message; above: the session is closed with 1009")                                                 \
-  X(frames_per_message_max, 1024, 1024, "frames", "in one WebSocket message; above: the session is closed")          \
-  X(session_unanswered_max, 64, 1024, "requests", "of one session; at it: its socket is not read")                   \
-  X(push_budget_bytes_max, 1048576, 4194304, "bytes",                                                                \
-    "given to a session and not yet written; over it: the session is behind and gets heads only")                    \
-  X(session_behind_ms_max, 60000, 60000, "ms", "behind without reading a byte; then: closed, TOO_SLOW")              \
-  X(hello_timeout_ms, 10000, 10000, "ms", "from the socket's opening to Hello; then: closed")                        \
-  X(sockets_before_hello_max, 1024, 20000, "sockets",                                                                \
-    "open and not yet logged in; above: newer ones are told when to come, or take the place of one that had 3 s")    \
-  X(hello_per_second, 500, 20000, "per s", "admission of Hello; above: UNAVAILABLE with retry_after_ms")             \
-  X(hello_burst, 1000, 20000, "Hellos", "admitted at once after a pause")                                            \
-  X(deadline_ms_max, 5000, 5000, "ms",                                                                               \
-    "that a request may wait; then: UNAVAILABLE if it was not proposed, ABORTED if it was")                          \
-  X(command_wait_ms_max, 1000, 1000, "ms", "that a command waits to be proposed; then: UNAVAILABLE")                 \
-  X(shard_waiting_commands_max, 4096, 4096, "commands", "of one shard, not yet proposed; at it: RESOURCE_EXHAUSTED") \
-  X(shard_waiting_bytes_max, 8388608, 8388608, "bytes", "likewise")                                                  \
-  X(raft_entry_bytes_max, 1048576, 1048576, "bytes", "one Raft entry; a batch is cut below it")                      \
-  X(raft_entry_commands_max, 128, 128, "commands", "in one Raft entry, so that one apply stays short")               \
-  X(uncommitted_group_bytes_max, 16777216, 16777216, "bytes",                                                        \
-    "proposed and not committed, one shard; at it: RESOURCE_EXHAUSTED")                                              \
-  X(uncommitted_node_bytes_max, 268435456, 268435456, "bytes", "likewise, all shards of a node")                     \
-  X(entries_in_flight_max, 32, 32, "entries", "proposed and not yet applied, one shard: half of libraft's window")   \
-  X(log_trailing_entries, 1024, 1024, "entries", "kept below the snapshot for followers that were away shortly")     \
-  X(election_timeout_ms, 500, 500, "ms", "of a Raft group")                                                          \
-  X(heartbeat_ms, 100, 100, "ms", "of a Raft group")                                                                 \
-  X(index_linger_ms, 30, 30, "ms", "that index marks wait for neighbours before they are proposed")                  \
-  X(mark_linger_ms, 30, 30, "ms", "that delivered and read marks wait while a sender is connected")                  \
-  X(mark_linger_away_ms, 1000, 1000, "ms", "the same while none is")                                                 \
-  X(feed_batch_items_max, 256, 256, "items", "in one NotifyBatch")                                                   \
-  X(feed_outstanding_items_max, 65536, 65536, "items",                                                               \
-    "of one shard, sent and not yet acknowledged; at it: the feed waits in the store")                               \
-  X(feed_kept_event_bytes_max, 1048576, 1048576, "bytes",                                                            \
-    "of one shard, of events for shards without a leader; above: their users are told the head alone")               \
-  X(parked_rows_per_s, 4096, 65536, "rows per s",                                                                    \
-    "that one shard sends to shards that were silent and are back; above: they wait in the store")                   \
-  X(cursor_linger_ms, 1000, 1000, "ms", "that the feed's cursor waits before it is moved")                           \
-  X(cursor_rows_max, 4096, 4096, "rows", "acknowledged and not yet dropped; at it: the cursor is moved at once")     \
-  X(page_events_max, 200, 200, "events", "in one HistoryPage or SyncPage")                                           \
-  X(page_bytes_max, 131072, 131072, "bytes", "likewise")                                                             \
-  X(devices_max, 10, 10, "devices", "of one user; at it: RESOURCE_EXHAUSTED, log one out first")                     \
-  X(handle_bytes_min, 3, 3, "bytes", "of a handle; below: INVALID_ARGUMENT")                                         \
-  X(handle_bytes_max, 32, 32, "bytes", "of a handle; above: INVALID_ARGUMENT")                                       \
-  X(password_bytes_min, 15, 8, "bytes",                                                                              \
-    "of a password that is the only factor (NIST SP 800-63B-4); below: INVALID_ARGUMENT")                            \
-  X(password_bytes_max, 256, 256, "bytes", "of a password; above: INVALID_ARGUMENT")                                 \
-  X(device_name_bytes_max, 64, 64, "bytes", "of a device's name; above: INVALID_ARGUMENT")                           \
-  X(calls_max, 1024, 4096, "calls", "HTTP calls under way at a node; at it: RESOURCE_EXHAUSTED")                     \
-  X(passwords_running_max, 2, 2, "hashings", "at once on worker threads")                                            \
-  X(passwords_waiting_max, 64, 4096, "hashings", "waiting; at it: RESOURCE_EXHAUSTED")                               \
-  X(reads_outstanding_max, 4096, 65536, "reads", "handed out and not yet done; at it: UNAVAILABLE")                  \
-  X(send_device_burst, 60, 1000000, "sends", "of one device at once; above: RESOURCE_EXHAUSTED")                     \
-  X(send_device_refill_ms, 200, 1, "ms per send", "")                                                                \
-  X(send_bytes_user_burst, 16777216, 1073741824, "bytes",                                                            \
-    "sent by one session at once, pictures of its user too; above: RESOURCE_EXHAUSTED")                              \
-  X(send_bytes_user_per_ms, 262, 1000000, "bytes per ms", "")                                                        \
-  X(send_conversation_burst, 200, 1000000, "sends", "into one conversation at once; above: RESOURCE_EXHAUSTED")      \
-  X(send_conversation_refill_ms, 20, 1, "ms per send", "")                                                           \
-  X(send_conversation_deliveries_per_s, 5000, 1000000000, "per s",                                                   \
-    "to the members of one conversation in the long run: a large group's sends come back more slowly")               \
-  X(ack_device_burst, 200, 1000000, "acks", "of one device at once; above: dropped, the device repeats them")        \
-  X(ack_device_refill_ms, 20, 1, "ms per ack", "")                                                                   \
-  X(page_device_burst, 100, 1000000, "requests",                                                                     \
-    "Sync, History, Marks and Lookup of an id, of one device at once; above: RESOURCE_EXHAUSTED")                    \
-  X(page_device_refill_ms, 50, 1, "ms per request", "")                                                              \
-  X(lookup_user_burst, 50, 1000000, "look-ups", "of handles, by one user at once; above: RESOURCE_EXHAUSTED")        \
-  X(lookup_user_refill_ms, 300000, 1, "ms per look-up", "")                                                          \
-  X(group_create_user_burst, 10, 1000000, "groups", "created by one user at once; above: RESOURCE_EXHAUSTED")        \
-  X(group_create_user_refill_ms, 360000, 1, "ms per group", "")                                                      \
-  X(first_message_user_burst, 20, 1000000, "messages",                                                               \
-    "of one user to somebody who has not written to, nor accepted, them; above: RESOURCE_EXHAUSTED")                 \
-  X(first_message_user_refill_ms, 180000, 1, "ms per message", "")                                                   \
-  X(add_user_burst, 100, 1000000, "people",                                                                          \
-    "added to or invited into groups by one user at once; above: RESOURCE_EXHAUSTED")                                \
-  X(add_user_refill_ms, 10000, 1, "ms per person", "")                                                               \
-  X(registration_address_burst, 5, 1000000, "accounts", "from one address but loopback; above: RESOURCE_EXHAUSTED")  \
-  X(registration_address_refill_ms, 600000, 1, "ms per account", "")                                                 \
-  X(login_address_burst, 20, 1000000, "logins", "from one address but loopback; above: RESOURCE_EXHAUSTED")          \
-  X(login_address_refill_ms, 10000, 1, "ms per login", "")                                                           \
-  X(login_failure_burst, 5, 1000000, "failures", "of one account from one address; above: RESOURCE_EXHAUSTED")       \
-  X(login_failure_refill_ms, 60000, 1, "ms per failure", "")                                                         \
-  X(blob_bytes_max, 4294967296, 4294967296, "bytes", "of one file; above: 413")                                      \
-  X(upload_user_burst_mib, 8192, 1073741824, "MiB", "uploaded by one user through one node at once; above: 429")     \
-  X(upload_user_refill_ms, 5000, 1, "ms per MiB", "by default 17280 MiB a day beside the burst")                     \
-  X(upload_conversation_burst_mib, 32768, 1073741824, "MiB", "uploaded to one conversation at once; above: 429")     \
-  X(upload_conversation_refill_ms, 1000, 1, "ms per MiB", "by default 86400 MiB a day, likewise")                    \
-  X(blobs_gathered_max, 1024, 65536, "files",                                                                        \
-    "on their way to a majority of replicas, of the shards that a node leads; above: 503")                           \
-  X(connection_address_burst, 50, 1000000, "sockets", "opened from one address but loopback; above: closed")         \
-  X(connection_address_refill_ms, 200, 1, "ms per socket", "")                                                       \
-  X(rate_entries_max, 100000, 100000, "entries", "buckets kept in memory; the fullest are forgotten first")          \
-  X(forward_device_burst, 5, 1000000, "forwards",                                                                    \
-    "of one device at once; one that was forwarded 5 times already counts as 5; above: RESOURCE_EXHAUSTED")          \
-  X(forward_device_refill_ms, 12000, 1, "ms per forward", "")                                                        \
-  X(setting_device_burst, 60, 1000000, "requests",                                                                   \
-    "settings of one device at once: HideEvents, SetGate, SetPrivacy, SetProfile, and those of devices; above: "     \
-    "RESOURCE_EXHAUSTED")                                                                                            \
-  X(setting_device_refill_ms, 1000, 1, "ms per request", "")                                                         \
-  X(ephemeral_device_burst, 10, 1000000, "requests",                                                                 \
-    "Typing and Watch of one device at once; above: Typing is dropped, Watch is RESOURCE_EXHAUSTED")                 \
-  X(ephemeral_device_refill_ms, 1000, 1, "ms per request", "")                                                       \
-  X(recount_linger_ms, 1000, 1000, "ms", "that a session waits to be told what is unread, if nothing else is new")   \
-  X(receipt_pause_ms, 1000, 1000, "ms", "between two frames of receipts about one group")                            \
-  X(watchers_user_max, 1024, 65536, "sessions", "that watch one user; above: RESOURCE_EXHAUSTED")                    \
-  X(watchers_shard_max, 65536, 1048576, "pairs", "of session and user watched, in one shard; above: likewise")       \
-  X(ping_interval_ms, 30000, 30000, "ms", "of silence, then the server pings")                                       \
-  X(idle_timeout_ms, 75000, 75000, "ms", "of silence, then the session is closed")                                   \
-  X(message_complete_ms, 30000, 30000, "ms", "from a WebSocket message's first byte to its last; then: closed")      \
-  X(drain_ms, 2000, 2000, "ms", "over which a node that stops sends its sessions away")                              \
-  X(tls_handshakes_per_s, 200, 20000, "per s", "begun by a server; above: they wait their turn")                     \
-  X(socket_read_burst_bytes, 4194304, 1073741824, "bytes",                                                           \
-    "read from one socket at once after a pause; above: it is read at socket_read_bytes_per_s")                      \
-  X(socket_read_bytes_per_s, 1048576, 1073741824, "bytes per s",                                                     \
-    "read from one socket in the long run; above: it waits")                                                         \
-  X(control_frame_burst, 30, 1000, "frames",                                                                         \
-    "WebSocket pings and pongs of one session at once; above: closed with 1008")                                     \
-  X(control_frame_refill_ms, 100, 1, "ms per frame", "")                                                             \
-  X(http_header_bytes_max, 8192, 8192, "bytes", "request line and fields of an HTTP request; above: 431, closed")    \
-  X(http_fields_max, 64, 64, "fields", "of an HTTP request; above: 431, closed")                                     \
-  X(http_target_bytes_max, 4096, 4096, "bytes", "of an HTTP request's target; above: 414, closed")                   \
-  X(http_body_bytes_max, 16384, 16384, "bytes", "of the JSON body of a request for an account; above: 413, closed")  \
-  X(http_header_ms, 10000, 10000, "ms",                                                                              \
-    "from a socket's opening, or the answer before, to a request's last field; then: closed")                        \
-  X(http_body_bytes_per_s_min, 1024, 1024, "bytes per s",                                                            \
-    "at which a request's body must come, after a grace of http_header_ms; below: closed")                           \
-  X(http_answer_ms, 15000, 15000, "ms",                                                                              \
-    "that an HTTP request waits for its answer; then: 504, and the call is abandoned")                               \
-  X(exchange_idle_ms, 60000, 60000, "ms",                                                                            \
-    "that a piece of a file may take, or a file's answer be waited for; then: closed")                               \
-  X(exchange_read_bytes_per_s, 209715200, 1073741824, "bytes per s", "of an upload, read from one socket")           \
-  X(close_ms_max, 5000, 5000, "ms", "from the wish to close a socket to its end, whatever the other side does")      \
-  X(log_in_flight_bytes_max, 33554432, 33554432, "bytes",                                                            \
-    "handed to the log thread and not yet synced; at it: no socket is read")                                         \
-  X(streams_out_max, 2, 2, "streams", "of a shard's state from one node to others at once; above: they ask again")   \
-  X(streams_in_max, 2, 2, "streams", "to one node at once; above: they wait")                                        \
-  X(stream_bytes_per_s, 52428800, 52428800, "bytes per s", "sent by one node in streams; above: they wait")          \
-  X(stream_part_bytes, 262144, 262144, "bytes",                                                                      \
-    "of rows in one part of a stream; the row that reaches it is the last")                                          \
-  X(stream_idle_ms, 30000, 30000, "ms", "that a stream stands still; then: it is closed, and begun anew")            \
-  X(stream_answer_ms, 2000, 2000, "ms", "that a part of a stream is waited for; then: it is asked for again")        \
-  X(moves_node_max, 2, 2, "shards", "that move to one node at a time, and away from it; more: they wait")            \
-  X(gone_after_ms, 300000, 300000, "ms", "that a node cannot be reached; then: its shards are copied to others")     \
-  X(log_tails_bytes_max, 268435456, 268435456, "bytes",                                                              \
-    "of log kept in memory by one node for followers; above: each shard keeps its share, and streams lose")          \
-  X(scrub_interval_ms, 172800000, 172800000, "ms",                                                                   \
-    "time from the end of one background scrub of a shard or disk to the start of the next")                         \
-  X(scrub_bytes_per_s, 8388608, 8388608, "bytes per s",                                                              \
-    "read rate of a node's scrub of shards, and separately of its disk check and purge")                             \
-  X(purge_interval_ms, 172800000, 172800000, "ms",                                                                   \
-    "time between two purges, which remove deleted content from a node's logs and tables")                           \
-  X(file_sweep_ms, 3600000, 3600000, "ms",                                                                           \
-    "time between two sweeps of a process's files, at most an hour; two in a row must find a file unreferenced")     \
-  X(clock_jump_ms_max, 300000, 300000, "ms",                                                                         \
-    "largest clock jump or downtime that is trusted immediately; a larger one delays erasure")                       \
-  X(clock_confirm_ms, 86400000, 86400000, "ms",                                                                      \
-    "uptime after which a larger clock jump is trusted without a peer or an operator")                               \
-  X(overlay_write_ms, 1000, 1000, "ms", "that changed rows stay in memory before the store is given them")           \
-  X(overlay_unwritten_bytes_max, 4194304, 4194304, "bytes",                                                          \
-    "of changed rows in the memory of one node; above: the store is given them at once")                             \
-  X(overlay_bytes_max, 67108864, 67108864, "bytes",                                                                  \
-    "of rows that one node keeps in memory, about; above: each shard forgets those not used for longest")
+#define CHASQUI_LIMITS(X)                                                                                              \
+  X(message_bytes_max, 65536, 65536, "bytes",                                                                          \
+    "Size of a message's text or sealed content. A larger message fails with INVALID_ARGUMENT and still consumes its " \
+    "send number.")                                                                                                    \
+  X(websocket_message_bytes_max, 262144, 262144, "bytes",                                                              \
+    "Size of one WebSocket message. A larger one closes the session with code 1009.")                                  \
+  X(frames_per_message_max, 1024, 1024, "frames",                                                                      \
+    "Protocol frames in one WebSocket message. Exceeding it closes the session.")                                      \
+  X(session_unanswered_max, 64, 1024, "requests",                                                                      \
+    "In-flight requests per session. At the limit, the server stops reading the socket (backpressure).")               \
+  X(push_budget_bytes_max, 1048576, 4194304, "bytes",                                                                  \
+    "Unsent data queued per session. Above it, the session is behind and receives only conversation heads.")           \
+  X(session_behind_ms_max, 60000, 60000, "ms",                                                                         \
+    "Time that a session may be behind without reading any data before it is closed with TOO_SLOW.")                   \
+  X(hello_timeout_ms, 10000, 10000, "ms", "Time that a new connection has to send Hello before it is closed.")         \
+  X(sockets_before_hello_max, 1024, 20000, "sockets",                                                                  \
+    "Connections that have not logged in yet. Above it, a new connection replaces one that has been open for 3 s, or " \
+    "is told when to retry.")                                                                                          \
+  X(hello_per_second, 500, 20000, "per s",                                                                             \
+    "Sustained rate of Hello requests. Excess requests fail with UNAVAILABLE and retry_after_ms.")                     \
+  X(hello_burst, 1000, 20000, "Hellos", "Burst of Hello requests admitted after an idle period.")                      \
+  X(deadline_ms_max, 5000, 5000, "ms",                                                                                 \
+    "Request timeout. The request then fails with UNAVAILABLE if it was not proposed, or ABORTED if it was.")          \
+  X(command_wait_ms_max, 1000, 1000, "ms",                                                                             \
+    "Time that a command may wait to be proposed before it fails with UNAVAILABLE.")                                   \
+  X(shard_waiting_commands_max, 4096, 4096, "commands",                                                                \
+    "Commands queued for proposal per shard. Excess requests fail with RESOURCE_EXHAUSTED.")                           \
+  X(shard_waiting_bytes_max, 8388608, 8388608, "bytes",                                                                \
+    "Size of the commands queued for proposal per shard. Excess requests fail with RESOURCE_EXHAUSTED.")               \
+  X(raft_entry_bytes_max, 1048576, 1048576, "bytes", "Size of one Raft entry. Larger batches are split.")              \
+  X(raft_entry_commands_max, 128, 128, "commands", "Commands per Raft entry. This bounds the time to apply an entry.") \
+  X(uncommitted_group_bytes_max, 16777216, 16777216, "bytes",                                                          \
+    "Proposed but uncommitted data per shard. Excess requests fail with RESOURCE_EXHAUSTED.")                          \
+  X(uncommitted_node_bytes_max, 268435456, 268435456, "bytes",                                                         \
+    "Proposed but uncommitted data in all shards of a node. Excess requests fail with RESOURCE_EXHAUSTED.")            \
+  X(entries_in_flight_max, 32, 32, "entries",                                                                          \
+    "Raft entries per shard that are proposed but not yet applied. The default is half of libraft's window.")          \
+  X(log_trailing_entries, 1024, 1024, "entries",                                                                       \
+    "Raft entries kept from before the snapshot, so that a follower can catch up after a short outage.")               \
+  X(election_timeout_ms, 500, 500, "ms", "Raft election timeout.")                                                     \
+  X(heartbeat_ms, 100, 100, "ms", "Raft heartbeat interval.")                                                          \
+  X(index_linger_ms, 30, 30, "ms", "Batching delay before index updates are proposed.")                                \
+  X(mark_linger_ms, 30, 30, "ms", "Batching delay for delivered and read watermarks while a sender is connected.")     \
+  X(mark_linger_away_ms, 1000, 1000, "ms",                                                                             \
+    "Batching delay for delivered and read watermarks while no sender is connected.")                                  \
+  X(feed_batch_items_max, 256, 256, "items", "Feed items in one NotifyBatch.")                                         \
+  X(feed_outstanding_items_max, 65536, 65536, "items",                                                                 \
+    "Unacknowledged feed items per shard. At the limit, further items wait in the store.")                             \
+  X(feed_kept_event_bytes_max, 1048576, 1048576, "bytes",                                                              \
+    "Events that a shard buffers for leaderless shards. Above it, their users receive only the conversation head.")    \
+  X(parked_rows_per_s, 4096, 65536, "rows per s",                                                                      \
+    "Rate at which a shard sends its backlog to shards that are reachable again. The rest waits in the store.")        \
+  X(cursor_linger_ms, 1000, 1000, "ms", "Batching delay before the feed cursor advances.")                             \
+  X(cursor_rows_max, 4096, 4096, "rows",                                                                               \
+    "Acknowledged feed rows that are not yet deleted. At the limit, the feed cursor advances immediately.")            \
+  X(page_events_max, 200, 200, "events", "Events in one HistoryPage or SyncPage.")                                     \
+  X(page_bytes_max, 131072, 131072, "bytes", "Size of one HistoryPage or SyncPage.")                                   \
+  X(devices_max, 10, 10, "devices",                                                                                    \
+    "Devices per user. At the limit, a login fails with RESOURCE_EXHAUSTED until a device is logged out.")             \
+  X(handle_bytes_min, 3, 3, "bytes",                                                                                   \
+    "Minimum length of a username (handle). A shorter one fails with INVALID_ARGUMENT.")                               \
+  X(handle_bytes_max, 32, 32, "bytes",                                                                                 \
+    "Maximum length of a username (handle). A longer one fails with INVALID_ARGUMENT.")                                \
+  X(password_bytes_min, 15, 8, "bytes",                                                                                \
+    "Minimum password length, following NIST SP 800-63B-4 for single-factor login. A shorter password fails with "     \
+    "INVALID_ARGUMENT.")                                                                                               \
+  X(password_bytes_max, 256, 256, "bytes", "Maximum password length. A longer password fails with INVALID_ARGUMENT.")  \
+  X(device_name_bytes_max, 64, 64, "bytes", "Length of a device name. A longer name fails with INVALID_ARGUMENT.")     \
+  X(calls_max, 1024, 4096, "calls", "In-flight HTTP calls per node. Excess requests fail with RESOURCE_EXHAUSTED.")    \
+  X(passwords_running_max, 2, 2, "hashes", "Password hashes computed concurrently on worker threads.")                 \
+  X(passwords_waiting_max, 64, 4096, "hashes",                                                                         \
+    "Password hashes queued for a worker thread. Excess requests fail with RESOURCE_EXHAUSTED.")                       \
+  X(reads_outstanding_max, 4096, 65536, "reads", "In-flight store reads. Excess requests fail with UNAVAILABLE.")      \
+  X(send_device_burst, 60, 1000000, "sends",                                                                           \
+    "Burst of sends per device. Excess requests fail with RESOURCE_EXHAUSTED.")                                        \
+  X(send_device_refill_ms, 200, 1, "ms per send", "Refill interval of `send_device_burst`.")                           \
+  X(send_bytes_user_burst, 16777216, 1073741824, "bytes",                                                              \
+    "Burst of bytes sent per session (not per user, despite the name), including profile pictures. Excess requests "   \
+    "fail with RESOURCE_EXHAUSTED.")                                                                                   \
+  X(send_bytes_user_per_ms, 262, 1000000, "bytes per ms", "Refill rate of `send_bytes_user_burst`, per session.")      \
+  X(send_conversation_burst, 200, 1000000, "sends",                                                                    \
+    "Burst of sends per conversation. Excess requests fail with RESOURCE_EXHAUSTED.")                                  \
+  X(send_conversation_refill_ms, 20, 1, "ms per send", "Refill interval of `send_conversation_burst`.")                \
+  X(send_conversation_deliveries_per_s, 5000, 1000000000, "per s",                                                     \
+    "Sustained deliveries to the members of one conversation. This slows the refill of `send_conversation_burst` in "  \
+    "large groups.")                                                                                                   \
+  X(ack_device_burst, 200, 1000000, "acks",                                                                            \
+    "Burst of acknowledgements per device. Excess ones are dropped, and the device repeats them.")                     \
+  X(ack_device_refill_ms, 20, 1, "ms per ack", "Refill interval of `ack_device_burst`.")                               \
+  X(page_device_burst, 100, 1000000, "requests",                                                                       \
+    "Burst of Sync, History, Marks and Lookup-by-ID requests per device. Excess requests fail with "                   \
+    "RESOURCE_EXHAUSTED.")                                                                                             \
+  X(page_device_refill_ms, 50, 1, "ms per request", "Refill interval of `page_device_burst`.")                         \
+  X(lookup_user_burst, 50, 1000000, "lookups",                                                                         \
+    "Burst of username lookups per user. Excess requests fail with RESOURCE_EXHAUSTED.")                               \
+  X(lookup_user_refill_ms, 300000, 1, "ms per lookup", "Refill interval of `lookup_user_burst`.")                      \
+  X(group_create_user_burst, 10, 1000000, "groups",                                                                    \
+    "Burst of groups created per user. Excess requests fail with RESOURCE_EXHAUSTED.")                                 \
+  X(group_create_user_refill_ms, 360000, 1, "ms per group", "Refill interval of `group_create_user_burst`.")           \
+  X(first_message_user_burst, 20, 1000000, "messages",                                                                 \
+    "Burst of messages from one user to people who have neither written to nor accepted that user. Excess requests "   \
+    "fail with RESOURCE_EXHAUSTED.")                                                                                   \
+  X(first_message_user_refill_ms, 180000, 1, "ms per message", "Refill interval of `first_message_user_burst`.")       \
+  X(add_user_burst, 100, 1000000, "people",                                                                            \
+    "Burst of people that one user adds or invites to groups. Excess requests fail with RESOURCE_EXHAUSTED.")          \
+  X(add_user_refill_ms, 10000, 1, "ms per person", "Refill interval of `add_user_burst`.")                             \
+  X(registration_address_burst, 5, 1000000, "accounts",                                                                \
+    "Burst of sign-ups per IP address, except loopback. Excess requests fail with RESOURCE_EXHAUSTED.")                \
+  X(registration_address_refill_ms, 600000, 1, "ms per account", "Refill interval of `registration_address_burst`.")   \
+  X(login_address_burst, 20, 1000000, "logins",                                                                        \
+    "Burst of logins per IP address, except loopback. Excess requests fail with RESOURCE_EXHAUSTED.")                  \
+  X(login_address_refill_ms, 10000, 1, "ms per login", "Refill interval of `login_address_burst`.")                    \
+  X(login_failure_burst, 5, 1000000, "failures",                                                                       \
+    "Burst of failed logins per account and IP address. Further attempts fail with RESOURCE_EXHAUSTED.")               \
+  X(login_failure_refill_ms, 60000, 1, "ms per failure", "Refill interval of `login_failure_burst`.")                  \
+  X(blob_bytes_max, 4294967296, 4294967296, "bytes", "Size of one file. A larger upload fails with HTTP 413.")         \
+  X(upload_user_burst_mib, 8192, 1073741824, "MiB",                                                                    \
+    "Burst of data that one user uploads through one node. Excess uploads fail with HTTP 429.")                        \
+  X(upload_user_refill_ms, 5000, 1, "ms per MiB",                                                                      \
+    "Refill interval of `upload_user_burst_mib`. The default allows 17280 MiB a day in addition to the burst.")        \
+  X(upload_conversation_burst_mib, 32768, 1073741824, "MiB",                                                           \
+    "Burst of data uploaded to one conversation. Excess uploads fail with HTTP 429.")                                  \
+  X(upload_conversation_refill_ms, 1000, 1, "ms per MiB",                                                              \
+    "Refill interval of `upload_conversation_burst_mib`. The default allows 86400 MiB a day in addition to the "       \
+    "burst.")                                                                                                          \
+  X(blobs_gathered_max, 1024, 65536, "files",                                                                          \
+    "Files being replicated to a majority, in all shards that a node leads. Excess uploads fail with HTTP 503.")       \
+  X(connection_address_burst, 50, 1000000, "sockets",                                                                  \
+    "Burst of new connections per IP address, except loopback. Excess connections are closed.")                        \
+  X(connection_address_refill_ms, 200, 1, "ms per socket", "Refill interval of `connection_address_burst`.")           \
+  X(rate_entries_max, 100000, 100000, "entries",                                                                       \
+    "Rate-limit buckets kept in memory. The fullest buckets are evicted first.")                                       \
+  X(forward_device_burst, 5, 1000000, "forwards",                                                                      \
+    "Burst of forwarded messages per device. A message that was already forwarded 5 times counts as 5. Excess "        \
+    "requests fail with RESOURCE_EXHAUSTED.")                                                                          \
+  X(forward_device_refill_ms, 12000, 1, "ms per forward", "Refill interval of `forward_device_burst`.")                \
+  X(setting_device_burst, 60, 1000000, "requests",                                                                     \
+    "Burst of HideEvents, SetGate, SetPrivacy, SetProfile and device management requests per device. Excess requests " \
+    "fail with RESOURCE_EXHAUSTED.")                                                                                   \
+  X(setting_device_refill_ms, 1000, 1, "ms per request", "Refill interval of `setting_device_burst`.")                 \
+  X(ephemeral_device_burst, 10, 1000000, "requests",                                                                   \
+    "Burst of Typing and Watch requests per device. Above it, Typing is dropped and Watch fails with "                 \
+    "RESOURCE_EXHAUSTED.")                                                                                             \
+  X(ephemeral_device_refill_ms, 1000, 1, "ms per request", "Refill interval of `ephemeral_device_burst`.")             \
+  X(recount_linger_ms, 1000, 1000, "ms",                                                                               \
+    "Delay before a session receives new unread counts, if there is no other update.")                                 \
+  X(receipt_pause_ms, 1000, 1000, "ms", "Minimum interval between two receipt frames for one group.")                  \
+  X(watchers_user_max, 1024, 65536, "sessions",                                                                        \
+    "Sessions that watch one user's presence. Excess requests fail with RESOURCE_EXHAUSTED.")                          \
+  X(watchers_shard_max, 65536, 1048576, "pairs",                                                                       \
+    "Presence subscriptions (session and watched user) per shard. Excess requests fail with RESOURCE_EXHAUSTED.")      \
+  X(ping_interval_ms, 30000, 30000, "ms", "Idle time after which the server pings a session.")                         \
+  X(idle_timeout_ms, 75000, 75000, "ms", "Idle time after which the server closes a session.")                         \
+  X(message_complete_ms, 30000, 30000, "ms",                                                                           \
+    "Time allowed from the first to the last byte of a WebSocket message before the session is closed.")               \
+  X(drain_ms, 2000, 2000, "ms", "Period over which a node disconnects its sessions during a graceful shutdown.")       \
+  X(tls_handshakes_per_s, 200, 20000, "per s",                                                                         \
+    "Rate at which a server starts TLS handshakes. Excess handshakes wait.")                                           \
+  X(socket_read_burst_bytes, 4194304, 1073741824, "bytes",                                                             \
+    "Burst of data read from one socket. After it, reads are throttled to `socket_read_bytes_per_s`.")                 \
+  X(socket_read_bytes_per_s, 1048576, 1073741824, "bytes per s",                                                       \
+    "Sustained read rate per socket. A faster sender is throttled.")                                                   \
+  X(control_frame_burst, 30, 1000, "frames",                                                                           \
+    "Burst of WebSocket pings and pongs per session. Exceeding it closes the session with code 1008.")                 \
+  X(control_frame_refill_ms, 100, 1, "ms per frame", "Refill interval of `control_frame_burst`.")                      \
+  X(http_header_bytes_max, 8192, 8192, "bytes",                                                                        \
+    "Size of an HTTP request line and headers. Above it, the server returns 431 and closes the connection.")           \
+  X(http_fields_max, 64, 64, "fields",                                                                                 \
+    "Header fields per HTTP request. Above it, the server returns 431 and closes the connection.")                     \
+  X(http_target_bytes_max, 4096, 4096, "bytes",                                                                        \
+    "Length of an HTTP request's path and query. Above it, the server returns 414 and closes the connection.")         \
+  X(http_body_bytes_max, 16384, 16384, "bytes",                                                                        \
+    "Size of an account request's JSON body. Above it, the server returns 413 and closes the connection.")             \
+  X(http_header_ms, 10000, 10000, "ms",                                                                                \
+    "Time to receive a request's headers, from the start of the connection or the previous response. The connection "  \
+    "is then closed.")                                                                                                 \
+  X(http_body_bytes_per_s_min, 1024, 1024, "bytes per s",                                                              \
+    "Minimum rate of a request body, after a grace period of `http_header_ms`. A slower connection is closed.")        \
+  X(http_answer_ms, 15000, 15000, "ms",                                                                                \
+    "Time that an HTTP request waits for its response. The server then returns 504 and abandons the call.")            \
+  X(exchange_idle_ms, 60000, 60000, "ms",                                                                              \
+    "Time that a file transfer may wait for one chunk or for the response before the connection is closed.")           \
+  X(exchange_read_bytes_per_s, 209715200, 1073741824, "bytes per s", "Upload rate per connection.")                    \
+  X(close_ms_max, 5000, 5000, "ms",                                                                                    \
+    "Time allowed for a graceful close. The socket is then closed even if the other side has not responded.")          \
+  X(log_in_flight_bytes_max, 33554432, 33554432, "bytes",                                                              \
+    "Data queued for the write-ahead log and not yet synced. At the limit, the node stops reading sockets.")           \
+  X(streams_out_max, 2, 2, "streams",                                                                                  \
+    "Concurrent outgoing shard snapshot transfers per node. Further receivers must retry.")                            \
+  X(streams_in_max, 2, 2, "streams", "Concurrent incoming shard snapshot transfers per node. Further transfers wait.") \
+  X(stream_bytes_per_s, 52428800, 52428800, "bytes per s",                                                             \
+    "Bandwidth to which a node throttles all its outgoing snapshot transfers.")                                        \
+  X(stream_part_bytes, 262144, 262144, "bytes",                                                                        \
+    "Target size of a snapshot chunk. The row that reaches this size is the last in the chunk.")                       \
+  X(stream_idle_ms, 30000, 30000, "ms", "Time after which a stalled snapshot transfer is closed and restarted.")       \
+  X(stream_answer_ms, 2000, 2000, "ms", "Time to wait for a snapshot chunk before requesting it again.")               \
+  X(moves_node_max, 2, 2, "shards",                                                                                    \
+    "Concurrent replica moves to one node, and concurrent moves away from it. Further moves wait.")                    \
+  X(gone_after_ms, 300000, 300000, "ms",                                                                               \
+    "Failure timeout: time that a node may be unreachable before its shards are re-replicated to other nodes.")        \
+  X(log_tails_bytes_max, 268435456, 268435456, "bytes",                                                                \
+    "Raft log that a node keeps in memory for followers. Above it, each shard keeps only its share, and snapshot "     \
+    "transfers that hold back the log are aborted.")                                                                   \
+  X(scrub_interval_ms, 172800000, 172800000, "ms",                                                                     \
+    "Time from the end of one background scrub of a shard or disk to the start of the next.")                          \
+  X(scrub_bytes_per_s, 8388608, 8388608, "bytes per s",                                                                \
+    "Read rate of a node's shard scrubs and, separately, of its disk check and purge.")                                \
+  X(purge_interval_ms, 172800000, 172800000, "ms",                                                                     \
+    "Time between two purges, which remove deleted content from a node's logs and tables.")                            \
+  X(file_sweep_ms, 3600000, 3600000, "ms",                                                                             \
+    "Time between two garbage collection sweeps of a process's files, at most an hour. A file is deleted after two "   \
+    "consecutive sweeps find it unreferenced.")                                                                        \
+  X(clock_jump_ms_max, 300000, 300000, "ms",                                                                           \
+    "Largest clock jump or downtime that is trusted immediately. A larger one delays erasure.")                        \
+  X(clock_confirm_ms, 86400000, 86400000, "ms",                                                                        \
+    "Uptime after which a jump above `clock_jump_ms_max` is trusted without confirmation by a peer or an operator.")   \
+  X(overlay_write_ms, 1000, 1000, "ms", "Time that changed rows stay in memory before they are written to the store.") \
+  X(overlay_unwritten_bytes_max, 4194304, 4194304, "bytes",                                                            \
+    "Changed rows that a node buffers in memory. Above it, they are written to the store immediately.")                \
+  X(overlay_bytes_max, 67108864, 67108864, "bytes",                                                                    \
+    "Approximate size of a node's row cache. Above it, each shard evicts its least recently used rows.")
 
 namespace chasqui {
 

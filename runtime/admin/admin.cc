@@ -304,7 +304,8 @@ absl::Status AdminSocket::listen(const std::string& path) {
   umask(before);
   if (error) {
     return absl::UnavailableError(
-        absl::StrCat("cannot listen on ", path, ": ", error.message(), ": use a --data-dir with a shorter path"));
+        absl::StrCat("cannot listen on ", path, ": ", error.message(),
+                     ". If the path is too long for a Unix socket, pass a shorter --data-dir"));
   }
   accept();
   return absl::OkStatus();
@@ -388,7 +389,9 @@ int run_admin_command(const std::string& data_dir, const std::vector<std::string
     std::fflush(stdout);
     return is_refused ? 1 : 0;
   } catch (const boost::system::system_error& error) {
-    std::fprintf(stderr, "chasquid: cannot reach the server by %s: %s\n", path.c_str(), error.code().message().c_str());
+    std::fprintf(stderr,
+                 "chasquid: cannot reach the server through %s: %s. Check --data-dir and that the server is running.\n",
+                 path.c_str(), error.code().message().c_str());
     return 3;
   }
 }

@@ -48,8 +48,9 @@ std::string nodes_text(const std::vector<NodeId>& nodes) {
 
 absl::StatusOr<Why> Why::parse(const std::vector<std::string>& words) {
   Why why;
-  const absl::Status usage =
-      absl::InvalidArgumentError("say: why ana/beto, or why and the 32 digits of a conversation; then its seq, if any");
+  const absl::Status usage = absl::InvalidArgumentError(
+      "usage: why CONVERSATION [SEQ], where CONVERSATION is two usernames (ana/beto) or an ID of 32 hexadecimal "
+      "digits");
   if (words.empty() || words.size() > 2 ||
       (words.size() == 2 && (!absl::SimpleAtoi(words[1], &why.seq_) || why.seq_ == 0))) {
     return usage;
@@ -197,11 +198,12 @@ std::string Why::what_of(const Person& person) const {
 std::string Why::text() const {
   for (std::size_t i = 0; i < handles_.size(); i++) {
     if (!users_[i]) {
-      return absl::StrCat("error nobody here is called ", handles_[i], "\n");
+      return absl::StrCat("error this node knows no user named ", handles_[i], "\n");
     }
   }
   if (known_ == 0) {
-    return "error nothing was ever said in that conversation, or another node has it: ask that one\n";
+    return "error this node has no messages of that conversation: it is empty, or you must run this command on a node "
+           "that stores it\n";
   }
   if (!event_) {
     return absl::StrCat("error there is no message ", seq_, ": the last one is ", head_, "\n");

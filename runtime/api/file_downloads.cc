@@ -40,13 +40,13 @@ template <class Job, class Then>
 void FileRequests::where_it_is(CallId call, const Download& download, Job job, Then then) {
   if (download.reader->is_here()) return on_disk(call, std::move(job), std::move(then));
   const bool is_taken = files_.objects->submit(result_of(call, std::move(job), std::move(then)));
-  if (!is_taken) refuse_moved(call, absl::UnavailableError("too many wait"));
+  if (!is_taken) refuse_moved(call, absl::UnavailableError("too many object store requests are queued"));
 }
 
 void FileRequests::with_file(CallId call, std::string_view path, OnFile then) {
   constexpr std::string_view files = "/v1/files/";
   const auto file = file_of(absl::StrSplit(text(path.substr(std::min(path.size(), files.size()))), '/'));
-  if (!file) return refuse(call, 404, "a file is at /v1/files/CONVERSATION/SEQ/HASH");
+  if (!file) return refuse(call, 404, "invalid file path: use /v1/files/CONVERSATION/SEQ/HASH");
   ask(call, *file, [this, call, file = *file, then = std::move(then)](const FileAnswer& granted) {
     granted.code == 0 ? then(file, granted) : refuse(call, granted);
   });
@@ -54,7 +54,8 @@ void FileRequests::with_file(CallId call, std::string_view path, OnFile then) {
 
 void FileRequests::download(CallId call, std::string_view path) {
   const std::string& method = at(call).method;
-  if (method != "GET" && method != "HEAD") return refuse(call, 405, "a file is fetched with GET");
+  if (method != "GET" && method != "HEAD")
+    return refuse(call, 405, "method not allowed: download a file with GET or HEAD");
   with_file(call, path,
             [this, call](const DownloadCall& file, const FileAnswer& granted) { open(call, file, granted); });
 }
@@ -88,7 +89,7 @@ void FileRequests::open(CallId call, const DownloadCall& file, const FileAnswer&
         }
         puller_.want({file.hash, granted.size_bytes, granted.at});
         if (again_later(call, [this, call, file, granted] { open(call, file, granted); })) return;
-        refuse(call, {call, unavailable, "this file is on its way here: try again", 2'000, 0, {}});
+        refuse(call, {call, unavailable, "the file is still being copied to this node: try again", 2'000, 0, {}});
       });
 }
 
@@ -102,7 +103,7 @@ void FileRequests::serve(CallId call, const std::shared_ptr<Download>& download)
   const std::string_view if_range = request.field("if-range");
   const auto range = if_range.empty() || if_range == tag ? range_of(request.field("range"), size) : std::nullopt;
   if (range && range->begin >= range->end) {
-    HttpResponse response = http_problem(416, "the file ends before that");
+    HttpResponse response = http_problem(416, "the requested range starts beyond the end of the file");
     response.fields.emplace_back("Content-Range", absl::StrCat("bytes */", size));
     return answer(call, std::move(response));
   }
@@ -146,8 +147,14 @@ void FileRequests::serve(CallId call, const std::shared_ptr<Download>& download)
 void FileRequests::refuse_moved(CallId call, const absl::Status& why) {
   constexpr std::uint32_t data_loss = 15;  // client::DATA_LOSS
   const bool is_lost = absl::IsDataLoss(why) || absl::IsNotFound(why);
-  is_lost ? refuse(call, {call, data_loss, "this file is damaged at the server: tell who runs it", 0, 0, {}})
-          : refuse(call, {call, unavailable, "the server does not reach its older files now: try again", 5'000, 0, {}});
+  is_lost
+      ? refuse(call, {call, data_loss, "this file is damaged on the server: contact the server's operator", 0, 0, {}})
+      : refuse(call, {call,
+                      unavailable,
+                      "the server cannot reach the object store that holds this file: try again later",
+                      5'000,
+                      0,
+                      {}});
 }
 
 // The next piece is read while the last one leaves.

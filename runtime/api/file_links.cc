@@ -49,9 +49,9 @@ absl::StatusOr<DeviceProof> proof_of_link(std::string_view target, std::int64_t 
                        absl::SimpleAtoi(by->substr(dot + 1), &device) && absl::SimpleAtoi(*until, &until_s) &&
                        sign->size() == 2 * bounds::digest_bytes &&
                        sign->find_first_not_of("0123456789abcdef") == std::string::npos;
-  if (!is_link) return absl::UnauthenticatedError("this is no link to a file");
+  if (!is_link) return absl::UnauthenticatedError("invalid download link: copy the full link or request a new one");
   if (until_s < now_s || until_s > now_s + link_lasts_s + clocks_differ_s) {
-    return absl::PermissionDeniedError("this link has ended: ask for a new one");
+    return absl::PermissionDeniedError("this download link has expired: request a new one");
   }
   return DeviceProof{UserId(user), DeviceId(device), absl::HexStringToBytes(*sign),
                      std::string(target.substr(0, target.find(sign_key)))};

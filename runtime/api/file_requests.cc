@@ -113,7 +113,7 @@ void FileRequests::refuse(CallId call, unsigned status, std::string_view why) {
 void FileRequests::refuse_full(CallId call) {
   constexpr std::uint32_t resource_exhausted = 8;
   refuse(call,
-         {call, resource_exhausted, "the server's disk has no room for this file now: try again later", 60'000, 0, {}});
+         {call, resource_exhausted, "the server has no disk space for this file: try again later", 60'000, 0, {}});
 }
 
 bool FileRequests::again_later(CallId call, std::function<void()> again) {
@@ -151,12 +151,14 @@ void FileRequests::begin(CallId call, ExchangeRequest request) {
   const auto proof = proof_of(exchange.request.field("authorization"));
   if (!proof && !is_upload && absl::StrContains(exchange.request.target, '?')) return follow_link(call, path);
   if (!proof)
-    return refuse(call, 401, "say who you are: Authorization: Bearer USER.DEVICE.SECRET (docs/reference/protocol.md)");
+    return refuse(call, 401,
+                  "missing or malformed credentials: send Authorization: Bearer USER.DEVICE.SECRET (see "
+                  "docs/reference/protocol.md)");
   exchange.proof = *proof;
   if (!is_upload) return exchange.method == "POST" ? give_link(call, path) : download(call, path);
   const std::string_view version = exchange.request.field("tus-resumable");
   if (!version.empty() && version != tus_version) {
-    HttpResponse response = http_problem(412, "this server speaks tus 1.0.0");
+    HttpResponse response = http_problem(412, "unsupported tus version: send Tus-Resumable: 1.0.0");
     response.fields.emplace_back("Tus-Version", tus_version);
     return answer(call, std::move(response));
   }
@@ -167,7 +169,8 @@ void FileRequests::begin(CallId call, ExchangeRequest request) {
 
 void FileRequests::begin_upload_request(CallId call, std::string_view id) {
   const std::string& method = at(call).method;
-  if (id.empty()) return method == "POST" ? create(call) : refuse(call, 405, "an upload begins with POST");
+  if (id.empty())
+    return method == "POST" ? create(call) : refuse(call, 405, "method not allowed: create an upload with POST");
   const std::string upload(id);
   if (method == "HEAD") {
     return with_upload(call, upload, [this, call, upload](const auto& about) { say_offset(call, upload, about); });
@@ -175,7 +178,7 @@ void FileRequests::begin_upload_request(CallId call, std::string_view id) {
   if (method == "PATCH") {
     return with_upload(call, upload, [this, call, upload](const auto& about) { patch(call, upload, about); });
   }
-  if (method != "DELETE") return refuse(call, 405, "an upload knows HEAD, PATCH and DELETE");
+  if (method != "DELETE") return refuse(call, 405, "method not allowed: an upload supports HEAD, PATCH and DELETE");
   with_upload(call, upload, [this, call, upload](const storage::UploadAbout&) {
     on_disk(
         call,
@@ -193,15 +196,17 @@ void FileRequests::create(CallId call) {
   const auto named = metadata.find("conversation");
   const auto conversation = named == metadata.end() ? std::nullopt : ConversationId::from_hex(named->second);
   if (!conversation) {
-    return refuse(call, 400, "Upload-Metadata names the conversation: its 32 hexadecimal digits, in base64");
+    return refuse(call, 400,
+                  "Upload-Metadata must contain the conversation ID: 32 hexadecimal digits, encoded in base64");
   }
   if (const auto copied = metadata.find("copy"); copied != metadata.end()) {
     const auto from = file_of(absl::StrSplit(copied->second, '/'));
-    return from ? copy(call, *from, *conversation) : refuse(call, 400, "a copy is of CONVERSATION/SEQ/HASH");
+    return from ? copy(call, *from, *conversation)
+                : refuse(call, 400, "invalid source for the copy: use CONVERSATION/SEQ/HASH");
   }
   std::uint64_t size_bytes = 0;
   if (!absl::SimpleAtoi(text(request.field("upload-length")), &size_bytes) || size_bytes == 0) {
-    return refuse(call, 400, "Upload-Length says how many bytes the file has: 1 or more");
+    return refuse(call, 400, "Upload-Length must be the size of the file in bytes, at least 1");
   }
   ask(call, UploadCall{*conversation, size_bytes}, [this, call, conversation, size_bytes](const FileAnswer& granted) {
     if (granted.code != 0) return refuse(call, granted);
@@ -234,7 +239,7 @@ void FileRequests::copy_here(CallId call, const DownloadCall& from, const Conver
         if (is_here) return keep(call, {at(call).proof.user, to, granted.size_bytes, from.hash});
         puller_.want({from.hash, granted.size_bytes, granted.at});
         if (again_later(call, [this, call, from, to, granted] { copy_here(call, from, to, granted); })) return;
-        refuse(call, {call, unavailable, "this file is on its way here: try again", 2'000, 0, {}});
+        refuse(call, {call, unavailable, "the file is still being copied to this node: try again", 2'000, 0, {}});
       });
 }
 
@@ -244,7 +249,7 @@ void FileRequests::with_upload(CallId call, const std::string& id, OnUpload then
       call, [this, id] { return files_.uploads->about(id); },
       [this, call, then = std::move(then)](const absl::StatusOr<storage::UploadAbout>& about) {
         if (!about.ok() || about->user != at(call).proof.user) {
-          return refuse(call, 404, "there is no such upload (any more): begin it anew");
+          return refuse(call, 404, "the upload does not exist or has expired: start a new upload");
         }
         ask(call, UploadCall{about->conversation, 0}, [this, call, then, about = *about](const FileAnswer& granted) {
           granted.code == 0 ? then(about) : refuse(call, granted);
@@ -275,11 +280,11 @@ void FileRequests::say_offset(CallId call, const std::string& id, const storage:
 void FileRequests::patch(CallId call, const std::string& id, const storage::UploadAbout& about) {
   const ExchangeRequest& request = at(call).request;
   if (request.field("content-type") != "application/offset+octet-stream") {
-    return refuse(call, 415, "the body must be application/offset+octet-stream");
+    return refuse(call, 415, "Content-Type must be application/offset+octet-stream");
   }
   std::uint64_t offset = 0;
   if (!absl::SimpleAtoi(text(request.field("upload-offset")), &offset)) {
-    return refuse(call, 400, "Upload-Offset says where these bytes begin");
+    return refuse(call, 400, "Upload-Offset must be the byte offset at which this chunk starts");
   }
   const auto patch = std::make_shared<Patch>();
   patch->id = id;
@@ -288,21 +293,23 @@ void FileRequests::patch(CallId call, const std::string& id, const storage::Uplo
   if (const std::string_view checksum = request.field("upload-checksum"); !checksum.empty()) {
     const std::vector<std::string> words = absl::StrSplit(text(checksum), ' ');
     const bool is_sha1 = words.size() == 2 && words[0] == "sha1" && absl::Base64Unescape(words[1], &patch->checksum);
-    if (!is_sha1) return refuse(call, 400, "Upload-Checksum is sha1 and its digest in base64");
+    if (!is_sha1) return refuse(call, 400, "Upload-Checksum must be sha1, a space, and the digest in base64");
   }
   if (!about.hash.empty()) {  // it is whole, and its answer was lost
     return offset == about.size_bytes && request.body_bytes == 0 ? keep(call, about)
-                                                                 : refuse(call, 409, "this upload is whole");
+                                                                 : refuse(call, 409, "this upload is already complete");
   }
   on_disk(
       call, [this, id] { return files_.uploads->write(id).value_or(nullptr); },
       [this, call, patch, offset](std::shared_ptr<storage::Uploads::Writing> writing) {
         if (!writing) return refuse(call, 503, "the server cannot write the file now: try again later");
         if (writing->offset() != offset) {
-          return refuse(call, 409, absl::StrCat("this upload stands at ", writing->offset(), ": go on from there"));
+          return refuse(call, 409,
+                        absl::StrCat("wrong Upload-Offset: the upload is at offset ", writing->offset(),
+                                     ", so resume from there"));
         }
         if (offset + patch->left_bytes > patch->about.size_bytes) {
-          return refuse(call, 413, "these are more bytes than Upload-Length has said");
+          return refuse(call, 413, "this chunk would make the file larger than its Upload-Length");
         }
         patch->writing = std::move(writing);
         patch_bytes(call, patch);
@@ -327,7 +334,8 @@ void FileRequests::patch_bytes(CallId call, const std::shared_ptr<Patch>& patch)
           if (!is_taken_over)
             logging::log(logging::Level::Warn, "cannot write a file", {{"reason", std_view(status.message())}});
           refuse(call, is_taken_over ? 409 : 503,
-                 is_taken_over ? "another request goes on with this upload" : "the server's disk takes no more now");
+                 is_taken_over ? "another request has taken over this upload"
+                               : "the server cannot write to its disk: try again later");
         });
   };
   server_.read_body(call);
@@ -341,7 +349,7 @@ void FileRequests::end_patch(CallId call, const std::shared_ptr<Patch>& patch) {
         return !patch->writing->take_back().ok();
       },
       [this, call, patch](bool is_right) {
-        if (!is_right) return refuse(call, 460, "these bytes came damaged: send them again");
+        if (!is_right) return refuse(call, 460, "the chunk does not match its Upload-Checksum: send it again");
         const std::uint64_t offset = patch->writing->offset();
         if (offset == patch->about.size_bytes) return finish(call, patch->id, patch->about);
         answer(
@@ -360,8 +368,9 @@ void FileRequests::finish(CallId call, const std::string& id, const storage::Upl
       },
       [this, call, about](const absl::StatusOr<std::string>& hash) {
         if (!hash.ok()) {
-          logging::log(logging::Level::Warn, "cannot keep a file", {{"reason", std_view(hash.status().message())}});
-          return refuse(call, 503, "the server cannot keep the file now: try again later");
+          logging::log(logging::Level::Warn, "cannot store an uploaded file",
+                       {{"reason", std_view(hash.status().message())}});
+          return refuse(call, 503, "the server cannot store the file now: try again later");
         }
         storage::UploadAbout whole = about;
         whole.hash = *hash;

@@ -121,7 +121,7 @@ std::function<void()> FileRequests::result_of(CallId call, Job job, Then then) {
 template <class Job, class Then>
 void FileRequests::on_disk(CallId call, Job job, Then then) {
   const bool taken = disk_.submit(result_of(call, std::move(job), std::move(then)));
-  if (!taken) refuse(call, {call, unavailable, "the server's disk does not keep up: try again", 1'000, 0, {}});
+  if (!taken) refuse(call, {call, unavailable, "the server's disk is overloaded: try again later", 1'000, 0, {}});
 }
 
 }  // namespace chasqui

@@ -23,6 +23,7 @@
 #include "runtime/config/cluster_config.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/config.h"
+#include "runtime/config/config_reference.h"
 #include "runtime/config/config_text.h"
 #include "runtime/config/limits_text.h"
 #include "runtime/maintenance/offline_check.h"
@@ -38,6 +39,25 @@ namespace {
 
 constexpr const char* version = "chasquid 0.1.0";
 
+constexpr const char* admin_commands_help =
+    "Commands:\n"
+    "  stats                   Print the server's statistics as JSON\n"
+    "  cluster                 Print the cluster status as JSON\n"
+    "  why CONVERSATION [SEQ]  Show the delivery state of a message (default: the latest).\n"
+    "                          CONVERSATION is two usernames (ana/beto) or an ID\n"
+    "  provision N PREFIX      Create N accounts for load tests and print their credentials\n"
+    "  replace N [dry-run]     Accept a new, empty store for node N, which has lost its data\n\n"
+    "To manage a cluster, use `chasqui cluster`.";
+
+constexpr const char* exit_codes_help =
+    "Exit codes:\n"
+    "  0   Success or clean shutdown\n"
+    "  1   The server could not start, or an admin command failed\n"
+    "  2   Invalid usage or configuration\n"
+    "  3   An admin command could not reach the server\n"
+    "  74  The disk has failed or lost data: do not restart automatically\n"
+    "  75  The disk is full: free some space, then restart";
+
 struct Options {
   std::string config_file;
   bool is_config_empty = false;  // one was named, and nothing is in it
@@ -47,6 +67,7 @@ struct Options {
   bool insecure = false;
   bool allow_root = false;
   bool print_default_config = false;
+  bool print_config_reference = false;
   bool print_limits = false;
   bool print_metrics = false;
   bool check_config = false;
@@ -96,7 +117,7 @@ absl::StatusOr<std::shared_ptr<TlsContext>> load_tls(const Config& config) {
 }
 
 [[noreturn]] void stop_the_process(const absl::Status& status) {
-  logging::log_fatal("the store may not be used any more", status);
+  logging::log_fatal("the store has failed, so the server is exiting", status);
   _exit(storage::exit_code(status));
 }
 
@@ -126,6 +147,10 @@ int run(Options& options) {
     std::cout << default_config_text();
     return 0;
   }
+  if (options.print_config_reference) {
+    std::cout << config_reference_markdown();
+    return 0;
+  }
   if (options.print_limits) {
     std::cout << limits_markdown();
     return 0;
@@ -140,7 +165,7 @@ int run(Options& options) {
   }
   logging::start(config->log_format, config->log_level);
   if (options.is_config_empty) {
-    logging::log(logging::Level::Warn, "--config names no file or an empty one: everything is as without it");
+    logging::log(logging::Level::Warn, "the --config path or file is empty: using the default configuration");
   }
   if (absl::Status status = prepare_process(); !status.ok()) {
     return refuse(1, status);
@@ -171,30 +196,42 @@ int run(Options& options) {
 
 int main_with(int argc, char** argv) {
   Options options;
-  CLI::App app{"The Chasqui server. Works without a configuration file; options stand above it."};
+  CLI::App app{"The Chasqui chat server. A configuration file is optional, and command-line options override it."};
   app.set_version_flag("--version", version);
-  const CLI::Option* config = app.add_option("--config", options.config_file, "chasquid.toml")->type_name("FILE");
-  app.add_option("--data-dir", options.data_dir, "where everything is kept")->type_name("DIR");
-  app.add_option("--listen", options.listen, "for clients; port 0: any free one")->type_name("ADDR:PORT");
-  app.add_option("--limits", options.limits, "profile of limits")->type_name("default|bench");
-  app.add_flag("--insecure", options.insecure, "plain text off loopback");
-  app.add_flag("--allow-root", options.allow_root, "root off loopback");
-  app.add_flag("--print-default-config", options.print_default_config, "a commented chasquid.toml");
-  app.add_flag("--print-limits", options.print_limits, "every limit, as a table");
-  app.add_flag("--print-metrics", options.print_metrics, "every metric, as a table");
-  app.add_flag("--check-config", options.check_config, "look at the configuration and its files, then end");
-  CLI::App* admin = app.add_subcommand("admin", "Talks to a running server of this machine by its admin socket.");
-  admin->add_option("--data-dir", options.admin_data_dir, "of that server")->type_name("DIR")->required();
-  admin
-      ->add_option("command", options.admin_words,
-                   "provision N PREFIX, stats, why CONVERSATION [SEQ], cluster, or replace N [dry-run]")
+  const CLI::Option* config =
+      app.add_option("--config", options.config_file, "Path of the TOML configuration file")->type_name("FILE");
+  app.add_option("--data-dir", options.data_dir, "Directory for all persistent data (default: chasqui-data)")
+      ->type_name("DIR");
+  app.add_option("--listen", options.listen,
+                 "IP address and port for clients (default: 127.0.0.1:8080). Port 0 picks a free port")
+      ->type_name("ADDR:PORT");
+  app.add_option("--limits", options.limits, "Limits profile. Use bench only for benchmarks: it lifts the rate limits")
+      ->type_name("default|bench");
+  app.add_flag("--insecure", options.insecure, "Allow serving clients without TLS on a non-loopback address");
+  app.add_flag("--allow-root", options.allow_root, "Allow running as root on a non-loopback address");
+  app.add_flag("--print-default-config", options.print_default_config,
+               "Print a commented chasquid.toml with all defaults and exit");
+  app.add_flag("--print-config-reference", options.print_config_reference,
+               "Print the configuration reference as Markdown and exit");
+  app.add_flag("--print-limits", options.print_limits, "Print the limits reference as Markdown and exit");
+  app.add_flag("--print-metrics", options.print_metrics, "Print the Prometheus metrics reference as Markdown and exit");
+  app.add_flag("--check-config", options.check_config,
+               "Validate the configuration and the files it refers to, then exit");
+  CLI::App* admin =
+      app.add_subcommand("admin", "Sends a command to a server running on this machine, through its admin socket.");
+  admin->add_option("--data-dir", options.admin_data_dir, "Data directory of the running server")
+      ->type_name("DIR")
+      ->required();
+  admin->add_option("command", options.admin_words, "One of the commands listed below, with its arguments")
       ->required()
       ->expected(1, 3);
+  admin->footer(admin_commands_help);
   CLI::App* check = app.add_subcommand(
       "check", "Verifies the data of a stopped server without changing it. Exits with 74 if it finds damage.");
   check->add_option("--data-dir", options.admin_data_dir, "Data directory of the stopped server")
       ->type_name("DIR")
       ->required();
+  app.footer(exit_codes_help);  // set last, so that the subcommands do not inherit it
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForVersion&) {

@@ -39,10 +39,9 @@ absl::StatusOr<PeerMemory> PeerMemory::open(const std::string& directory) {
 }
 
 absl::Status PeerMemory::parse(const std::string& text) {
-  const absl::Status damaged =
-      absl::DataLossError(absl::StrCat(directory_, "/", file_name,
-                                       " is damaged: restore it from a backup. If it is lost, this process can no "
-                                       "longer tell a peer whose disk was wiped from one that was not"));
+  const absl::Status damaged = absl::DataLossError(absl::StrCat(
+      directory_, "/", file_name,
+      " is damaged: restore it from a backup. Without this file, the node cannot detect a peer whose disk was wiped"));
   const std::size_t end = text.rfind("crc32c ");
   if (end == std::string::npos || text.substr(end) != checksum_line(std::string_view(text).substr(0, end))) {
     return damaged;
@@ -53,7 +52,7 @@ absl::Status PeerMemory::parse(const std::string& text) {
   }
   if (lines[1] != "version 1" && lines[1] != "version 2" && lines[1] != "version 3" && lines[1] != "version 4") {
     return absl::FailedPreconditionError(
-        absl::StrCat(directory_, "/", file_name, " was written by a newer Chasqui: upgrade"));
+        absl::StrCat(directory_, "/", file_name, " was written by a newer Chasqui version: upgrade chasquid"));
   }
   for (std::size_t i = 2; i < lines.size(); i++) {
     const std::vector<std::string> words = absl::StrSplit(lines[i], ' ');
@@ -115,16 +114,18 @@ absl::Status PeerMemory::decide(std::uint64_t nodes, const std::string& zones) {
     return write();
   }
   if (nodes_per_process_ != nodes) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("this process was made with ", nodes_per_process_, " nodes, the configuration says ", nodes,
-                     ": that cannot change; say cluster.nodes_per_process = ", nodes_per_process_));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "this data directory was created with ", nodes_per_process_, " core nodes, but the configuration specifies ",
+        nodes, ". The number cannot change: set cluster.nodes_per_process = ", nodes_per_process_));
   }
   if (zones_ != zones) {
     const auto words = [](const std::string& some) { return some.empty() ? "no zones" : "the zones " + some; };
     return absl::FailedPreconditionError(absl::StrCat(
-        "this process was made with ", words(zones_), ", cluster.peers has ", words(zones),
-        ": they cannot change; write them as they were",
-        stores_.empty() ? ", or empty its data directory if it has never served: it has met no other process" : ""));
+        "this data directory was created with ", words(zones_), ", but cluster.peers has ", words(zones),
+        ". Zones cannot change: restore the original zones in cluster.peers",
+        stores_.empty()
+            ? ", or empty the data directory if this node has never served clients (it has never connected to a peer)"
+            : ""));
   }
   return absl::OkStatus();
 }
@@ -145,8 +146,9 @@ absl::Status PeerMemory::check(const PeerIdentity& peer) const {
                          "majority (chasqui cluster verify)"));
       }
       return absl::FailedPreconditionError(absl::StrCat(
-          "node ", node.value(), " came back with another store (wiped or cloned): if the one that it had is lost for ",
-          "good, say so by chasqui cluster replace ", process_of(node).value()));
+          "node ", node.value(),
+          " reconnected with a different store (wiped or cloned): if its original store is permanently lost, ",
+          "run chasqui cluster replace ", process_of(node).value()));
     }
   }
   return absl::OkStatus();
@@ -186,7 +188,7 @@ std::string PeerMemory::map() const {
 absl::Status PeerMemory::keep_map(const std::string& bytes) {
   state::ClusterMap map;
   if (!map.ParseFromString(bytes) || map.version() <= map_version_) {
-    return absl::InvalidArgumentError("this is no newer map of the cluster");
+    return absl::InvalidArgumentError("the cluster map is malformed or is not newer than the stored map");
   }
   for (const state::ReplacedStore& one : map.stores()) {
     stores_[NodeId(one.node())] = {one.store(), one.since()};

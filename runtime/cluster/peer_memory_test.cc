@@ -35,9 +35,10 @@ TEST_F(Memory, a_node_that_comes_back_with_another_store_is_refused_also_after_a
   EXPECT_TRUE(memory.check(peer(2, 'a')).ok()) << "never met";
   ASSERT_TRUE(memory.remember(peer(2, 'a')).ok());
   const absl::Status wiped = open().check(peer(2, 'b'));
-  EXPECT_EQ(wiped.message(),
-            "node 2 came back with another store (wiped or cloned): if the one that it had is lost for good, say so by "
-            "chasqui cluster replace 2");
+  EXPECT_EQ(
+      wiped.message(),
+      "node 2 reconnected with a different store (wiped or cloned): if its original store is permanently lost, run "
+      "chasqui cluster replace 2");
   EXPECT_TRUE(open().check(peer(2, 'a')).ok());
   EXPECT_TRUE(open().check(peer(3, 'b')).ok()) << "another node has another store";
 }
@@ -55,8 +56,8 @@ TEST_F(Memory, zones_are_for_good_and_so_is_having_none) {
   EXPECT_TRUE(open().decide(1, "1,2;3;4").ok());
   ASSERT_TRUE(open().remember(peer(2, 'a')).ok());
   EXPECT_EQ(open().decide(1, "1;2,3;4").message(),
-            "this process was made with the zones 1,2;3;4, cluster.peers has the zones 1;2,3;4: they cannot change; "
-            "write them as they were");
+            "this data directory was created with the zones 1,2;3;4, but cluster.peers has the zones 1;2,3;4. "
+            "Zones cannot change: restore the original zones in cluster.peers");
   EXPECT_FALSE(open().decide(1, "").ok());
   std::filesystem::remove(directory_ + "/CLUSTER");
   ASSERT_TRUE(open().decide(1, "").ok());

@@ -18,9 +18,9 @@ constexpr std::uint64_t generations_bytes_max = std::uint64_t{16} << 20;
 
 absl::Status old_copy_status() {
   absl::Status status = absl::DataLossError(
-      "this store lacks what it has confirmed to another node: it is an old copy, or its disk has lost writes. Empty "
-      "it, start this node, and say chasqui cluster replace at another one. If all nodes were put back from copies, "
-      "see docs/operating/operations.md");
+      "this store lacks writes that it has acknowledged to another node: it is an old copy, or its disk has lost "
+      "writes. Empty the store, start this node, and run chasqui cluster replace on another node. If all nodes were "
+      "restored from backups, see docs/operating/backup.md");
   status.SetPayload(storage::needs_operator, absl::Cord());  // the operator may be restoring all nodes
   return status;
 }
@@ -40,10 +40,9 @@ peer::StoreGenerations StoreGenerations::read() const {
   peer::StoreGenerations kept;
   if (!bytes.ok() || !parse_with_checksum(*bytes, kept)) {
     kept.Clear();
-    logging::log(logging::Level::Warn,
-                 absl::StrCat(directory_, "/", generations_file,
-                              " cannot be read and is made anew: until then this process cannot tell an old "
-                              "copy of another one's store"));
+    logging::log(logging::Level::Warn, absl::StrCat(directory_, "/", generations_file,
+                                                    " cannot be read and will be rebuilt: until then, this node cannot "
+                                                    "detect a peer that runs on an old copy of its store"));
   }
   return kept;
 }

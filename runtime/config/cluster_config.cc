@@ -29,14 +29,14 @@ absl::Status check_zones(const std::vector<PeerEntry>& peers) {
   for (const PeerEntry& peer : peers) {
     if (peer.zone.empty() != peers.front().zone.empty()) {
       return wrong(absl::StrCat("cluster.peers gives node ", (peer.zone.empty() ? peer : peers.front()).node,
-                                " no zone: name one for each process, or for none"));
+                                " no zone: set a zone for every node or for none"));
     }
     zones.insert(peer.zone);
   }
   if (zones.size() == 2) {
     return wrong(
-        "cluster.peers has 2 zones: one of them would hold two of a shard's three replicas, and could not be lost. "
-        "Name three and more, or none");
+        "cluster.peers has 2 zones: one would hold two of a shard's three replicas, so its failure would lose the "
+        "quorum. Use three or more zones, or none");
   }
   return absl::OkStatus();
 }
@@ -49,17 +49,18 @@ absl::Status check_peers(const Config& config) {
       return wrong(absl::StrCat("cluster.peers: ", std::string(endpoint.status().message())));
     }
     if (!nodes.insert(peer.node).second || !addresses.insert(peer.address).second) {
-      return wrong(absl::StrCat("cluster.peers names node ", peer.node, " or its address twice"));
+      return wrong(absl::StrCat("cluster.peers lists node ", peer.node,
+                                " or its address twice: give each node a unique ID and address"));
     }
   }
   if (nodes.find(config.node_id) == nodes.end()) {
-    return wrong(absl::StrCat("cluster.peers does not name this process, node ", config.node_id,
-                              ": the list is of all of them, and node.id says which one this is"));
+    return wrong(absl::StrCat("cluster.peers does not include this node (node.id = ", config.node_id,
+                              "): list every node of the cluster, or correct node.id"));
   }
   if (config.peers.size() == 2) {
     return wrong(
-        "cluster.peers has 2 processes: if one is lost, the other cannot know what both had accepted, so nothing is "
-        "gained by two. Take one, or three and more");
+        "cluster.peers has 2 nodes: a two-node cluster loses its quorum when either node fails. Use one node, or three "
+        "or more");
   }
   return check_zones(config.peers);
 }
@@ -67,8 +68,8 @@ absl::Status check_peers(const Config& config) {
 }  // namespace
 
 absl::Status read_peers(Config& config, const toml::node& node) {
-  const absl::Status shape =
-      wrong("must be a list of {node = NUMBER, address = \"HOST:PORT\"}, each with zone = \"NAME\" or none");
+  const absl::Status shape = wrong(
+      "must be a list of {node = NUMBER, address = \"HOST:PORT\"}, optionally with zone = \"NAME\" in every entry");
   const toml::array* array = node.as_array();
   if (array == nullptr) {
     return shape;
@@ -85,12 +86,12 @@ absl::Status read_peers(Config& config, const toml::node& node) {
       return shape;
     }
     if (*number < 1 || *number > static_cast<std::int64_t>(processes_max)) {
-      return wrong(absl::StrCat("has a node ", *number, ": numbers go from 1 to ", processes_max));
+      return wrong(absl::StrCat("contains the invalid node ID ", *number, ": use a number from 1 to ", processes_max));
     }
     const std::string zone = (*table)["zone"].value_exact<std::string>().value_or("");
     if (table->contains("zone") && !is_cluster_name(zone)) {
-      return wrong(
-          absl::StrCat("gives node ", *number, " a zone that is no name: 1 to 63 of a-z, 0-9 and -, in quotes"));
+      return wrong(absl::StrCat("gives node ", *number,
+                                " an invalid zone: use 1 to 63 characters from a-z, 0-9 and -, in quotes"));
     }
     peers.push_back({static_cast<std::uint64_t>(*number), *address, zone});
   }
@@ -111,8 +112,9 @@ absl::StatusOr<Endpoint> peer_listen_endpoint(const Config& config) {
   const std::string& text = config.listen_peers.empty() ? address_of(config, config.node_id) : config.listen_peers;
   absl::StatusOr<Endpoint> endpoint = parse_endpoint(text);
   if (!endpoint.ok() && config.listen_peers.empty()) {
-    return wrong(absl::StrCat("cluster.peers gives this process the name ", text,
-                              ", which is no address to listen on: set cluster.listen_peers, e.g. \"0.0.0.0:7400\""));
+    return wrong(absl::StrCat(
+        "cluster.peers gives this node the address ", text,
+        ", but listening requires an IP address: set cluster.listen_peers, for example to \"0.0.0.0:7400\""));
   }
   if (!endpoint.ok()) {
     return wrong(absl::StrCat("cluster.listen_peers: ", std::string(endpoint.status().message())));
@@ -123,19 +125,20 @@ absl::StatusOr<Endpoint> peer_listen_endpoint(const Config& config) {
 absl::Status check_cluster(const Config& config) {
   const bool has_certificate = !config.peer_certificate.empty();
   if (has_certificate != !config.peer_key.empty() || has_certificate != !config.peer_ca.empty()) {
-    return wrong("cluster.certificate, cluster.key and cluster.ca go together: give all three or none");
+    return wrong("cluster.certificate, cluster.key and cluster.ca must be set together: set all three or none");
   }
   if (config.cluster_id.empty()) {
     if (!config.peers.empty() || !config.listen_peers.empty() || has_certificate || config.nodes_per_process > 1) {
-      return wrong("[cluster] has keys and no cluster.id: give the cluster a name, the same in each process");
+      return wrong("[cluster] has keys but no cluster.id: set cluster.id to the same name on every node");
     }
     return absl::OkStatus();
   }
   if (!is_cluster_name(config.cluster_id)) {
-    return wrong(absl::StrCat("cluster.id is \"", config.cluster_id, "\": it must be 1 to 63 of a-z, 0-9 and -"));
+    return wrong(
+        absl::StrCat("cluster.id is \"", config.cluster_id, "\": it must be 1 to 63 characters from a-z, 0-9 and -"));
   }
   if (config.node_id > processes_max) {
-    return wrong(absl::StrCat("node.id is ", config.node_id, ": in a cluster it goes from 1 to ", processes_max));
+    return wrong(absl::StrCat("node.id is ", config.node_id, ": in a cluster it must be from 1 to ", processes_max));
   }
   if (config.peers.empty()) {
     return absl::OkStatus();  // alone, under a name
@@ -156,11 +159,10 @@ absl::Status check_peer_exposure(const Config& config) {
     const absl::StatusOr<PeerEndpoint> endpoint = parse_peer_endpoint(peer.address);
     is_local = is_local && endpoint.ok() && endpoint->is_on_loopback();
   }
-  return is_local
-             ? absl::OkStatus()
-             : absl::FailedPreconditionError(
-                   "refused to speak plain text to peers on other machines: make certificates with chasqui cluster "
-                   "init-certs, and set cluster.certificate, cluster.key and cluster.ca");
+  return is_local ? absl::OkStatus()
+                  : absl::FailedPreconditionError(
+                        "refusing to use plain text with peers on other machines: create TLS certificates with chasqui "
+                        "cluster init-certs, and set cluster.certificate, cluster.key and cluster.ca");
 }
 
 }  // namespace chasqui

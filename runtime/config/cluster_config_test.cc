@@ -83,7 +83,7 @@ TEST(ClusterConfig, zones_that_would_not_help_or_may_be_mistyped_are_refused) {
   EXPECT_TRUE(says(refused(in_zones({"'a'", "", "'b'", "'c'"})), "gives node 2 no zone"));
   EXPECT_TRUE(says(refused(in_zones({"'a'", "'b'", "'c'", ""})), "gives node 4 no zone"));
   for (const char* odd : {"'Lima'", "'lima '", "''", "1"}) {
-    EXPECT_TRUE(says(refused(in_zones({"'lima'", odd, "'b'", "'c'"})), "node 2 a zone that is no name")) << odd;
+    EXPECT_TRUE(says(refused(in_zones({"'lima'", odd, "'b'", "'c'"})), "node 2 an invalid zone")) << odd;
   }
 }
 
@@ -113,27 +113,27 @@ TEST(ClusterConfig, two_processes_are_refused_with_the_reason) {
 [cluster]
 id = "home"
 peers = [{node = 1, address = "127.0.0.1:7401"}, {node = 2, address = "127.0.0.1:7402"}])");
-  EXPECT_TRUE(says(message, "2 processes")) << message;
-  EXPECT_TRUE(says(message, "one, or three and more")) << message;
+  EXPECT_TRUE(says(message, "2 nodes")) << message;
+  EXPECT_TRUE(says(message, "one node, or three or more")) << message;
 }
 
 TEST(ClusterConfig, what_does_not_go_together_is_refused) {
   const auto with = [](const std::string& line) { return std::string(three) + line; };
   EXPECT_TRUE(says(refused("[cluster]\nnodes_per_process = 2"), "no cluster.id"));
   EXPECT_TRUE(says(refused("[cluster]\nid = \"Home\""), "1 to 63"));
-  EXPECT_TRUE(says(refused(with("key = \"a\"")), "go together"));
+  EXPECT_TRUE(says(refused(with("key = \"a\"")), "must be set together"));
   EXPECT_TRUE(says(refused(R"(
 [node]
 id = 4
 [cluster]
 id = "home"
 peers = [{node = 1, address = "a:1"}, {node = 2, address = "b:1"}, {node = 3, address = "c:1"}])"),
-                   "does not name this process, node 4"));
+                   "does not include this node (node.id = 4)"));
   EXPECT_TRUE(says(refused(R"(
 [cluster]
 id = "home"
 peers = [{node = 1, address = "a:1"}, {node = 2, address = "b:1"}, {node = 2, address = "c:1"}])"),
-                   "names node 2 or its address twice"));
+                   "lists node 2 or its address twice"));
   EXPECT_TRUE(says(refused(R"(
 [cluster]
 id = "home"

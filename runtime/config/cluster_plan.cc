@@ -90,7 +90,7 @@ absl::StatusOr<ClusterPlan> plan_member(const Config& config, const peer::Welcom
   }
   if (member.is_plain() && !is_loopback(to_address(endpoint->address()))) {
     return absl::FailedPreconditionError(
-        "the nodes of this cluster speak plain text: cluster.listen_peers must be loopback");
+        "this cluster does not use TLS between nodes: set cluster.listen_peers to a loopback address");
   }
   plan.listen_peers = *endpoint;
   return plan;

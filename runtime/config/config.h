@@ -1,7 +1,7 @@
 // chasquid.toml: every key, its default and what it means; and what the command line may override.
 //
-// One row for each key (config.cc): parsing, --print-default-config and the documentation come from it. An unknown key
-// is an error with its line and the nearest key there is, since a limit that is silently ignored is no limit.
+// One row for each key (config_keys.cc): parsing, --print-default-config and the documentation come from it. An unknown
+// key is an error with its line and the nearest key there is, since a limit that is silently ignored is no limit.
 #pragma once
 
 #include <cstdint>

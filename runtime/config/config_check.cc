@@ -18,39 +18,39 @@ absl::Status check_config(const Config& config) {
     }
   }
   if (config.tls_certificate.empty() != config.tls_key.empty()) {
-    return absl::InvalidArgumentError("tls.certificate and tls.key go together: give both or none");
+    return absl::InvalidArgumentError("tls.certificate and tls.key must be set together: set both or neither");
   }
   for (const std::string& address : config.http_public) {
     const std::size_t host = address.find("://") + 3;
     const bool is_origin = (address.starts_with("https://") || address.starts_with("http://")) &&
                            address.size() > host && address.find_first_of("/?#@; ,'\"", host) == std::string::npos;
     if (!is_origin) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("http.public: \"", address, "\" is no address of a server: write https://chat.example.org"));
+      return absl::InvalidArgumentError(absl::StrCat(
+          "http.public: \"", address, "\" is not a valid server URL: use the form https://chat.example.org"));
     }
   }
   if (config.data_dir.empty()) {
-    return absl::InvalidArgumentError("data_dir is empty: name a directory");
+    return absl::InvalidArgumentError("data_dir is empty: set it to a directory path");
   }
   const Limits& limits = config.limits;
   if (limits.websocket_message_bytes_max < limits.message_bytes_max + 1'024) {
     return absl::InvalidArgumentError(absl::StrCat(
         "limits.websocket_message_bytes_max is ", limits.websocket_message_bytes_max,
-        ": it must hold limits.message_bytes_max (", limits.message_bytes_max, ") and 1024 bytes around it"));
+        ": it must be at least limits.message_bytes_max (", limits.message_bytes_max, ") plus 1024 bytes of overhead"));
   }
   if (limits.election_timeout_ms < 3 * limits.heartbeat_ms) {
     return absl::InvalidArgumentError(absl::StrCat("limits.election_timeout_ms is ", limits.election_timeout_ms,
-                                                   ": it must be at least three of limits.heartbeat_ms (",
+                                                   ": it must be at least three times limits.heartbeat_ms (",
                                                    limits.heartbeat_ms, ")"));
   }
   if (limits.idle_timeout_ms <= limits.ping_interval_ms) {
     return absl::InvalidArgumentError(absl::StrCat("limits.idle_timeout_ms is ", limits.idle_timeout_ms,
-                                                   ": it must be above limits.ping_interval_ms (",
+                                                   ": it must be greater than limits.ping_interval_ms (",
                                                    limits.ping_interval_ms, ")"));
   }
   if (limits.password_bytes_min < 8) {
     return absl::InvalidArgumentError(
-        absl::StrCat("limits.password_bytes_min is ", limits.password_bytes_min, ": it must not be under 8"));
+        absl::StrCat("limits.password_bytes_min is ", limits.password_bytes_min, ": it must be at least 8"));
   }
   if (absl::Status status = check_object_store(config); !status.ok()) {
     return status;

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "absl/strings/str_replace.h"
+#include "runtime/config/config_reference.h"
 #include "runtime/config/limits_text.h"
 #include "runtime/telemetry/metrics.h"
 
@@ -52,7 +53,7 @@ TEST(Config, an_unknown_key_is_named_with_its_line_and_its_neighbour) {
   EXPECT_TRUE(says(message, "nearest is listen")) << message;
   EXPECT_TRUE(says(message_of("[limits]\nmesage_bytes_max = 1\n"), "nearest is limits.message_bytes_max"));
   EXPECT_TRUE(says(message_of("[tls]\ncertifcate = \"a\"\n"), "nearest is tls.certificate"));
-  EXPECT_TRUE(says(message_of("[tsl]\nkey = \"a\"\n"), "tsl.key is no key"));
+  EXPECT_TRUE(says(message_of("[tsl]\nkey = \"a\"\n"), "tsl.key is not a known key"));
 }
 
 TEST(Config, a_value_of_the_wrong_kind_is_told_what_it_must_be) {
@@ -63,7 +64,7 @@ TEST(Config, a_value_of_the_wrong_kind_is_told_what_it_must_be) {
   EXPECT_TRUE(says(message_of("[http]\norigins = [1]"), "list of strings"));
   EXPECT_TRUE(says(message_of("[log]\nlevel = \"loud\""), "must be one of debug, info, warn, error"));
   EXPECT_TRUE(says(message_of("[limits]\nmessage_bytes_max = -1"), "whole number"));
-  EXPECT_TRUE(says(message_of("tls = 1"), "tls is no key"));
+  EXPECT_TRUE(says(message_of("tls = 1"), "tls is not a known key"));
 }
 
 TEST(Config, what_is_no_toml_is_refused_with_its_line) {
@@ -131,11 +132,11 @@ TEST(Config, what_no_parser_can_know_is_named_with_its_line) {
   expect(replaced(plain, "\"127.0.0.1:1\"", "\u201c127.0.0.1:1\u201d"), "chasquid.toml:2:", "typographic quote");
   expect(replaced(plain, "\"127.0.0.1:1\"", "\"127.0.0.1:1\u201d"), "chasquid.toml:2:", "typographic quote");
   expect(replaced(plain, "café", "caf\xe9"), "chasquid.toml:3:", "UTF-8");
-  expect(std::string(plain) + std::string(500, '\0'), "chasquid.toml:8:", "not a whole one");
+  expect(std::string(plain) + std::string(500, '\0'), "chasquid.toml:8:", "is incomplete");
   expect(std::string("\x7f"
                      "ELF\2\1\1\0\0",
                      9),
-         "chasquid.toml:1:", "no text file");
+         "chasquid.toml:1:", "not a text file");
 }
 
 TEST(Config, the_profile_of_limits_may_be_a_word_or_a_key_and_single_limits_stand_above_it) {
@@ -159,12 +160,12 @@ TEST(Config, values_that_do_not_go_together_are_refused) {
     EXPECT_TRUE(says(std::string(status.message()), word)) << status;
   };
   refused("listen = \"nowhere\"", "ADDR:PORT");
-  refused("[tls]\ncertificate = \"a.pem\"", "go together");
+  refused("[tls]\ncertificate = \"a.pem\"", "must be set together");
   refused("data_dir = \"\"", "data_dir");
   refused("[limits]\nwebsocket_message_bytes_max = 65536", "websocket_message_bytes_max");
   refused("[limits]\nheartbeat_ms = 400", "election_timeout_ms");
   refused("[limits]\nidle_timeout_ms = 30000", "idle_timeout_ms");
-  refused("[limits]\npassword_bytes_min = 7", "under 8");
+  refused("[limits]\npassword_bytes_min = 7", "at least 8");
 }
 
 TEST(Config, the_committed_table_of_metrics_is_the_printed_one) {
@@ -179,6 +180,20 @@ TEST(Config, the_committed_table_of_limits_is_the_printed_one) {
   std::ostringstream committed;
   committed << file.rdbuf();
   EXPECT_EQ(committed.str(), limits_markdown()) << "run: chasquid --print-limits > docs/reference/limits.md";
+}
+
+TEST(Config, the_committed_configuration_reference_is_the_printed_one) {
+  std::ifstream file(CHASQUI_SOURCE_DIR "/docs/reference/configuration.md");
+  std::ostringstream committed;
+  committed << file.rdbuf();
+  EXPECT_EQ(committed.str(), config_reference_markdown())
+      << "run: chasquid --print-config-reference > docs/reference/configuration.md";
+}
+
+TEST(Config, every_limit_has_a_description) {
+  for (const LimitRow& row : limit_rows()) {
+    EXPECT_FALSE(row.reason.empty()) << row.name;
+  }
 }
 
 }  // namespace

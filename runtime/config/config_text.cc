@@ -143,17 +143,17 @@ class Cleaner {
   }
 
   absl::Status wrong_quote(std::string_view quote) const {
-    return wrong(absl::StrCat(text(quote), " is a typographic quote: type a plain \" in its place"));
+    return wrong(absl::StrCat(text(quote), " is a typographic quote: replace it with a plain \""));
   }
 
   absl::Status take_character() {
     if (rest_[0] == 0) {
-      return wrong("there is a byte 0: this is no text file, or not a whole one");
+      return wrong("found a NUL byte: the file is not a text file, or is incomplete");
     }
     const char* after = rest_.data();
     const auto point = boost::locale::utf::utf_traits<char>::decode(after, rest_.data() + rest_.size());
     if (point == boost::locale::utf::illegal || point == boost::locale::utf::incomplete) {
-      return wrong("this is no UTF-8: save the file in that encoding");
+      return wrong("invalid UTF-8: save the file with UTF-8 encoding");
     }
     take(static_cast<std::size_t>(after - rest_.data()));
     return absl::OkStatus();
@@ -176,12 +176,13 @@ absl::StatusOr<std::string> read_config_file(const std::string& path) {
   if (!file || std::ferror(file.get()) != 0) {
     const int why = errno;
     return absl::InvalidArgumentError(
-        why == EISDIR ? absl::StrCat("the configuration ", path, " is a folder: name the file in it")
-                      : absl::StrCat("cannot read the configuration ", path, ": ", std::strerror(why)));
+        why == EISDIR
+            ? absl::StrCat("the configuration ", path, " is a folder: pass the path of the TOML file to --config")
+            : absl::StrCat("cannot read the configuration ", path, ": ", std::strerror(why)));
   }
   if (bytes > config_file_bytes_max) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the configuration ", path, " is over ", config_file_bytes_max, " bytes: is it that file?"));
+    return absl::InvalidArgumentError(absl::StrCat("the configuration ", path, " is over ", config_file_bytes_max,
+                                                   " bytes: check that --config points to the right file"));
   }
   content.resize(bytes);
   return content;

@@ -25,14 +25,14 @@ absl::Status check_object_store(const Config& config) {
   if (const auto address = S3Address::parse(config.object_store); !address.ok()) return address.status();
   if (config.object_store_keys.empty()) {
     return absl::InvalidArgumentError(
-        "media.object_store needs media.object_store_keys: the path of a file with two lines, the id of the access key "
-        "and its secret");
+        "media.object_store needs media.object_store_keys: set it to the path of a file with two lines, the access key "
+        "ID and the secret access key");
   }
   const std::string region(absl::StripAsciiWhitespace(config.object_store_region));
   constexpr char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_";
   if (region.empty() || region.find_first_not_of(letters) != std::string::npos) {
     return absl::InvalidArgumentError(
-        absl::StrCat("media.object_store_region is \"", region, "\": it is a word such as eu-west-1"));
+        absl::StrCat("media.object_store_region is \"", region, "\": it must be a region name such as eu-west-1"));
   }
   const std::string prefix = tidy_prefix(config);
   const bool is_prefix = prefix.size() <= prefix_bytes_max &&
@@ -40,9 +40,10 @@ absl::Status check_object_store(const Config& config) {
                          !absl::StrContains(absl::StrCat("/", prefix, "/"), "/./") &&
                          !absl::StrContains(absl::StrCat("/", prefix, "/"), "/../") && !absl::StrContains(prefix, "//");
   if (is_prefix) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("media.object_store_prefix is \"", prefix,
-                                                 "\": it has letters, digits, -, _, . and / between names, at most ",
-                                                 prefix_bytes_max, " of them"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("media.object_store_prefix is \"", prefix,
+                   "\": it must consist of letters, digits, -, _ and ., with / only between names, and have at most ",
+                   prefix_bytes_max, " characters"));
 }
 
 std::string object_names_begin(const Config& config, const std::string& cluster) {

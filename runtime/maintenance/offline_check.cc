@@ -38,7 +38,7 @@ absl::Status clone_store(const std::string& from, const std::string& to) {
     }
   } catch (const fs::filesystem_error& error) {
     return absl::UnavailableError(absl::StrCat("cannot create ", to, ": ", error.code().message(),
-                                               ". The check needs write access and room for a copy of the WAL."));
+                                               ". The check needs write access and disk space for a copy of the WAL."));
   }
   return absl::OkStatus();
 }

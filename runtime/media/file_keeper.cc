@@ -38,7 +38,8 @@ void FileKeeper::sweep(const ErasurePermit& permit) {
   }
   const std::uint64_t given_up = files_.uploads->sweep(permit.time.ms / 1'000);
   if (removed + given_up == 0) return;
-  logging::log(logging::Level::Info, "removed files that nobody wants", {{"files", removed}, {"uploads", given_up}});
+  logging::log(logging::Level::Info, "removed unreferenced files and abandoned uploads",
+               {{"files", removed}, {"uploads", given_up}});
 }
 
 // If no job finds room, one waits that sees to this too.
@@ -75,8 +76,10 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
     if (has_moved && mover_ == nullptr) {
       ++missing;
       if (std::exchange(is_told, true)) return;
-      return logging::log(logging::Level::Error, "files are in an object store: set media.object_store as it was",
-                          {{"one", absl::BytesToHexString(row.hash)}, {"shard", shard.value()}});
+      return logging::log(
+          logging::Level::Error,
+          "files are in an object store that is not configured: set media.object_store to its previous value",
+          {{"one", absl::BytesToHexString(row.hash)}, {"shard", shard.value()}});
     }
     if (has_moved && mover_->has_own_object({node, shard, row.hash, row.size_bytes, row.stored})) return;
     const absl::Status learned = mover_ != nullptr ? mover_->learn(row.hash) : absl::NotFoundError("");

@@ -201,7 +201,8 @@ absl::StatusOr<std::unique_ptr<FileMover::Source>> FileMover::open(const std::st
 
 // By the MD5 that most stores tell of an object; of the others it is read back.
 absl::Status FileMover::compare(const std::string& name, const ObjectSeen& seen, const Source& source) const {
-  const absl::Status differs = absl::DataLossError(absl::StrCat("the object ", name, " is not what was put there"));
+  const absl::Status differs =
+      absl::DataLossError(absl::StrCat("the object ", name, " differs from the uploaded data"));
   if (seen.size_bytes != source.bytes.size_bytes) return differs;
   if (seen.tag == source.md5) return absl::OkStatus();
   const std::uint64_t size = source.file->size_bytes();
@@ -238,13 +239,13 @@ absl::Status FileMover::learn(const std::string& hash) {
   const std::vector<FileRow> rows = rows_.of(hash);
   storage::MovedBlob moved;
   moved.objects = names_of(rows);
-  if (moved.objects.empty()) return absl::NotFoundError("it never moved");
+  if (moved.objects.empty()) return absl::NotFoundError("the file was never moved to the object store");
   const std::uint64_t size_bytes = rows.front().size_bytes;
   for (const std::string& name : moved.objects) {
     const auto text = objects_.store().get(name, size_bytes, storage::BlobSums::text_bytes(size_bytes));
     if (!text.ok()) return text.status();
     absl::StatusOr<storage::BlobSums> sums = storage::BlobSums::parse(*text);
-    if (!sums.ok() || sums->size_bytes != size_bytes) return absl::NotFoundError("that object is damaged");
+    if (!sums.ok() || sums->size_bytes != size_bytes) return absl::NotFoundError("the object is damaged");
     moved.sums = *std::move(sums);
   }
   return files_.blobs->note_moved(hash, moved);
@@ -301,7 +302,7 @@ void FileMover::tell(const absl::Status& failure) {
   const std::string why(failure.message());
   if (std::exchange(told_, why) == why) return;
   logging::log(absl::IsUnavailable(failure) ? logging::Level::Warn : logging::Level::Error,
-               "files do not move to the object store: they stay here", {{"reason", why}});
+               "cannot move files to the object store: they stay on the local disk", {{"reason", why}});
 }
 
 }  // namespace chasqui

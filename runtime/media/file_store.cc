@@ -13,7 +13,7 @@ std::shared_ptr<const storage::BlobReader> FileStore::read(const std::string& ha
 }
 
 void FileStore::discard_damaged(const std::string& hash) const {
-  logging::log(logging::Level::Warn, "a file is damaged, and will be taken from another node",
+  logging::log(logging::Level::Warn, "a file is damaged and will be fetched from another node",
                {{"file", absl::BytesToHexString(hash)}});
   blobs->set_aside(hash);
 }

@@ -90,20 +90,21 @@ absl::StatusOr<ObjectFiles::Piece> ObjectFiles::fetch(const std::string& hash, c
                                                       std::uint64_t number) {
   const std::uint64_t offset = number * fetched_bytes;
   const std::uint64_t bytes = std::min(fetched_bytes, blob.sums.size_bytes - offset);
-  absl::Status why = absl::NotFoundError("no object has it");
+  absl::Status why = absl::NotFoundError("the object store has no copy of the file");
   for (const std::string& object : blob.objects) {
     absl::StatusOr<std::string> got = store_->get(object, offset, bytes);
     if (got.ok() && blob.sums.fit(offset, *got)) {
       ++counts_.fetched;
       return std::make_shared<const std::string>(*std::move(got));
     }
-    why = got.ok() ? absl::DataLossError(absl::StrCat("the object ", object, " is damaged at ", offset)) : got.status();
+    why = got.ok() ? absl::DataLossError(absl::StrCat("the object ", object, " is damaged at offset ", offset))
+                   : got.status();
     ++counts_.failures;
     if (absl::IsUnavailable(why) || absl::IsCancelled(why)) return why;  // and so it is with the others
   }
   if (const std::lock_guard lock(mutex_); told_at_ + told_each < mono_now()) {
     told_at_ = mono_now();
-    logging::log(logging::Level::Error, "the object store does not give back a file as it was",
+    logging::log(logging::Level::Error, "cannot read an intact copy of a file from the object store",
                  {{"file", absl::BytesToHexString(hash)}, {"reason", std_view(why.message())}});
   }
   return why;
@@ -141,12 +142,12 @@ bool ObjectFiles::return_now(const std::string& hash) {
   if (is_stopping_) return false;
   if (status.ok() && (*part)->hash() != hash) {
     ::unlink((*part)->path().c_str());
-    status = absl::DataLossError("it has other bytes now");
+    status = absl::DataLossError("the downloaded data does not match the file's hash");
   }
   if (status.ok()) status = blobs_.keep(**part);
   if (status.ok()) ++counts_.returned;
   if (!status.ok()) {
-    logging::log(logging::Level::Warn, "a file cannot be brought back from the object store yet",
+    logging::log(logging::Level::Warn, "a file cannot be restored from the object store yet",
                  {{"file", absl::BytesToHexString(hash)}, {"reason", std_view(status.message())}});
   }
   return status.ok();

@@ -35,7 +35,7 @@ absl::Status prepare_process() {
     setrlimit(RLIMIT_NOFILE, &files);
   }
   if (sodium_init() < 0) {
-    return absl::InternalError("libsodium finds no source of randomness");
+    return absl::InternalError("cannot initialize libsodium: no source of randomness is available");
   }
   return absl::OkStatus();
 }
@@ -47,17 +47,17 @@ absl::Status check_exposure(const Config& config) {
   }
   const bool is_local = is_loopback(to_address(endpoint->address()));
   if (!is_local && config.tls_certificate.empty() && !config.insecure) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("refused to serve plain text on ", config.listen,
-                     ", which other machines reach: set tls.certificate and tls.key, or say --insecure"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "refusing to serve plain text on ", config.listen,
+        ", which is not a loopback address: set tls.certificate and tls.key to enable TLS, or pass --insecure"));
   }
   if (geteuid() == 0) {
     if (!is_local && !config.allow_root) {
       return absl::FailedPreconditionError(
-          absl::StrCat("refused to run as root on ", config.listen,
-                       ", which other machines reach: use another user, or say --allow-root"));
+          absl::StrCat("refusing to run as root on ", config.listen,
+                       ", which is not a loopback address: run as another user, or pass --allow-root"));
     }
-    logging::log(logging::Level::Warn, "running as root: a user of its own would be safer");
+    logging::log(logging::Level::Warn, "running as root: a dedicated user account is safer");
   }
   return absl::OkStatus();
 }

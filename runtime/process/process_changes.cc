@@ -44,14 +44,16 @@ absl::Status check_place(const std::string& address, const std::string& zone, bo
   const absl::StatusOr<PeerEndpoint> endpoint = parse_peer_endpoint(address);
   if (!endpoint.ok()) return endpoint.status();
   if (endpoint->host == "0.0.0.0" || endpoint->host == "::") {
-    return absl::InvalidArgumentError(absl::StrCat("no other node can dial ", address, ": say this machine's address"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("other nodes cannot connect to ", address, ": pass this machine's IP address or host name"));
   }
   if (is_plain && !endpoint->is_on_loopback()) {
     return absl::InvalidArgumentError(
-        "the nodes of this cluster speak plain text, so all must be on loopback: give them certificates first");
+        "this cluster uses plain text between nodes, so every node must be on loopback: configure TLS certificates for "
+        "the nodes first");
   }
   if (zone.empty() || is_cluster_name(zone)) return absl::OkStatus();
-  return absl::InvalidArgumentError("the name of a zone is 1 to 63 of a-z, 0-9 and -");
+  return absl::InvalidArgumentError("invalid zone name: use 1 to 63 characters from a-z, 0-9 and -");
 }
 
 peer::MapWish wish_of(const ChangeOrder& order) {
@@ -83,7 +85,9 @@ void ProcessNodes::wish(const peer::MapWish& wish, std::function<bool()> shows,
   reactors_[0]->change_map(wish, [this, shows = std::move(shows), done = std::move(done)](const MapAnswer& answer) {
     if (answer.code != 0) return done(refusal_of(answer));
     when(shows, mono_now() + map_waited_for, [shows, done] {
-      done(shows() ? absl::OkStatus() : absl::AbortedError("the changed map of the cluster has not come here yet"));
+      done(shows() ? absl::OkStatus()
+                   : absl::AbortedError("the updated cluster map has not reached this node yet: check the result with "
+                                        "chasqui cluster status"));
     });
   });
 }
@@ -138,7 +142,8 @@ void ProcessNodes::rescue(const ChangeOrder& order, std::function<void(std::stri
 // MEMBER is written only if the address can be listened on.
 absl::Status ProcessNodes::open_peer_port(const std::string& address) {
   if (plan_.process.value() > processes_max) {
-    return absl::FailedPreconditionError(absl::StrCat("node.id is above ", processes_max, ": this server stays alone"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("node.id is above ", processes_max, ", so this server cannot be part of a cluster"));
   }
   auto tls = own_peer_tls(config_.data_dir, {});
   if (!tls.ok()) return tls.status();
@@ -174,12 +179,14 @@ void ProcessNodes::invite(const ChangeOrder& order, std::function<void(std::stri
   absl::Status status;
   if (address.empty()) {
     status = absl::FailedPreconditionError(
-        "this server stands alone, and has no port for peers yet: say where they shall reach it, such as --address "
-        "10.0.0.1:7400");
+        "this server is standalone and has no peer address yet: pass the address at which other nodes can reach it, "
+        "such as --address 10.0.0.1:7400");
   } else if (!order.address.empty() && order.address != address) {
-    status = absl::FailedPreconditionError(absl::StrCat("peers reach this node at ", address, ": say no --address"));
+    status = absl::FailedPreconditionError(
+        absl::StrCat("this node already has the peer address ", address, ": omit --address"));
   } else if (!order.zone.empty() && !is_alone) {
-    status = absl::FailedPreconditionError("--zone is said here only of a first node: who joins says its own");
+    status = absl::FailedPreconditionError(
+        "`invite` accepts --zone only on a standalone server: pass --zone to `chasqui cluster join` on the new node");
   } else {
     status = check_place(address, order.zone, false);
   }
@@ -237,7 +244,8 @@ void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done
   if (absl::Status status = check_place(join.address(), join.zone(), !peer_tls_); !status.ok()) return done(status);
   const std::uint64_t number = map_.processes().empty() ? 0 : map_.processes().rbegin()->number() + 1;
   if (number > processes_max) {
-    return done(absl::OutOfRangeError(absl::StrCat("all numbers up to ", processes_max, " have been given to nodes")));
+    return done(absl::OutOfRangeError(
+        absl::StrCat("cannot add a node: all node IDs up to ", processes_max, " have been used")));
   }
   peer::MapWish wished;
   wished.mutable_admit()->set_word_hash(word_hash(join.word()));

@@ -73,10 +73,12 @@ absl::Status ProcessNodes::open_plan() {
     plan_ = plan_cluster(config_, 1);
     const bool is_of_cluster = !memory_->map().empty();
     memory_.reset();
-    return is_of_cluster ? absl::FailedPreconditionError(absl::StrCat(
-                               config_.data_dir, " is of a cluster, and nothing says which node this is: give it its ",
-                               "[cluster] table, or restore the file MEMBER if it had one"))
-                         : absl::OkStatus();
+    return is_of_cluster
+               ? absl::FailedPreconditionError(absl::StrCat(
+                     config_.data_dir,
+                     " belongs to a cluster, but this node has no cluster identity: restore the configuration's ",
+                     "[cluster] section, or the file MEMBER if the data directory had one"))
+               : absl::OkStatus();
   } else {
     const bool is_decided = config_.nodes_per_process == 0 && memory_->nodes_per_process() != 0;
     plan_ = plan_cluster(
@@ -158,7 +160,7 @@ void ProcessNodes::keep_cluster_map(std::size_t place, KeepClusterMap keep) {
     }
     CHASQUI_ASSERT(memory_ && exchange_, "nothing is wished of the map where there can be no peer");
     if (const absl::Status status = memory_->keep_map(keep.map); !status.ok()) {
-      return logging::log(Level::Error, "the cluster map was not kept: start this process again",
+      return logging::log(Level::Error, "cannot save the cluster map: restart this node",
                           {{"reason", std_view(status.message())}});
     }
     logging::log(Level::Info, "the cluster map has changed", {{"version", keep.version}});
@@ -323,29 +325,32 @@ void ProcessNodes::on_replace(ReplaceOrder order, std::function<void(std::string
   const std::uint64_t number = order.process.value();
   const auto is_it = [&](const PeerProcess& other) { return other.process == order.process && !other.is_removed; };
   if (plan_.others.empty()) {
-    return done(error_line("this server stands alone: nobody has what its disk has lost"));
+    return done(error_line(
+        "this server is standalone, so there is no replica to rebuild a store from: restore a backup instead"));
   }
   if (order.process == plan_.process) {
-    return done(error_line(absl::StrCat("this is process ", number, ": say it at another one")));
+    return done(error_line(
+        absl::StrCat("this is node ", number, ", which cannot replace itself: run the command on another node")));
   }
   if (std::ranges::none_of(plan_.others, is_it)) {
-    return done(error_line(absl::StrCat("no process of this cluster has the number ", number)));
+    return done(error_line(absl::StrCat("this cluster has no node ", number)));
   }
   if (!plan_.is_neighbour(order.process) && exchange_->refused_with(order.process) == nullptr) {
     const auto put = [](std::string* text, ProcessId process) { absl::StrAppend(text, process.value()); };
     const auto neighbours = neighbours_of(order.process, *placement_.get(), stores_[0]->format().shards);
-    return done(
-        error_line(absl::StrCat("only its neighbours know which stores process ", number,
-                                " had: say it at one of the processes ", absl::StrJoin(neighbours, ", ", put))));
+    return done(error_line(absl::StrCat("only the neighbours of node ", number,
+                                        " know its previous stores: run the command on one of the nodes ",
+                                        absl::StrJoin(neighbours, ", ", put))));
   }
   if (exchange_->links().is_linked(order.process)) {
-    return done(error_line(absl::StrCat("process ", number, " is up, with the stores that it had: nothing is lost")));
+    return done(
+        error_line(absl::StrCat("node ", number, " is up with its original stores: there is nothing to replace")));
   }
   const PeerIdentity* came = exchange_->refused_with(order.process);
   if (came == nullptr) {
-    return done(error_line(absl::StrCat("process ", number,
-                                        " has not come with a new store: start it with an empty data directory, and "
-                                        "say this again")));
+    return done(error_line(absl::StrCat(
+        "node ", number,
+        " has not connected with a new store: start it with an empty data directory, then run this command again")));
   }
   if (order.is_trial) {
     return done(json::serialize(json::object{{"process", number}, {"would_replace", came->stores.size()}}));

@@ -83,7 +83,7 @@ absl::Status ProcessNodes::open_store(std::size_t place) {
   }
   stores_.push_back(*std::move(store));
   if (const std::uint64_t bytes = stores_.back()->torn_bytes(); bytes > 0) {
-    logging::log(Level::Info, "the end of the log was never wholly written, and is cut off", {{"bytes", bytes}});
+    logging::log(Level::Info, "truncated an incomplete write at the end of the log", {{"bytes", bytes}});
   }
   return absl::OkStatus();
 }
@@ -184,7 +184,7 @@ bool ProcessNodes::refuse_older(std::size_t place, const RefuseOlder& refuse) {
   }
   format.version = refuse.level;
   if (const absl::Status status = storage::write_format(store_directory(place), format); !status.ok()) {
-    logging::log(Level::Error, "the feature level cannot rise until this process is started again",
+    logging::log(Level::Error, "the feature level cannot be raised until this node is restarted",
                  {{"reason", std_view(status.message())}});
     return false;
   }
@@ -205,7 +205,8 @@ void ProcessNodes::announce() {
   // For scripts and tests: a port 0 is only known here.
   const absl::Status written = storage::write_file(config_.data_dir, "listen", address + "\n");
   if (!written.ok()) {
-    logging::log(Level::Warn, "cannot write the file listen", {{"reason", std_view(written.message())}});
+    logging::log(Level::Warn, "cannot write the file `listen` in the data directory",
+                 {{"reason", std_view(written.message())}});
   }
   logging::log(Level::Info, absl::StrCat("ready on ", address),
                {{"address", address},

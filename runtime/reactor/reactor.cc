@@ -162,16 +162,17 @@ std::optional<AccountAnswer> Reactor::refuse_password(const AccountRequest& requ
   AccountAnswer refused;
   refused.code = 3;
   if (std::max(password.size(), request.password.reveal().size()) > limits.password_bytes_max) {
-    refused.message = absl::StrCat("the password is over ", limits.password_bytes_max, " bytes: choose a shorter one");
+    refused.message =
+        absl::StrCat("the password is longer than ", limits.password_bytes_max, " bytes: choose a shorter one");
     return refused;
   }
   if (is_new && password.size() < limits.password_bytes_min) {
-    refused.message = absl::StrCat("the password is under ", limits.password_bytes_min,
-                                   " bytes: choose a longer one, a sentence for example");
+    refused.message = absl::StrCat("the password is shorter than ", limits.password_bytes_min,
+                                   " bytes: choose a longer one, such as a sentence");
     return refused;
   }
   if (is_new && absl::AsciiStrToLower(text(password)) == absl::AsciiStrToLower(request.handle)) {
-    refused.message = "the password is the handle: choose another one";
+    refused.message = "the password is the same as the username: choose a different password";
     return refused;
   }
   return std::nullopt;
@@ -352,7 +353,7 @@ void Reactor::hand_over_reads() {
   const std::shared_ptr<const storage::ReadSnapshot> snapshot = store_.store().snapshot();
   for (Read& read : reads_) {
     if (!read_pool_.submit(snapshot, std::move(read))) {
-      logging::log(Level::Error, "more reads wait than the node may ask for");
+      logging::log(Level::Error, "internal error: the read queue has overflowed");
     }
   }
   reads_.clear();

@@ -37,7 +37,7 @@ std::vector<std::string> Reactor::why_not_ready() {
 }
 
 std::string Reactor::why_elsewhere() {
-  return node_.reaches_majority() ? std::string() : "it reaches no majority of the cluster's nodes";
+  return node_.reaches_majority() ? std::string() : "the node cannot reach a majority of the cluster";
 }
 
 void Reactor::take(const Note& note, Now now) {
@@ -70,7 +70,7 @@ void Reactor::on_signal(int number) {
     return owner_.on_reload();
   }
   if (is_stopping_) {
-    logging::log(Level::Warn, "stopping at once");
+    logging::log(Level::Warn, "stopping immediately");
     _exit(0);  // crash-only: nothing accepted is lost by that
   }
   owner_.on_signal_stop();
@@ -176,7 +176,7 @@ void Reactor::watch_log() {
       return;
     }
     if (stuck_write_.look(log_thread_.busy_since())) {
-      failed_(absl::InternalError("a write to the log has not come back for 20 s: the disk hangs"));
+      failed_(absl::InternalError("a write to the log has not completed in 20 s: check whether the disk hangs"));
       return;
     }
     watch_log();

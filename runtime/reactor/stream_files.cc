@@ -22,7 +22,7 @@ StreamFiles::StreamFiles(storage::NodeStore& store, std::function<void(Input)> d
 
 void StreamFiles::submit(Worker& worker, std::function<void()> job) {
   if (!worker.submit(std::move(job))) {
-    failed_(absl::InternalError("the store does not keep up with the streams of the shards' states"));
+    failed_(absl::InternalError("the store cannot keep up with shard snapshot transfers"));
   }
 }
 

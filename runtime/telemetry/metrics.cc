@@ -34,51 +34,59 @@ struct Figure {
 constexpr double ms = 1e-3;
 
 constexpr Figure all_figures[] = {
-    {"chasqui_ready", MetricType::Gauge, "ready", 1, "", "1: all that this node has of shards is served"},
-    {"chasqui_uptime_seconds", MetricType::Gauge, "uptime_ms", ms, "", "since the process began"},
-    {"chasqui_sessions", MetricType::Gauge, "sessions", 1, "", "devices that are connected"},
+    {"chasqui_ready", MetricType::Gauge, "ready", 1, "", "1 if all shards on this node are being served, otherwise 0."},
+    {"chasqui_uptime_seconds", MetricType::Gauge, "uptime_ms", ms, "", "Time since the process started."},
+    {"chasqui_sessions", MetricType::Gauge, "sessions", 1, "", "Number of connected client sessions."},
     {"chasqui_accepted_seconds", MetricType::Histogram, "accepted_ms", ms, "",
-     "from a message's arrival to the word that it is safe; its count is the rate of messages"},
+     "Latency from the arrival of a message to its acknowledgement as durable. The rate of the count is the message "
+     "throughput."},
     {"chasqui_delivered_seconds", MetricType::Histogram, "delivered_ms", ms, "",
-     "from there to the push to a device; one push in 16 is measured, and clocks of nodes may differ"},
-    {"chasqui_shards_led", MetricType::Gauge, "shards_led", 1, "", "shards whose leader is this node"},
+     "Latency from the acceptance of a message to its push to a device. One push in 16 is sampled, and clock skew "
+     "between nodes affects the value."},
+    {"chasqui_shards_led", MetricType::Gauge, "shards_led", 1, "", "Number of shards that this node leads."},
     {"chasqui_shards_without_leader", MetricType::Gauge, "shards_without_leader", 1, "",
-     "shards of which this node knows no leader: nothing is accepted there"},
+     "Number of shards for which this node knows no leader. A shard without a leader accepts no writes."},
     {"chasqui_replicas_behind", MetricType::Gauge, "replicas_behind", 1, "",
-     "replicas of this node that hear no leader, or are being made anew"},
+     "Number of replicas on this node that have no contact with a leader or are being rebuilt."},
     {"chasqui_store_damaged", MetricType::Gauge, "store_damaged", 1, "",
-     "1 if this node has found damage in its store"},
+     "1 if this node has found damage in its store."},
     {"chasqui_store_rebuilding", MetricType::Gauge, "store_rebuilding", 1, "",
-     "1 from the quarantine of a damaged store until its replacement is verified"},
+     "1 from the quarantine of a damaged store until its replacement is verified."},
     {"chasqui_shards_with_gaps", MetricType::Gauge, "shards_with_gaps", 1, "",
-     "shards in which a scrub found rows missing on all verified replicas"},
+     "Number of shards in which a scrub found rows missing on all verified replicas."},
     {"chasqui_shards_unverified", MetricType::Gauge, "shards_unverified", 1, "",
-     "shards led by this node whose last scrub missed a voter, or is older than twice `scrub_interval_ms`"},
+     "Number of shards led by this node whose last scrub missed a voter or is older than twice `scrub_interval_ms`."},
     {"chasqui_scrubbed_bytes_total", MetricType::Counter, "scrubbed_bytes", 1, "",
-     "bytes of rows that scrubs have read"},
+     "Bytes of rows that scrubs have read."},
     {"chasqui_files_missing", MetricType::Gauge, "files_missing", 1, "",
-     "attachments that were missing or damaged in this process at the last sweep"},
+     "Number of attachments that were missing or damaged on this node at the last sweep."},
     {"chasqui_purge_age_seconds", MetricType::Gauge, "purge_age_ms", ms, "",
-     "time since the start of the last complete purge of deleted content"},
+     "Time since the start of the last complete purge of deleted content."},
     {"chasqui_clock_unconfirmed", MetricType::Gauge, "clock_unconfirmed", 1, "",
-     "1 while erasure is delayed because this node's clock has jumped or disagrees with its peers"},
-    {"chasqui_queue_size", MetricType::Gauge, "queue_sizes", 1, "queue", "what waits, of the fullest of its kind"},
-    {"chasqui_queue_limit", MetricType::Gauge, "queue_limits", 1, "queue", "at which more is refused"},
-    {"chasqui_disk_free_bytes", MetricType::Gauge, "disk_free_bytes", 1, "", "for new messages, of this node's share"},
-    {"chasqui_disk_bytes", MetricType::Gauge, "disk_bytes", 1, "", "all of that share"},
+     "1 while erasure is delayed because this node's clock has jumped or disagrees with its peers."},
+    {"chasqui_queue_size", MetricType::Gauge, "queue_sizes", 1, "queue",
+     "Current size of the fullest queue of each kind."},
+    {"chasqui_queue_limit", MetricType::Gauge, "queue_limits", 1, "queue",
+     "Capacity of each kind of queue. A full queue accepts no more work."},
+    {"chasqui_disk_free_bytes", MetricType::Gauge, "disk_free_bytes", 1, "",
+     "Disk space available for new messages, within this node's share of the disk."},
+    {"chasqui_disk_bytes", MetricType::Gauge, "disk_bytes", 1, "", "Total size of this node's share of the disk."},
     {"chasqui_disk_pressure", MetricType::Gauge, "disk", 1, "",
-     "0: none, 1: no uploads are taken, 2: no messages, as far as that needs disk"},
-    {"chasqui_memory_bytes", MetricType::Gauge, "memory_bytes", 1, "", "of sessions, queues and logs, roughly"},
+     "Disk pressure level. 0: normal. 1: uploads are rejected. 2: messages that need disk space are also rejected."},
+    {"chasqui_memory_bytes", MetricType::Gauge, "memory_bytes", 1, "",
+     "Approximate memory used by sessions, queues and Raft logs."},
     {"chasqui_events_total", MetricType::Counter, "notes", 1, "event",
-     "what happened: logins, refusals, slow sessions, snapshots; each is also a line of the log"},
+     "Number of events by kind, such as logins, rejected requests, slow sessions and snapshots. The log uses the same "
+     "event names."},
     {"chasqui_object_store_total", MetricType::Counter, "object_store", 1, "event",
-     "with `media.object_store`: files that have moved there and returned, pieces fetched, objects removed, and what "
-     "failed"},
-    {"chasqui_peer_links", MetricType::Gauge, "peer_links", 1, "", "links to other processes that stand"},
-    {"chasqui_peers", MetricType::Gauge, "peers", 1, "", "links that there should be"},
-    {"chasqui_peer_queued_bytes", MetricType::Gauge, "peer_queued_bytes", 1, "", "written to them and not yet taken"},
+     "Object store activity by kind: files moved and restored, chunks fetched, objects deleted, and failures. Present "
+     "only if `media.object_store` is set."},
+    {"chasqui_peer_links", MetricType::Gauge, "peer_links", 1, "", "Number of established connections to other nodes."},
+    {"chasqui_peers", MetricType::Gauge, "peers", 1, "", "Expected number of connections to other nodes."},
+    {"chasqui_peer_queued_bytes", MetricType::Gauge, "peer_queued_bytes", 1, "",
+     "Bytes queued for sending to other nodes."},
     {"chasqui_peer_dropped_frames_total", MetricType::Counter, "peer_dropped_frames", 1, "",
-     "for want of room; all of them are sent again"},
+     "Frames to other nodes that were dropped because a send queue was full. All of them are sent again."},
 };
 
 double number(const json::value& value) {
@@ -156,7 +164,7 @@ absl::StatusOr<std::shared_ptr<Metrics>> Metrics::listen(const Endpoint& endpoin
   } catch (const std::exception&) {
     return absl::UnavailableError(
         absl::StrCat("cannot listen on ", endpoint_text(endpoint),
-                     " for metrics: choose another address as metrics.listen, or stop what has it"));
+                     " for metrics: set metrics.listen to another address, or stop the program that uses this one"));
   }
   metrics->exposer_->RegisterCollectable(metrics);
   return metrics;
@@ -170,13 +178,14 @@ std::uint16_t Metrics::port() const {
 std::string metrics_markdown() {
   std::string out =
       "# Metrics\n\n"
-      "Printed by `chasquid --print-metrics`; do not edit. With `listen = \"127.0.0.1:9464\"` in the table `[metrics]` "
-      "of\n"
-      "chasquid.toml a server answers Prometheus at `/metrics`; without it nothing listens. Whoever reaches that "
-      "address reads\n"
-      "them, so leave it on loopback or in a network of your own. Alerts and a dashboard for Grafana:\n"
-      "[packaging/prometheus/](../packaging/prometheus/). Each has the label `node`.\n\n"
-      "| name | type | labels | meaning |\n|---|---|---|---|\n";
+      "This page is generated by `chasquid --print-metrics`. Do not edit it.\n\n"
+      "To serve Prometheus metrics at `/metrics`, set `listen = \"127.0.0.1:9464\"` in the `[metrics]` section of\n"
+      "[chasquid.toml](configuration.md). The endpoint is disabled by default. It has no authentication, so keep it\n"
+      "on loopback or a private network. Alert rules and a Grafana dashboard are in\n"
+      "[packaging/prometheus/](../../packaging/prometheus/).\n\n"
+      "Every metric has the label `node`, which identifies the core node that reports it.\n\n"
+      "| Name | Type | Other labels | Description |\n"
+      "|---|---|---|---|\n";
   for (const Figure& figure : all_figures) {
     const std::string_view type = figure.type == MetricType::Counter     ? "counter"
                                   : figure.type == MetricType::Histogram ? "histogram"

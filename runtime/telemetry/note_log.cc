@@ -190,7 +190,7 @@ void NoteLog::take(const Note& note, MonoTime now) {
     return;
   }
   if (silenced_ != 0) {
-    logging::log(Level::Warn, "lines were left out", {{"lines", std::exchange(silenced_, 0)}});
+    logging::log(Level::Warn, "log lines were dropped by the rate limit", {{"lines", std::exchange(silenced_, 0)}});
   }
   write_line(note, level);
 }

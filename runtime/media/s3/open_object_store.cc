@@ -23,8 +23,9 @@ absl::StatusOr<std::unique_ptr<ObjectStore>> open_object_store(const Config& con
   std::string bytes(keys_bytes_max, '\0');
   file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
   if (file.bad() || !file.is_open() || file.gcount() == 0) {
-    return absl::InvalidArgumentError(absl::StrCat("cannot read media.object_store_keys, ", config.object_store_keys,
-                                                   ": it must be a file with two lines that this user may read"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("cannot read media.object_store_keys, ", config.object_store_keys,
+                     ": it must be a file with two lines that the server's user can read"));
   }
   bytes.resize(static_cast<std::size_t>(file.gcount()));
   absl::StatusOr<S3Keys> keys = parse_s3_keys(bytes, config.object_store_keys);

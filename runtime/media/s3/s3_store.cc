@@ -77,9 +77,9 @@ absl::StatusOr<S3Keys> parse_s3_keys(std::string_view bytes, std::string_view na
            (byte >= ' ' || absl::ascii_isspace(static_cast<unsigned char>(byte)));
   });
   if (words.size() == 2 && is_text) return S3Keys{words[0], words[1]};
-  return absl::InvalidArgumentError(
-      absl::StrCat(text(name), " has ", is_text ? absl::StrCat(words.size(), " words") : "bytes that are no ASCII text",
-                   ": it must have two lines, the id of the access key and its secret"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      text(name), " has ", is_text ? absl::StrCat(words.size(), " words") : "non-ASCII or control characters",
+      ": it must have two lines, the access key ID and the secret access key"));
 }
 
 std::vector<std::string> names_in_s3_list(std::string_view xml) {
@@ -210,7 +210,7 @@ absl::Status S3Store::away(std::string why) {
 }
 
 absl::StatusOr<S3Store::Reply> S3Store::perform(const Call& call) {
-  if (is_stopped_) return absl::CancelledError("the server stops");
+  if (is_stopped_) return absl::CancelledError("the server is shutting down");
   {
     const std::lock_guard lock(mutex_);
     if (mono_now().ns < away_until_ns_) return absl::UnavailableError(why_away_);
@@ -273,12 +273,13 @@ absl::StatusOr<S3Store::Reply> S3Store::perform(const Call& call) {
   }
   const CURLcode failed = curl_easy_perform(curl);
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply.status);
-  if (is_stopped_) return absl::CancelledError("the server stops");
+  if (is_stopped_) return absl::CancelledError("the server is shutting down");
   if (!transfer.source_failed.ok()) return transfer.source_failed;
-  if (failed == CURLE_WRITE_ERROR) return absl::DataLossError("the object store answers more than was asked for");
+  if (failed == CURLE_WRITE_ERROR) return absl::DataLossError("the object store returned more data than requested");
   if (failed == CURLE_PEER_FAILED_VERIFICATION) {
     return away(
-        "shows a certificate that is not trusted, or for another name: media.object_store_ca names its authority");
+        "presented a certificate that is not trusted or is for another host name: check the URL, or set "
+        "media.object_store_ca to its CA certificate");
   }
   if (failed != CURLE_OK) return away(absl::StrCat("cannot be reached: ", curl_easy_strerror(failed)));
   if (reply.status < 300) return reply;
@@ -293,18 +294,17 @@ absl::Status S3Store::refusal(const Reply& reply) {
   constexpr long forbidden = 403;
   const std::string code(xml_text(reply.body, "Code"));
   if (reply.status == not_found && code != "NoSuchBucket") return absl::NotFoundError("there is no such object");
-  if (reply.status == beyond) return absl::DataLossError("the object is shorter than what was put there");
-  const std::string said = absl::StrCat("answers ", reply.status, code.empty() ? "" : " ", code,
+  if (reply.status == beyond) return absl::DataLossError("the object is shorter than the uploaded data");
+  const std::string said = absl::StrCat("returned HTTP ", reply.status, code.empty() ? "" : " ", code,
                                         code.empty() ? "" : ": ", text(xml_text(reply.body, "Message")));
   if (reply.status >= 500 || reply.status == too_many) return away(said);
   if (reply.status == unauthorized || reply.status == forbidden) {
-    return absl::PermissionDeniedError(absl::StrCat(
-        "the object store ", address_.host, " ", said,
-        "; see whether media.object_store_keys has the right keys, and may read, write, remove and list there"));
+    return absl::PermissionDeniedError(absl::StrCat("the object store ", address_.host, " ", said,
+                                                    "; check that media.object_store_keys has the right credentials, "
+                                                    "with permission to read, write, delete and list objects"));
   }
   return absl::FailedPreconditionError(absl::StrCat("the object store ", address_.host, " ", said,
-                                                    "; see whether media.object_store and media.object_store_region "
-                                                    "are right"));
+                                                    "; check media.object_store and media.object_store_region"));
 }
 
 absl::Status S3Store::put(const std::string& name, const ObjectBytes& bytes) {
@@ -318,7 +318,7 @@ absl::StatusOr<ObjectSeen> S3Store::look(const std::string& name) {
   if (!reply.ok()) return reply.status();
   ObjectSeen seen;
   if (!absl::SimpleAtoi(reply->field("content-length"), &seen.size_bytes)) {
-    return absl::DataLossError("the object store does not say how large an object is");
+    return absl::DataLossError("the object store's response has no valid Content-Length");
   }
   seen.tag = absl::AsciiStrToLower(absl::StripSuffix(absl::StripPrefix(reply->field("etag"), "\""), "\""));
   return seen;
@@ -331,7 +331,7 @@ absl::StatusOr<std::string> S3Store::get(const std::string& name, std::uint64_t 
   absl::StatusOr<Reply> reply = perform(call);
   if (!reply.ok()) return reply.status();
   if (reply->body.size() == bytes) return std::move(reply->body);
-  return absl::DataLossError(absl::StrCat("the object store gives ", reply->body.size(), " of ", bytes, " bytes"));
+  return absl::DataLossError(absl::StrCat("the object store returned ", reply->body.size(), " of ", bytes, " bytes"));
 }
 
 absl::StatusOr<std::vector<std::string>> S3Store::list(const std::string& begin, const std::string& after) {

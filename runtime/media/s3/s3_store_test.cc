@@ -51,10 +51,10 @@ TEST(S3Address, may_be_typed_as_people_paste_it) {
 
 TEST(S3Address, that_is_wrong_is_told_what_is_right) {
   EXPECT_NE(shown("s3.example.org/chat").find("must begin with https://"), std::string::npos);
-  EXPECT_NE(shown("https://").find("must name a host"), std::string::npos);
+  EXPECT_NE(shown("https://").find("must contain a valid host"), std::string::npos);
   EXPECT_NE(shown("https://id:secret@s3.example.org/chat").find("media.object_store_keys"), std::string::npos);
   EXPECT_NE(shown("https://s3.example.org/chat/files").find("media.object_store_prefix"), std::string::npos);
-  EXPECT_NE(shown("https://s3.example.org/chat?x=1").find("bucket alone"), std::string::npos);
+  EXPECT_NE(shown("https://s3.example.org/chat?x=1").find("only a bucket name"), std::string::npos);
 }
 
 TEST(S3Keys, are_two_lines_however_they_were_saved) {

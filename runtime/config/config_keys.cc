@@ -1,0 +1,244 @@
+#include "runtime/config/config_keys.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/text.h"
+#include "net/peer/peer_hello.h"
+#include "runtime/config/cluster_config.h"
+
+namespace chasqui {
+
+namespace {
+
+std::string quoted(std::string_view s) {
+  return absl::StrCat("\"", text(s), "\"");
+}
+
+KeyRow string_row(std::string_view path, std::string_view doc, std::string Config::* member,
+                  std::vector<std::string_view> choices = {}) {
+  return {path, doc,
+          [member, choices = std::move(choices)](Config& config, const toml::node& node) -> absl::Status {
+            const auto value = node.value_exact<std::string>();
+            if (!value) {
+              return absl::InvalidArgumentError("must be a string");
+            }
+            if (!choices.empty() && std::find(choices.begin(), choices.end(), *value) == choices.end()) {
+              std::string list;
+              for (const std::string_view choice : choices) {
+                absl::StrAppend(&list, list.empty() ? "" : ", ", text(choice));
+              }
+              return absl::InvalidArgumentError(absl::StrCat("is ", quoted(*value), ": must be one of ", list));
+            }
+            config.*member = *value;
+            return absl::OkStatus();
+          },
+          [member](const Config& config) { return quoted(config.*member); }};
+}
+
+KeyRow bool_row(std::string_view path, std::string_view doc, bool Config::* member) {
+  return {path, doc,
+          [member](Config& config, const toml::node& node) -> absl::Status {
+            const auto value = node.value_exact<bool>();
+            if (!value) {
+              return absl::InvalidArgumentError("must be true or false");
+            }
+            config.*member = *value;
+            return absl::OkStatus();
+          },
+          [member](const Config& config) { return config.*member ? "true" : "false"; }};
+}
+
+KeyRow number_row(std::string_view path, std::string_view doc, std::uint64_t Config::* member, std::uint64_t min,
+                  std::uint64_t max) {
+  return {path, doc,
+          [member, min, max](Config& config, const toml::node& node) -> absl::Status {
+            const auto value = read_config_number(node, min, max);
+            if (value.ok()) {
+              config.*member = *value;
+            }
+            return value.status();
+          },
+          [member](const Config& config) { return absl::StrCat(config.*member); }};
+}
+
+KeyRow list_row(std::string_view path, std::string_view doc, std::vector<std::string> Config::* member) {
+  return {path, doc,
+          [member](Config& config, const toml::node& node) -> absl::Status {
+            const toml::array* array = node.as_array();
+            std::vector<std::string> values;
+            if (array != nullptr) {
+              for (const toml::node& element : *array) {
+                if (const auto value = element.value_exact<std::string>()) {
+                  values.push_back(*value);
+                }
+              }
+            }
+            if (array == nullptr || values.size() != array->size()) {
+              return absl::InvalidArgumentError("must be a list of strings");
+            }
+            config.*member = std::move(values);
+            return absl::OkStatus();
+          },
+          [member](const Config& config) {
+            std::string out = "[";
+            for (const std::string& value : config.*member) {
+              absl::StrAppend(&out, out.size() > 1 ? ", " : "", quoted(value));
+            }
+            return absl::StrCat(out, "]");
+          }};
+}
+
+KeyRow peers_row(std::string_view path, std::string_view doc) {
+  return {path, doc, read_peers, [](const Config& config) { return peers_text(config.peers); }};
+}
+
+constexpr std::uint64_t bytes_max = std::uint64_t{1} << 50;
+constexpr std::uint64_t hours_max = 100'000;
+
+}  // namespace
+
+absl::StatusOr<std::uint64_t> read_config_number(const toml::node& node, std::uint64_t min, std::uint64_t max) {
+  const auto value = node.value_exact<std::int64_t>();
+  if (!value || *value < 0 || static_cast<std::uint64_t>(*value) < min || static_cast<std::uint64_t>(*value) > max) {
+    return absl::InvalidArgumentError(absl::StrCat("must be a whole number from ", min, " to ", max));
+  }
+  return static_cast<std::uint64_t>(*value);
+}
+
+const std::vector<KeyRow>& config_key_rows() {
+  static const std::vector<KeyRow> all = {
+      string_row(
+          "listen",
+          "IP address and port for clients (HTTP and WebSocket). Port 0 picks a free port, which the server logs.",
+          &Config::listen),
+      string_row(
+          "data_dir",
+          "Directory for all persistent data. If it is missing, the server creates it with access for its owner only.",
+          &Config::data_dir),
+      bool_row("insecure",
+               "Allow serving clients without TLS on a non-loopback address. If false, plain text is served only on "
+               "loopback.",
+               &Config::insecure),
+      bool_row("allow_root", "Allow running as root while listening on a non-loopback address.", &Config::allow_root),
+      string_row("tls.certificate",
+                 "PEM file with the server's TLS certificate, followed by its chain. Set it together with tls.key to "
+                 "enable HTTPS. If empty, the server uses plain text.",
+                 &Config::tls_certificate),
+      string_row("tls.key",
+                 "PEM file with the private key for tls.certificate. Only its owner may have access to it. SIGHUP "
+                 "reloads the certificate and the key.",
+                 &Config::tls_key),
+      list_row("http.origins",
+               "Origins of other web pages that may connect from a browser (CORS), such as "
+               "\"https://chat.example.org\". Non-browser clients send no origin and are not affected.",
+               &Config::http_origins),
+      list_row("http.public",
+               "Public URLs of the cluster, as a browser shows them. Use the same list on every node. The web client "
+               "fails over to another URL in the list when its node is unreachable.",
+               &Config::http_public),
+      bool_row("http.web",
+               "Serve the web client at /. IP addresses and localhost work without setup. To use a host name, add its "
+               "URL to http.public.",
+               &Config::http_web),
+      number_row("node.id", "ID of this node. In a cluster, it must be unique and from 1 to 4095.", &Config::node_id, 1,
+                 1'000'000),
+      number_row("node.shards", "Number of shards in a new cluster. It cannot be changed later.", &Config::shards, 1,
+                 bounds::shards_max),
+      bool_row("node.confirm_upgrades",
+               "Enable the features of a new version only when you run `chasqui cluster upgrade`. Until then, you can "
+               "roll back to the previous version. Use the same value on every node.",
+               &Config::confirms_upgrades),
+      string_row("cluster.id",
+                 "Name of the cluster (a-z, 0-9 and -), the same on every node. If empty, the server is standalone "
+                 "unless it entered a cluster through `chasqui cluster invite` or `join`.",
+                 &Config::cluster_id),
+      peers_row("cluster.peers",
+                "The node.id and peer address of every node, including this one, such as `[{node = 1, address = "
+                "\"10.0.0.1:7400\"}, ...]`. List one node, or three or more. Add `zone = \"NAME\"` to every entry to "
+                "place each shard's replicas in different failure zones. Zones cannot be changed later."),
+      string_row("cluster.listen_peers",
+                 "IP address and port on which to listen for other nodes. If empty, the node listens on its own "
+                 "address in cluster.peers.",
+                 &Config::listen_peers),
+      number_row("cluster.nodes_per_process",
+                 "Number of core nodes (one thread each) in this process. It must be the same on every node and cannot "
+                 "be changed later. 0 derives it from the number of CPU cores at the first start.",
+                 &Config::nodes_per_process, 0, nodes_per_process_max),
+      string_row("cluster.certificate",
+                 "PEM file with this node's certificate for TLS between nodes, created by `chasqui cluster "
+                 "init-certs`. If empty, the nodes in cluster.peers use plain text, which is allowed only on loopback.",
+                 &Config::peer_certificate),
+      string_row("cluster.key",
+                 "PEM file with the private key for cluster.certificate. Only its owner may have access to it. SIGHUP "
+                 "reloads the certificate, the key and the CA.",
+                 &Config::peer_key),
+      string_row("cluster.ca", "PEM file with the certificate of the cluster's own certificate authority (CA).",
+                 &Config::peer_ca),
+      number_row("storage.ballast_bytes_max",
+                 "Maximum size of the ballast file, which reserves disk space and is deleted when the disk is nearly "
+                 "full. It grows with the store, up to 2 % of the disk. 0 disables it.",
+                 &Config::ballast_bytes_max, 0, bytes_max),
+      number_row(
+          "storage.disk_bytes_max",
+          "Disk quota in bytes: the server behaves as if the disk were no larger than this. 0 uses the whole disk.",
+          &Config::disk_bytes_max, 0, bytes_max),
+      number_row("storage.block_cache_bytes",
+                 "Size in bytes of the RocksDB block cache, which keeps recently read rows in memory.",
+                 &Config::block_cache_bytes, 1 << 20, bytes_max),
+      bool_row("storage.auto_repair",
+               "In a cluster of three or more nodes, quarantine a damaged store and rebuild it from the other "
+               "replicas. If false, a node that cannot read its store exits with code 74.",
+               &Config::auto_repair),
+      string_row("media.object_store",
+                 "URL of an S3-compatible bucket, as \"https://HOST:PORT/BUCKET\". Files move there by age (see "
+                 "media.keep_local_h). Use http:// only on a private network. If empty, files stay on the local disk. "
+                 "Once set, the object store is required permanently.",
+                 &Config::object_store),
+      string_row("media.object_store_keys",
+                 "Credentials file for the object store, with two lines: the access key ID and the secret access key. "
+                 "Make it readable only by its owner.",
+                 &Config::object_store_keys),
+      string_row("media.object_store_ca",
+                 "PEM file with the certificate authority (CA) of the object store, if you use a private CA. If empty, "
+                 "the system's trusted CAs are used.",
+                 &Config::object_store_ca),
+      string_row("media.object_store_region", "S3 region of the bucket, as the object store names it.",
+                 &Config::object_store_region),
+      string_row("media.object_store_prefix",
+                 "Prefix for all object names, such as \"chat\". Clusters that have the same name and share a bucket "
+                 "need different prefixes.",
+                 &Config::object_store_prefix),
+      number_row("media.keep_local_h",
+                 "Hours that a file stays on the local disk before it moves to the object store. Downloading the local "
+                 "copy does not extend this time.",
+                 &Config::keep_local_h, 0, hours_max),
+      number_row("media.keep_objects_h",
+                 "Hours to keep an object after the last message that references it is deleted. Set this to at least "
+                 "the age of the oldest backup you might restore.",
+                 &Config::keep_objects_h, 0, hours_max),
+      string_row("metrics.listen",
+                 "IP address and port on which to serve Prometheus metrics over HTTP, such as \"127.0.0.1:9464\". If "
+                 "empty, the endpoint is disabled.",
+                 &Config::metrics_listen),
+      string_row("log.format",
+                 "Format of the log on stderr: text, json (one object per line), or auto (text on a terminal, "
+                 "otherwise json).",
+                 &Config::log_format, {"auto", "text", "json"}),
+      string_row("log.level", "Lowest severity to log: debug, info, warn or error.", &Config::log_level,
+                 {"debug", "info", "warn", "error"}),
+  };
+  return all;
+}
+
+const KeyRow& limits_profile_row() {
+  static const KeyRow row =
+      string_row("limits.profile",
+                 "Base values for all limits: default, or bench, which lifts the rate limits for benchmarks and load "
+                 "tests. Individual limits override the profile. See docs/reference/limits.md.",
+                 &Config::limits_profile, {"default", "bench"});
+  return row;
+}
+
+}  // namespace chasqui
