@@ -23,13 +23,15 @@ absl::StatusOr<json::object> ask_admin(const std::string& data_directory, const 
     asio::write(socket, asio::buffer(line + "\n"));
     asio::read_until(socket, asio::dynamic_buffer(answer), '\n');
   } catch (const boost::system::system_error& error) {
-    return absl::UnavailableError(absl::StrCat("no server answers at ", path, " (", error.code().message(),
-                                               "): run this at a node of the cluster, as its user or as root, and "
-                                               "name its data directory by --data-dir"));
+    return absl::UnavailableError(absl::StrCat("cannot connect to the admin socket ", path, " (",
+                                               error.code().message(),
+                                               "): run this command on a running node, as the server's user or as "
+                                               "root, and pass the node's data directory with --data-dir"));
   }
   boost::system::error_code error;
   const json::value parsed = json::parse(answer, error);
-  if (error || !parsed.is_object()) return absl::UnimplementedError("that server does not know this yet: upgrade it");
+  if (error || !parsed.is_object())
+    return absl::UnimplementedError("the server does not support this action: upgrade chasquid");
   const json::object& object = parsed.get_object();
   if (const json::value* sentence = object.if_contains("error"); sentence != nullptr && sentence->is_string()) {
     return absl::FailedPreconditionError(std::string(sentence->get_string()));

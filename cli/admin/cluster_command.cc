@@ -35,7 +35,7 @@ int refuse(const absl::Status& status) {
 
 int make_certificates(const Options& options) {
   if (options.cluster.empty() || options.nodes.empty() || options.out.empty()) {
-    return refuse(usage_error("say --cluster NAME, --node N for each node, and --out DIR"));
+    return refuse(usage_error("init-certs requires --cluster NAME, --out DIR, and --node N for each node"));
   }
   std::vector<ProcessId> processes;
   for (const std::uint64_t node : options.nodes) processes.emplace_back(node);
@@ -114,7 +114,7 @@ void print_status(const json::object& status) {
   warn(flag_at(status, "store_damaged"), "this node's store is damaged");
   warn(flag_at(status, "store_rebuilding"), "this node is rebuilding a damaged store");
   warn(status.contains("shards_with_gaps") && number_at(status, "shards_with_gaps") > 0,
-       "a shard lacks rows on all replicas");
+       "a shard is missing rows on all replicas");
   warn(flag_at(status, "clock_unconfirmed"),
        "this node's clock is unconfirmed, so erasure of expired content is delayed");
 }
@@ -189,10 +189,10 @@ absl::StatusOr<std::string> line_for(const Options& options) {
   const bool is_asked = options.who == "status" || options.who == "invite" || options.who == "upgrade" ||
                         options.who == "rescue" || options.who == "verify" || options.who == "confirm-clock";
   const std::size_t numbers = is_asked ? 0 : options.who == "move" ? 3 : 1;
-  const absl::Status usage =
-      usage_error(numbers == 1   ? absl::StrCat("say which node: chasqui cluster ", options.who, " N")
-                  : numbers == 3 ? "say the numbers of the shard and of two nodes: chasqui cluster move SHARD FROM TO"
-                                 : absl::StrCat("nothing follows chasqui cluster ", options.who, " but options"));
+  const absl::Status usage = usage_error(
+      numbers == 1   ? absl::StrCat("expected one node ID, 1 or higher: run chasqui cluster ", options.who, " NODE")
+      : numbers == 3 ? "expected a shard number and two node IDs: run chasqui cluster move SHARD FROM TO"
+                     : absl::StrCat("unexpected argument: chasqui cluster ", options.who, " accepts only options"));
   if (options.operands.size() != numbers && options.who != "status") return usage;
   if (options.who == "status") return "cluster";
   std::string line = options.is_undone ? "undrain" : options.who;
@@ -209,13 +209,13 @@ absl::StatusOr<std::string> line_for(const Options& options) {
 }
 
 absl::StatusOr<json::object> act_on_cluster(const Options& options) {
-  if (options.is_undone && options.who != "drain") return usage_error("--undo is of chasqui cluster drain alone");
+  if (options.is_undone && options.who != "drain") return usage_error("--undo applies only to `chasqui cluster drain`");
   if (options.is_trial &&
       (options.who == "invite" || options.who == "join" || options.who == "verify" || options.who == "confirm-clock")) {
-    return usage_error("--dry-run is of drain, remove, move, replace, upgrade and rescue");
+    return usage_error("--dry-run applies only to drain, remove, move, replace, upgrade and rescue");
   }
   if (!options.zone.empty() && !is_cluster_name(options.zone)) {
-    return usage_error("the name of a zone is 1 to 63 of a-z, 0-9 and -");
+    return usage_error("invalid --zone: use 1 to 63 characters from a-z, 0-9 and -");
   }
   if (options.who == "join") return join_cluster(options);
   const absl::StatusOr<std::string> line = line_for(options);
@@ -231,9 +231,11 @@ int run_cluster(const Options& as_typed) {
   absl::StripAsciiWhitespace(&options.address);
   absl::StripAsciiWhitespace(&options.zone);
   absl::AsciiStrToLower(&options.zone);
-  const absl::StatusOr<json::object> answer = act_on_cluster(options);
+  absl::StatusOr<json::object> answer = act_on_cluster(options);
   if (!answer.ok()) return refuse(answer.status());
   if (options.who == "verify") return await_verification(options, *answer);
+  // The server calls the join token `word`. Adding `token` here makes it available with older servers too.
+  if (options.who == "invite") answer->insert_or_assign("token", string_at(*answer, "word"));
   if (options.json) {
     std::printf("%s\n", json::serialize(*answer).c_str());
   } else if (options.who == "status") {

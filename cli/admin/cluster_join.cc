@@ -24,15 +24,17 @@ constexpr int silent_tries_max = 3;
 absl::Status make_empty(const std::string& directory) {
   std::error_code error;
   if (std::filesystem::create_directories(directory, error)) ::chmod(directory.c_str(), 0700);
-  if (error) return absl::FailedPreconditionError(absl::StrCat("cannot make ", directory, ": ", error.message()));
+  if (error) return absl::FailedPreconditionError(absl::StrCat("cannot create ", directory, ": ", error.message()));
   if (const auto member = read_member(directory); member.ok()) {
-    return absl::AlreadyExistsError(absl::StrCat(directory, " is that of node ", member->process(),
-                                                 " already: start chasquid on it, or join with another --data-dir"));
+    return absl::AlreadyExistsError(
+        absl::StrCat(directory, " already belongs to node ", member->process(),
+                     ": start chasquid on that directory, or join with a different --data-dir"));
   }
   if (!std::filesystem::exists(directory + "/store", error)) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "a server has run on ", directory, ", and two cannot be merged: stop it and empty the directory if nothing ",
-      "in it is needed, or join with another --data-dir"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("a server has already stored data in ", directory,
+                   ", which cannot be merged into the cluster: pass a different --data-dir, ",
+                   "or stop that server and empty the directory if you do not need its data"));
 }
 
 // What root has written there is for the server's user.
@@ -41,8 +43,8 @@ absl::Status give_to_owner(const std::string& directory) {
   if (::geteuid() != 0 || ::stat(directory.c_str(), &info) != 0) return absl::OkStatus();
   for (const char* name : {"/peer.key", "/peer.pem", "/MEMBER"}) {
     if (::lchown((directory + name).c_str(), info.st_uid, info.st_gid) == 0) continue;
-    return absl::FailedPreconditionError(
-        absl::StrCat("cannot give ", directory, name, " to the directory's owner: ", std::strerror(errno)));
+    return absl::FailedPreconditionError(absl::StrCat("cannot change the owner of ", directory, name,
+                                                      " to the directory's owner: ", std::strerror(errno)));
   }
   return absl::OkStatus();
 }
@@ -62,8 +64,9 @@ absl::StatusOr<peer::Welcome> ask_until_answered(const Options& options, const P
     const bool is_silent = absl::IsUnavailable(welcome.status());
     if (!is_silent && !absl::IsAborted(welcome.status())) return welcome;
     if (tries == join_tries_max || (is_silent && ++silent == silent_tries_max)) {
-      return absl::UnavailableError(absl::StrCat("no welcome from ", options.operands[0], ": ",
-                                                 welcome.status().message(), "; the same command may be said again"));
+      return absl::UnavailableError(absl::StrCat("cannot join the cluster through ", options.operands[0], ": ",
+                                                 welcome.status().message(),
+                                                 "; it is safe to run the same command again"));
     }
     ::sleep(1);
   }
@@ -74,8 +77,8 @@ absl::StatusOr<peer::Welcome> ask_until_answered(const Options& options, const P
 absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
   if (options.operands.size() != 2 || options.address.empty()) {
     return usage_error(
-        "say chasqui cluster join ADDRESS WORD --address HOST:PORT: the first two as chasqui cluster invite has given "
-        "them, the last where other nodes shall reach this one");
+        "expected `chasqui cluster join ADDRESS TOKEN --address HOST:PORT`: copy ADDRESS and TOKEN from `chasqui "
+        "cluster invite`, and set --address to where other nodes can reach this node");
   }
   const absl::StatusOr<PeerEndpoint> node = parse_peer_endpoint(options.operands[0]);
   const absl::StatusOr<JoinWord> word = JoinWord::parse(options.operands[1]);
@@ -83,13 +86,16 @@ absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
     if (!status.ok()) return usage_error(std_view(status.message()));
   }
   if (word->key.empty() && !node->is_on_loopback()) {
-    return usage_error("this is half of a word, or that of a cluster on loopback: paste all of it");
+    return usage_error(
+        "the join token is incomplete, or belongs to a loopback-only cluster: copy the full token printed by `chasqui "
+        "cluster invite`");
   }
   if (absl::Status status = make_empty(options.data_directory); !status.ok()) return status;
   const absl::StatusOr<peer::Welcome> welcome = ask_until_answered(options, *node, *word);
   if (!welcome.ok()) return welcome.status();
   state::ClusterMap map;
-  if (!map.ParseFromString(welcome->map())) return absl::DataLossError("the map that came makes no sense");
+  if (!map.ParseFromString(welcome->map()))
+    return absl::DataLossError("the cluster sent an invalid cluster map: run the command again");
   absl::Status status = write_member(options.data_directory, *welcome);
   if (status.ok()) status = give_to_owner(options.data_directory);
   if (!status.ok()) return status;

@@ -20,29 +20,36 @@
 namespace chasqui::cli {
 namespace {
 
-constexpr const char* who_words = "a handle, with or without @; or a group: its title or id, or the beginning of one";
+constexpr const char* who_words = "Username (@ is optional), or a group's title or ID, or a prefix of the title or ID";
 constexpr const char* footer =
-    "Exit codes: 0 done, 1 refused (code and message on stderr), 2 usage, 3 unreachable or out of time.\n"
-    "Try: chasqui register ana; chasqui chat beto";
+    "Exit codes: 0 success, 1 request failed (code and message on stderr), 2 usage error, 3 server unreachable or "
+    "timeout.\n"
+    "To get started: chasqui register ana; chasqui chat beto";
 
 void add_common(CLI::App& grammar, Options& options) {
   grammar
       .add_option("--server", options.server,
-                  "URL of the server: http://HOST:PORT or https://HOST:PORT; of a cluster: several, with commas")
+                  "Server URL: http://HOST:PORT or https://HOST:PORT. For a cluster, separate several URLs with commas")
       ->envname("CHASQUI_SERVER")
       ->type_name("URL");
-  grammar.add_option("--home", options.home, "folder of this device: credentials, journal")
+  grammar
+      .add_option("--home", options.home, "Client data directory, which stores this device's credentials and journal")
       ->envname("CHASQUI_HOME")
       ->type_name("DIR");
-  grammar.add_option("--ca-file", options.ca_file, "PEM of the authority to trust for https, instead of the system's")
+  grammar
+      .add_option("--ca-file", options.ca_file, "CA certificate (PEM) to trust for HTTPS instead of the system's CAs")
       ->envname("CHASQUI_CA_FILE")
       ->check(CLI::ExistingFile)
       ->type_name("FILE");
-  grammar.add_flag("--json", options.json, "one JSON object a line");
-  grammar.add_option("--color", options.color, "auto, always or never; auto heeds NO_COLOR")
+  grammar.add_flag("--json", options.json, "Print one JSON object per line");
+  grammar
+      .add_option("--color", options.color,
+                  "When to use color: auto, always or never. The auto setting respects NO_COLOR")
       ->check(CLI::IsMember({"auto", "always", "never"}))
       ->type_name("WHEN");
-  grammar.add_option("--timeout", options.timeout_s, "seconds without an answer, then exit code 3 (default 30)")
+  grammar
+      .add_option("--timeout", options.timeout_s,
+                  "Exit with code 3 after this many seconds without a response (default 30)")
       ->check(CLI::Range(1U, 86'400U))
       ->type_name("SECONDS");
 }
@@ -50,104 +57,109 @@ void add_common(CLI::App& grammar, Options& options) {
 void add_account_commands(CLI::App& grammar, Options& options) {
   for (const Command command : {Command::Register, Command::Login}) {
     const bool is_new = command == Command::Register;
-    CLI::App* sub = add_command(
-        grammar, options, command, is_new ? "register" : "login",
-        is_new ? "create an account and log this device in" : "log this device in to an account, or log another out");
+    CLI::App* sub = add_command(grammar, options, command, is_new ? "register" : "login",
+                                is_new ? "Create an account and log in on this device"
+                                       : "Log in on this device, optionally revoking another device");
     sub->add_option("HANDLE", options.who,
-                    is_new ? "the account's name" : "the account's name, or the link that another device shows")
+                    is_new ? "Username of the new account"
+                           : "Username, or a login link from `chasqui devices --link` on another device")
         ->required();
-    sub->add_option("--password-file", options.password_file, "its first line is the password; - is stdin")
+    sub->add_option("--password-file", options.password_file,
+                    "Read the password from the first line of FILE (- for stdin)")
         ->type_name("FILE");
     if (is_new) continue;
-    sub->add_option("--end", options.ends_device, "log out that device of the account, such as a lost one")
+    sub->add_option("--revoke,--end", options.ends_device, "Log out the device with this number, such as a lost phone")
         ->type_name("NUMBER");
   }
   CLI::App* logout =
-      add_command(grammar, options, Command::Logout, "logout", "end this device's login and forget its state");
-  logout->add_flag("--force", options.force, "even if messages are not sent yet: they are forgotten");
+      add_command(grammar, options, Command::Logout, "logout", "Log out this device and delete its local state");
+  logout->add_flag("--force", options.force, "Log out even if there are unsent messages, and discard them");
 
   CLI::App* devices =
-      add_command(grammar, options, Command::Devices, "devices", "where one is logged in; a lost device is logged out");
-  CLI::Option* number = devices->add_option("NUMBER", options.device.number, "which one; without it this one");
+      add_command(grammar, options, Command::Devices, "devices", "List, rename, revoke or link your devices");
+  CLI::Option* number =
+      devices->add_option("NUMBER", options.device.number, "Device number from the list (default: this device)");
   const auto set_name = [&options](const std::string& name) { options.device.name = name; };
-  devices->add_option_function<std::string>("--name", set_name, "call it that")->type_name("TEXT");
-  devices->add_flag("--end", options.device.ends, "log it out at once")->needs(number);
-  devices->add_flag("--link", options.device.links, "show a link and a code that log one more device in")
+  devices->add_option_function<std::string>("--name", set_name, "Rename the device")->type_name("TEXT");
+  devices->add_flag("--revoke,--end", options.device.ends, "Log out device NUMBER immediately")->needs(number);
+  devices->add_flag("--link", options.device.links, "Show a single-use link and QR code that log in another device")
       ->excludes(number)
       ->excludes("--name");
 
-  CLI::App* password = add_command(grammar, options, Command::Password, "password", "change the account's password");
-  password->add_option("--password-file", options.password_file, "its first line is the present one; - is stdin")
+  CLI::App* password = add_command(grammar, options, Command::Password, "password", "Change your password");
+  password
+      ->add_option("--password-file", options.password_file,
+                   "Read the current password from the first line of FILE (- for stdin)")
       ->type_name("FILE");
-  password->add_option("--new-password-file", options.new_password_file, "likewise of the new one")->type_name("FILE");
-  password->add_flag("--log-out-others", options.others_out, "and log all other devices out");
+  password
+      ->add_option("--new-password-file", options.new_password_file,
+                   "Read the new password from the first line of FILE (- for stdin)")
+      ->type_name("FILE");
+  password->add_flag("--log-out-others", options.others_out, "Also log out all your other devices");
 
-  add_command(grammar, options, Command::Export, "export", "all that the account holds, as one JSON object a line");
+  add_command(grammar, options, Command::Export, "export", "Export your account's data as one JSON object per line");
   CLI::App* unregister = add_command(grammar, options, Command::Unregister, "unregister",
-                                     "leave all groups and delete the account, for good");
-  unregister->add_option("--password-file", options.password_file, "its first line is the password; - is stdin")
+                                     "Leave all groups and permanently delete your account");
+  unregister
+      ->add_option("--password-file", options.password_file,
+                   "Read the password from the first line of FILE (- for stdin)")
       ->type_name("FILE");
 }
 
 void add_chat_commands(CLI::App& grammar, Options& options, std::vector<std::string>& words) {
-  CLI::App* chat =
-      add_command(grammar, options, Command::Chat, "chat", "talk with somebody; other commands of this home go on");
+  CLI::App* chat = add_command(grammar, options, Command::Chat, "chat",
+                               "Open an interactive chat; other commands can run alongside it");
   chat->add_option("WHO", options.who, who_words)->required();
 
-  CLI::App* send = add_command(grammar, options, Command::Send, "send", "send a message; exit 0 when it is accepted");
+  CLI::App* send = add_command(grammar, options, Command::Send, "send",
+                               "Send a message; exits with 0 once the server acknowledges it");
   send->add_option("WHO", options.who, who_words)->required();
-  send->add_option("TEXT", words, "the message; - or nothing: one message a line from stdin");
-  send->add_option("--file", options.files, "a file that goes with it, at most 10 times; TEXT is its caption then")
+  send->add_option("TEXT", words, "Message text. Omit it or pass - to send each line of stdin as a message");
+  send->add_option("--file", options.files, "Attach a file, with TEXT as the caption. Repeat for up to 10 files")
       ->allow_extra_args(false)
       ->check(CLI::ExistingFile)
       ->type_name("FILE");
 
-  CLI::App* history = add_command(grammar, options, Command::History, "history", "what was said, oldest first");
+  CLI::App* history =
+      add_command(grammar, options, Command::History, "history", "Print a conversation's messages, oldest first");
   history->add_option("WHO", options.who, who_words)->required();
-  history->add_option("--after", options.after_seq, "only what comes after this seq; without it the newest are printed")
+  history
+      ->add_option("--after", options.after_seq,
+                   "Print the messages after this sequence number (default: the newest messages)")
       ->type_name("SEQ");
-  history->add_option("--limit", options.limit, "at most so many (default 50)")
+  history->add_option("--limit", options.limit, "Maximum number of messages to print (default 50)")
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1'000'000'000}))
       ->type_name("N");
-  history->add_flag("--numbers", options.numbers, "with the number (seq) of each message");
+  history->add_flag("--numbers", options.numbers, "Show each message's sequence number (SEQ)");
 
-  CLI::App* inbox = add_command(grammar, options, Command::Inbox, "inbox", "print what this home has not shown yet");
-  inbox->add_flag("--follow", options.follow, "go on until interrupted");
-  inbox->add_flag("--read", options.read, "what is printed counts as read, here and for its senders");
+  CLI::App* inbox =
+      add_command(grammar, options, Command::Inbox, "inbox", "Print the messages that this device has not shown yet");
+  inbox->add_flag("--follow", options.follow, "Keep printing new messages until interrupted");
+  inbox->add_flag("--read", options.read, "Mark the printed messages as read and send read receipts");
 }
 
-void add_cluster_command(CLI::App& grammar, Options& options) {
-  CLI::App* cluster = add_command(grammar, options, Command::Cluster, "cluster",
-                                  "for operators: who is in the cluster and how it stands; nodes come and go");
-  cluster
-      ->add_option("ACTION", options.who,
-                   "status; invite, which gives a word for: join ADDRESS WORD, said at the new machine; drain N, whose "
-                   "shards go to the others; remove N, once it has none; move SHARD FROM TO; replace N, whose disk is "
-                   "lost, and which was started with an empty one; upgrade, where node.confirm_upgrades is set; rescue "
-                   "the map, if most of the nodes that keep it are lost; verify, which checks all replicas and disks "
-                   "now; confirm-clock, which resumes erasure after a clock jump; or "
-                   "init-certs, which makes an authority, and a certificate for each node")
-      ->required()
-      ->check(CLI::IsMember({"status", "invite", "join", "drain", "remove", "move", "replace", "upgrade", "rescue",
-                             "verify", "confirm-clock", "init-certs"}));
-  cluster->add_option("OPERANDS", options.operands, "of that action");
-  cluster
-      ->add_option("--address", options.address, "join, and invite at a single server: where peers reach this machine")
-      ->type_name("HOST:PORT");
-  cluster->add_option("--zone", options.zone, "likewise: what may be lost together with it")->type_name("NAME");
-  cluster->add_flag("--undo", options.is_undone, "drain: the node takes shards again");
-  cluster
-      ->add_option("--data-dir", options.data_directory, "of the server on this machine that is asked, or is to join")
-      ->capture_default_str()
-      ->type_name("DIR");
-  cluster->add_flag("--dry-run", options.is_trial,
-                    "drain, remove, move, replace, upgrade, rescue: only say what it would do");
-  cluster->add_option("--cluster", options.cluster, "the cluster's name, as cluster.id says")->type_name("NAME");
-  cluster->add_option("--node", options.nodes, "numbers of nodes; again for those that are added or renewed")
-      ->delimiter(',')
-      ->type_name("N");
-  cluster->add_option("--out", options.out, "folder of the certificates and keys; made if it is not there")
-      ->type_name("DIR");
+// Prints the help for `chasqui help [COMMAND [ACTION]]` and returns the exit code.
+int print_help_topic(const Options& options) {
+  // A grammar that has already parsed would describe the command it parsed, which is `help`.
+  Options ignored;
+  const auto grammar = make_grammar(ignored);
+  const CLI::App* topic = grammar.get();
+  std::string parent_path;
+  std::string path = topic->get_name();
+  for (const std::string& name : {options.who, options.help_action}) {
+    if (name.empty()) continue;
+    const std::vector<std::string> known = command_names(*topic);
+    if (std::find(known.begin(), known.end(), name) == known.end()) {
+      std::fprintf(stderr, "chasqui: unknown command `%s %s`%s; see `%s --help`\n", path.c_str(),
+                   printable(name).c_str(), near_words(name, known).c_str(), path.c_str());
+      return exit_usage;
+    }
+    topic = topic->get_subcommand(name);
+    parent_path = path;
+    path.append(" ").append(name);
+  }
+  std::fputs(topic->help(parent_path).c_str(), stdout);
+  return exit_done;
 }
 
 }  // namespace
@@ -183,12 +195,13 @@ std::unique_ptr<CLI::App> make_grammar(Options& options) {
   add_group_command(*grammar, options);
   add_cluster_command(*grammar, options);
   CLI::App* completion =
-      add_command(*grammar, options, Command::Completion, "completion", "print completions for a shell");
-  completion->add_option("SHELL", options.who, "bash, zsh or fish")
+      add_command(*grammar, options, Command::Completion, "completion", "Print a shell completion script");
+  completion->add_option("SHELL", options.who, "Shell to generate the script for: bash, zsh or fish")
       ->required()
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));
-  CLI::App* help = add_command(*grammar, options, Command::Help, "help", "explain a command");
-  help->add_option("COMMAND", options.who, "which");
+  CLI::App* help = add_command(*grammar, options, Command::Help, "help", "Show the help for a command");
+  help->add_option("COMMAND", options.who, "Command to describe (default: list all commands)");
+  help->add_option("ACTION", options.help_action, "Action of `cluster` or `group`, as in `chasqui help cluster drain`");
   uncover_words(*grammar);
   return grammar;
 }
@@ -204,20 +217,12 @@ bool parse_arguments(CLI::App& grammar, Options& options, int argc, const char* 
     std::reverse(typed.words.begin(), typed.words.end());  // as CLI11 wants them
     grammar.parse(std::move(typed.words));
     if (options.command == Command::Group && !(is_utf8(options.group.text) && is_utf8(options.group.description))) {
-      report(absl::InvalidArgumentError("the text is not UTF-8: nothing was done"));
+      report(absl::InvalidArgumentError("the text is not UTF-8, so nothing was changed: convert it to UTF-8"));
       exit_code = exit_refused;
       return false;
     }
     if (options.command != Command::Help) return true;
-    // Of a grammar that has parsed nothing: one that has explains the command it met, which is `help`.
-    Options ignored;
-    const auto untouched = make_grammar(ignored);
-    const CLI::App* about = options.who.empty() ? untouched.get() : untouched->get_subcommand(options.who);
-    std::fputs(about->help(options.who.empty() ? "" : "chasqui").c_str(), stdout);
-    exit_code = exit_done;
-  } catch (const CLI::OptionNotFound&) {
-    std::fprintf(stderr, "chasqui: there is no command %s%s; `chasqui help` lists them\n",
-                 printable(options.who).c_str(), near_words(options.who, command_names(grammar)).c_str());
+    exit_code = print_help_topic(options);
   } catch (const CLI::ParseError& error) {
     std::ostringstream out;  // help, or the version
     std::ostringstream wrong;

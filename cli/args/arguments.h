@@ -11,6 +11,10 @@ namespace chasqui::cli {
 // `chasqui group` and its actions (arguments_group.cc).
 void add_group_command(CLI::App& grammar, Options& options);
 
+// Adds `chasqui cluster` and its actions (arguments_cluster.cc). Parsing stores the action's name in `options.who` and
+// its positional arguments in `options.operands`.
+void add_cluster_command(CLI::App& grammar, Options& options);
+
 // `options` must outlive the App.
 [[nodiscard]] std::unique_ptr<CLI::App> make_grammar(Options& options);
 

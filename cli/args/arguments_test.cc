@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_join.h"
 #include "cli/args/completion.h"
 
 namespace chasqui::cli {
@@ -16,7 +17,8 @@ struct Typed {
   bool goes_on = false;
   int exit_code = 0;
   Options options;
-  std::string said;  // on stderr
+  std::string said;     // on stderr
+  std::string printed;  // on stdout
 };
 
 Typed type(std::vector<const char*> words) {
@@ -29,7 +31,7 @@ Typed type(std::vector<const char*> words) {
   testing::internal::CaptureStderr();
   typed.goes_on =
       parse_arguments(*grammar, typed.options, static_cast<int>(words.size()), words.data(), typed.exit_code);
-  testing::internal::GetCapturedStdout();
+  typed.printed = testing::internal::GetCapturedStdout();
   typed.said = testing::internal::GetCapturedStderr();
   return typed;
 }
@@ -208,6 +210,76 @@ TEST(Arguments, help_and_version_are_no_errors) {
     const Typed typed = type(words);
     EXPECT_FALSE(typed.goes_on);
     EXPECT_EQ(typed.exit_code, 0);
+  }
+}
+
+TEST(Arguments, revoke_and_end_are_the_same_flag) {
+  for (const char* flag : {"--revoke", "--end"}) {
+    EXPECT_EQ(type({"login", "ana", flag, "2"}).options.ends_device, 2U);
+    EXPECT_TRUE(type({"devices", "2", flag}).options.device.ends);
+    EXPECT_FALSE(type({"devices", flag}).goes_on);
+  }
+}
+
+constexpr const char* cluster_action_names[] = {"status", "invite", "join",          "drain",
+                                                "remove", "move",   "replace",       "upgrade",
+                                                "rescue", "verify", "confirm-clock", "init-certs"};
+
+TEST(ClusterArguments, every_action_has_its_own_help_with_an_example) {
+  for (const char* action : cluster_action_names) {
+    const Typed help = type({"cluster", action, "--help"});
+    EXPECT_EQ(help.exit_code, 0) << action;
+    for (const char* start : {"Usage: chasqui cluster ", "Example:\n  chasqui cluster "}) {
+      EXPECT_NE(help.printed.find(std::string(start) + action), std::string::npos) << help.printed;
+    }
+    EXPECT_EQ(type({"help", "cluster", action}).printed, help.printed);
+  }
+  const std::string drain = type({"help", "cluster", "drain"}).printed;
+  EXPECT_NE(drain.find("--undo"), std::string::npos);
+  EXPECT_EQ(drain.find("--zone"), std::string::npos);
+}
+
+TEST(ClusterArguments, options_may_come_before_or_after_the_action) {
+  const Typed move = type({"cluster", "--data-dir", "status", "--json", "move", "7", "--dry-run", "1", "2"});
+  ASSERT_TRUE(move.goes_on) << move.said;
+  EXPECT_EQ(move.options.command, Command::Cluster);
+  EXPECT_EQ(move.options.who, "move");
+  EXPECT_EQ(move.options.operands, (std::vector<std::string>{"7", "1", "2"}));
+  EXPECT_EQ(move.options.data_directory, "status");
+  EXPECT_TRUE(move.options.json);
+  EXPECT_TRUE(move.options.is_trial);
+
+  const std::vector<std::uint64_t> nodes{1, 2, 3};
+  EXPECT_EQ(type({"cluster", "--node", "1,2", "--out", "d", "init-certs", "--node", "3"}).options.nodes, nodes);
+  EXPECT_EQ(type({"cluster", "--node", "1", "2", "3", "init-certs"}).options.nodes, nodes);
+}
+
+TEST(ClusterArguments, an_action_still_accepts_arguments_that_it_ignores) {
+  EXPECT_TRUE(type({"cluster", "status", "extra", "--zone", "a", "--dry-run", "--node", "1"}).goes_on);
+  EXPECT_TRUE(type({"cluster", "--undo", "init-certs", "extra", "--data-dir", "d"}).goes_on);
+  EXPECT_EQ(type({"cluster", "drain", "1", "2"}).options.operands.size(), 2U) << "run_cluster() rejects the second";
+}
+
+TEST(ClusterArguments, mistakes_are_usage_errors) {
+  for (const std::vector<const char*>& words :
+       std::vector<std::vector<const char*>>{{"cluster"},
+                                             {"cluster", "drian", "1"},
+                                             {"cluster", "drain"},
+                                             {"cluster", "move", "1", "2"},
+                                             {"cluster", "--data-dir", "a", "status", "--data-dir", "b"},
+                                             {"help", "cluster", "drian"}}) {
+    const Typed typed = type(words);
+    EXPECT_FALSE(typed.goes_on) << words.back();
+    EXPECT_EQ(typed.exit_code, 2) << words.back();
+  }
+  EXPECT_NE(type({"cluster", "drian"}).said.find("did you mean drain?"), std::string::npos);
+}
+
+TEST(Completion, every_cluster_action_is_offered_in_every_shell) {
+  Options options;
+  const auto grammar = make_grammar(options);
+  for (const char* shell : {"bash", "zsh", "fish"}) {
+    EXPECT_NE(completion(*grammar, shell).find(absl::StrJoin(cluster_action_names, " ")), std::string::npos) << shell;
   }
 }
 

@@ -94,7 +94,8 @@ struct Options {
   std::uint32_t timeout_s = 30;  // without any progress
   // Of some.
   std::uint32_t ends_device = 0;
-  std::string who;  // WHO, HANDLE, SHELL, or help's COMMAND
+  std::string who;          // WHO, HANDLE, SHELL, or help's COMMAND
+  std::string help_action;  // ACTION in `chasqui help COMMAND ACTION`
   std::string password_file;
   std::optional<std::string> text;  // nullopt: from stdin
   std::uint64_t seq = 0;            // of the message that it is about

@@ -72,15 +72,15 @@ const CLI::App* find_command(const CLI::App& app, const std::string& name) {
 
 std::string no_command(const CLI::App& app, const std::string& typed) {
   const bool is_handle = app.get_parent() == nullptr && typed.starts_with('@');
-  return absl::StrCat("there is no command `", path_of(&app), " ", typed, "`",
-                      is_handle ? absl::StrCat("; to write to ", typed, ": chasqui send ", typed, " TEXT")
+  return absl::StrCat("unknown command `", path_of(&app), " ", typed, "`",
+                      is_handle ? absl::StrCat("; to send a message to ", typed, ", run: chasqui send ", typed, " TEXT")
                                 : near_words(typed, command_names(app)),
-                      "; `", path_of(&app), " --help` lists them");
+                      "; `", path_of(&app), " --help` lists the commands");
 }
 
 std::string no_flag(const CLI::App* app, const std::string& flag) {
   return absl::StrCat("`", path_of(app), "` has no flag ", flag, near_words(flag, flags_of(app)),
-                      "; if it is text, put -- before it");
+                      "; to pass it as text, put -- before it");
 }
 
 // How many letters must be changed, added, left out or swapped with the next (optimal string alignment).
@@ -105,6 +105,7 @@ std::size_t distance(std::string_view a, std::string_view b) {
 TypedWords cover_words(const CLI::App& grammar, int argc, const char* const* argv) {
   TypedWords typed;
   const CLI::App* app = &grammar;
+  std::ptrdiff_t command_end = 0;  // index in typed.words just after the last command name
   bool flags_ended = false;
   bool is_list = false;  // behind a flag that takes several values
   for (int i = 1; i < argc; ++i) {
@@ -115,13 +116,15 @@ TypedWords cover_words(const CLI::App& grammar, int argc, const char* const* arg
     }
     const std::string flag = flags_ended ? "" : flag_in(word);
     if (flag.empty()) {
-      if (is_list && !flags_ended) {
+      if (const CLI::App* sub = find_command(*app, tidy_name(word))) {
+        // An action moves directly behind its command, so options typed before and after it are parsed together.
+        if (app == &grammar) command_end = std::ssize(typed.words);
+        typed.words.insert(typed.words.begin() + command_end++, sub->get_name());
+        app = sub;
+      } else if (is_list && !flags_ended) {
         typed.words.push_back(word);
       } else if (command_names(*app).empty()) {
         typed.words.push_back(cover + word);
-      } else if (const CLI::App* sub = find_command(*app, tidy_name(word))) {
-        app = sub;
-        typed.words.push_back(sub->get_name());
       } else {
         typed.mistake = no_command(*app, word);
         return typed;
