@@ -123,8 +123,8 @@ class Chat {
     if (began_) return;
     show_tail(not_shown());
     open_input();
-    if (device_.client().is_connected()) return screen_.show_status("online; older messages are still coming");
-    screen_.show_status(absl::StrCat(trouble(), "; what you write is kept and sent when the server is back"));
+    if (device_.client().is_connected()) return screen_.show_status("online; still loading older messages");
+    screen_.show_status(absl::StrCat(trouble(), "; your messages are queued and will be sent after reconnecting"));
     said_offline_ = true;
   }
 
@@ -148,7 +148,7 @@ class Chat {
     tail_timer_.cancel();
     for (const client::Event& event : std::exchange(early_, {})) show(event);
     if (const std::uint64_t unsent = device_.client().unsent(); unsent > 0) {
-      screen_.show_status(absl::StrCat(unsent, " messages of before are still to be sent"));
+      screen_.show_status(absl::StrCat(unsent, " earlier messages are still queued"));
     }
     screen_.listen({[this](std::string line) { on_line(std::move(line)); }, [this] { end(); }, [this] { on_key(); }});
     if (is_valid(peer_)) device_.watch({peer_});
@@ -164,7 +164,7 @@ class Chat {
     if (!line.empty() && line.back() == '\r') line.pop_back();
     if (line == "/quit") return end();
     if (line.empty()) return;
-    if (!is_utf8(line)) return screen_.show_status("not sent: it is not UTF-8");
+    if (!is_utf8(line)) return screen_.show_status("not sent: the message is not UTF-8");
     auto said = parse_chat_line(line, last_);
     if (!said.ok()) return screen_.show_status(absl::StrCat("not sent: ", said.status().message()));
     if (said->hide != 0) return hide(Seq(said->hide));
@@ -210,7 +210,7 @@ class Chat {
     for (const client::FileWanted& file : device_.client().files_to_bring()) {
       if (file.conversation == conversation_) last = file.outbox_seq;
     }
-    if (last == OutboxSeq()) return screen_.show_status("no file is under way here");
+    if (last == OutboxSeq()) return screen_.show_status("there is no upload to cancel in this chat");
     (void)device_.transport().call([&](client::Client& client, Now now, client::Outputs& out) {
       return client.give_up(now, conversation_, last, out);
     });
@@ -220,8 +220,8 @@ class Chat {
     if (progress.conversation != conversation_) return;
     if (!progress.trouble.empty()) {
       if (std::exchange(upload_trouble_, progress.trouble) == progress.trouble) return;
-      return screen_.show_status(
-          absl::StrCat(progress.name, " waits: ", progress.trouble, "; it is tried again, /cancel gives it up"));
+      return screen_.show_status(absl::StrCat(progress.name, " is waiting to upload: ", progress.trouble,
+                                              "; retrying (type /cancel to cancel the upload)"));
     }
     if (ending_ && !is_terminal_) session_.progress();
     const auto key = by_ticket_.find(progress.outbox_seq);
@@ -240,14 +240,15 @@ class Chat {
   }
 
   void set_gate(client::Gate gate) {
-    if (!is_valid(peer_)) return screen_.show_status("a group cannot be blocked: chasqui group leave");
+    if (!is_valid(peer_))
+      return screen_.show_status("a group cannot be blocked: run `chasqui group leave` to leave it");
     const char* word = gate == client::BLOCKED ? "blocked" : gate == client::OPEN ? "open" : "request";
     ask({{"gate", json::object{{"who", who()}, {"gate", word}}}});
   }
 
   // As a command of its own would ask it.
   void ask(json::object request) {
-    if (!device_.client().is_connected()) return screen_.show_status(absl::StrCat("not done: ", trouble()));
+    if (!device_.client().is_connected()) return screen_.show_status(absl::StrCat("request failed: ", trouble()));
     request["id"] = 1;
     session_.channel().request(std::move(request));
   }
@@ -255,7 +256,8 @@ class Chat {
   void on_reply(const json::object& reply) {
     if (id_of(reply) == 0) return;  // the device has ended, which is heard otherwise
     if (const absl::Status status = error_of(reply); !status.ok()) {
-      screen_.show_status(absl::StrCat(id_of(reply) == hide_id ? "not hidden: " : "not done: ", status.message()));
+      screen_.show_status(
+          absl::StrCat(id_of(reply) == hide_id ? "not hidden: " : "request failed: ", status.message()));
     } else if (const json::object* hidden = object_at(reply, "hidden")) {
       screen_.show_status(absl::StrCat("#", number_at(*hidden, "seq"), " is hidden from you from now on"));
     } else if (const json::object* gate = object_at(reply, "gate")) {
@@ -303,7 +305,7 @@ class Chat {
       session_.finish(device_.end());
     } else if (std::holds_alternative<client::Disconnected>(happening)) {
       if (began_ && !std::exchange(said_offline_, true)) {
-        screen_.show_status("offline; what you write is kept and sent when the server is back");
+        screen_.show_status("offline; your messages are queued and will be sent after reconnecting");
       }
     } else if (const auto* presence = std::get_if<client::PresenceHeard>(&happening)) {
       on_presence(presence->presence);
@@ -357,7 +359,7 @@ class Chat {
     if (received.conversation != conversation_) {
       if (!began_ || UserId(received.event.sender()) == device_.me().user) return;
       device_.name_of(UserId(received.event.sender()), [this](const std::string& name) {
-        screen_.show_status(absl::StrCat("@", name, " wrote to you: chasqui inbox shows it"));
+        screen_.show_status(absl::StrCat("@", name, " wrote to you: run `chasqui inbox` to read the message"));
       });
       return;
     }
@@ -430,7 +432,7 @@ class Chat {
   void on_screen_lost() {
     pollfd screen{STDOUT_FILENO, 0, 0};
     const bool has_left = ::poll(&screen, 1, 0) == 1 && (screen.revents & POLLERR) != 0;
-    if (!has_left) return session_.finish(absl::DataLossError("the screen cannot be written"));
+    if (!has_left) return session_.finish(absl::DataLossError("cannot write to the terminal or stdout"));
     if (::isatty(STDIN_FILENO) == 1) session_.finish(absl::OkStatus());
   }
 
@@ -493,7 +495,7 @@ class Chat {
     const OwnMessage* message = node ? own(node.mapped()) : nullptr;
     const bool is_given_up = absl::IsCancelled(refused.status);
     if (is_given_up) {
-      screen_.show_status(absl::StrCat("not sent: ", message == nullptr ? "one of before" : message->text));
+      screen_.show_status(absl::StrCat("not sent: ", message == nullptr ? "an earlier message" : message->text));
     } else if (message != nullptr) {
       screen_.show_status(absl::StrCat("refused: ", message->text.substr(0, 40), ": ", refused.status.message()));
     }
@@ -572,7 +574,7 @@ class Chat {
     const bool is_bringing =
         is_terminal_ && device_.client().is_connected() && !device_.client().files_to_bring().empty();
     if ((files_.is_busy() || is_bringing) && !insists) {
-      if (is_terminal_) screen_.show_status("a file is still under way: Ctrl-D once more leaves it");
+      if (is_terminal_) screen_.show_status("a file transfer is still in progress: press Ctrl-D again to quit anyway");
       return;
     }
     if (device_.client().unsent() == 0) return session_.finish(worst_);
@@ -585,8 +587,8 @@ class Chat {
   }
 
   void leave_unsent() {
-    screen_.show_status(
-        absl::StrCat(device_.client().unsent(), " messages are kept, and sent by the next command of this home"));
+    screen_.show_status(absl::StrCat(
+        device_.client().unsent(), " messages are queued and will be sent by the next chasqui command on this device"));
     session_.finish(absl::OkStatus());
   }
 

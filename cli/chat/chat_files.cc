@@ -59,22 +59,23 @@ ChatFiles::~ChatFiles() {
 }
 
 void ChatFiles::save(const std::string& who, std::uint64_t seq) {
-  start({"save", "--", who, absl::StrCat(seq)}, "saved as ", absl::StrCat("#", seq, " is not saved: "));
+  start({"save", "--", who, absl::StrCat(seq)}, "saved as ", absl::StrCat("#", seq, " was not saved: "));
 }
 
 void ChatFiles::start(std::vector<std::string> words, std::string done, std::string failed) {
-  if (running_.size() >= at_once_max) return owner_.tell("not begun: four files are under way, wait for one of them");
+  if (running_.size() >= at_once_max)
+    return owner_.tell("cannot start the download: four are already in progress, so wait for one to finish");
   std::vector<std::string> all{"chasqui", "--home", options_.home};
   if (!options_.server.empty()) all.insert(all.end(), {"--server", options_.server});
   if (!options_.ca_file.empty()) all.insert(all.end(), {"--ca-file", options_.ca_file});
   all.insert(all.end(), words.begin(), words.end());
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return owner_.tell("not begun: this program has too many files open");
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return owner_.tell("cannot start the download: too many open files");
   const auto running = std::make_shared<Running>(io_);
   running->said.assign(ends[0]);
   running->pid = spawn(all, ends[1]);
   ::close(ends[1]);
-  if (running->pid == 0) return owner_.tell("not begun: the system lets no further program start");
+  if (running->pid == 0) return owner_.tell("cannot start the download: failed to create a child process");
   running->done = std::move(done);
   running->failed = std::move(failed);
   running_.push_back(running);

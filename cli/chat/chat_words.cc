@@ -18,10 +18,9 @@ namespace {
 using client::About;
 
 constexpr char known_words[] =
-    "/reply [#N] TEXT, /edit [#N] TEXT, /delete [#N], /react [#N] [SIGN], /pin [#N], /unpin [#N], /hide [#N], /info "
+    "/reply [#N] TEXT, /edit [#N] TEXT, /delete [#N], /react [#N] [EMOJI], /pin [#N], /unpin [#N], /hide [#N], /info "
     "[#N], /poll QUESTION | OPTION | OPTION, /vote [#N] [OPTION ...], /timer TIME, /location LATITUDE LONGITUDE "
-    "[NAME], "
-    "/file [--unchanged] PATH [CAPTION], /cancel, /save [#N], /block, /unblock, /accept and /quit";
+    "[NAME], /file [--unchanged] PATH [CAPTION], /cancel, /save [#N], /block, /unblock, /accept and /quit";
 
 struct Word {
   std::string_view word;
@@ -71,7 +70,8 @@ absl::Status read_votes(const std::string& rest, client::Payload& payload) {
   for (const auto& word : absl::StrSplit(rest, absl::ByAnyChar(" ,"), absl::SkipEmpty())) {
     std::uint32_t option = 0;
     if (!absl::SimpleAtoi(word, &option) || option == 0) {
-      return absl::InvalidArgumentError(absl::StrCat(word, " is no option of a poll: they count from 1"));
+      return absl::InvalidArgumentError(
+          absl::StrCat(word, " is not a poll option: use the option's number, starting at 1"));
     }
     votes.push_back(option - 1);
   }
@@ -92,13 +92,15 @@ absl::StatusOr<Said> parse_poll(const std::string& rest) {
       poll.add_options(text);
   }
   if (poll.options_size() < 2)
-    return absl::InvalidArgumentError("a poll is a question and its options: /poll when? | at 5 | at 6");
+    return absl::InvalidArgumentError(
+        "/poll requires a question and two or more options, for example: /poll when? | at 5 | at 6");
   return said;
 }
 
 absl::StatusOr<Said> parse_timer(const std::string& rest) {
   const auto seconds = parse_seconds({rest.data(), rest.size()});
-  if (!seconds) return absl::InvalidArgumentError("/timer takes 30s, 10m, 24h, 7d, at most 366d, or off");
+  if (!seconds)
+    return absl::InvalidArgumentError("/timer requires a duration such as 30s, 10m, 24h or 7d (at most 366d), or off");
   Said said;
   said.payload.mutable_timer()->set_seconds(*seconds);
   return said;
@@ -125,11 +127,11 @@ absl::Status read_rest(const Word& word, std::string rest, client::Payload& payl
   if (word.kind == About::VOTE) return read_votes(rest, payload);
   const bool may_have_text = word.kind == About::REPLY || word.kind == About::EDIT || word.kind == About::REACTION;
   if (!may_have_text && !rest.empty()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat(std::string(word.word), " takes nothing but a number: ", std::string(word.word), " #3"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        std::string(word.word), " accepts only a message number, for example: ", std::string(word.word), " #3"));
   }
   if (may_have_text && word.kind != About::REACTION && rest.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(std::string(word.word), " needs a text"));
+    return absl::InvalidArgumentError(absl::StrCat(std::string(word.word), " requires the message text"));
   }
   if (!rest.empty()) payload.set_text(std::move(rest));
   return absl::OkStatus();
@@ -152,7 +154,8 @@ absl::StatusOr<Said> parse_chat_line(const std::string& line, const LastMessages
     if (said.is_unchanged) said.file = take_path(rest);
     said.caption = std::move(rest);
     if (!said.file.empty()) return said;
-    return absl::InvalidArgumentError("/file takes the path of one, and a caption: /file ~/llama.jpg on the way");
+    return absl::InvalidArgumentError(
+        "/file requires a path, with an optional caption, for example: /file ~/llama.jpg on the way");
   }
   if (typed == "/cancel") {
     Said said;
@@ -167,17 +170,17 @@ absl::StatusOr<Said> parse_chat_line(const std::string& line, const LastMessages
   const auto* word = std::find_if(std::begin(command_words), std::end(command_words),
                                   [&](const Word& one) { return one.word == typed; });
   if (word == std::end(command_words)) {
-    return absl::InvalidArgumentError(absl::StrCat("there is no ", typed, ": there are ", known_words,
-                                                   "; a message that begins with / is typed with //"));
+    return absl::InvalidArgumentError(absl::StrCat("unknown command ", typed, ": the commands are ", known_words,
+                                                   "; to start a message with /, type //"));
   }
   std::uint64_t seq = last.*word->meant;
   if (!rest.empty() && rest[0] == '#') {
     const std::string number = take_word(rest);
     if (!absl::SimpleAtoi(number.substr(1), &seq) || seq == 0) {
-      return absl::InvalidArgumentError(absl::StrCat(number, " is no number of a message"));
+      return absl::InvalidArgumentError(absl::StrCat(number, " is not a message number: use a number such as #3"));
     }
   }
-  if (seq == 0) return absl::NotFoundError("there is no message yet that it could be about");
+  if (seq == 0) return absl::NotFoundError("there is no message yet to apply this command to");
   Said said;
   if (absl::Status status = read_rest(*word, std::move(rest), said.payload); !status.ok()) return status;
   if (word->kind == About::NOTHING) {

@@ -32,7 +32,7 @@ absl::Status refusal(const net::HttpReply& reply) {
   boost::system::error_code error;
   const json::value value = json::parse(reply.body, error);
   if (error || !value.is_object()) {
-    const std::string message = absl::StrCat("the server answered HTTP ", reply.status);
+    const std::string message = absl::StrCat("the server responded with HTTP ", reply.status);
     return reply.status >= 500 ? absl::UnavailableError(message) : absl::UnknownError(message);
   }
   const json::object& problem = value.get_object();
@@ -50,7 +50,7 @@ absl::StatusOr<Login> parse_login(const net::HttpReply& reply, const std::string
   const json::value value = json::parse(reply.body, error);
   std::uint64_t user = 0;
   if (error || !value.is_object() || !absl::SimpleAtoi(string_at(value.get_object(), "user"), &user)) {
-    return absl::InternalError("the server's answer is not what this program knows: is it a chasqui server?");
+    return absl::InternalError("cannot parse the server's response: check that --server points to a Chasqui server");
   }
   const json::object& object = value.get_object();
   Login login{servers,
@@ -58,7 +58,7 @@ absl::StatusOr<Login> parse_login(const net::HttpReply& reply, const std::string
                string_at(object, "handle")},
               {}};
   if (!is_valid(login.credentials.user) || !login.credentials.device) {
-    return absl::InternalError("the server's answer names no valid user and device");
+    return absl::InternalError("the server's response does not contain a valid user and device");
   }
   return login;
 }
@@ -67,7 +67,7 @@ absl::StatusOr<Login> parse_login(const net::HttpReply& reply, const std::string
 // repeated.
 absl::StatusOr<net::HttpReply> ask_any(net::ServerList& servers, const std::string& path, const std::string& body,
                                        Duration timeout) {
-  absl::StatusOr<net::HttpReply> reply = absl::UnavailableError("no server");
+  absl::StatusOr<net::HttpReply> reply = absl::UnavailableError("no server is configured: pass --server URL");
   const Duration each = servers.size() == 1 ? timeout : std::min(timeout, seconds(10));
   for (std::size_t i = 0; i < servers.size(); i++) {
     if (i != 0) servers.next();

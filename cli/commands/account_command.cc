@@ -23,13 +23,14 @@ absl::StatusOr<Login> enter(const Options& options) {
   auto home = open_locked_home(options);
   if (!home.ok()) return home.status();
   if (const auto login = read_login(*home); login.ok()) {
-    return usage_error(absl::StrCat("this home is @", login->credentials.handle, " at ", login->server,
-                                    ": run `chasqui logout` first, or say another --home"));
+    return usage_error(absl::StrCat("this device is already logged in as @", login->credentials.handle, " at ",
+                                    login->server, ": run `chasqui logout` first, or pass a different --home"));
   } else if (absl::IsDataLoss(login.status())) {
     return login.status();
   }
   if (is_by_link(options)) {
-    if (options.ends_device != 0) return usage_error("--end needs the handle and the password, not a link");
+    if (options.ends_device != 0)
+      return usage_error("--revoke cannot be used with a login link: log in with your username and password");
     return keep_device_link(options, *home);
   }
   auto server = choose_server(options, "", "");
@@ -74,7 +75,7 @@ absl::Status leave(Session& session, bool force) {
   if (device.client().unsent() > 0 && !force) {
     return absl::Status(status.code(), absl::StrCat(device.client().unsent(),
                                                     " messages are not sent yet, so this device stays logged in; ",
-                                                    status.message(), "; --force forgets them"));
+                                                    status.message(), "; pass --force to discard them and log out"));
   }
   return status;
 }
@@ -87,7 +88,9 @@ int run_account(const Options& options) {
   if (!login.ok()) {
     report(login.status());
     const bool is_full = absl::StrContains(login.status().message(), "name one to be logged out");
-    if (is_full) std::fprintf(stderr, "That is: chasqui login %s --end NUMBER\n", options.who.c_str());
+    if (is_full)
+      std::fprintf(stderr, "To log out one of these devices, run: chasqui login %s --revoke NUMBER\n",
+                   options.who.c_str());
     return exit_code(login.status());
   }
   const client::Credentials& me = login->credentials;

@@ -38,11 +38,11 @@ void print_device_link(const std::string& link, bool is_json) {
   if (is_json) return;
   if (::isatty(STDERR_FILENO) != 0) {
     const auto code = run_confined({"qrencode", "--type=ANSIUTF8", "--margin=2"}, file_of(link).get(), {});
-    std::fputs(code.ok() ? code->c_str() : "With qrencode installed, a code for a camera stands here.\n", stderr);
+    std::fputs(code.ok() ? code->c_str() : "Install qrencode to also show this link as a QR code.\n", stderr);
   }
   std::fputs(
-      "Open it on the other device, or run there: chasqui login 'LINK'\n"
-      "It counts once, for two minutes or until Ctrl-C: show it to nobody else.\n",
+      "Open the link on the other device, or run this command on it: chasqui login 'LINK'\n"
+      "The link works once, and expires after two minutes or when you press Ctrl-C. Keep it secret.\n",
       stderr);
 }
 
@@ -58,13 +58,17 @@ class LinkShower {
     session_.channel().listen([this](const json::object& reply) { on_reply(reply); },
                               [this](const absl::Status& why) { session_.finish(why); });
     signals_.async_wait([this](boost::system::error_code error, int) {
-      if (!error) number_ == 0 ? session_.finish(absl::CancelledError("no link was shown")) : end();
+      if (!error)
+        number_ == 0 ? session_.finish(absl::CancelledError("interrupted before a login link was shown")) : end();
     });
     const Digest hash = blake2b_256(secret_);
     ask({{"add", to_hex(view(hash))}});
     absl::Status status = session_.run();
     if (!status.ok() && !absl::IsCancelled(status) && number_ != 0) {
-      std::fputs(absl::StrCat("The link may still count: chasqui devices ", number_, " --end\n").c_str(), stderr);
+      std::fputs(
+          absl::StrCat("The login link may still be valid. To revoke it, run: chasqui devices ", number_, " --revoke\n")
+              .c_str(),
+          stderr);
     }
     return status;
   }
@@ -81,10 +85,12 @@ class LinkShower {
     session_.progress();
     const json::object* answer = object_at(reply, "devices");
     if (answer == nullptr) return session_.finish(error_of(reply));
-    if (is_ending_) return session_.finish(absl::CancelledError("the link counts no more"));
+    if (is_ending_) return session_.finish(absl::CancelledError("the login link is no longer valid"));
     if (number_ == 0) {
       number_ = number_at(*answer, "added");
-      if (number_ == 0) return session_.finish(usage_error("an older chasqui holds this home: close it first"));
+      if (number_ == 0)
+        return session_.finish(
+            usage_error("an older chasqui process is using this client data directory: close that process first"));
       print_device_link(absl::StrCat(server_, device_link_mark, me_.user.value(), ".", number_, ".", to_hex(secret_),
                                      ".", me_.handle),
                         is_json_);
@@ -146,7 +152,7 @@ absl::StatusOr<Login> keep_device_link(const Options& options, const Home& home)
                         absl::SimpleAtoi(parts[1], &device) && device != 0 &&
                         from_hex(parts[2]).size() == bounds::secret_bytes && !parts[3].empty() &&
                         parts[3].find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_.") == std::string::npos;
-  if (!is_whole) return absl::InvalidArgumentError("this is no whole link of a device: copy all of it");
+  if (!is_whole) return absl::InvalidArgumentError("invalid or incomplete login link: copy the full link");
   const auto servers = choose_server(options, halves.first, "");
   if (!servers.ok()) return servers.status();
   Login login{servers->text(), {UserId(user), DeviceId(device), from_hex(parts[2]), parts[3]}, {}};
@@ -163,7 +169,8 @@ absl::StatusOr<Login> use_device_link(const Options& options) {
   Device& device = *session.device();
   device.subscribe([&](const client::Happening& happening) {
     if (std::holds_alternative<client::Ended>(happening)) {
-      session.finish(absl::UnauthenticatedError("this link counts no more: show a new one on the other device"));
+      session.finish(
+          absl::UnauthenticatedError("this login link is no longer valid: create a new one on your other device"));
     } else if (std::holds_alternative<client::DeviceChanged>(happening)) {
       session.finish(device.end());
     } else if (std::holds_alternative<client::DeviceDone>(happening)) {  // named or not: it can do without
@@ -178,7 +185,8 @@ absl::StatusOr<Login> use_device_link(const Options& options) {
       return client.name_device(now, device.me().device, device_name(), out);
     });
   });
-  session.on_interrupt([&] { session.finish(absl::CancelledError("nobody is logged in here")); });
+  session.on_interrupt(
+      [&] { session.finish(absl::CancelledError("the login was interrupted, so this device is not logged in")); });
   if (absl::Status status = session.run(); !status.ok()) {
     forget_login(session.home()).IgnoreError();  // the first error says more
     return status;

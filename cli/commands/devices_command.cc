@@ -35,19 +35,22 @@ absl::Status carry_out(const Options& options) {
   if (wanted.links) {
     if (absl::Status used = show_device_link(options); !used.ok()) return used;
   }
-  if (wanted.ends && wanted.name) return usage_error("--end or --name, not both");
+  if (wanted.ends && wanted.name) return usage_error("pass either --revoke or --name, not both");
   json::object body;
   if (wanted.number != 0) body["device"] = wanted.number;
   if (wanted.ends) body["end"] = true;
   if (wanted.name) {
-    if (!is_utf8(*wanted.name)) return absl::InvalidArgumentError("the name is not UTF-8: nothing was done");
+    if (!is_utf8(*wanted.name))
+      return absl::InvalidArgumentError("the name is not UTF-8, so nothing was changed: convert it to UTF-8");
     body["name"] = tidy_name(*wanted.name);
   }
   const absl::StatusOr<json::object> answer = ask_for(options, {{"devices", std::move(body)}}, "devices");
   if (!answer.ok()) return answer.status();
   const json::value* all = answer->if_contains("devices");
   const bool is_list = all != nullptr && all->is_array();
-  if (!is_list) return absl::InternalError("the program that holds this home says no devices");
+  if (!is_list)
+    return absl::InternalError(
+        "the chasqui process using this client data directory returned no device list: close it and try again");
   for (const json::value& one : all->get_array()) {
     if (!one.is_object()) continue;
     options.json ? void(std::printf("%s\n", json::serialize(one).c_str())) : print(one.get_object());

@@ -76,7 +76,8 @@ class Exporter {
 
   void put(const json::object& line) {
     std::printf("%s\n", json::serialize(line).c_str());
-    if (std::ferror(stdout) != 0) session_.finish(absl::DataLossError("stdout cannot be written: nothing is whole"));
+    if (std::ferror(stdout) != 0)
+      session_.finish(absl::DataLossError("stdout cannot be written: the export is incomplete"));
   }
 
   Session& session_;
@@ -98,10 +99,11 @@ int run_export(const Options& options) {
     messages = exporter.messages();
   }
   if (status.ok() && std::fflush(stdout) != 0)
-    status = absl::DataLossError("stdout cannot be written: nothing is whole");
+    status = absl::DataLossError("stdout cannot be written: the export is incomplete");
   report(status);
   if (status.ok() && !options.json) {
-    std::fprintf(stderr, "%llu messages; their files: chasqui save\n", static_cast<unsigned long long>(messages));
+    std::fprintf(stderr, "Exported %llu messages. To download their attachments, run `chasqui save`.\n",
+                 static_cast<unsigned long long>(messages));
   }
   return exit_code(status);
 }

@@ -35,7 +35,9 @@ absl::StatusOr<ConversationId> ask_place(const Options& options, const std::stri
   const absl::StatusOr<json::object> place = ask_for(options, {{"place", json::object{{"who", who}}}}, "place");
   if (!place.ok()) return place.status();
   const auto conversation = ConversationId::from_hex(string_at(*place, "conversation"));
-  if (!conversation) return absl::InternalError("the program that holds this home says no conversation");
+  if (!conversation)
+    return absl::InternalError(
+        "the chasqui process using this client data directory returned no conversation: close it and try again");
   return *conversation;
 }
 
@@ -74,7 +76,7 @@ absl::Status save(const Options& options) {
   if (!home.ok()) return home.status();
   const absl::StatusOr<Found> found = find_files(options);
   if (!found.ok()) return found.status();
-  if (found->files.empty()) return absl::NotFoundError(absl::StrCat("message ", options.seq, " has no file"));
+  if (found->files.empty()) return absl::NotFoundError(absl::StrCat("message ", options.seq, " has no file attached"));
   absl::StatusOr<FileTransfer> transfer = open_transfer(options, *home);
   if (!transfer.ok()) return transfer.status();
   const std::string folder = options.out.empty() ? "." : options.out;

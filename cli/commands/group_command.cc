@@ -62,7 +62,9 @@ class GroupAsker {
     if (is_kept_ && exit_code(status) == exit_unreachable) {
       status = absl::Status(
           status.code(),
-          absl::StrCat(status.message(), "; it is kept, and sent by the next command of this home: do not repeat it"));
+          absl::StrCat(
+              status.message(),
+              "; the change is queued and will be sent by the next chasqui command on this device: do not repeat it"));
     }
     report(status);
     return exit_code(status);

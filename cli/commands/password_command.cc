@@ -22,7 +22,7 @@ absl::Status change(const Options& options) {
   auto server = choose_server(options, login->server, authority_of(*home, *login));
   if (!server.ok()) return server.status();
   const client::Credentials& me = login->credentials;
-  const auto password = ask_password(options.password_file, me.handle, false, "Present password");
+  const auto password = ask_password(options.password_file, me.handle, false, "Current password");
   if (!password.ok()) return password.status();
   const auto changed = ask_password(options.new_password_file, me.handle, true, "New password");
   if (!changed.ok()) return changed.status();
@@ -76,7 +76,7 @@ absl::Status unregister(const Options& options) {
   if (!server.ok()) return server.status();
   const std::string& handle = login->credentials.handle;
   if (options.password_file.empty()) {
-    std::fprintf(stderr, "This deletes @%s for good: nobody can have that name again.\n", handle.c_str());
+    std::fprintf(stderr, "This permanently deletes @%s. The username can never be registered again.\n", handle.c_str());
   }
   const auto password = ask_password(options.password_file, handle, false);
   if (!password.ok()) return password.status();

@@ -56,16 +56,19 @@ absl::StatusOr<std::string> picture_to_show(const std::string& path) {
     absl::StatusOr<std::string> small =
         small_picture(file->descriptor(), own_picture_sizes, bounds::picture_bytes_max, own_picture_time);
     if (!small.ok()) return failed(small.status());
-    if (small->empty()) return failed(absl::ResourceExhaustedError("it cannot be made small enough"));
+    if (small->empty())
+      return failed(
+          absl::ResourceExhaustedError("the image cannot be scaled down to the size limit: choose another image"));
     return small;
   }
   if (!absl::IsUnimplemented(measures.status())) return failed(measures.status());
   const absl::StatusOr<OutgoingFile> cleaned = OutgoingFile::open(path, false);
   if (!cleaned.ok()) return cleaned.status();
   if (cleaned->size_bytes() > bounds::picture_bytes_max) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(printable(path, " "), " has more than ", bounds::picture_bytes_max / 1'024,
-                     " KiB, and cannot be made smaller: ", measures.status().message(), " (Debian: libvips-tools)"));
+    return absl::FailedPreconditionError(absl::StrCat(printable(path, " "), " is larger than ",
+                                                      bounds::picture_bytes_max / 1'024,
+                                                      " KiB and cannot be scaled down: ", measures.status().message(),
+                                                      " (scaling requires the Debian package libvips-tools)"));
   }
   std::string bytes(cleaned->size_bytes(), '\0');
   const absl::StatusOr<std::size_t> got = cleaned->read(0, bytes.data(), bytes.size());
@@ -78,7 +81,8 @@ absl::StatusOr<json::object> profile_request(const Options& options, bool with_p
   const ProfileOptions& wanted = options.profile;
   json::object body{{"who", options.who}, {"with_picture", with_picture}};
   if (wanted.name) {
-    if (!is_utf8(*wanted.name)) return absl::InvalidArgumentError("the name is not UTF-8: nothing was done");
+    if (!is_utf8(*wanted.name))
+      return absl::InvalidArgumentError("the name is not UTF-8, so nothing was changed: convert it to UTF-8");
     body["name"] = composed(tidy_name(*wanted.name));
   }
   if (wanted.no_picture) body["picture"] = "";
@@ -110,11 +114,14 @@ absl::Status show_profile(const Options& options) {
   if (!profile.ok()) return profile.status();
   std::string picture;
   const bool is_base64 = absl::Base64Unescape(string_at(*profile, "picture_bytes"), &picture);
-  if (!is_base64) return absl::InternalError("the program that holds this home says no picture");
+  if (!is_base64)
+    return absl::InternalError(
+        "the chasqui process using this client data directory returned an invalid picture: close it and try again");
   profile->erase("picture_bytes");
   if (!options.out.empty()) {
     const std::string user = string_at(*profile, "user");
-    if (picture.empty()) return absl::NotFoundError(absl::StrCat(printable(user, " "), " shows no picture"));
+    if (picture.empty())
+      return absl::NotFoundError(absl::StrCat(printable(user, " "), " has no profile picture that you can see"));
     const std::string path = free_path(options.out, user + end_of_name(picture));
     if (absl::Status saved = write_file_durably(path, picture); !saved.ok()) return saved;
     (*profile)["path"] = path;

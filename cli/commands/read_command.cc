@@ -108,7 +108,8 @@ class Reader {
 
   void tell_shown() {
     if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0) {
-      return session_.finish(absl::DataLossError("stdout cannot be written: what was not shown will come again"));
+      return session_.finish(
+          absl::DataLossError("stdout cannot be written: messages that were not printed will be shown next time"));
     }
     const bool is_inbox = options_.command == Command::Inbox;
     for (const auto& [conversation, seq] : std::exchange(printed_, {})) {

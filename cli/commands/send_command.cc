@@ -100,14 +100,15 @@ class Sender {
       send(options_.text.value_or(""), 0);
       at_end_ = true;
     } else {
-      if (::isatty(STDIN_FILENO) == 1) std::fputs("chasqui: one message a line; Ctrl-D ends\n", stderr);
+      if (::isatty(STDIN_FILENO) == 1)
+        std::fputs("chasqui: type one message per line, and press Ctrl-D to finish\n", stderr);
       stdin_ = std::make_unique<StdinWatch>(session_.io(), [this] { read(); });
       stdin_->arm();
       session_.no_timeout();  // people may type slowly: time runs while something is unanswered
       watch_pace();
     }
     if (!unanswered_.empty()) session_.progress();
-    if (!files_.empty()) session_.on_interrupt([this] { session_.finish(absl::CancelledError("broken off")); });
+    if (!files_.empty()) session_.on_interrupt([this] { session_.finish(absl::CancelledError("interrupted")); });
     finish_if_done();
     const absl::Status status = session_.run();
     progress_.clear();
@@ -167,7 +168,7 @@ class Sender {
         !std::all_of(options_.words.begin(), options_.words.end(), is_utf8)) {
       answer.final = true;
       answer.reply = error_reply(id, absl::InvalidArgumentError(absl::StrCat(
-                                         "the message is not UTF-8: nothing of it was sent",
+                                         "the message is not UTF-8 and was not sent",
                                          line == 0 ? "" : " (iconv -f WINDOWS-1252 -t UTF-8 may convert it)")));
       return print_ready();
     }
@@ -260,16 +261,16 @@ class Sender {
       kept += answer.kept ? 1U : 0U;
       if (!answer.kept) not_taken = std::min(not_taken, answer.line);
     }
-    std::string said = "nothing was kept";
+    std::string said = "nothing was queued";
     if (kept != 0) {
       said = absl::StrCat(kept, kept == 1 ? " message is" : " messages are",
-                          " kept and will be sent by the next command of this home: do not send again");
+                          " queued and will be sent by the next chasqui command on this device: do not send again");
     }
     if (!takes_lines_) return said;
     return absl::StrCat(sent_, sent_ == 1 ? " message was sent; " : " messages were sent; ", said,
                         at_end_ && lines_.waiting_bytes() == 0 && not_taken > last_line_
                             ? ""
-                            : absl::StrCat("; from line ", not_taken, " on nothing was taken"));
+                            : absl::StrCat("; the input from line ", not_taken, " onward was not processed"));
   }
 
   Session& session_;

@@ -23,9 +23,9 @@ class SendPace {
     const std::uint64_t left_s = left * window_s / in_window;
     if (left_s < worth_saying_s) return {};
     silent_s_ = 0;
-    return absl::StrCat(answered, " messages are answered, ", is_all ? "" : "at least ", left,
-                        " wait; the server takes ", (in_window + window_s - 1) / window_s,
-                        " a second: ", is_all ? "about " : "over ", duration(left_s), " left");
+    return absl::StrCat(answered, " messages processed, ", is_all ? "" : "at least ", left,
+                        " waiting; the server accepts ", (in_window + window_s - 1) / window_s,
+                        " per second: ", is_all ? "about " : "over ", duration(left_s), " left");
   }
 
  private:

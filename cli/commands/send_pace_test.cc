@@ -10,7 +10,7 @@ TEST(SendPace, who_must_wait_hears_how_long_and_not_every_second) {
   EXPECT_EQ(pace.look(60, 340, true), "");
   EXPECT_EQ(pace.look(65, 335, true), "");
   EXPECT_EQ(pace.look(70, 330, true),
-            "70 messages are answered, 330 wait; the server takes 5 a second: about 1 min 6 s left");
+            "70 messages processed, 330 waiting; the server accepts 5 per second: about 1 min 6 s left");
   int said = 0;
   for (std::uint64_t i = 1; i <= 30; ++i) said += pace.look(70 + 5 * i, 330 - 5 * i, true).empty() ? 0 : 1;
   EXPECT_EQ(said, 1) << "again half a minute later";

@@ -30,7 +30,7 @@ absl::StatusOr<json::object> read_object(const std::string& path) {
   boost::system::error_code error;
   json::value value = json::parse(*bytes, error);
   if (error || !value.is_object()) {
-    return absl::DataLossError(absl::StrCat(path, " is damaged: move it away, and log in anew"));
+    return absl::DataLossError(absl::StrCat(path, " is damaged: move the file elsewhere and log in again"));
   }
   return value.get_object();
 }
@@ -50,7 +50,7 @@ absl::StatusOr<Login> read_login(const Home& home) {
   const std::string path = home.path("credentials.json");
   auto object = read_object(path);
   if (absl::IsNotFound(object.status())) {
-    return usage_error("nobody is logged in here: run `chasqui register HANDLE` or `chasqui login HANDLE` first");
+    return usage_error("you are not logged in: run `chasqui register HANDLE` or `chasqui login HANDLE` first");
   }
   if (!object.ok()) return object.status();
   Login login;
@@ -63,7 +63,7 @@ absl::StatusOr<Login> read_login(const Home& home) {
   if (!absl::SimpleAtoi(string_at(*object, "user"), &user) ||
       !absl::SimpleAtoi(string_at(*object, "device"), &device) ||
       login.credentials.secret.size() != bounds::secret_bytes) {
-    return absl::DataLossError(absl::StrCat(path, " is damaged: move it away, and log in anew"));
+    return absl::DataLossError(absl::StrCat(path, " is damaged: move the file elsewhere and log in again"));
   }
   login.credentials.user = UserId(user);
   login.credentials.device = DeviceId(device);

@@ -28,14 +28,15 @@ absl::Status end_status(const client::Ended& ended) {
   std::string message = ended.message;
   if (ended.reason == client::GoAway::SESSION_REPLACED) {
     return absl::FailedPreconditionError(
-        "this device was connected from somewhere else, with a copy of this home: use one copy only");
+        "another client connected as this device, using a copy of this client data directory: use only one copy");
   }
   if (ended.reason == client::GoAway::REVOKED) {
     return absl::UnauthenticatedError(absl::StrCat("this device is logged out", message.empty() ? "" : " (", message,
                                                    message.empty() ? "" : ")",
                                                    ": run `chasqui logout`, then `chasqui login HANDLE`"));
   }
-  return absl::FailedPreconditionError(message.empty() ? "the server ended this device's session for good" : message);
+  return absl::FailedPreconditionError(message.empty() ? "the server permanently closed this device's session"
+                                                       : message);
 }
 
 }  // namespace
@@ -60,7 +61,7 @@ absl::StatusOr<std::unique_ptr<Device>> Device::open(boost::asio::io_context& io
   auto journal = Journal::open(home.path("journal"), records);
   if (!journal.ok()) return journal.status();
   if (journal->cut_bytes() > 0) {
-    std::fprintf(stderr, "chasqui: the journal ended in %llu bytes of an unfinished write; they are in %s\n",
+    std::fprintf(stderr, "chasqui: the journal ended with an incomplete write; its %llu bytes were moved to %s\n",
                  static_cast<unsigned long long>(journal->cut_bytes()), home.path("journal.torn").c_str());
   }
   client::Config config;
@@ -105,7 +106,7 @@ std::string Device::trouble() const {
   if (!end_.ok()) return std::string(end_.message());
   if (!transport_->last_error().ok()) return std::string(transport_->last_error().message());
   if (!upload_trouble_.ok()) return std::string(upload_trouble_.message());
-  return client().is_connected() ? "the server does not answer" : "no connection yet";
+  return client().is_connected() ? "the server is not responding" : "not connected yet";
 }
 
 int Device::subscribe(Hear hear) {

@@ -75,7 +75,7 @@ absl::Status write_file_durably(const std::string& path, std::string_view bytes)
   {
     const Descriptor file(::open(beside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
     if (!file.is_open()) return errno_status("create", beside);
-    if (::fchmod(file.get(), 0600) != 0) return errno_status("protect", beside);
+    if (::fchmod(file.get(), 0600) != 0) return errno_status("set permissions of", beside);
     if (absl::Status status = write_all(file.get(), bytes, beside); !status.ok()) return status;
     if (::fsync(file.get()) != 0) return errno_status("sync", beside);
   }

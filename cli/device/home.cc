@@ -33,23 +33,24 @@ std::string default_home() {
 }
 
 absl::StatusOr<Home> Home::open(std::string folder) {
-  if (folder.empty()) return usage_error("no home folder: set HOME, or say --home DIR");
+  if (folder.empty()) return usage_error("cannot locate the client data directory: set HOME, or pass --home DIR");
   std::error_code error;
   folder = std::filesystem::absolute(folder, error).lexically_normal().string();
   while (folder.size() > 1 && folder.back() == '/') folder.pop_back();
   const std::filesystem::path parent = std::filesystem::path(folder).parent_path();
   std::filesystem::create_directories(parent, error);
-  if (error) return usage_error(absl::StrCat("cannot make ", parent.string(), ": ", error.message()));
+  if (error) return usage_error(absl::StrCat("cannot create ", parent.string(), ": ", error.message()));
   if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
-    return usage_error(std_view(errno_status("make the home", folder).message()));
+    return usage_error(std_view(errno_status("cannot create the client data directory", folder).message()));
   }
   struct stat info{};
-  if (::stat(folder.c_str(), &info) != 0) return errno_status("look at", folder);
-  if (!S_ISDIR(info.st_mode)) return usage_error(absl::StrCat(folder, " is not a folder: say another --home"));
+  if (::stat(folder.c_str(), &info) != 0) return errno_status("cannot access", folder);
+  if (!S_ISDIR(info.st_mode)) return usage_error(absl::StrCat(folder, " is not a directory: pass a different --home"));
   if (info.st_uid != ::geteuid()) {
-    return usage_error(absl::StrCat(folder, " belongs to another user: say another --home"));
+    return usage_error(absl::StrCat(folder, " belongs to another user: pass a different --home"));
   }
-  if ((info.st_mode & 077) != 0 && ::chmod(folder.c_str(), 0700) != 0) return errno_status("protect", folder);
+  if ((info.st_mode & 077) != 0 && ::chmod(folder.c_str(), 0700) != 0)
+    return errno_status("set permissions of", folder);
   return Home(std::move(folder));
 }
 

@@ -58,7 +58,8 @@ absl::StatusOr<Journal> Journal::open(std::string path, std::vector<std::string>
   if (!bytes.ok()) return bytes.status();
   std::string_view rest = *bytes;
   if (!rest.starts_with(magic)) {
-    return absl::DataLossError(absl::StrCat(path, " is not a journal of this program: move it away to start anew"));
+    return absl::DataLossError(
+        absl::StrCat(path, " is not a chasqui journal: move the file elsewhere to start with an empty journal"));
   }
   rest.remove_prefix(magic.size());
   for (std::string record; take_record(rest, record);) records.push_back(std::move(record));
@@ -70,7 +71,7 @@ absl::StatusOr<Journal> Journal::open(std::string path, std::vector<std::string>
   if (!rest.empty()) {
     if (absl::Status kept = write_file_durably(path + ".torn", rest); !kept.ok()) return kept;
     if (::ftruncate(journal.file_.get(), static_cast<off_t>(journal.size_bytes_)) != 0)
-      return errno_status("cut", path);
+      return errno_status("truncate", path);
     if (::fdatasync(journal.file_.get()) != 0) return errno_status("sync", path);
   }
   if (::lseek(journal.file_.get(), 0, SEEK_END) < 0) return errno_status("seek", path);
@@ -85,7 +86,7 @@ absl::Status Journal::append(const std::vector<std::string>& records) {
   if (!status.ok()) {
     // What was half written must not stand before later records.
     if (::ftruncate(file_.get(), static_cast<off_t>(size_bytes_)) != 0 || ::lseek(file_.get(), 0, SEEK_END) < 0) {
-      return absl::InternalError(absl::StrCat(status.message(), "; and it cannot be cut"));
+      return absl::InternalError(absl::StrCat(status.message(), "; truncating the journal also failed"));
     }
     return status;
   }

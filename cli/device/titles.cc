@@ -59,11 +59,11 @@ absl::StatusOr<ConversationId> find_group(std::string_view typed, const std::vec
   const std::vector<const TitledGroup*>& meant = whole.empty() ? begun : whole;
   if (meant.size() == 1) return meant.front()->id;
   if (meant.empty()) {
-    return absl::NotFoundError(
-        absl::StrCat("no group of yours is called ", printable(typed, " "), ": chasqui conversations shows them"));
+    return absl::NotFoundError(absl::StrCat("none of your groups matches ", printable(typed, " "),
+                                            ": run `chasqui conversations` to list them"));
   }
-  return absl::InvalidArgumentError(
-      absl::StrCat(printable(typed, " "), " may be each of ", listed(meant), ": type more of the title, or of the id"));
+  return absl::InvalidArgumentError(absl::StrCat(printable(typed, " "), " is ambiguous and matches ", listed(meant),
+                                                 ": type more of the title or ID"));
 }
 
 }  // namespace chasqui::cli

@@ -52,8 +52,8 @@ absl::Status read_location(const json::object& object, Payload& payload) {
   const auto longitude = parse_degrees(string_at(object, "longitude"), 180);
   if (!latitude || !longitude) {
     return absl::InvalidArgumentError(
-        "a place is a latitude within 90 and a longitude within 180 degrees, at most 7 "
-        "digits behind the point: -12.0464 -77.0428");
+        "invalid location: use a latitude from -90 to 90 and a longitude from -180 to 180, with at most 7 decimal "
+        "places, such as -12.0464 -77.0428");
   }
   payload.mutable_location()->set_latitude_e7(*latitude);
   payload.mutable_location()->set_longitude_e7(*longitude);
@@ -67,7 +67,8 @@ absl::Status read_contact(const json::object& object, Payload& payload) {
   card.set_phone(string_at(object, "phone"));
   std::uint64_t user = 0;
   const std::string id = string_at(object, "user");
-  if (!id.empty() && !absl::SimpleAtoi(id, &user)) return absl::InvalidArgumentError("a user is named by a number");
+  if (!id.empty() && !absl::SimpleAtoi(id, &user))
+    return absl::InvalidArgumentError("the contact's user ID must be a number");
   card.set_user(user);
   return absl::OkStatus();
 }
@@ -104,7 +105,8 @@ absl::Status read_files(const json::array& files, Payload& payload) {
     (void)absl::Base64Unescape(string_at(object, "preview"), file.mutable_preview());
   }
   if (files.size() <= bounds::attachments_max) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("a message has at most ", bounds::attachments_max, " files"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("too many attachments: a message can have at most ", bounds::attachments_max, " files"));
 }
 
 std::string file_words(const client::Attachment& file) {
@@ -120,7 +122,8 @@ absl::Status read_votes(const json::array& votes, Payload& payload) {
   for (const json::value& vote : votes) {
     const std::uint64_t option = vote.is_number() ? vote.to_number<std::uint64_t>() : 0;
     if (option == 0 || option > bounds::poll_options_max) {
-      return absl::InvalidArgumentError(absl::StrCat("the options of a poll are 1 to ", bounds::poll_options_max));
+      return absl::InvalidArgumentError(
+          absl::StrCat("invalid poll option: use a number from 1 to ", bounds::poll_options_max));
     }
     payload.add_votes(static_cast<std::uint32_t>(option - 1));
   }

@@ -18,7 +18,7 @@ namespace {
 namespace json = boost::json;
 
 absl::Status missing(const char* what) {
-  return absl::InvalidArgumentError(absl::StrCat("say ", what));
+  return absl::InvalidArgumentError(absl::StrCat("missing or invalid argument: expected ", what));
 }
 
 std::string draw_secret() {
@@ -46,7 +46,7 @@ absl::Status about_one(const json::object& body, UserId user, GroupAsk& ask) {
     change.mutable_remove()->set_ban(flag_at(body, "ban"));
   } else if (action == "role") {
     const auto role = role_of(string_at(body, "role"));
-    if (!role) return missing("a role: member, admin or owner");
+    if (!role) return missing("a role (member, admin or owner)");
     change.mutable_set_role()->set_user(user.value());
     change.mutable_set_role()->set_role(*role);
   } else if (action == "mute") {
@@ -78,7 +78,7 @@ absl::Status about_link(const json::object& body, const std::string& action, Gro
     return absl::OkStatus();
   }
   const auto link = parse_link(string_at(body, "link"));
-  if (!link) return missing("the whole link, as `chasqui group link` printed it");
+  if (!link) return missing("the full invite link printed by `chasqui group link`");
   if (action == "unlink") {
     ask.change.mutable_revoke_link()->set_secret_hash(hash_of(link->secret));
   } else {
@@ -94,7 +94,7 @@ absl::Status about_text(const json::object& body, const std::string& action, cli
   if (action == "description") edit.set_description(said);
   if (action == "picture") {
     const bool is_id = said.size() == 2 * bounds::group_picture_bytes || said.size() == 2 * bounds::digest_bytes;
-    if (!is_id && !said.empty()) return missing("the hash of a file: 64 hex digits");
+    if (!is_id && !said.empty()) return missing("a file hash of 64 hex digits");
     edit.set_picture(absl::HexStringToBytes(said));
   }
   return absl::OkStatus();
@@ -116,7 +116,7 @@ absl::StatusOr<client::GroupPermissions> merged_permissions(const client::GroupP
     const std::string name = string_at(asked, key);
     if (name.empty()) continue;
     const auto role = role_of(name);
-    if (!role) return missing("a role: member, admin or owner");
+    if (!role) return missing("a role (member, admin or owner)");
     if (key[0] == 's') may.set_send(*role);
     if (key[0] == 'e') may.set_edit(*role);
     if (key[0] == 'a') may.set_add(*role);
@@ -153,9 +153,11 @@ absl::StatusOr<GroupAsk> make_change(const json::object& body, const std::vector
     status = about_link(body, action, ask);
   } else if (action == "remove" || action == "role" || action == "mute" || action == "unban" || action == "admit" ||
              action == "deny") {
-    status = users.size() == 1 ? about_one(body, users.front(), ask) : missing("whom");
+    status = users.size() == 1 ? about_one(body, users.front(), ask) : missing("exactly one username");
   } else {
-    status = absl::UnimplementedError("the program that holds this home does not know that: close it first");
+    status = absl::UnimplementedError(
+        "an older chasqui process is using this client data directory and does not support this request: close that "
+        "process first");
   }
   if (!status.ok()) return status;
   return ask;

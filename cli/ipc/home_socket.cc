@@ -194,8 +194,8 @@ class SocketChannel final : public Channel {
     lines_->on_line = std::move(on_reply);
     lines_->on_end = [on_lost = std::move(on_lost)] {
       on_lost(
-          absl::AbortedError("the program that holds this home was closed; a message that it had taken is kept, and "
-                             "sent by the next one"));
+          absl::AbortedError("the chasqui process using this client data directory exited; any message it had queued "
+                             "will be sent by the next chasqui command"));
     };
     lines_->read();
   }
@@ -213,7 +213,7 @@ absl::StatusOr<std::unique_ptr<HomeServer>> HomeServer::open(asio::io_context& i
   if (!folder.is_open()) return errno_status("open", home.folder());
   auto server = std::make_unique<Server>(io, std::move(folder), device, std::move(give_home));
   if (const auto error = server->listen()) {
-    return absl::InternalError(absl::StrCat("cannot serve ", home.path("socket"), ": ", error.message()));
+    return absl::InternalError(absl::StrCat("cannot listen on ", home.path("socket"), ": ", error.message()));
   }
   return std::unique_ptr<HomeServer>(std::move(server));
 }
@@ -223,7 +223,7 @@ absl::StatusOr<std::unique_ptr<Channel>> connect_to_home(asio::io_context& io, c
   Local::socket socket(io);
   boost::system::error_code error;
   socket.connect(Local::endpoint(short_path(folder)), error);
-  if (error) return absl::NotFoundError(absl::StrCat(home.holder(), " uses ", home.folder()));
+  if (error) return absl::NotFoundError(absl::StrCat(home.holder(), " is using ", home.folder()));
   return std::unique_ptr<Channel>(std::make_unique<SocketChannel>(std::make_shared<Lines>(std::move(socket))));
 }
 

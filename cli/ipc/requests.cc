@@ -66,7 +66,8 @@ void Requests::handle(const json::object& request) {
   if (const json::object* body = object_at(request, "inbox")) return inbox(id, *body);
   if (const json::object* body = object_at(request, "shown")) return shown(*body);
   if (request.contains("finish")) return finish(id);
-  reply_(error_reply(id, absl::UnimplementedError("the program that holds this home is older: close it first")));
+  reply_(error_reply(id, absl::UnimplementedError("an older chasqui process is using this client data directory and "
+                                                  "does not support this request: close that process first")));
 }
 
 void Requests::hear(const client::Happening& happening) {
@@ -307,7 +308,7 @@ void Requests::send_on(std::uint64_t id, const ConversationId& to, const client:
   if (!is_there) {
     const char* why = event.erased_by() != 0 ? "that message was deleted"
                       : event.expired()      ? "that message has disappeared"
-                                             : "there is no such message that could be sent on";
+                                             : "that message does not exist or cannot be forwarded";
     return reply_(error_reply(id, absl::NotFoundError(why)));
   }
   payload.clear_about();

@@ -112,7 +112,7 @@ void Requests::profile(std::uint64_t id, const json::object& request) {
   if (request.contains("picture")) {
     std::string picture;
     if (!absl::Base64Unescape(string_at(request, "picture"), &picture)) {
-      return reply_(error_reply(id, absl::InvalidArgumentError("a picture is said in base64")));
+      return reply_(error_reply(id, absl::InvalidArgumentError("the picture must be base64-encoded")));
     }
     wanted.set_picture(picture);
   }

@@ -25,8 +25,8 @@ constexpr auto followers_wait_max = std::chrono::seconds(3);
 constexpr auto patience = std::chrono::milliseconds(1500);
 
 constexpr const char* beside_a_chat =
-    " for a second chat (chasqui --home DIR login HANDLE); beside a chat, send and inbox --follow work with the same "
-    "home";
+    " for a second chat (chasqui --home DIR login HANDLE); `send` and `inbox --follow` can share a directory with a "
+    "running chat";
 
 // Of lists of URLs, as ServerList::text() writes them.
 bool are_among(const std::string& servers, const std::string& others) {
@@ -58,8 +58,8 @@ absl::StatusOr<Home> open_locked_home(const Options& options) {
     if (!locked.ok()) return locked.status();
     if (*locked) return home;
     if (std::chrono::steady_clock::now() >= until) {
-      return usage_error(
-          absl::StrCat(home->holder(), " uses ", home->folder(), ": close it first, or say another --home"));
+      return usage_error(absl::StrCat(home->holder(), " is using ", home->folder(),
+                                      ": close that process first, or pass a different --home"));
     }
     std::this_thread::sleep_for(lock_poll);
   }
@@ -96,13 +96,13 @@ absl::Status Session::take_or_join(Holding holding) {
       if (holding == Holding::Any) return absl::OkStatus();
       followers = ask_for_home();
       if (followers == 0) {
-        return usage_error(absl::StrCat(home_.holder(), " uses ", home_.folder(),
-                                        ": close it first, or say another --home",
+        return usage_error(absl::StrCat(home_.holder(), " is using ", home_.folder(),
+                                        ": close that process first, or pass a different --home",
                                         options_.command == Command::Chat ? beside_a_chat : ""));
       }
     }
     if (std::chrono::steady_clock::now() >= until) {
-      return absl::UnavailableError(absl::StrCat(home_.holder(), " still uses ", home_.folder()));
+      return absl::UnavailableError(absl::StrCat(home_.holder(), " is still using ", home_.folder()));
     }
     std::this_thread::sleep_for(lock_poll);
   }
@@ -156,7 +156,7 @@ void Session::bring_what_was_left() {
   const client::Client& client = device_->client();
   const std::vector<client::FileWanted> files = client.files_to_bring();
   if (files.empty() || !client.is_connected()) return;
-  std::fprintf(stderr, "chasqui: %s is still to be sent: a moment (Ctrl-C leaves it for later)\n",
+  std::fprintf(stderr, "chasqui: finishing the pending upload of %s (press Ctrl-C to leave it for later)\n",
                printable(files.front().attachment.name(), " ").c_str());
   device_->forget_hearers();
   io_.restart();
@@ -235,7 +235,7 @@ void Session::progress() {
   timeout_.expires_after(std::chrono::seconds(options_.timeout_s));
   timeout_.async_wait([this](boost::system::error_code error) {
     if (error) return;
-    finish(absl::DeadlineExceededError(absl::StrCat("no answer within ", options_.timeout_s, " s: ", trouble())));
+    finish(absl::DeadlineExceededError(absl::StrCat("no response within ", options_.timeout_s, " s: ", trouble())));
   });
 }
 
@@ -258,12 +258,14 @@ void Session::wait_for_interrupt() {
 }
 
 std::string Session::trouble() const {
-  return device_ ? device_->trouble() : absl::StrCat(home_.holder(), ", which holds this home, did not hear from it");
+  return device_ ? device_->trouble()
+                 : absl::StrCat(home_.holder(),
+                                ", which is using this client data directory, received no response from the server");
 }
 
 void Session::mention_trouble() {
   if (finished_ || !device_ || device_->client().is_connected() || device_->transport().last_error().ok()) return;
-  std::fprintf(stderr, "chasqui: %s; trying on\n", printable(device_->trouble()).c_str());
+  std::fprintf(stderr, "chasqui: %s; retrying\n", printable(device_->trouble()).c_str());
 }
 
 }  // namespace chasqui::cli

@@ -30,7 +30,7 @@ absl::StatusOr<Cuts> find_camera_data(std::uint64_t size_bytes, const ReadAt& re
                     : type == "image/webp" ? &cut_webp
                                            : nullptr;
   if (cut == nullptr) return Cuts();
-  if (size_bytes > picture_bytes_max) return absl::FailedPreconditionError("it is larger than 512 MiB");
+  if (size_bytes > picture_bytes_max) return absl::FailedPreconditionError("the file is larger than 512 MiB");
   const std::string bytes = read(0, size_bytes);
   absl::StatusOr<Cuts> cuts = cut(bytes);
   if (!cuts.ok() && !may_tell(bytes)) return Cuts();

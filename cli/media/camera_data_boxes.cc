@@ -118,7 +118,7 @@ class Cutter {
  private:
   absl::Status look_at(Box& box) {
     if (box.name == "ftyp" && read_(box.begin(), 4) == "crx ") {
-      return absl::FailedPreconditionError("it is a camera's raw picture");
+      return absl::FailedPreconditionError("the file is a camera RAW image");
     }
     if (box.name == "mdat") places_.emplace_back(box.begin(), box.end());
     if (is_one_of(box.name, kept_boxes)) return absl::OkStatus();
@@ -126,7 +126,8 @@ class Cutter {
       blank(box);
       return absl::OkStatus();
     }
-    if (box.size_bytes > tables_bytes_max) return absl::FailedPreconditionError("it has too many parts");
+    if (box.size_bytes > tables_bytes_max)
+      return absl::FailedPreconditionError("the file's index tables are too large");
     const std::string content = read_(box.begin(), box.size_bytes - box.head_bytes);
     box.content = content;
     return box.name == "moov" ? cut_film(box) : cut_picture(box);
@@ -152,7 +153,7 @@ class Cutter {
         }
         continue;
       }
-      if (is_in_fragments) return absl::FailedPreconditionError("it has a track of other data, in fragments");
+      if (is_in_fragments) return absl::FailedPreconditionError("the file has a fragmented data track");
       if (absl::Status status = blank_samples(box_in(box_in(media, "minf"), "stbl")); !status.ok()) return status;
       blank(box);
     }

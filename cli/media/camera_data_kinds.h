@@ -36,7 +36,7 @@ template <std::size_t count>
   return std::find(names.begin(), names.end(), name) != names.end();
 }
 [[nodiscard]] inline absl::Status damaged_file() {
-  return absl::FailedPreconditionError("it is damaged");
+  return absl::FailedPreconditionError("the file is damaged");
 }
 
 // Exif data that say nothing but how the picture is turned (1 to 8).

@@ -69,7 +69,7 @@ TEST(CameraData, leaves_a_jpeg_with_its_pixels_its_colours_and_the_way_it_is_tur
 
 TEST(CameraData, refuses_a_damaged_picture_only_if_it_may_tell) {
   EXPECT_EQ(sent("\xFF\xD8\xFF a llama"), "\xFF\xD8\xFF a llama");
-  EXPECT_EQ(sent(jpeg_begin + segment(0xE1, "Exif\0\0"s + exif(1)) + "and noise"), "refused: it is damaged");
+  EXPECT_EQ(sent(jpeg_begin + segment(0xE1, "Exif\0\0"s + exif(1)) + "and noise"), "refused: the file is damaged");
 }
 
 std::string chunk(const std::string& name, const std::string& said) {
@@ -144,10 +144,10 @@ TEST(CameraData, leaves_a_film_with_everything_where_it_was) {
 
 TEST(CameraData, refuses_a_film_whose_places_cannot_be_found) {
   const std::string begin = box("ftyp", "isom") + box("mdat", "Lima");
-  EXPECT_EQ(sent(begin + box("moov", track("meta", 2, 4, 4))), "refused: it is damaged");
+  EXPECT_EQ(sent(begin + box("moov", track("meta", 2, 4, 4))), "refused: the file is damaged");
   EXPECT_EQ(sent(begin + box("moov", track("meta", 20, 2, 2) + box("mvex", ""))),
-            "refused: it has a track of other data, in fragments");
-  EXPECT_EQ(sent(box("ftyp", "crx ") + begin), "refused: it is a camera's raw picture");
+            "refused: the file has a fragmented data track");
+  EXPECT_EQ(sent(box("ftyp", "crx ") + begin), "refused: the file is a camera RAW image");
 }
 
 TEST(CameraData, leaves_a_heic_with_all_but_its_exif) {

@@ -156,13 +156,14 @@ absl::Status read_output(int from, Clock::time_point until, std::size_t most, st
   std::array<char, 16'384> piece;
   for (;;) {
     const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(until - Clock::now()).count();
-    if (left <= 0) return absl::DeadlineExceededError("it takes too long");
+    if (left <= 0) return absl::DeadlineExceededError("processing the file took too long");
     pollfd ready{from, POLLIN, 0};
     if (::poll(&ready, 1, static_cast<int>(left)) <= 0) continue;
     const ssize_t got = ::read(from, piece.data(), piece.size());
     if (got < 0 && errno == EINTR) continue;
     if (got <= 0) return absl::OkStatus();
-    if (output.size() + static_cast<std::size_t>(got) > most) return absl::ResourceExhaustedError("it is too large");
+    if (output.size() + static_cast<std::size_t>(got) > most)
+      return absl::ResourceExhaustedError("the converted file is too large");
     output.append(piece.data(), static_cast<std::size_t>(got));
   }
 }
@@ -192,7 +193,7 @@ absl::StatusOr<std::string> run_confined(const std::vector<std::string>& words, 
   const Descriptor nothing(::open("/dev/null", O_RDWR | O_CLOEXEC));
   std::array<int, 2> ends{};
   if (!nothing.is_open() || ::pipe2(ends.data(), O_CLOEXEC) != 0) {
-    return absl::ResourceExhaustedError("this program has too many files open");
+    return absl::ResourceExhaustedError("too many open files");
   }
   const Descriptor from(ends[0]);
   Descriptor to(ends[1]);
@@ -209,7 +210,7 @@ absl::StatusOr<std::string> run_confined(const std::vector<std::string>& words, 
                     ::getpid()};
   const Clock::time_point until = Clock::now() + confines.time;
   const pid_t pid = ::fork();
-  if (pid < 0) return absl::ResourceExhaustedError("the system lets no further program start");
+  if (pid < 0) return absl::ResourceExhaustedError("cannot create a child process");
   if (pid == 0) become(child);
   to = Descriptor();
 
@@ -224,10 +225,11 @@ absl::StatusOr<std::string> run_confined(const std::vector<std::string>& words, 
   if (ended == 0) {
     ::kill(pid, SIGKILL);
     ::waitpid(pid, &status, 0);
-    return read.ok() ? absl::DeadlineExceededError("it takes too long") : read;
+    return read.ok() ? absl::DeadlineExceededError("processing the file took too long") : read;
   }
-  if (WIFSIGNALED(status) && WTERMSIG(status) == SIGXCPU) return absl::DeadlineExceededError("it takes too long");
-  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) return absl::InvalidArgumentError("it cannot be read");
+  if (WIFSIGNALED(status) && WTERMSIG(status) == SIGXCPU)
+    return absl::DeadlineExceededError("processing the file took too long");
+  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) return absl::InvalidArgumentError("the file cannot be decoded");
   return output;
 }
 

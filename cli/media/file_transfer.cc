@@ -265,8 +265,9 @@ absl::Status FileTransfer::wait_after(const Reply& reply) {
     const json::value parsed = json::parse(reply.body, error);
     const json::object problem = !error && parsed.is_object() ? parsed.get_object() : json::object();
     const std::string code = string_at(problem, "code");
-    why = problem.contains("detail") ? string_at(problem, "detail")
-                                     : absl::StrCat("the server answered ", reply.status, ": it may be older");
+    why = problem.contains("detail")
+              ? string_at(problem, "detail")
+              : absl::StrCat("the server responded with HTTP ", reply.status, ": it may be an older version");
     const bool may_pass = reply.status == 429 || reply.status >= 500;
     if (!may_pass) return {code.empty() ? absl::StatusCode::kUnimplemented : code_from_name(code), why};
   }
@@ -324,7 +325,7 @@ absl::StatusOr<bool> FileTransfer::go_on(Upload& upload, const Progress& progres
   }
   if (const auto blob = reply.fields.find("chasqui-blob"); reply.failed == CURLE_OK && blob != reply.fields.end()) {
     if (blob->second == to_hex(upload.hash)) return true;
-    return absl::DataLossError(absl::StrCat(upload.file.path(), " has changed while it was sent: send it again"));
+    return absl::DataLossError(absl::StrCat(upload.file.path(), " changed during the upload: send it again"));
   }
   if (reply.failed == CURLE_OK && reply.status == not_found) {
     upload.location.clear();
@@ -399,7 +400,7 @@ absl::Status FileTransfer::download(const ConversationId& conversation, Seq seq,
   if (!hash.ok()) return hash.status();
   if (*hash != file.hash()) {
     ::unlink(part.c_str());
-    return absl::DataLossError("other bytes came than were sent: try again");
+    return absl::DataLossError("the download does not match the file's checksum: try again");
   }
   if (::fsync(target.get()) != 0 || ::rename(part.c_str(), path.c_str()) != 0)
     return errno_status("cannot write", path);

@@ -34,7 +34,8 @@ absl::StatusOr<OutgoingFile> OutgoingFile::open(const std::string& path, bool is
   struct stat info{};
   if (!file.file_.is_open() || ::fstat(file.file_.get(), &info) != 0) return errno_status("cannot read", path);
   if (!S_ISREG(info.st_mode) || info.st_size == 0) {
-    return usage_error(absl::StrCat(path, S_ISREG(info.st_mode) ? " is empty" : " is no file", ": nothing was sent"));
+    return usage_error(
+        absl::StrCat(path, S_ISREG(info.st_mode) ? " is empty" : " is not a regular file", ": nothing was sent"));
   }
   const auto size_bytes = static_cast<std::uint64_t>(info.st_size);
   std::vector<Cut> cuts;
@@ -59,8 +60,8 @@ absl::StatusOr<OutgoingFile> OutgoingFile::open(const std::string& path, bool is
     }
     if (!found.ok()) {
       return absl::FailedPreconditionError(
-          absl::StrCat(path, " may say where it was taken, and that cannot be taken out: ", found.status().message(),
-                       ". Nothing was sent; --unchanged sends it as it is"));
+          absl::StrCat(path, " may contain location metadata that cannot be removed: ", found.status().message(),
+                       ". Nothing was sent; pass --unchanged to send the file with its metadata"));
     }
     cuts = *std::move(found);
   }

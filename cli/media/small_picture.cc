@@ -32,7 +32,7 @@ absl::StatusOr<PictureMeasures> measures_of(int picture, std::chrono::millisecon
   std::uint64_t height = field_of(*header, "height");
   if (field_of(*header, "orientation") > 4) std::swap(width, height);
   if (width == 0 || height == 0 || width > pixels_max || height > pixels_max / width) {
-    return absl::ResourceExhaustedError(absl::StrCat("it has ", width, " x ", height, " pixels"));
+    return absl::ResourceExhaustedError(absl::StrCat("unsupported image size of ", width, " x ", height, " pixels"));
   }
   return PictureMeasures{static_cast<std::uint32_t>(width), static_cast<std::uint32_t>(height)};
 }

@@ -39,7 +39,7 @@ absl::StatusOr<client::Attachment> bring(FileTransfer& transfer, const client::F
   std::string path;
   const std::size_t words = (is_unchanged ? as_it_is : cleaned).size();
   if (reference.size() < words || !absl::CUnescape(text(reference.substr(words)), &path)) {
-    return absl::DataLossError("it is not known any more where this file was");
+    return absl::DataLossError("the path of the queued file was lost: send the file again");
   }
   const absl::StatusOr<OutgoingFile> outgoing = OutgoingFile::open(path, is_unchanged);
   if (!outgoing.ok()) return outgoing.status();

@@ -166,10 +166,10 @@ class Editor final : public LineEditor {
     const LineInfo* line = ::el_line(edit_);
     const std::size_t size = static_cast<std::size_t>(line->lastchar - line->buffer) + pasted.pasted_bytes;
     if (size > message_bytes_max) {
-      return hears_.trouble(
-          absl::StrCat("not pasted: a message has at most ", message_bytes_max, " bytes, this one would have ", size));
+      return hears_.trouble(absl::StrCat("not pasted: a message is limited to ", message_bytes_max,
+                                         " bytes, and this one would have ", size));
     }
-    if (!is_utf8(pasted.bytes)) return hears_.trouble("not pasted: it is not UTF-8");
+    if (!is_utf8(pasted.bytes)) return hears_.trouble("not pasted: the text is not UTF-8");
     if (pasted.bytes.empty()) return;
     if (line->cursor == line->buffer) begins_pasted_ = true;
     hide();

@@ -34,7 +34,8 @@ absl::StatusOr<Password> read_line(int fd, const std::string& path) {
     if (count < 0) return errno_status("read", path);
     count == 0 ? lines.end() : lines.add({&c, 1});
     if (lines.waiting_bytes() > password_file_bytes_max) {
-      return usage_error(absl::StrCat(path, " is no password: it is too long"));
+      return usage_error(
+          absl::StrCat(path, " is too long for a password file: put only the password on its first line"));
     }
     line = lines.next();
     if (count == 0) break;
@@ -42,7 +43,8 @@ absl::StatusOr<Password> read_line(int fd, const std::string& path) {
   if (!line || line->text.empty()) return usage_error(absl::StrCat("the password in ", path, " is empty"));
   Password password(std::move(line->text), lines.had_utf8_mark());
   if (!is_utf8(password.bytes()) || password.bytes().find('\0') != std::string::npos) {
-    return usage_error(absl::StrCat("the password in ", path, " is no UTF-8 text: save the file as UTF-8, or type it"));
+    return usage_error(absl::StrCat("the password in ", path,
+                                    " is not UTF-8 text: save the file as UTF-8, or type the password at the prompt"));
   }
   return password;
 }
@@ -107,12 +109,14 @@ absl::StatusOr<Password> ask_password(const std::string& file, std::string_view 
     return read_line(descriptor.get(), file);
   }
   const Descriptor terminal(::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY));
-  if (!terminal.is_open()) return usage_error("there is no terminal to ask for the password: say --password-file FILE");
+  if (!terminal.is_open())
+    return usage_error("cannot prompt for the password without a terminal: pass --password-file FILE");
   auto first = prompt(terminal.get(), absl::StrCat(text(called), " for @", text(handle), ": "));
   if (!first.ok() || !is_new) return first;
-  auto second = prompt(terminal.get(), "Once more: ");
+  auto second = prompt(terminal.get(), "Repeat the password: ");
   if (!second.ok()) return second;
-  if (first->bytes() != second->bytes()) return usage_error("the two passwords differ: nothing was done");
+  if (first->bytes() != second->bytes())
+    return usage_error("the passwords do not match, so nothing was changed: try again");
   return first;
 }
 

@@ -26,7 +26,8 @@ std::optional<absl::Status> come_later(const Endpoint& endpoint, std::string_vie
   const boost::json::value* after = problem->if_contains("retry_after_ms");
   const boost::json::value* detail = problem->if_contains("detail");
   if (after == nullptr || !after->is_int64() || after->as_int64() <= 0) return std::nullopt;
-  const std::string why = detail != nullptr && detail->is_string() ? std::string(detail->as_string()) : "not now";
+  const std::string why = detail != nullptr && detail->is_string() ? std::string(detail->as_string())
+                                                                   : "the server is temporarily unavailable";
   absl::Status status = absl::UnavailableError(absl::StrCat("cannot reach ", endpoint.url(), ": ", why));
   status.SetPayload(come_after_ms_key, absl::Cord(absl::AlphaNum(after->as_int64()).Piece()));
   return status;

@@ -47,8 +47,8 @@ absl::Status no_handshake(const Endpoint& endpoint, const SSL* ssl, const ErrorC
     return cannot_reach(endpoint, why);
   }
   if (is_no_tls(error)) {
-    return cannot_reach(endpoint, absl::StrCat("that port speaks no TLS: write ", other_url(endpoint),
-                                               " if plain text is meant, or set up TLS in the server"));
+    return cannot_reach(endpoint, absl::StrCat("that port does not use TLS: use ", other_url(endpoint),
+                                               " for an unencrypted connection, or enable TLS on the server"));
   }
   return unreachable(endpoint, "TLS handshake", error);
 }
@@ -74,7 +74,7 @@ class OpeningImpl final : public Opening, public std::enable_shared_from_this<Op
     question_ = NameLookup::of_system().ask(
         io_, endpoint_.host,
         [self = shared_from_this()](const ErrorCode& failed, const NameLookup::Addresses& addresses) {
-          if (failed) return self->fail("look up the host", failed);
+          if (failed) return self->fail("DNS lookup", failed);
           self->connect(with_port(addresses, self->endpoint_.port));
         });
   }
@@ -103,7 +103,7 @@ class OpeningImpl final : public Opening, public std::enable_shared_from_this<Op
       ErrorCode ignored;
       socket.non_blocking(true, ignored);
       ssl = tls_->connecting(socket.native_handle(), endpoint_.host);
-      if (!ssl) return finish(absl::InternalError(absl::StrCat("OpenSSL cannot begin: ", tls_error_text())));
+      if (!ssl) return finish(absl::InternalError(absl::StrCat("cannot initialize OpenSSL: ", tls_error_text())));
     }
     stream_ = std::make_unique<Stream>(std::move(socket), std::move(ssl), client_limits());
     stream_->async_handshake([self = shared_from_this()](ErrorCode error) {
@@ -160,7 +160,7 @@ absl::Status unreachable(const Endpoint& endpoint, const char* step, const Error
 }
 
 absl::Status speaks_tls(const Endpoint& endpoint) {
-  return cannot_reach(endpoint, absl::StrCat("that port speaks TLS: write ", other_url(endpoint)));
+  return cannot_reach(endpoint, absl::StrCat("that port requires TLS: use ", other_url(endpoint)));
 }
 
 absl::Status no_answer(const Endpoint& endpoint, const char* step, const ErrorCode& error) {
@@ -168,7 +168,7 @@ absl::Status no_answer(const Endpoint& endpoint, const char* step, const ErrorCo
       !endpoint.secure && (error == asio::error::eof || error == asio::error::connection_reset ||
                            error == beast::http::error::end_of_stream || error == beast::http::error::bad_version);
   if (!may_be_tls) return unreachable(endpoint, step, error);
-  return cannot_reach(endpoint, absl::StrCat(step, ": ", error.message(), " (if that port speaks TLS, write ",
+  return cannot_reach(endpoint, absl::StrCat(step, ": ", error.message(), " (if that port requires TLS, use ",
                                              other_url(endpoint), ")"));
 }
 

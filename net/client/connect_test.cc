@@ -111,11 +111,11 @@ TEST_F(WhyUnreachable, too_many_that_come_back_at_once) {
 TEST_F(WhyUnreachable, tls_where_none_is_spoken_and_none_where_it_is) {
   Echo plain{Limits()};
   expect(why(absl::StrCat("https://localhost:", plain.port())),
-         {"speaks no TLS", absl::StrCat("http://localhost:", plain.port())});
+         {"does not use TLS", absl::StrCat("http://localhost:", plain.port())});
   ASSERT_TRUE(make_certificate(directory_));
   Echo secure{Limits(), *TlsContext::server(directory_ + "/cert.pem", directory_ + "/key.pem")};
   expect(why(absl::StrCat("http://localhost:", secure.port())),
-         {"speaks TLS", absl::StrCat("https://localhost:", secure.port())});
+         {"requires TLS", absl::StrCat("https://localhost:", secure.port())});
 }
 
 }  // namespace

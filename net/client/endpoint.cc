@@ -12,7 +12,7 @@ namespace {
 
 absl::Status bad(std::string_view url, std::string_view why) {
   return absl::InvalidArgumentError(
-      absl::StrCat("server ", text(url), ": ", text(why), "; write http://HOST:PORT or https://HOST:PORT"));
+      absl::StrCat("invalid server URL ", text(url), ": ", text(why), "; use http://HOST:PORT or https://HOST:PORT"));
 }
 
 bool take_prefix(std::string_view& rest, std::string_view prefix) {
@@ -48,11 +48,11 @@ absl::StatusOr<Endpoint> parse_endpoint(std::string_view url) {
     return bad(url, "the scheme is missing or unknown");
   }
   if (!rest.empty() && rest.back() == '/') rest.remove_suffix(1);
-  if (rest.find_first_of("/?#@ ") != std::string_view::npos) return bad(url, "only a host and a port belong there");
+  if (rest.find_first_of("/?#@ ") != std::string_view::npos) return bad(url, "only a host and a port are allowed");
 
   if (!rest.empty() && rest.front() == '[') {
     const std::size_t end = rest.find(']');
-    if (end == std::string_view::npos) return bad(url, "the address lacks its ]");
+    if (end == std::string_view::npos) return bad(url, "the IPv6 address has no closing ]");
     endpoint.host = std::string(rest.substr(1, end - 1));
     rest.remove_prefix(end + 1);
   } else {

@@ -62,7 +62,7 @@ class Call : public std::enable_shared_from_this<Call> {
 
   void read() {
     http::async_read(*stream_, buffer_, parser_, [self = shared_from_this()](ErrorCode error, std::size_t) {
-      if (error) return self->finish(no_answer(self->endpoint_, "read the answer", error));
+      if (error) return self->finish(no_answer(self->endpoint_, "read the response", error));
       const http::response<http::string_body>& answer = self->parser_.get();
       if (is_for_tls(answer)) return self->finish(speaks_tls(self->endpoint_));
       self->finish(HttpReply{self->parser_.get().result_int(), self->parser_.get().body()});
@@ -95,7 +95,7 @@ absl::StatusOr<HttpReply> http_post(const Endpoint& endpoint, const std::string&
   call->cancel();
   if (absl::IsDeadlineExceeded(call->result().status())) {
     return absl::DeadlineExceededError(
-        absl::StrCat("no answer from ", endpoint.url(), " within ", timeout.ns / 1'000'000, " ms"));
+        absl::StrCat("no response from ", endpoint.url(), " within ", timeout.ns / 1'000'000, " ms"));
   }
   return call->result();
 }

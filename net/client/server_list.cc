@@ -23,7 +23,8 @@ absl::StatusOr<ServerList> parse_servers(std::string_view urls) {
     if (!server.ok()) return server.status();
     servers.push_back(*std::move(server));
     if (servers.size() > servers_max) {
-      return absl::InvalidArgumentError(absl::StrCat("more than ", servers_max, " servers: name some of them"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("more than ", servers_max, " server URLs: pass fewer to --server"));
     }
   }
   return ServerList(std::move(servers));

@@ -82,7 +82,8 @@ void Transport::probe_ends(bool is_open) {
   probe_after_ = at + move_again_after_;
   socket_->close();
   socket_.reset();
-  last_error_ = absl::UnavailableError(absl::StrCat(servers_.current().url(), " could do nothing for us"));
+  last_error_ =
+      absl::UnavailableError(absl::StrCat(servers_.current().url(), " could not serve this client's requests"));
   servers_.take_other(std::exchange(probe_.other, 0));
   client::Outputs out;
   client_->disconnected(time(), out);

@@ -73,8 +73,9 @@ class Connection final : public WebSocket, public std::enable_shared_from_this<C
     }
     if (error == websocket::error::upgrade_declined) {
       if (const auto later = come_later(endpoint_, upgrade_answer_.body())) return end(*later);
-      return end(absl::UnavailableError(absl::StrCat("cannot reach ", endpoint_.url(), ": it answered HTTP ",
-                                                     upgrade_answer_.result_int(), " to /v1/connect")));
+      return end(
+          absl::UnavailableError(absl::StrCat("cannot reach ", endpoint_.url(), ": the server responded with HTTP ",
+                                              upgrade_answer_.result_int(), " to /v1/connect")));
     }
     if (error) return end(no_answer(endpoint_, "WebSocket handshake", error));
     open_ = true;
