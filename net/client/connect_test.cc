@@ -65,7 +65,7 @@ TEST_F(WhyUnreachable, a_good_certificate_is_no_reason) {
 
 TEST_F(WhyUnreachable, another_name) {
   expect(why({.names = "DNS:chat.example.org,IP:127.0.0.9"}),
-         {"that of chat.example.org, 127.0.0.9, not of localhost", "made for localhost"});
+         {"is for chat.example.org, 127.0.0.9, not for localhost", "certificate for localhost"});
 }
 
 TEST_F(WhyUnreachable, an_authority_that_is_not_known) {
@@ -76,12 +76,12 @@ TEST_F(WhyUnreachable, an_authority_that_is_not_known) {
   const auto tls = TlsContext::server(directory_ + "/cert.pem", directory_ + "/key.pem");
   Echo echo{Limits(), *tls};
   expect(why(absl::StrCat("https://localhost:", echo.port()), directory_ + "/other.pem"),
-         {"does not come from", "other.pem"});
+         {"is not signed by", "other.pem"});
 }
 
 TEST_F(WhyUnreachable, a_certificate_that_is_too_old_or_a_clock_that_is_behind) {
-  expect(why({.from_s = -7200, .until_s = -3600}), {"was valid until 20", "must renew it"});
-  expect(why({.from_s = 3600, .until_s = 7200}), {"is valid from 20", "set the clock"});
+  expect(why({.from_s = -7200, .until_s = -3600}), {"expired on 20", "to renew it"});
+  expect(why({.from_s = 3600, .until_s = 7200}), {"not valid before 20", "check the clock"});
 }
 
 // In plain text where TLS is spoken, too: no handshake is spent on who is not let in.

@@ -155,7 +155,7 @@ class DiskTrouble {
     return absl::StrCat(cluster_.node(place).data(), "/store/SUSPECT");
   }
 
-  static constexpr const char* sentence = "the store may not be used any more";
+  static constexpr const char* sentence = "the store has failed, so the server is exiting";
   int slows = 0;
   int failures = 0;
 

@@ -144,7 +144,7 @@ TEST(RealLog, a_disk_that_lost_what_it_had_synced_is_named_at_the_next_start) {
   ASSERT_TRUE(real.node().log().close_gap().ok());  // a second later, at most
   real.lose_power({Unsynced::Gone, 0});
   EXPECT_TRUE(absl::IsDataLoss(real.opened())) << real.opened();
-  EXPECT_NE(real.opened().message().find("Never start it again"), absl::string_view::npos) << real.opened();
+  EXPECT_NE(real.opened().message().find("Do not restart the node"), absl::string_view::npos) << real.opened();
 }
 
 // The guard is a second behind: what a lying disk loses within it is lost in silence where a node stands alone.

@@ -35,7 +35,7 @@ class Changes : public ClusterWorld {
   [[nodiscard]] std::string word_of(std::uint64_t node) const {
     const Ran invited = cluster(node, {"invite", "--json", "--address", address(node)});
     EXPECT_EQ(invited.exit_code, 0) << invited.err << log(node);
-    return invited.exit_code == 0 ? std::string(boost::json::parse(invited.out).at("word").as_string()) : "";
+    return invited.exit_code == 0 ? std::string(boost::json::parse(invited.out).at("token").as_string()) : "";
   }
   [[nodiscard]] Ran join(std::uint64_t machine, std::uint64_t at, const std::string& word) const {
     return cluster(machine, {"join", address(at), word, "--address", address(machine)});
@@ -80,14 +80,14 @@ TEST_F(Changes, a_single_server_becomes_three_and_then_leaves_them) {
   grow(1);
   grow(2);
   ASSERT_TRUE(says(3, "of the 8 that this node holds 0 lack")) << cluster(3, {"status"}).out << log(1);
-  EXPECT_THAT(cluster(2, {"drain", "1"}).err, HasSubstr("they need three"));
+  EXPECT_THAT(cluster(2, {"drain", "1"}).err, HasSubstr("which need three"));
 
   kill_9(1);
   check_chat_at(3);
   start(1);
   ASSERT_TRUE(is_ready(1)) << log(1);
   grow(1);
-  EXPECT_THAT(cluster(2, {"remove", "1"}).err, HasSubstr("first say chasqui cluster drain 1"));
+  EXPECT_THAT(cluster(2, {"remove", "1"}).err, HasSubstr("first run chasqui cluster drain 1"));
   EXPECT_THAT(cluster(2, {"drain", "1", "--dry-run"}).out, HasSubstr("nothing is lost"));
   EXPECT_THAT(cluster(2, {"status"}).out, ::testing::Not(HasSubstr("drain")));
   ASSERT_EQ(cluster(2, {"drain", "1"}).exit_code, 0);
@@ -121,14 +121,14 @@ TEST_F(Changes, a_cluster_with_an_authority_takes_in_who_has_the_word_and_nobody
   begin_to_chat();
   const std::string word = word_of(2);
   const std::uint64_t machine = add_machine();
-  EXPECT_THAT(join(machine, 1, word).err, HasSubstr("another node answers there"));
-  EXPECT_THAT(join(machine, 2, std::string(32, '0') + word.substr(32)).err, HasSubstr("was used, or is older"));
+  EXPECT_THAT(join(machine, 1, word).err, HasSubstr("did not issue this join token"));
+  EXPECT_THAT(join(machine, 2, std::string(32, '0') + word.substr(32)).err, HasSubstr("was already used or is older"));
   EXPECT_EQ(join(machine, 2, word.substr(0, 40)).exit_code, 2);
-  EXPECT_THAT(join(1, 2, word).err, HasSubstr("a server has run on"));
+  EXPECT_THAT(join(1, 2, word).err, HasSubstr("a server has already stored data in"));
   ASSERT_EQ(join(machine, 2, " " + absl::AsciiStrToUpper(word) + "\r\n").exit_code, 0);
-  EXPECT_THAT(join(machine, 2, word).err, HasSubstr("is that of node 4 already"));
+  EXPECT_THAT(join(machine, 2, word).err, HasSubstr("already belongs to node 4"));
   const std::uint64_t other = add_machine();
-  EXPECT_THAT(join(other, 2, word).err, HasSubstr("was used"));
+  EXPECT_THAT(join(other, 2, word).err, HasSubstr("was already used"));
 
   // The authority has certified a node 4, which is not the one that has joined.
   std::ofstream(directory(other) + "/chasquid.toml", std::ios::app)
@@ -138,7 +138,7 @@ TEST_F(Changes, a_cluster_with_an_authority_takes_in_who_has_the_word_and_nobody
       << "\"}]\n"
       << certificate_of(4);
   start(other);
-  EXPECT_TRUE(eventually([&] { return log(2).find("has not its key") != std::string::npos; })) << log(2);
+  EXPECT_TRUE(eventually([&] { return log(2).find("does not have that node's key") != std::string::npos; })) << log(2);
   kill_9(other);
 
   start(machine);
@@ -176,7 +176,7 @@ TEST_F(Changes, the_shards_of_a_node_that_stays_away_are_copied_and_an_operator_
   ASSERT_TRUE(eventually(moves)) << moved.err;
   EXPECT_THAT(first_place(), ::testing::Contains(boost::json::value(lacking)));
   EXPECT_EQ(cluster(1, {"move", "0", "1"}).exit_code, 2);
-  EXPECT_THAT(cluster(1, {"drain", "9"}).err, HasSubstr("no node of this cluster has the number 9"));
+  EXPECT_THAT(cluster(1, {"drain", "9"}).err, HasSubstr("this cluster has no node 9"));
 }
 
 TEST_F(Changes, what_is_new_in_a_version_waits_for_an_operator_who_wants_to_confirm_it) {

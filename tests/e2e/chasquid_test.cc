@@ -106,7 +106,7 @@ TEST_F(Chasquid, plain_text_for_other_machines_is_refused_unless_said) {
 TEST_F(Chasquid, a_configuration_is_checked_before_anything_is_touched) {
   const e2e::Ran unknown = ran({"--config", file("c.toml", "data_dri = \"x\"\n"), "--check-config"});
   EXPECT_EQ(unknown.exit_code, 2);
-  EXPECT_NE(unknown.err.find("c.toml:1: data_dri is no key"), std::string::npos) << unknown.err;
+  EXPECT_NE(unknown.err.find("c.toml:1: data_dri is not a known key"), std::string::npos) << unknown.err;
   EXPECT_NE(unknown.err.find("data_dir"), std::string::npos) << unknown.err;
   EXPECT_EQ(ran({"--config", folder.path() + "/none.toml"}).exit_code, 2);
   EXPECT_EQ(ran({"--lissten", "x"}).exit_code, 2);

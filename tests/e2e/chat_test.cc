@@ -53,14 +53,14 @@ TEST_F(Chat, what_is_asked_there_is_answered_as_by_a_command_of_its_own) {
   ana.type("/info\n");
   EXPECT_TRUE(ana.sees("beto  read")) << ana.out() << ana.err();
   ana.type("/info #99\n");
-  EXPECT_TRUE(ana.sees("not done: there is no message 99")) << ana.out() << ana.err();
+  EXPECT_TRUE(ana.sees("request failed: there is no message 99")) << ana.out() << ana.err();
   beto.type("/block\n/unblock\n");
   EXPECT_TRUE(beto.sees("@ana is blocked")) << beto.out() << beto.err();
   EXPECT_TRUE(beto.sees("@ana is not blocked")) << beto.out() << beto.err();
   server.kill_9();
   ASSERT_TRUE(ana.sees("offline"));
   ana.type("/info\n");
-  EXPECT_TRUE(ana.sees("not done: cannot reach")) << ana.out() << ana.err();
+  EXPECT_TRUE(ana.sees("request failed: cannot reach")) << ana.out() << ana.err();
 }
 
 TEST_F(Chat, what_is_written_while_the_server_is_away_is_sent_once_and_in_order) {
@@ -78,7 +78,7 @@ TEST_F(Chat, what_is_written_while_the_server_is_away_is_sent_once_and_in_order)
   ana.signal(SIGKILL);
   ana.wait();
   Program again(words("ana", {"chat", "beto"}));
-  ASSERT_TRUE(again.sees("what you write is kept")) << again.out() << again.err();
+  ASSERT_TRUE(again.sees("your messages are queued")) << again.out() << again.err();
   again.type("third\n");
   ASSERT_TRUE(again.sees("ana: third  …"));
   const absl::Status restarted = server.start();

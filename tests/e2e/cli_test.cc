@@ -88,7 +88,7 @@ TEST_F(CommandLine, the_exit_code_says_what_went_wrong) {
   server.kill_9();
   const Ran unreachable = chasqui("ana", {"send", "ana", "hola", "--timeout", "1"});
   EXPECT_EQ(unreachable.exit_code, 3);
-  EXPECT_NE(unreachable.err.find("nothing was kept"), std::string::npos) << unreachable.err;
+  EXPECT_NE(unreachable.err.find("nothing was queued"), std::string::npos) << unreachable.err;
   EXPECT_EQ(chasqui("ana", {"history", "ana", "--timeout", "1"}).exit_code, 3);
   EXPECT_EQ(chasqui("ana", {"inbox", "--timeout", "1"}).exit_code, 3);
   EXPECT_EQ(chasqui("dora", {"register", "dora", "--password-file", "-", "--timeout", "1"}, "a long password here\n")

@@ -77,9 +77,10 @@ TEST_F(ThreeNodes, a_node_whose_disk_was_wiped_is_refused_by_both_others) {
   std::filesystem::remove_all(directory(2) + "/data/store");
   start(2);
   for (const std::uint64_t node : {1U, 3U}) {
-    EXPECT_TRUE(eventually([&] { return lines_with(node, "node 2 came back with another store") > 0; })) << log(node);
+    EXPECT_TRUE(eventually([&] { return lines_with(node, "node 2 reconnected with a different store") > 0; }))
+        << log(node);
   }
-  EXPECT_TRUE(eventually([&] { return lines_with(2, "refused this one") > 0; })) << log(2);
+  EXPECT_TRUE(eventually([&] { return lines_with(2, "refused this node") > 0; })) << log(2);
   EXPECT_FALSE(is_ready(2, 1'000));
   const Ran sent = chasqui("ana", url(3), {"send", "ana", "still here"});
   EXPECT_EQ(sent.exit_code, 0) << sent.err;
@@ -91,7 +92,7 @@ TEST_F(ThreeNodes, garbage_on_the_peer_port_harms_nobody_and_is_logged_once) {
     stranger.send("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
     EXPECT_TRUE(stranger.sees_end());
   }
-  EXPECT_EQ(lines_with(1, "a link was refused"), 1U) << log(1);
+  EXPECT_EQ(lines_with(1, "a peer connection was refused"), 1U) << log(1);
   register_user("ana", url(1));
 }
 

@@ -38,7 +38,7 @@ TEST_F(FirstDay, a_configuration_that_cannot_be_read_is_never_taken_for_an_empty
   EXPECT_EQ(check(CHASQUI_BIN_DIR "/chasquid").exit_code, 2) << "a program is no configuration";
   const Ran empty = check(write("empty.toml", "\n"));
   EXPECT_EQ(empty.exit_code, 0);
-  EXPECT_NE(empty.err.find("everything is as without it"), std::string::npos) << empty.err;
+  EXPECT_NE(empty.err.find("using the default configuration"), std::string::npos) << empty.err;
 }
 
 TEST_F(FirstDay, a_new_server_takes_little_of_the_disk) {
@@ -81,7 +81,7 @@ TEST_F(FirstCertificate, a_key_with_a_pass_phrase_is_refused_at_the_start_and_no
   ASSERT_TRUE(testing::make_certificate(folder.path(), {.pass_phrase = "secret"}));
   const auto server = start();
   EXPECT_EQ(server->wait(), 2);
-  EXPECT_NE(server->out().find("has a pass phrase"), std::string::npos) << server->out();
+  EXPECT_NE(server->out().find("has a passphrase"), std::string::npos) << server->out();
 }
 
 TEST_F(FirstCertificate, a_renewal_that_is_wrong_is_logged_and_the_server_serves_on) {
@@ -94,13 +94,13 @@ TEST_F(FirstCertificate, a_renewal_that_is_wrong_is_logged_and_the_server_serves
     EXPECT_TRUE(serves()) << words;
   };
   ASSERT_TRUE(testing::make_certificate(folder.path(), {.pass_phrase = "secret"}));
-  reload("has a pass phrase");
+  reload("has a passphrase");
   ASSERT_TRUE(testing::make_certificate(folder.path(), {.from_s = -7200, .until_s = -3600}));
-  reload("was valid until");
+  reload("expired on");
   std::filesystem::copy(path("key.pem"), path("other.pem"));
   ASSERT_TRUE(testing::make_certificate(folder.path()));
   std::filesystem::rename(path("other.pem"), path("key.pem"));
-  reload("not that of the certificate");
+  reload("does not match the certificate");
   std::filesystem::resize_file(path("cert.pem"), 100);
   reload("still being written");
   std::filesystem::remove(path("cert.pem"));

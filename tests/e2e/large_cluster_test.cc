@@ -23,7 +23,7 @@ class LargeCluster : public ClusterWorld {
 // Of twelve, the neighbours of 12 are 1, 2, 6, 10 and 11.
 TEST_F(LargeCluster, people_talk_across_it_and_a_lost_disk_is_replaced_at_a_neighbour) {
   start_all();
-  EXPECT_EQ(log(4).find("process 12 is linked"), std::string::npos) << log(4);
+  EXPECT_EQ(log(4).find("node 12 is connected"), std::string::npos) << log(4);
   EXPECT_TRUE(eventually([&] { return cluster(4, {"status"}).out.find("cannot be") == std::string::npos; }, 30'000));
   register_user("ana", url(4));
   register_user("beto", url(9));
@@ -40,7 +40,7 @@ TEST_F(LargeCluster, people_talk_across_it_and_a_lost_disk_is_replaced_at_a_neig
   start(12);
   ASSERT_TRUE(says(11, "has a new disk"));
   const Ran far = cluster(4, {"replace", "12"});
-  EXPECT_NE(far.err.find("say it at one of the processes 1, 2, 6, 10, 11"), std::string::npos) << far.err;
+  EXPECT_NE(far.err.find("run the command on one of the nodes 1, 2, 6, 10, 11"), std::string::npos) << far.err;
   const Ran near = cluster(11, {"replace", "12"});
   ASSERT_EQ(near.exit_code, 0) << near.err;
   ASSERT_TRUE(is_ready(12, 60'000)) << log(12);

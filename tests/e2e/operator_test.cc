@@ -75,10 +75,10 @@ TEST_F(Operator, hears_where_a_message_is_and_what_it_waits_for) {
   EXPECT_EQ(chasqui("ana", {"send", "beto", "hello?"}).exit_code, 0);
   EXPECT_NE(why({"ana/beto"}).out.find("beto is never told of it"), std::string::npos);
   for (const auto& [about, answer] : std::vector<std::pair<std::vector<std::string>, std::string>>{
-           {{"ana/nobody"}, "nobody here is called nobody"},
+           {{"ana/nobody"}, "knows no user named nobody"},
            {{"ana/beto", "9"}, "there is no message 9: the last one is 3"},
-           {{"ana"}, "say: why ana/beto"},
-           {{"ana/beto", "x"}, "say: why ana/beto"}}) {
+           {{"ana"}, "usage: why CONVERSATION [SEQ]"},
+           {{"ana/beto", "x"}, "usage: why CONVERSATION [SEQ]"}}) {
     const Ran refused = why(about);
     EXPECT_EQ(refused.exit_code, 1);
     EXPECT_NE(refused.out.find(answer), std::string::npos) << refused.out;

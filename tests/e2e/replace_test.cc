@@ -112,9 +112,9 @@ TEST_F(LostDisk, all_nodes_can_be_put_back_from_copies_of_different_moments) {
 TEST_F(LostDisk, an_operator_who_errs_is_told_so_and_nothing_happens) {
   make(3);
   start_all();
-  EXPECT_NE(cluster(1, {"replace", "2"}).err.find("is up, with the stores that it had"), std::string::npos);
-  EXPECT_NE(cluster(1, {"replace", "1"}).err.find("say it at another one"), std::string::npos);
-  EXPECT_NE(cluster(1, {"replace", "7"}).err.find("no process of this cluster"), std::string::npos);
+  EXPECT_NE(cluster(1, {"replace", "2"}).err.find("is up with its original stores"), std::string::npos);
+  EXPECT_NE(cluster(1, {"replace", "1"}).err.find("run the command on another node"), std::string::npos);
+  EXPECT_NE(cluster(1, {"replace", "7"}).err.find("this cluster has no node 7"), std::string::npos);
   EXPECT_EQ(cluster(1, {"replace"}).exit_code, 2);
   EXPECT_EQ(chasqui("operator", "", {"cluster", "status", "--data-dir", folder.path()}).exit_code, 3);
   const Ran status = cluster(1, {"status", "--json"});

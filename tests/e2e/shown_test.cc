@@ -104,7 +104,7 @@ TEST_F(WhatIsShown, one_emoji_is_one_reaction_and_a_word_is_one_too) {
   }
   EXPECT_EQ(signs.size(), 5U);
   const std::string said = refusal("beto", {"react", "ana", "1", "this is rather what one would reply"});
-  EXPECT_NE(said.find("a reaction is one emoji"), std::string::npos) << said;
+  EXPECT_NE(said.find("a reaction must be one emoji"), std::string::npos) << said;
 }
 
 TEST_F(WhatIsShown, what_was_shown_before_can_be_marked_as_read) {
@@ -153,12 +153,12 @@ TEST_F(WhatIsShown, who_asks_for_what_cannot_be_is_told_why) {
     EXPECT_NE(said.find(why), std::string::npos) << said;
   };
   says({"edit", "beto", "99", "x"}, "NOT_FOUND: there is no message 99 in this conversation");
-  says({"edit", "beto", "2", "x"}, "PERMISSION_DENIED: message 2 is somebody else's");
+  says({"edit", "beto", "2", "x"}, "PERMISSION_DENIED: message 2 was sent by another user");
   says({"edit", "beto", "1", "x"}, "FAILED_PRECONDITION: message 1 was deleted");
   says({"delete", "beto", "1"}, "FAILED_PRECONDITION: message 1 was deleted");
   says({"reply", "beto", "3", "x"}, "NOT_FOUND: message 3 is a deletion");
   says({"unpin", "beto", "2"}, "FAILED_PRECONDITION: message 2 is not pinned");
-  says({"vote", "beto", "2", "1"}, "FAILED_PRECONDITION: message 2 is no poll");
+  says({"vote", "beto", "2", "1"}, "FAILED_PRECONDITION: message 2 is not a poll");
   says({"forward", "beto", "1", "carla"}, "NOT_FOUND: that message was deleted");
 }
 

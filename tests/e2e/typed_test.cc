@@ -214,7 +214,7 @@ TEST_F(TypedByPeople, a_long_pipe_says_how_long_it_takes) {
   for (int i = 1; i <= 110; ++i) lines += std::to_string(i) + "\n";
   const Ran ran = run(with({"send", "carla", "-"}), lines);
   EXPECT_EQ(ran.exit_code, 0) << ran.err;
-  EXPECT_NE(ran.err.find(" a second: about "), std::string::npos) << ran.err;
+  EXPECT_NE(ran.err.find(" per second: about "), std::string::npos) << ran.err;
 }
 
 TEST_F(TypedByPeople, a_chat_says_of_which_day_a_message_is) {

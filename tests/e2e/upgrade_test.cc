@@ -43,7 +43,7 @@ TEST_F(Upgrade, a_store_of_a_newer_version_is_refused_with_what_to_do) {
   std::ofstream(format_file) << "chasqui store\nversion " << levels::newest + 1 << "\nwhatever stands there then\n";
   const e2e::Ran refused = e2e::run({chasquid, "--data-dir", folder.path() + "/data", "--listen", "127.0.0.1:0"});
   EXPECT_EQ(refused.exit_code, 1);
-  EXPECT_NE(refused.err.find("made by a newer Chasqui"), std::string::npos) << refused.err;
+  EXPECT_NE(refused.err.find("created by a newer Chasqui"), std::string::npos) << refused.err;
   EXPECT_NE(refused.err.find("upgrade, or use another --data-dir"), std::string::npos) << refused.err;
 }
 

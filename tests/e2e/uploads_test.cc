@@ -77,7 +77,7 @@ TEST_F(UploadsOffline, a_picture_and_what_is_written_below_it_in_a_tunnel_arrive
   // The program that goes on is killed as well, and so is the server, while the film is under way.
   ASSERT_TRUE(server.start().ok());
   Program again(words("ana", {"chat", "beto"}));
-  ASSERT_TRUE(again.sees("messages of before")) << again.out() << again.err();
+  ASSERT_TRUE(again.sees("earlier messages are still queued")) << again.out() << again.err();
   ASSERT_TRUE(begins_to_come());
   again.signal(SIGKILL);
   again.wait();
@@ -119,7 +119,7 @@ TEST_F(UploadsOffline, send_keeps_nothing_without_a_server_as_with_a_text) {
   const Ran file = chasqui("ana", {"--timeout", "1", "send", "beto", "--file", path("note")});
   EXPECT_EQ(file.exit_code, 3);
   EXPECT_EQ(file.exit_code, text.exit_code);
-  EXPECT_NE(file.err.find("nothing was kept"), std::string::npos) << file.err;
+  EXPECT_NE(file.err.find("nothing was queued"), std::string::npos) << file.err;
 }
 
 // What was begun and not waited for is brought by who comes next.
@@ -132,7 +132,7 @@ TEST_F(UploadsOffline, a_send_that_is_broken_off_is_kept_and_goes_out_with_the_n
   sending.wait();
   const Ran next = chasqui("ana", {"inbox"});
   EXPECT_EQ(next.exit_code, 0);
-  EXPECT_NE(next.err.find("film is still to be sent"), std::string::npos) << next.err;
+  EXPECT_NE(next.err.find("pending upload of film"), std::string::npos) << next.err;
   EXPECT_EQ(got(1), std::vector<std::string>{"at last"});
   ASSERT_EQ(chasqui("beto", {"save", "ana", "1", "-o", path("saved")}).exit_code, 0);
   EXPECT_EQ(saved("film"), film);

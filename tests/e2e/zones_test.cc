@@ -50,14 +50,14 @@ TEST_F(Zones, a_process_with_other_zones_is_refused_and_none_changes_its_own) {
   move_first_to_cusco(5);
   rewrite(4, "lima", "callao");
   for (std::uint64_t node = 1; node <= 5; ++node) start(node);
-  EXPECT_TRUE(logs(5, "has other zones")) << log(5);
+  EXPECT_TRUE(logs(5, "has different zones")) << log(5);
   ASSERT_TRUE(is_ready(4)) << "a name does not count: " << log(4);
   kill_9(4);
   rewrite(4, "callao", "lima");
   move_first_to_cusco(4);
   start(4);
   EXPECT_NE(servers[3]->wait(), 0);
-  EXPECT_TRUE(logs(4, "was made with the zones 1,2,3;4;5, cluster.peers has the zones 1,4;2,3;5")) << log(4);
+  EXPECT_TRUE(logs(4, "was created with the zones 1,2,3;4;5, but cluster.peers has the zones 1,4;2,3;5")) << log(4);
 }
 
 }  // namespace

@@ -97,5 +97,5 @@ test('uppy uploads, and hears in words what is refused', async () => {
   assert.equal(hash(), hashBySending(picture));
   const refused = await bring({});
   assert.equal(refused.result.failed.length, 1);
-  assert.match(String(refused.result.failed[0].error), /names the conversation/);
+  assert.match(String(refused.result.failed[0].error), /must contain the conversation ID/);
 });

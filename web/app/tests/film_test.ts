@@ -19,7 +19,7 @@ test('a_run_can_be_looked_at_as_a_page', { timeout: 60_000 }, async () => {
     const { page } = visitor;
     assert.equal(await page.locator('#nodes g').filter({ hasText: /^node/ }).count(), 3);
     await page.getByLabel('Message').selectOption({ index: 3 });
-    await page.getByText('hears that it is accepted').waitFor();
+    await page.getByText('receives the acknowledgement').waitFor();
     assert.ok((await page.locator('#nodes line.way').count()) > 0, 'its way is drawn');
     await visitor.picture('simulator_film');
     assert.deepEqual(visitor.faults, []);

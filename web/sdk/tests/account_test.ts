@@ -55,10 +55,10 @@ test('a_password_is_changed_and_the_account_ends', limits, async () => {
 
 test('the_command_line_takes_a_link_and_shows_one', limits, async () => {
   const { link } = await (await server.register('carla.m')).linkDevice();
-  assert.throws(() => server.chasqui('desk', 'login', link.slice(0, -20)), /no whole link/);
+  assert.throws(() => server.chasqui('desk', 'login', link.slice(0, -20)), /incomplete login link/);
   assert.match(server.chasqui('desk', 'login', ` ${link}\n`), /@carla.m is logged in/);
-  assert.throws(() => server.chasqui('late', 'login', link), /counts no more/);
-  assert.throws(() => server.chasqui('late', 'devices'), /nobody is logged in/);
+  assert.throws(() => server.chasqui('late', 'login', link), /no longer valid/);
+  assert.throws(() => server.chasqui('late', 'devices'), /you are not logged in/);
 
   const show = async () => {
     const command = server.chasquiBeside('desk', 'devices', '--link');
@@ -71,7 +71,7 @@ test('the_command_line_takes_a_link_and_shows_one', limits, async () => {
   const unused = await show();
   unused.command.kill('SIGINT');
   assert.deepEqual(await unused.over, [3, null]);
-  assert.throws(() => server.chasqui('late', 'login', unused.link), /counts no more/);
+  assert.throws(() => server.chasqui('late', 'login', unused.link), /no longer valid/);
   assert.equal((await tablet.devices()).length, 3);
 });
 

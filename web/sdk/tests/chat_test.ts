@@ -228,7 +228,7 @@ test('a_journal_becomes_short_again_and_loses_nothing', limits, async () => {
 });
 
 test('mistakes_are_told_in_words', limits, async () => {
-  await assert.rejects(ana.conversation('nobody_at_all'), /nobody/);
+  await assert.rejects(ana.conversation('nobody_at_all'), /no user has that handle/);
   await assert.rejects(server.open('ana'), /in use/);
   await assert.rejects(server.open('somebody'), /no account is logged in/);
   const store = server.store('other');
