@@ -199,7 +199,7 @@ std::string describe(const Note& note) {
 
 std::string describe(const client::ClientFrame& frame) {
   const std::string id = absl::StrCat("#", frame.request_id(), " ");
-  switch (frame.body_case()) {
+  switch (static_cast<int>(frame.body_case())) {
     case client::ClientFrame::kHello:
       return absl::StrCat(id, "hello user=", frame.hello().user(), " device=", frame.hello().device(),
                           " generation=", frame.hello().generation(), " synced=", frame.hello().synced_version());
@@ -244,13 +244,14 @@ std::string describe(const client::ClientFrame& frame) {
     case client::ClientFrame::kDescribeGroup:
       return absl::StrCat(id, "describe_group ", short_id(frame.describe_group().conversation()));
     case client::ClientFrame::BODY_NOT_SET: break;
+    default: return id + client::ClientFrame::descriptor()->FindFieldByNumber(frame.body_case())->name();
   }
   return absl::StrCat(id, "unknown");
 }
 
 std::string describe(const client::ServerFrame& frame) {
   const std::string id = absl::StrCat("#", frame.request_id(), " ");
-  switch (frame.body_case()) {
+  switch (static_cast<int>(frame.body_case())) {
     case client::ServerFrame::kError:
       return absl::StrCat(id, "error ", text(name(frame.error().code())), " next=", frame.error().next_outbox_seq(),
                           known(frame.error().known_seq()), " retry_after_ms=", frame.error().retry_after_ms());
@@ -304,7 +305,6 @@ std::string describe(const client::ServerFrame& frame) {
       return absl::StrCat(id, "privacy_set presence=", static_cast<int>(frame.privacy_set().presence()));
     case client::ServerFrame::kProfileSet: return absl::StrCat(id, "profile_set");
     case client::ServerFrame::kDevices: return absl::StrCat(id, "devices ", frame.devices().devices_size());
-    case client::ServerFrame::kDeviceNamed: return absl::StrCat(id, "device_named");
     case client::ServerFrame::kDeviceAdded:
       return absl::StrCat(id, "device_added device=", frame.device_added().device());
     case client::ServerFrame::kDeviceEnded: return absl::StrCat(id, "device_ended");
@@ -320,6 +320,7 @@ std::string describe(const client::ServerFrame& frame) {
                           " members=", frame.group_receipts().members_size(),
                           " counts=", frame.group_receipts().counts_size());
     case client::ServerFrame::BODY_NOT_SET: break;
+    default: return id + client::ServerFrame::descriptor()->FindFieldByNumber(frame.body_case())->name();
   }
   return absl::StrCat(id, "unknown");
 }

@@ -9,6 +9,7 @@
 
 #include "core/shard/apply.h"
 #include "core/testing/mem_store.h"
+#include "core/wire/request_table.h"
 #include "proto/log.pb.h"
 #include "sim/model/logged.h"
 #include "tests/model/right_shard.h"
@@ -79,6 +80,17 @@ TEST(Completeness, every_command_is_read_from_the_log_by_the_simulators_model) {
     const sim::LoggedEntry read = sim::decode_entry({}, RaftIndex(1), entry.SerializeAsString(), kept);
     EXPECT_FALSE(read.commands.empty()) << kind->name();
   }
+}
+
+TEST(Completeness, every_request_is_in_the_table_or_is_handled_by_the_node_itself) {
+  const auto& kinds = *client::ClientFrame::descriptor()->FindOneofByName("body");
+  std::string others;
+  for (int i = 0; i < kinds.field_count(); ++i) {
+    client::ClientFrame frame;
+    (void)client::ClientFrame::GetReflection()->MutableMessage(&frame, kinds.field(i));
+    if (!wire::effect_of(frame)) others += kinds.field(i)->name() + " ";
+  }
+  EXPECT_EQ(others, "hello send ack ping typing watch ");
 }
 
 // Once a command is known, its number must never mean another: old log entries are read for ever.

@@ -13,6 +13,7 @@
 #include "core/gateway/private_reads.h"
 #include "core/gateway/typed_content.h"
 #include "core/wire/frames.h"
+#include "core/wire/request_table.h"
 
 namespace chasqui::gateway {
 namespace {
@@ -266,7 +267,7 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     return take(session.send_bytes, {limits_.send_bytes_user_burst, 1'000'000 / per_ms}, "bytes sent", bytes);
   };
   const Rate pages = Rate::per_token_ms(limits_.page_device_burst, limits_.page_device_refill_ms);
-  switch (frame.body_case()) {
+  switch (static_cast<int>(frame.body_case())) {
     case client::ClientFrame::kHello: {
       if (hellos_.take(now.mono, hello_rate())) return true;
       CHASQUI_MARK("hello_storm");
@@ -290,23 +291,6 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     }
     case client::ClientFrame::kAck:
       return session.acks.take(now.mono, Rate::per_token_ms(limits_.ack_device_burst, limits_.ack_device_refill_ms));
-    case client::ClientFrame::kSync:
-    case client::ClientFrame::kHistory:
-    case client::ClientFrame::kAskHidden:
-    case client::ClientFrame::kDescribeGroup:
-    case client::ClientFrame::kAskReceipts:
-    case client::ClientFrame::kAskDevices:
-    case client::ClientFrame::kMarks: return take(session.pages, pages, "pages requested");
-    case client::ClientFrame::kHide:
-    case client::ClientFrame::kSetGate:
-    case client::ClientFrame::kSetPrivacy:
-    case client::ClientFrame::kSetProfile:
-    case client::ClientFrame::kNameDevice:
-    case client::ClientFrame::kEndDevice:
-    case client::ClientFrame::kAddDevice:
-      return take(session.settings, Rate::per_token_ms(limits_.setting_device_burst, limits_.setting_device_refill_ms),
-                  "settings") &&
-             take_bytes(frame.set_profile().picture().size());
     case client::ClientFrame::kTyping:
       return session.ephemerals.take(
           now.mono, Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms));
@@ -324,6 +308,12 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     case client::ClientFrame::BODY_NOT_SET:
       CHASQUI_ASSERT(!CHASQUI_CANARY("assert_on_input"), "every kind of request is known");
       break;
+    default:
+      if (wire::effect_of(frame) == wire::RequestEffect::Reads) return take(session.pages, pages, "pages requested");
+      if (!wire::effect_of(frame)) break;
+      return take(session.settings, Rate::per_token_ms(limits_.setting_device_burst, limits_.setting_device_refill_ms),
+                  "settings") &&
+             take_bytes(frame.set_profile().picture().size());
   }
   refuse(now, session.id, frame.request_id(),
          {client::UNIMPLEMENTED, "this server does not support this request type: it may be older than the client", 0,

@@ -33,36 +33,13 @@ static_assert(2 * Limits{}.entries_in_flight_max < hashes_kept);
 static_assert(Limits{}.raft_entry_bytes_max < entry_bytes_max && Limits{}.raft_entry_commands_max < entry_commands_max,
               "what is proposed is applied");
 
-// The one switch: a new kind of command does not compile until it has its place here.
+// The one switch: a new kind of command does not compile until it has a row in commands.h.
 Effects run(const ShardView& view, const log::Command& command) {
   switch (command.body_case()) {
-    case log::Command::kCreateAccount: return create_account(view, command.create_account());
-    case log::Command::kAddDevice: return add_device(view, command.add_device());
-    case log::Command::kRemoveDevice: return remove_device(view, command.remove_device());
-    case log::Command::kRenewDevice: return renew_device(view, command.renew_device());
-    case log::Command::kTouchDevice: return touch_device(view, command.touch_device());
-    case log::Command::kNameDevice: return name_device(view, command.name_device());
-    case log::Command::kSetCredential: return set_credential(view, command.set_credential());
-    case log::Command::kDeleteAccount: return delete_account(view, command.delete_account());
-    case log::Command::kSend: return send(view, command.send());
-    case log::Command::kMark: return mark(view, command.mark());
-    case log::Command::kNotify: return notify(view, command.notify());
-    case log::Command::kMoveCursor: return move_cursor(view, command.move_cursor());
-    case log::Command::kCheckHash: return check_hash(view, command.check_hash());
-    case log::Command::kPark: return park(view, command.park());
-    case log::Command::kUnpark: return unpark(view, command.unpark());
-    case log::Command::kExpire: return expire(view, command.expire());
-    case log::Command::kHide: return hide(view, command.hide());
-    case log::Command::kSetPrivacy: return set_privacy(view, command.set_privacy());
-    case log::Command::kSetProfile: return set_profile(view, command.set_profile());
-    case log::Command::kSetGate: return set_gate(view, command.set_gate());
-    case log::Command::kStoreBlob: return store_blob(view, command.store_blob());
-    case log::Command::kForgetBlobs: return forget_blobs(view, command.forget_blobs());
-    case log::Command::kRaiseLevel: return raise_level(view, command.raise_level());
-    case log::Command::kReplaceStores: return replace_stores(view, command.replace_stores());
-    case log::Command::kChangeMap: return change_map(view, command.change_map());
-    case log::Command::kScrub: return scrub(view, command.scrub());
-    case log::Command::kEraseGroup: return erase_group(view, command.erase_group());
+#define CHASQUI_COMMAND(Message, name) \
+  case log::Command::k##Message: return name(view, command.name());
+    CHASQUI_COMMANDS(CHASQUI_COMMAND)
+#undef CHASQUI_COMMAND
     case log::Command::BODY_NOT_SET: break;
   }
   return unknown_command();

@@ -3,12 +3,7 @@
 namespace chasqui::requests {
 
 bool stores(const client::ClientFrame& frame) {
-  enum class Effect : std::uint8_t { Reads, Stores };
-#define CHASQUI_REQUEST(kind, function, effect, conversation) \
-  if (frame.body_case() == client::ClientFrame::kind) return Effect::effect == Effect::Stores;
-  CHASQUI_REQUESTS(CHASQUI_REQUEST)
-#undef CHASQUI_REQUEST
-  return frame.has_send();
+  return frame.has_send() || wire::effect_of(frame) == wire::RequestEffect::Stores;
 }
 
 const std::string* conversation_of(const client::ClientFrame& frame) {

@@ -1,28 +1,9 @@
-// The requests of sessions that a shard's leader answers with what Service has. One row each: the kind of frame; its
-// function, in a file of this folder; whether it stores something; the conversation whose shard is asked (nullptr: the
-// user's own). What needs more of the node is in Node::Impl::request and Node::Impl::serve.
+// The handlers of the requests in core/wire/request_table.h. A request that needs more of the node than Service offers
+// is handled in Node::Impl::request and Node::Impl::serve.
 #pragma once
 
 #include "core/node/service.h"
-
-#define CHASQUI_REQUESTS(X)                                                        \
-  X(kSync, sync, Reads, nullptr)                                                   \
-  X(kHistory, history, Reads, &frame.history().conversation())                     \
-  X(kLookup, look_up, Reads, nullptr)                                              \
-  X(kDescribeGroup, describe_group, Reads, &frame.describe_group().conversation()) \
-  X(kMarks, marks, Reads, nullptr)                                                 \
-  X(kAskReceipts, receipts_of, Reads, &frame.ask_receipts().conversation())        \
-  X(kRenewDevice, renew_device, Stores, nullptr)                                   \
-  X(kLogout, log_out, Stores, nullptr)                                             \
-  X(kHide, hide, Stores, nullptr)                                                  \
-  X(kAskHidden, ask_hidden, Reads, nullptr)                                        \
-  X(kSetPrivacy, set_privacy, Stores, nullptr)                                     \
-  X(kSetProfile, set_profile, Stores, nullptr)                                     \
-  X(kSetGate, set_gate, Stores, nullptr)                                           \
-  X(kAskDevices, ask_devices, Reads, nullptr)                                      \
-  X(kNameDevice, name_device, Stores, nullptr)                                     \
-  X(kEndDevice, end_device, Stores, nullptr)                                       \
-  X(kAddDevice, add_device, Stores, nullptr)
+#include "core/wire/request_table.h"
 
 namespace chasqui::requests {
 
