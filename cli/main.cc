@@ -33,6 +33,7 @@ int run(int argc, const char* const* argv) {
     case Command::Password: return chasqui::cli::run_password(options);
     case Command::Unregister: return chasqui::cli::run_unregister(options);
     case Command::Export: return chasqui::cli::run_export(options);
+    case Command::Api: return chasqui::cli::run_api(options);
     case Command::Devices: return chasqui::cli::run_devices(options);
     case Command::Chat: return chasqui::cli::run_chat(options);
     case Command::Send:

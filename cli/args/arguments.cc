@@ -98,6 +98,10 @@ void add_account_commands(CLI::App& grammar, Options& options) {
   password->add_flag("--log-out-others", options.others_out, "Also log out all your other devices");
 
   add_command(grammar, options, Command::Export, "export", "Export your account's data as one JSON object per line");
+  add_command(grammar, options, Command::Api, "api", "Send one protocol request and print the response as JSON")
+      ->add_option("REQUEST", options.request,
+                   R"(A ClientFrame in Protobuf's JSON format, such as '{"ask_devices": {}}')")
+      ->required();
   CLI::App* unregister = add_command(grammar, options, Command::Unregister, "unregister",
                                      "Leave all groups and permanently delete your account");
   unregister

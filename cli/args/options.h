@@ -47,7 +47,8 @@ enum class Command {
   Group,
   Completion,
   Cluster,
-  Help
+  Help,
+  Api
 };
 
 // `chasqui group ACTION ...`; what belongs to which action says arguments_group.cc.
@@ -130,6 +131,7 @@ struct Options {
   DeviceOptions device;
   std::string new_password_file;
   bool others_out = false;  // password: the other devices are logged out
+  std::string request;      // api: a ClientFrame in JSON
 };
 
 constexpr const char* default_server = "http://127.0.0.1:8080";

@@ -1,5 +1,6 @@
 #include "cli/commands/ask_once.h"
 
+#include "absl/strings/escaping.h"
 #include "cli/ipc/channel.h"
 
 namespace chasqui::cli {
@@ -21,6 +22,16 @@ absl::StatusOr<json::object> ask_for(const Options& options, json::object reques
   (*session)->channel().request(std::move(request));
   if (const absl::Status status = (*session)->run(); !status.ok()) return status;
   return found;
+}
+
+absl::StatusOr<client::ServerFrame> send_request(const Options& options, const client::ClientFrame& frame) {
+  const json::object body{{"base64", absl::Base64Escape(frame.SerializeAsString())}};
+  const absl::StatusOr<json::object> reply = ask_for(options, {{"frame", body}}, "frame");
+  if (!reply.ok()) return reply.status();
+  std::string bytes;
+  client::ServerFrame response;
+  if (absl::Base64Unescape(string_at(*reply, "base64"), &bytes) && response.ParseFromString(bytes)) return response;
+  return absl::InternalError("another chasqui process that uses this home sent an invalid response: restart it");
 }
 
 }  // namespace chasqui::cli

@@ -8,6 +8,7 @@
 #include "cli/args/options.h"
 #include "cli/format/outcome.h"
 #include "cli/ipc/session.h"
+#include "proto/client.pb.h"
 
 namespace chasqui::cli {
 
@@ -25,5 +26,9 @@ int ask_once(const Options& options, boost::json::object request) {
 // One question to whoever holds the home; the member `kind` of the first reply that has it.
 [[nodiscard]] absl::StatusOr<boost::json::object> ask_for(const Options& options, boost::json::object request,
                                                           const char* kind);
+
+// Sends a request without client state (Client::request) and waits for its response.
+[[nodiscard]] absl::StatusOr<client::ServerFrame> send_request(const Options& options,
+                                                               const client::ClientFrame& frame);
 
 }  // namespace chasqui::cli

@@ -11,6 +11,7 @@ int run_password(const Options& options);
 int run_unregister(const Options& options);
 int run_devices(const Options& options);
 int run_export(const Options& options);
+int run_api(const Options& options);
 int run_send(const Options& options);
 int run_save(const Options& options);
 int run_hide(const Options& options);  // delete --for-me

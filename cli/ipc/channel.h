@@ -42,6 +42,7 @@
 //                                           what was shown before counts as read from now on. With "again": true
 //                                           it followed the home's last holder, and does not wait for the server
 //   {"id", "shown": {"conversation", "seq", "read"}} -> nothing; it counts as shown from now on, with read as read, too
+//   {"id", "frame": {"base64": a ClientFrame}}  -> {"id", "frame": {"base64": its ServerFrame}} (Client::request)
 //   {"id", "finish": true}               -> {"id", "done": true} once the server has heard all marks so far
 //   any of them                          -> {"id", "error": {"code", "message"}}; for that id it is the last reply
 #pragma once

@@ -65,6 +65,7 @@ void Requests::handle(const json::object& request) {
   if (const json::object* body = object_at(request, "history")) return history(id, *body);
   if (const json::object* body = object_at(request, "inbox")) return inbox(id, *body);
   if (const json::object* body = object_at(request, "shown")) return shown(*body);
+  if (const json::object* body = object_at(request, "frame")) return send_frame(id, *body);
   if (request.contains("finish")) return finish(id);
   reply_(error_reply(id, absl::UnimplementedError("an older chasqui process is using this client data directory and "
                                                   "does not support this request: close that process first")));

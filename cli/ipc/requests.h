@@ -63,6 +63,9 @@ class Requests : public std::enable_shared_from_this<Requests> {
   void privacy(std::uint64_t id, const boost::json::object& request);
   void profile(std::uint64_t id, const boost::json::object& request);
   void say_profile(std::uint64_t id, UserId user, bool with_picture);
+  // requests_frame.cc
+  void send_frame(std::uint64_t id, const boost::json::object& request);
+
   // requests_devices.cc
   void devices(std::uint64_t id, const boost::json::object& request);
   void device_changed(std::uint64_t id, const client::DeviceDone& done);

@@ -196,12 +196,20 @@ using Happening =
 
 constexpr Duration names_wait = seconds(2);
 
+// The result of Client::request().
+struct Response {
+  std::uint64_t request = 0;
+  absl::Status status;
+  ServerFrame frame;  // empty if the server did not respond
+};
+
 struct Outputs {
   std::vector<std::string> persist;   // journal records (client.JournalRecord), in order, to be synced
   std::vector<std::string> send;      // serialized client.ClientMessage each
   std::vector<Happening> happenings;  // in order
   bool connect = false;               // open a connection now
   bool disconnect = false;            // close the one there is
+  std::vector<Response> responses = {};
 };
 
 class Client {
@@ -258,6 +266,13 @@ class Client {
   virtual void watch(Now now, std::vector<UserId> users, Outputs& out) = 0;
   // The person writes there, or has stopped: said at most each bounds::typing_again_ms, to those who watch.
   virtual void type(Now now, const ConversationId& conversation, bool is_over, Outputs& out) = 0;
+  // Sends a request that involves no client state, as soon as there is a session. Exactly one entry of
+  // Outputs::responses has the returned number. The request is neither journaled nor retried: after Unavailable or
+  // Aborted, it may have been applied. The frames that this class manages, such as Send, get InvalidArgument.
+  virtual std::uint64_t request(Now /*now*/, const ClientFrame& /*frame*/, Outputs& out) {
+    out.responses.push_back({0, absl::UnimplementedError("this subclass of Client does not override request()"), {}});
+    return 0;
+  }
   // Answered by PrivacyDone.
   virtual std::uint64_t set_privacy(Now now, const SetPrivacy& settings, Outputs& out) = 0;
   // The name and the picture that this user shows. Answered by ProfileDone.

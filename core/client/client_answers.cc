@@ -178,6 +178,7 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
       out.happenings.emplace_back(GroupDescribed{request.call, absl::OkStatus(), frame.group()});
       return true;
     }
+    case Asked::Generic: out.responses.push_back({request.call, absl::OkStatus(), frame}); return true;
     case Asked::Ping: return frame.has_pong();
     case Asked::Hide: {
       bool is_news = false;
@@ -384,6 +385,10 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
     case Asked::History:
     case Asked::Describe:
       refuse({request.call, request.asked, request.conversation, {}}, to_status(error), out);
+      return true;
+    case Asked::Generic:
+      out.responses.push_back({request.call, to_status(error), {}});
+      *out.responses.back().frame.mutable_error() = error;
       return true;
     case Asked::Ping: return true;  // it lives
     case Asked::Renew: identity_.on_renew_error(retry_time(now, error)); return true;

@@ -73,6 +73,7 @@ class ClientImpl final : public Client {
   std::uint64_t set_privacy(Now now, const SetPrivacy& settings, Outputs& out) override;
   std::uint64_t set_profile(Now now, const SetProfile& profile, Outputs& out) override;
   std::uint64_t ask_devices(Now now, Outputs& out) override;
+  std::uint64_t request(Now now, const ClientFrame& frame, Outputs& out) override;
   std::uint64_t name_device(Now now, DeviceId device, const std::string& name, Outputs& out) override;
   std::uint64_t end_device(Now now, DeviceId device, Outputs& out) override;
   std::uint64_t add_device(Now now, const std::string& secret_hash, const std::string& name, Outputs& out) override;

@@ -9,7 +9,8 @@
 namespace chasqui::client {
 namespace {
 
-constexpr std::uint64_t calls_max = 64;  // of the application, waiting or unanswered
+constexpr std::uint64_t calls_max = 64;               // of the application, waiting or unanswered
+constexpr std::size_t request_bytes_max = 65 * 1024;  // the server closes a connection that sends an oversized frame
 
 }  // namespace
 
@@ -56,6 +57,23 @@ std::uint64_t ClientImpl::ask_marks(Now now, const ConversationId& conversation,
   asked.mutable_marks()->add_conversations(conversation.str());
   asked.mutable_marks()->add_own_seqs(receipts_.own(conversation).value());
   return ask(now, Asked::MarksOf, conversation, std::move(asked), out);
+}
+
+std::uint64_t ClientImpl::request(Now now, const ClientFrame& frame, Outputs& out) {
+  const bool is_stateful = frame.has_hello() || frame.has_send() || frame.has_ack() || frame.has_renew_device() ||
+                           frame.has_logout() || frame.has_hide() || frame.has_watch() || frame.has_typing();
+  std::string fault;
+  if (frame.body_case() == ClientFrame::BODY_NOT_SET) {
+    fault = "the request is empty: set one member of ClientFrame.body";
+  } else if (is_stateful) {
+    fault = "this request changes the state of the client: use its own method or command";
+  } else if (frame.ByteSizeLong() > request_bytes_max) {
+    fault = absl::StrCat("the request has ", frame.ByteSizeLong(), " bytes: send at most ", request_bytes_max);
+  } else {
+    return ask(now, Asked::Generic, {}, frame, out);
+  }
+  out.responses.push_back({++last_call_, absl::InvalidArgumentError(fault), {}});
+  return last_call_;
 }
 
 std::uint64_t ClientImpl::set_privacy(Now now, const SetPrivacy& settings, Outputs& out) {
@@ -124,8 +142,8 @@ std::uint64_t ClientImpl::ask(Now now, Asked asked, const ConversationId& conver
   if (link_.state() == Link::State::Ended) {
     refuse(call, absl::UnavailableError("the session has ended"), out);
   } else if (calls_.size() + requests_.count(Asked::Lookup) + requests_.count(Asked::History) +
-                 requests_.count(Asked::Describe) + requests_.count(Asked::Receipts) +
-                 requests_.count(Asked::MarksOf) >=
+                 requests_.count(Asked::Describe) + requests_.count(Asked::Receipts) + requests_.count(Asked::MarksOf) +
+                 requests_.count(Asked::Generic) >=
              calls_max) {
     refuse(call,
            absl::ResourceExhaustedError(absl::StrCat(calls_max, " requests are already pending: try again later")),
@@ -138,6 +156,7 @@ std::uint64_t ClientImpl::ask(Now now, Asked asked, const ConversationId& conver
 }
 
 void ClientImpl::refuse(const Call& call, const absl::Status& status, Outputs& out) {
+  if (call.asked == Asked::Generic) out.responses.push_back({call.id, status, {}});
   if (call.asked == Asked::Lookup) out.happenings.emplace_back(LookupDone{call.id, status, {}});
   if (call.asked == Asked::Describe) out.happenings.emplace_back(GroupDescribed{call.id, status, {}});
   if (call.asked == Asked::History) out.happenings.emplace_back(HistoryDone{call.id, status, {}});

@@ -719,6 +719,37 @@ TEST_F(ClientTest, the_devices_of_an_account_are_listed_renamed_and_ended) {
   EXPECT_TRUE(ana.heard<DeviceDone>()[1].request == ended && ana.heard<DeviceDone>()[1].status.ok());
 }
 
+TEST_F(ClientTest, a_generic_request_gets_exactly_one_response) {
+  const auto request = [&](const ClientFrame& frame) {
+    Outputs out;
+    const std::uint64_t number = ana.client->request(ana.now, frame, out);
+    ana.carry(out);
+    return number;
+  };
+  ClientFrame rename;
+  rename.mutable_name_device()->set_name("tablet");
+  const std::uint64_t number = request(rename);
+  settle();
+  ASSERT_THAT(ana.responses, SizeIs(1));
+  EXPECT_EQ(ana.responses[0].request, number);
+  EXPECT_EQ(ana.responses[0].frame.device_named().name(), "tablet");
+
+  request(rename);
+  ana.break_connection();
+  settle();
+  ASSERT_THAT(ana.responses, SizeIs(2));
+  EXPECT_TRUE(absl::IsUnavailable(ana.responses[1].status));
+
+  ClientFrame send;
+  send.mutable_send();
+  rename.mutable_name_device()->set_name(std::string(1'000'000, 'x'));
+  for (const ClientFrame& invalid : {ClientFrame(), send, rename}) {
+    const std::uint64_t refused = request(invalid);
+    EXPECT_EQ(ana.responses.back().request, refused);
+    EXPECT_TRUE(absl::IsInvalidArgument(ana.responses.back().status));
+  }
+}
+
 TEST_F(ClientTest, who_came_by_a_code_takes_a_secret_that_nobody_has_seen) {
   const Credentials before = ana.credentials;
   Outputs out;

@@ -340,9 +340,10 @@ struct ModelDevice {
   std::uint8_t lives = 0;
   std::map<std::string, std::vector<Event>> seen;  // by the application, over all lives
   std::vector<Happening> happened;                 // in this life
-  std::deque<FileWanted> wanted;                   // likewise, not answered yet
-  bool brings_files = true;                        // as soon as there is nothing else to do
-  std::vector<std::string> complaints;             // what must never be
+  std::vector<Response> responses;
+  std::deque<FileWanted> wanted;        // likewise, not answered yet
+  bool brings_files = true;             // as soon as there is nothing else to do
+  std::vector<std::string> complaints;  // what must never be
 
   ModelDevice(ModelServer& at, std::uint64_t user, std::uint32_t device) : server(at), number(device) {
     credentials = {UserId(user), DeviceId(device), std::string(32, static_cast<char>('a' + user)), "somebody"};
@@ -400,6 +401,7 @@ struct ModelDevice {
       if (const auto* file = std::get_if<FileWanted>(&happening)) wanted.push_back(*file);
       happened.push_back(std::move(happening));
     }
+    for (Response& response : out.responses) responses.push_back(std::move(response));
     if (out.disconnect) break_connection_silently();
     if (out.connect) connecting = true;
   }

@@ -36,7 +36,8 @@ enum class Asked : std::uint8_t {
   Receipts,
   Devices,
   ChangeDevice,
-  MarksOf,  // by the application; the last one
+  MarksOf,  // by the application
+  Generic,  // Client::request(); the last one
 };
 
 struct Request {
@@ -91,7 +92,7 @@ class Requests {
   Duration timeout_;
   std::uint64_t last_id_ = 0;              // the highest request id given
   std::map<std::uint64_t, Request> open_;  // by id, and so by deadline
-  std::uint64_t count_[static_cast<std::size_t>(Asked::MarksOf) + 1] = {};
+  std::uint64_t count_[static_cast<std::size_t>(Asked::Generic) + 1] = {};
 };
 
 }  // namespace chasqui::client

@@ -99,6 +99,12 @@ void Transport::closed(const absl::Status& why) {
   carry_out(out);
 }
 
+void Transport::request(const client::ClientFrame& frame, OnResponse done) {
+  call([&](client::Client& client, Now at, client::Outputs& out) {
+    return on_response_.emplace(client.request(at, frame, out), std::move(done)).second;
+  });
+}
+
 void Transport::carry_out(client::Outputs& out) {
   if (failed_) return;
   for (std::string& message : out.send) {
@@ -112,6 +118,12 @@ void Transport::carry_out(client::Outputs& out) {
   if (out.connect) {
     if (socket_) socket_->close();
     socket_ = open_websocket(io_, servers_.current(), *this);
+  }
+  for (client::Response& response : out.responses) {
+    boost::asio::post(io_, [this, alive = std::weak_ptr<int>(alive_), response = std::move(response)] {
+      if (alive.expired()) return;
+      if (const auto waiting = on_response_.extract(response.request)) waiting.mapped()(response);
+    });
   }
   std::move(out.happenings.begin(), out.happenings.end(), std::back_inserter(unheard_));
   std::move(out.persist.begin(), out.persist.end(), std::back_inserter(to_persist_));

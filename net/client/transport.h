@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -77,6 +78,9 @@ class Transport final : private WebSocketListener {
     if (!nested && !unheard_.empty()) hear_soon();
     return result;
   }
+  // Sends a request through Client::request(). `done` is called at most once, and never from within this call.
+  using OnResponse = std::function<void(const client::Response&)>;
+  void request(const client::ClientFrame& frame, OnResponse done);
   [[nodiscard]] const client::Client& client() const { return *client_; }
   // Nothing waits to be persisted: the client's journal may be rewritten now.
   [[nodiscard]] bool is_quiet() const { return to_persist_.empty(); }
@@ -123,6 +127,7 @@ class Transport final : private WebSocketListener {
   std::vector<std::function<void()>> when_persisted_;
   std::uint64_t persisted_count_ = 0;
   std::deque<client::Happening> unheard_;
+  std::map<std::uint64_t, OnResponse> on_response_;  // the client bounds the number of pending requests
   bool hearing_ = false;
   bool failed_ = false;
   absl::Status last_error_;

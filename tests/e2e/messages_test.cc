@@ -128,6 +128,18 @@ TEST_F(Messages, deleted_for_me_is_gone_on_all_my_devices_and_nowhere_else) {
   EXPECT_EQ(texts(chasqui("phone", {"history", "ana", "--json"}).out), std::vector<std::string>{"two"});
 }
 
+TEST_F(Messages, the_api_command_sends_any_request_without_client_state) {
+  const Ran renamed = chasqui("ana", {"api", R"({"name_device": {"device": 1, "name": "desk"}})"});
+  EXPECT_EQ(renamed.out, "{\"device_named\":{\"name\":\"desk\"}}\n") << renamed.err;
+  Program holder(words("ana", {"chat", "beto"}), Program::Terminal::Yes);
+  ASSERT_TRUE(holder.sees("online as @ana")) << holder.out();
+  EXPECT_NE(chasqui("ana", {"api", R"({"ask_devices": {}})"}).out.find("desk"), std::string::npos);
+  EXPECT_NE(chasqui("ana", {"api", R"({"name_device": {"device": 7, "name": "x"}})"}).err.find("NOT_FOUND"),
+            std::string::npos);
+  EXPECT_EQ(chasqui("ana", {"api", R"({"logout": {}})"}).exit_code, 1);
+  EXPECT_EQ(chasqui("ana", {"api", R"({"no_such_request": {}})"}).exit_code, 2);
+}
+
 TEST_F(Messages, one_sees_who_is_online_and_writes_unless_they_do_not_want_it) {
   Program watcher(words("beto", {"presence", "ana", "--follow", "--json"}));
   ASSERT_TRUE(watcher.sees("last_seen_ms")) << watcher.out() << watcher.err();

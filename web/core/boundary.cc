@@ -72,14 +72,7 @@ class Run {
       case Call::kType: return in(call_.type().conversation(), &Run::type);
       case Call::kSetPrivacy: return number(client_.set_privacy(now_, call_.set_privacy(), out_));
       case Call::kSetProfile: return number(client_.set_profile(now_, call_.set_profile(), out_));
-      case Call::kAskDevices: return number(client_.ask_devices(now_, out_));
-      case Call::kNameDevice: {
-        const client::NameDevice& named = call_.name_device();
-        return number(client_.name_device(now_, DeviceId(named.device()), named.name(), out_));
-      }
-      case Call::kEndDevice: return number(client_.end_device(now_, DeviceId(call_.end_device().device()), out_));
-      case Call::kAddDevice:
-        return number(client_.add_device(now_, call_.add_device().secret_hash(), call_.add_device().name(), out_));
+      case Call::kRequest: return number(client_.request(now_, call_.request(), out_));
       case Call::kTakeNewSecret: return client_.take_new_secret(now_, out_), absl::OkStatus();
       case Call::kSetGate:
         return number(client_.set_gate(now_, UserId(call_.set_gate().user()), call_.set_gate().gate(), out_));
@@ -268,6 +261,12 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
   for (std::string& record : out.persist) outputs.add_persist(std::move(record));
   for (std::string& message : out.send) outputs.add_send(std::move(message));
   for (const client::Happening& happening : out.happenings) tell(happening, *outputs.add_happenings());
+  for (client::Response& response : out.responses) {
+    Happening& happening = *outputs.add_happenings();
+    happening.set_request(response.request);
+    if (!response.status.ok()) tell(response.status, *happening.mutable_status());
+    *happening.mutable_response() = std::move(response.frame);
+  }
   outputs.set_connect(out.connect);
   outputs.set_disconnect(out.disconnect);
   outputs.set_next_deadline_ns(device.client->next_deadline().ns);

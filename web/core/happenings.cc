@@ -87,10 +87,9 @@ struct Tell {
   }
   void operator()(const client::PrivacyDone& h) { answer(h), *out.mutable_privacy() = h.settings; }
   void operator()(const client::ProfileDone& h) { answer(h), *out.mutable_profile_set() = h.profile; }
-  void operator()(const client::DevicesDone& h) { answer(h), *out.mutable_devices() = h.devices; }
-  void operator()(const client::DeviceDone& h) {
-    answer(h), out.set_device_done(static_cast<std::uint32_t>(h.added.value()));
-  }
+  // These never occur, because the SDK manages devices through Client::request().
+  void operator()(const client::DevicesDone&) {}
+  void operator()(const client::DeviceDone&) {}
   void operator()(const client::GateMoved& h) {
     GateMoved& to = *out.mutable_gate_moved();
     to.set_conversation(h.conversation.str());

@@ -287,6 +287,11 @@ export class Account extends Emitter<AccountEvents> {
     const { number, link } = await this.ask('addDevice', { name: 'by a link' });
     return { link, end: () => this.endDevice(number) }; // who has used it has another number by then
   }
+  // Sends a protocol request that involves no client state, and returns its response, which must be of this kind. It
+  // waits for a connection, and retries after UNAVAILABLE and ABORTED.
+  async request<Kind extends ResponseKind>(body: RequestBody, kind: Kind): Promise<ResponseOf<Kind>> {
+    return expectResponse(await this.ask('request', body), kind);
+  }
   nameDevice(number: number, name: string): Promise<void> {
     return this.ask('nameDevice', { number, name });
   }

@@ -14,6 +14,7 @@ import { bodyOf, newsOf, stateOf } from './news_of.js';
 import { Outgoing } from './outgoing.js';
 import type { Holder, Login, Platform, Store } from './platform.js';
 import { search } from './search.js';
+import { expectResponse, type RequestBody, type ResponseBody } from './requests.js';
 import { parseServers, post } from './servers.js';
 import { ShownMarks } from './shown.js';
 import { Transport } from './transport.js';
@@ -381,8 +382,11 @@ export class Device implements Operations, Holder {
     this.#transport.servers.replace(all);
     await this.#store.saveLogin(this.#login);
   }
+  async request(body: RequestBody): Promise<ResponseBody> {
+    return bodyOf(await this.#asked({ case: 'request', value: { body } }), 'response').value.body;
+  }
   async devices(): Promise<OwnDevice[]> {
-    const { devices } = bodyOf(await this.#asked({ case: 'askDevices', value: {} }), 'devices').value;
+    const { devices } = expectResponse(await this.request({ case: 'askDevices', value: {} }), 'devices');
     return devices.map(({ device, name, createdMs, lastSeenMs, network, isOnline }) => ({
       number: device,
       name,
@@ -394,15 +398,15 @@ export class Device implements Operations, Holder {
     }));
   }
   async nameDevice({ number, name }: Parameters<Operations['nameDevice']>[0]): Promise<void> {
-    await this.#asked({ case: 'nameDevice', value: { device: number, name } });
+    await this.request({ case: 'nameDevice', value: { device: number, name } });
   }
   async endDevice(number: number): Promise<void> {
-    await this.#asked({ case: 'endDevice', value: { device: number } });
+    await this.request({ case: 'endDevice', value: { device: number } });
   }
   async addDevice({ name }: Parameters<Operations['addDevice']>[0]): Promise<{ number: number; link: string }> {
     const secret = this.#platform.random(secretBytes);
     const value = { secretHash: this.#core.hashOf(secret), name };
-    const { value: number } = bodyOf(await this.#asked({ case: 'addDevice', value }), 'deviceDone');
+    const { device: number } = expectResponse(await this.request({ case: 'addDevice', value }), 'deviceAdded');
     const { user, handle } = this.#login;
     return { number, link: linkOfDevice(this.#transport.servers.current, { handle, user, device: number, secret }) };
   }

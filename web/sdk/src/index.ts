@@ -11,4 +11,5 @@ export { Message, type MessageState, type Reach, type SendOptions } from './mess
 export type { OwnDevice } from './news.js';
 export type { Person } from './person.js';
 export { useCore } from './platform.js';
+export type { RequestBody, ResponseKind, ResponseOf } from './requests.js';
 export { SharedFile } from './shared_file.js';

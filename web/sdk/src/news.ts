@@ -11,6 +11,7 @@ import type {
   ReceiptsOf,
   SetPrivacy,
 } from './gen/proto/client_pb.js';
+import type { RequestBody, ResponseBody } from './requests.js';
 
 export interface Place {
   conversation: string;
@@ -162,6 +163,7 @@ export interface Operations {
   person(user: bigint): Promise<{ handle: string; name: string }>;
   profile(user: bigint): Promise<Shown>;
   setProfile(set: { name?: string; picture?: Uint8Array }): Promise<void>;
+  request(body: RequestBody): Promise<ResponseBody>;
   devices(): Promise<OwnDevice[]>;
   // All others are ended, if it says so.
   changePassword(to: { password: string; newPassword: string; endsOthers: boolean }): Promise<void>;
