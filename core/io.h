@@ -244,7 +244,8 @@ struct HttpAnswer {
   std::uint32_t retry_after_ms = 0;
   UserId user;  // when done
   DeviceId device;
-  std::string handle;  // folded
+  std::string handle;        // folded
+  std::string details = {};  // a serialized client.ErrorDetails, or empty
 };
 
 struct FileAnswer {

@@ -7,6 +7,8 @@
 #include <array>
 #include <boost/json.hpp>
 
+#include "absl/strings/cord.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/device/names.h"
@@ -27,6 +29,8 @@ std::int64_t number_of(const json::object& object, const char* name) {
   return value != nullptr && value->is_number() ? value->to_number<std::int64_t>(inexact) : 0;
 }
 
+constexpr char reason_payload[] = "chasqui/reason";
+
 // problem+json (RFC 9457) with our `code`; a reply that is none (a proxy's page) is judged by its HTTP status.
 absl::Status refusal(const net::HttpReply& reply) {
   boost::system::error_code error;
@@ -42,7 +46,9 @@ absl::Status refusal(const net::HttpReply& reply) {
     absl::StrAppend(&message, " (try again in ", (wait_ms + 999) / 1000, " s)");
   }
   const absl::StatusCode code = code_from_name(string_at(problem, "code"));
-  return absl::Status(code == absl::StatusCode::kOk ? absl::StatusCode::kUnknown : code, message);
+  absl::Status status(code == absl::StatusCode::kOk ? absl::StatusCode::kUnknown : code, message);
+  if (problem.contains("reason")) status.SetPayload(reason_payload, absl::Cord(string_at(problem, "reason")));
+  return status;
 }
 
 absl::StatusOr<Login> parse_login(const net::HttpReply& reply, const std::string& servers, std::string secret) {
@@ -142,6 +148,11 @@ absl::Status delete_account(net::ServerList servers, const std::string& handle, 
                             Duration timeout) {
   const json::object asked{{"handle", handle}, {"password", password.bytes()}, {"is_trial", is_trial}};
   return done_or_why(post(servers, "/v1/deletion", asked, timeout));
+}
+
+bool is_device_limit(const absl::Status& status) {
+  const auto reason = status.GetPayload(reason_payload);  // older servers send none
+  return reason ? *reason == "DEVICE_LIMIT" : absl::StrContains(status.message(), "name one to be logged out");
 }
 
 }  // namespace chasqui::cli

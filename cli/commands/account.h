@@ -31,4 +31,7 @@ enum class AccountCall { Register, Login };
 [[nodiscard]] absl::Status delete_account(net::ServerList servers, const std::string& handle, const Password& password,
                                           bool is_trial, Duration timeout);
 
+// Whether a login failed because the account has the maximum number of devices.
+[[nodiscard]] bool is_device_limit(const absl::Status& status);
+
 }  // namespace chasqui::cli

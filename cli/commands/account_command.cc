@@ -87,8 +87,7 @@ int run_account(const Options& options) {
   if (login.ok() && is_by_link(options)) login = use_device_link(options);
   if (!login.ok()) {
     report(login.status());
-    const bool is_full = absl::StrContains(login.status().message(), "name one to be logged out");
-    if (is_full)
+    if (is_device_limit(login.status()))
       std::fprintf(stderr, "To log out one of these devices, run: chasqui login %s --revoke NUMBER\n",
                    options.who.c_str());
     return exit_code(login.status());

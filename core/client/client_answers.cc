@@ -311,7 +311,10 @@ void ClientImpl::accepted(const ConversationId& conversation, OutboxSeq ticket, 
 
 void ClientImpl::on_send_error(MonoTime now, const Request& request, const Error& error, Outputs& out) {
   absl::Status status = to_status(error);
-  if (!is_retryable(error.code()) && is_for_programs(error.message())) {  // asked before it is gone
+  // Older servers send no details.
+  const bool needs_wording =
+      error.details().reason() == ErrorDetails::SEND_REJECTED || is_for_programs(error.message());
+  if (!is_retryable(error.code()) && needs_wording) {  // asked before it is gone
     Payload payload;
     (void)payload.ParseFromString(outbox_.payload(request.conversation, request.ticket));
     const std::string words =

@@ -399,13 +399,7 @@ void Gateway::refuse(Now now, SessionId id, std::uint64_t request_id, const Refu
   Session* session = find(id);
   if (session == nullptr) return;
   client::ServerFrame frame;
-  client::Error& error = *frame.mutable_error();
-  error.set_code(refusal.code);
-  error.set_message(refusal.message);
-  error.set_retry_after_ms(refusal.retry_after_ms);
-  error.set_next_outbox_seq(refusal.next_outbox_seq.value());
-  error.set_known_seq(refusal.known_seq.value());
-  error.set_device(static_cast<std::uint32_t>(refusal.device.value()));
+  *frame.mutable_error() = error_of(refusal);
   answer(now, id, request_id, frame, out);
   if (session->state == Session::State::Opened || session->state == Session::State::Checking) {
     // Without a Hello that was taken there is no session: whoever it is comes back with a better one.

@@ -45,8 +45,11 @@ struct Refusal {
   std::uint32_t retry_after_ms = 0;
   OutboxSeq next_outbox_seq;
   Seq known_seq{};
-  DeviceId device{};  // of a Hello: whose its secret is
+  DeviceId device{};         // of a Hello: whose its secret is
+  std::string details = {};  // a serialized client.ErrorDetails, or empty
 };
+[[nodiscard]] Refusal refusal_of(const client::Error& error);
+[[nodiscard]] client::Error error_of(const Refusal& refusal);
 
 class Gateway {
  public:

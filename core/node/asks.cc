@@ -14,22 +14,6 @@
 namespace chasqui {
 namespace {
 
-gateway::Refusal refusal_of(const client::Error& error) {
-  return {error.code(),           error.message(),         error.retry_after_ms(), OutboxSeq(error.next_outbox_seq()),
-          Seq(error.known_seq()), DeviceId(error.device())};
-}
-
-client::Error error_of(const gateway::Refusal& refusal) {
-  client::Error error;
-  error.set_code(refusal.code);
-  error.set_message(refusal.message);
-  error.set_retry_after_ms(refusal.retry_after_ms);
-  error.set_next_outbox_seq(refusal.next_outbox_seq.value());
-  error.set_known_seq(refusal.known_seq.value());
-  error.set_device(static_cast<std::uint32_t>(refusal.device.value()));
-  return error;
-}
-
 std::uint32_t left_ms(Now now, MonoTime deadline) {
   return deadline <= now.mono ? 1 : static_cast<std::uint32_t>((deadline - now.mono).ns / 1'000'000 + 1);
 }
@@ -70,7 +54,7 @@ void put(Outcome what, peer::Answer& answer) {
     answer.set_frame(frame->SerializeAsString());
   } else if (const auto* refusal = std::get_if<gateway::Refusal>(&what)) {
     client::ServerFrame error;
-    *error.mutable_error() = error_of(*refusal);
+    *error.mutable_error() = gateway::error_of(*refusal);
     answer.set_frame(error.SerializeAsString());
   } else if (const auto* moved = std::get_if<Moved>(&what)) {
     answer.mutable_moved()->set_leader(moved->leader.value());
@@ -102,7 +86,7 @@ std::optional<Outcome> outcome_of(const peer::Answer& answer) {
     case peer::Answer::kFrame: {
       client::ServerFrame frame;
       if (!frame.ParseFromString(answer.frame())) return std::nullopt;
-      if (frame.has_error()) return refusal_of(frame.error());
+      if (frame.has_error()) return gateway::refusal_of(frame.error());
       return frame;
     }
     case peer::Answer::kMoved:

@@ -31,10 +31,13 @@ Refused kept_refusal(std::uint32_t code, OutboxSeq next, std::string_view why) {
   CHASQUI_ASSERT(code != client::OK, "code 0 is kept for a message that was accepted");
   const auto named = static_cast<client::Code>(code);
   if (!why.empty()) return {named, std::string(why), next};
+  client::ErrorDetails details;
+  details.set_reason(client::ErrorDetails::SEND_REJECTED);
+  // Released clients match this text.
   return {named,
           absl::StrCat("the message was refused when it came, and its number is taken (", client::Code_Name(named),
                        "): change it and send it under number ", next.value()),
-          next};
+          next, Seq(), details.SerializeAsString()};
 }
 
 std::uint32_t known_code(std::uint32_t code) {

@@ -49,6 +49,7 @@ struct AccountAnswer {
   std::uint64_t user = 0;
   std::uint64_t device = 0;
   std::string handle;
+  std::string details = {};  // a serialized client.ErrorDetails, or empty
 };
 
 // Wipes `body`, whatever comes of it. InvalidArgument says which member is wrong.

@@ -240,7 +240,7 @@ void HttpConnection::answer(CallId call, AccountAnswer answer) {
   }
   call_ = CallId();
   if (answer.code != 0) {
-    return respond(problem(answer.code, answer.message, answer.retry_after_ms));
+    return respond(problem(answer.code, answer.message, answer.retry_after_ms, answer.details));
   }
   respond({creates_ ? 201U : 200U, "application/json", account_answer_json(answer), {}, false});
 }

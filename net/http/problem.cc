@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
+#include "proto/client.pb.h"
 
 namespace chasqui {
 
@@ -52,6 +53,18 @@ std::uint32_t code_of_status(unsigned status) {
     case 504: return 4;
     default: return 3;
   }
+}
+
+boost::json::object members_of_details(const std::string& bytes) {
+  client::ErrorDetails details;
+  if (bytes.empty() || !details.ParseFromString(bytes)) return {};
+  boost::json::object members{{"reason", client::ErrorDetails::Reason_Name(details.reason())}};
+  boost::json::array devices;
+  for (const client::DeviceInfo& device : details.devices()) {
+    devices.push_back({{"device", device.device()}, {"name", device.name()}, {"last_seen_ms", device.last_seen_ms()}});
+  }
+  if (!devices.empty()) members["devices"] = std::move(devices);
+  return members;
 }
 
 HttpResponse make(unsigned status, std::uint32_t code, std::string_view detail, std::uint32_t retry_after_ms,
@@ -129,8 +142,9 @@ std::string_view reason_phrase(unsigned status) {
   }
 }
 
-HttpResponse problem(std::uint32_t code, std::string_view detail, std::uint32_t retry_after_ms) {
-  return make(http_status(code), code, detail, retry_after_ms);
+HttpResponse problem(std::uint32_t code, std::string_view detail, std::uint32_t retry_after_ms,
+                     const std::string& details) {
+  return make(http_status(code), code, detail, retry_after_ms, members_of_details(details));
 }
 
 HttpResponse crowded(std::uint32_t come_after_ms) {

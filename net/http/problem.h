@@ -31,8 +31,9 @@ struct HttpResponse {
 // "Sun, 06 Nov 1994 08:49:37 GMT", in English whatever the locale is.
 [[nodiscard]] std::string http_date(std::time_t time);
 
-// A refusal by a canonical code: the status follows from it.
-[[nodiscard]] HttpResponse problem(std::uint32_t code, std::string_view detail, std::uint32_t retry_after_ms = 0);
+// A refusal by a canonical code: the status follows from it. `details` is a serialized client.ErrorDetails.
+[[nodiscard]] HttpResponse problem(std::uint32_t code, std::string_view detail, std::uint32_t retry_after_ms = 0,
+                                   const std::string& details = {});
 // To a device that comes back together with too many others. `crowded` tells it that other servers of the cluster have
 // the same to say, so that it need not ask them before its time.
 [[nodiscard]] HttpResponse crowded(std::uint32_t come_after_ms);

@@ -274,59 +274,61 @@ void Reactor::turn() {
 
 void Reactor::carry_out(Now now) {
   for (std::size_t i = 0; i < outputs_.size(); i++) {
-    std::visit(Visitor{
-                   [this](SessionSend& send) { server_.send(send.session, std::move(send.bytes)); },
-                   [this](SessionClose& close) { server_.close(close.session, close.code, std::move(close.reason)); },
-                   [this](const SessionRead& read) { server_.set_reading(read.session, read.on); },
-                   [this](const PasswordWork& work) {
-                     Secret password;
-                     const auto found = passwords_.find(work.call.value());
-                     if (found != passwords_.end() && !found->second.empty()) {
-                       password = std::move(found->second.front());
-                       found->second.pop_front();
-                     }
-                     passwords_pool_.submit(work, std::move(password));
-                   },
-                   [this](HttpAnswer& answer) {
-                     passwords_.erase(answer.call.value());
-                     AccountAnswer told{answer.code,         std::move(answer.message), answer.retry_after_ms,
-                                        answer.user.value(), answer.device.value(),     std::move(answer.handle)};
-                     if (!admin_.answer(answer.call, told)) {
-                       server_.answer(answer.call, std::move(told));
-                     }
-                   },
-                   [this](const FileAnswer& answer) { file_requests_.answered(answer); },
-                   [this](BlobWanted& wanted) { blob_puller_.want(std::move(wanted)); },
-                   [this](const CompareBlobs& compare) { owner_.compare_files(seat_.place, compare); },
-                   [this](const BlobFrame& frame) { blob_puller_.take(frame); },
-                   [this](PeerSend& send) { peer_sends_.push_back(std::move(send)); },
-                   [this](LogAppend& append) { appends_.push_back(std::move(append)); },
-                   [this](Read& read) { reads_.push_back(std::move(read)); },
-                   [this, now](const Note& note) { take(note, now); },
-                   [this](const StreamOpen& open) { stream_files_.carry_out(open); },
-                   [this](StreamRead& read) { stream_files_.carry_out(read); },
-                   [this](StreamWrite& write) { stream_files_.carry_out(write); },
-                   [this](StreamIngest& ingest) { stream_files_.carry_out(ingest); },
-                   [this](const StreamClose& close) { stream_files_.carry_out(close); },
-                   [this](FlushStore) { stream_files_.flush_store(); },
-                   [this](CheckDisk) { maintenance_.check(true); },
-                   [this](const LogsTrimmed& trimmed) { maintenance_.logs_trimmed(trimmed); },
-                   [this](KeepClusterMap& keep) { owner_.keep_cluster_map(seat_.place, std::move(keep)); },
-                   [this](const MapAnswer& answer) {
-                     if (const auto asked = map_calls_.extract(answer.call.value())) {
-                       asked.mapped()(answer);
-                     }
-                   },
-                   [this](const RefuseOlder& refuse) {
-                     // Two at most for each level, so that there is room.
-                     (void)format_writer_.submit([this, refuse] {
-                       if (owner_.refuse_older(seat_.place, refuse)) {
-                         post(OlderRefused{refuse.level});
-                       }
-                     });
-                   },
-               },
-               outputs_[i]);
+    std::visit(
+        Visitor{
+            [this](SessionSend& send) { server_.send(send.session, std::move(send.bytes)); },
+            [this](SessionClose& close) { server_.close(close.session, close.code, std::move(close.reason)); },
+            [this](const SessionRead& read) { server_.set_reading(read.session, read.on); },
+            [this](const PasswordWork& work) {
+              Secret password;
+              const auto found = passwords_.find(work.call.value());
+              if (found != passwords_.end() && !found->second.empty()) {
+                password = std::move(found->second.front());
+                found->second.pop_front();
+              }
+              passwords_pool_.submit(work, std::move(password));
+            },
+            [this](HttpAnswer& answer) {
+              passwords_.erase(answer.call.value());
+              AccountAnswer told{
+                  answer.code,           std::move(answer.message), answer.retry_after_ms,    answer.user.value(),
+                  answer.device.value(), std::move(answer.handle),  std::move(answer.details)};
+              if (!admin_.answer(answer.call, told)) {
+                server_.answer(answer.call, std::move(told));
+              }
+            },
+            [this](const FileAnswer& answer) { file_requests_.answered(answer); },
+            [this](BlobWanted& wanted) { blob_puller_.want(std::move(wanted)); },
+            [this](const CompareBlobs& compare) { owner_.compare_files(seat_.place, compare); },
+            [this](const BlobFrame& frame) { blob_puller_.take(frame); },
+            [this](PeerSend& send) { peer_sends_.push_back(std::move(send)); },
+            [this](LogAppend& append) { appends_.push_back(std::move(append)); },
+            [this](Read& read) { reads_.push_back(std::move(read)); },
+            [this, now](const Note& note) { take(note, now); },
+            [this](const StreamOpen& open) { stream_files_.carry_out(open); },
+            [this](StreamRead& read) { stream_files_.carry_out(read); },
+            [this](StreamWrite& write) { stream_files_.carry_out(write); },
+            [this](StreamIngest& ingest) { stream_files_.carry_out(ingest); },
+            [this](const StreamClose& close) { stream_files_.carry_out(close); },
+            [this](FlushStore) { stream_files_.flush_store(); },
+            [this](CheckDisk) { maintenance_.check(true); },
+            [this](const LogsTrimmed& trimmed) { maintenance_.logs_trimmed(trimmed); },
+            [this](KeepClusterMap& keep) { owner_.keep_cluster_map(seat_.place, std::move(keep)); },
+            [this](const MapAnswer& answer) {
+              if (const auto asked = map_calls_.extract(answer.call.value())) {
+                asked.mapped()(answer);
+              }
+            },
+            [this](const RefuseOlder& refuse) {
+              // Two at most for each level, so that there is room.
+              (void)format_writer_.submit([this, refuse] {
+                if (owner_.refuse_older(seat_.place, refuse)) {
+                  post(OlderRefused{refuse.level});
+                }
+              });
+            },
+        },
+        outputs_[i]);
   }
   outputs_.clear();
 }

@@ -98,8 +98,9 @@ void Accounts::abandoned(CallId id) {
 }
 
 void Accounts::refuse_call(CallId id, client::Code code, std::string message, Outputs& out,
-                           std::uint32_t retry_after_ms) {
+                           std::uint32_t retry_after_ms, std::string details) {
   HttpAnswer answer;
+  answer.details = std::move(details);
   answer.code = static_cast<std::uint32_t>(code);
   answer.message = std::move(message);
   answer.retry_after_ms = retry_after_ms;
@@ -178,7 +179,7 @@ void Accounts::answered(Now now, CallId id, bool is_question, Outcome& what, Out
     if (refusal->code == client::ABORTED && is_question) {
       refusal->code = client::UNAVAILABLE;
     }
-    return refuse_call(id, refusal->code, refusal->message, out, refusal->retry_after_ms);
+    return refuse_call(id, refusal->code, refusal->message, out, refusal->retry_after_ms, refusal->details);
   }
   if (const auto* owner = std::get_if<HandleOwner>(&what)) return handle_found(now, id, *call, owner->user, out);
   if (auto* found = std::get_if<Credential>(&what)) {

@@ -56,7 +56,8 @@ class Accounts {
   void change_password(Now now, CallId id, const Call& call, std::string credential, Outputs& out);
   void delete_account(Now now, CallId id, const Call& call, Outputs& out);
   void answer_call(CallId id, HttpAnswer answer, Outputs& out);
-  void refuse_call(CallId id, client::Code code, std::string message, Outputs& out, std::uint32_t retry_after_ms = 0);
+  void refuse_call(CallId id, client::Code code, std::string message, Outputs& out, std::uint32_t retry_after_ms = 0,
+                   std::string details = {});
   [[nodiscard]] gateway::Rate failure_rate() const;
   UserId draw_user(std::string_view handle);
   [[nodiscard]] const router::Router& router() const { return node_.router(); }

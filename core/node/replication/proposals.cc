@@ -259,7 +259,8 @@ void Proposals::check_invariants() const {
 
 void Proposals::tell(const Proposer& proposer, const shard::Reply& reply, Now now, Outputs& out) {
   if (const auto* refused = std::get_if<shard::Refused>(&reply)) {
-    const gateway::Refusal refusal{refused->code, refused->message, 0, refused->next, refused->known_seq};
+    const gateway::Refusal refusal{refused->code, refused->message, 0, refused->next, refused->known_seq,
+                                   DeviceId(),    refused->details};
     return tell(proposer, refusal, now, out);
   }
   if (!proposer) return;

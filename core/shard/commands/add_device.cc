@@ -14,10 +14,12 @@
 namespace chasqui::shard {
 namespace {
 
-// "1 "phone", 2 "laptop" (seen 12 days ago)"
-std::string list_devices(const ShardView& view, UserId user, const state::Account& account) {
+// Released clients parse the text, including its list: 1 "phone", 2 "laptop" (seen 12 days ago)
+Refused device_limit(const ShardView& view, UserId user, const state::Account& account) {
   constexpr std::int64_t day_ms = std::int64_t{24} * 3'600 * 1'000;
   std::string list;
+  client::ErrorDetails details;
+  details.set_reason(client::ErrorDetails::DEVICE_LIMIT);
   for (const std::uint32_t id : account.devices()) {
     const state::Device* device = view.device(user, DeviceId(id));
     if (device == nullptr) continue;
@@ -25,8 +27,15 @@ std::string list_devices(const ShardView& view, UserId user, const state::Accoun
     const std::int64_t days = (view.time().ms - seen_ms) / day_ms;
     absl::StrAppend(&list, list.empty() ? "" : ", ", id, " \"", device->name(), "\"");
     if (days > 0) absl::StrAppend(&list, " (seen ", days, days == 1 ? " day ago)" : " days ago)");
+    client::DeviceInfo& listed = *details.add_devices();
+    listed.set_device(id);
+    listed.set_name(device->name());
+    listed.set_last_seen_ms(seen_ms);
   }
-  return list;
+  std::string message =
+      absl::StrCat("this account has ", account.devices_size(),
+                   " devices, the most there may be: log in again and name one to be logged out: ", list);
+  return {client::RESOURCE_EXHAUSTED, std::move(message), OutboxSeq(), Seq(), details.SerializeAsString()};
 }
 
 }  // namespace
@@ -46,12 +55,7 @@ Effects add_device(const ShardView& view, const log::AddDevice& command) {
   state::Account account = *stored;
   if (ended && stands(account, ended)) drop_device(view, user, account, ended, effects);
   const int devices_max = static_cast<int>(CHASQUI_FEW(Limits{}.devices_max));
-  if (account.devices_size() >= devices_max) {
-    return Effects::refused(client::RESOURCE_EXHAUSTED,
-                            absl::StrCat("this account has ", account.devices_size(),
-                                         " devices, the most there may be: log in again and name ",
-                                         "one to be logged out: ", list_devices(view, user, account)));
-  }
+  if (account.devices_size() >= devices_max) return Effects::only(device_limit(view, user, account));
 
   const DeviceId device = put_new_device(view, user, account, command.device_name(), command.secret_hash(), effects);
   effects.put(keys::account(view.shard(), user), std::move(account));

@@ -3,6 +3,12 @@ import { Code } from './gen/proto/client_pb.js';
 
 export type ErrorCode = keyof typeof Code;
 
+export interface ListedDevice {
+  number: number;
+  name: string;
+  lastSeen: Date;
+}
+
 // UNAVAILABLE, ABORTED and RESOURCE_EXHAUSTED may pass; FAILED_PRECONDITION wants something changed first; the rest is
 // final.
 export class ChasquiError extends Error {
@@ -12,6 +18,8 @@ export class ChasquiError extends Error {
   // What was refused, so that an application can say it in words of its own: "send", "reply", "edit", "deletion",
   // "reaction", "pin", "unpin", "vote"; "group add", "group join", ...; or what was asked for, e.g. "user"; "": none.
   act = '';
+  // If a login exceeds the device limit, these are the account's devices. Pass the number of one as `endsDevice`.
+  devices: ListedDevice[] = [];
 
   constructor(code: ErrorCode, message: string, retryAfterMs = 0) {
     super(message);
@@ -52,5 +60,22 @@ export async function problemOf(response: Response): Promise<ChasquiError> {
   const message = said('detail') || said('title') || `the server responded with HTTP ${String(response.status)}`;
   const mayPass = response.status >= 500 || response.status === 429;
   const code = said('code') in Code ? (said('code') as ErrorCode) : mayPass ? 'UNAVAILABLE' : 'UNKNOWN';
-  return new ChasquiError(code, message, typeof problem['retry_after_ms'] === 'number' ? problem['retry_after_ms'] : 0);
+  const retryAfterMs = typeof problem['retry_after_ms'] === 'number' ? problem['retry_after_ms'] : 0;
+  const error = new ChasquiError(code, message, retryAfterMs);
+  if (code === 'RESOURCE_EXHAUSTED') error.devices = listedDevices(problem['devices'], message);
+  return error;
+}
+
+function listedDevices(devices: unknown, message: string): ListedDevice[] {
+  if (Array.isArray(devices)) {
+    const listed = devices as { device: number; name: string; last_seen_ms: number }[];
+    return listed.map((one) => ({ number: one.device, name: one.name, lastSeen: new Date(one.last_seen_ms) }));
+  }
+  // An older server lists them only in the text: `3 "Firefox, Linux" (seen 12 days ago)`.
+  const all = message.matchAll(/(\d+) "(.*?)"(?: \(seen (\d+) days? ago\))?(?=, \d+ "|[^"]*$)/gs);
+  return [...all].map(([, number = '', name = '', days = '0']) => ({
+    number: Number(number),
+    name,
+    lastSeen: new Date(Date.now() - Number(days) * 86_400_000),
+  }));
 }

@@ -3,7 +3,7 @@ export { Account, type AccountEvents, type Privacy, type PrivacySettings } from 
 export type { FileDetails, FileToSend } from './attach.js';
 export type { Contact, Content, Place, Poll } from './contents.js';
 export { Conversation } from './conversation.js';
-export { ChasquiError, type ErrorCode } from './error.js';
+export { ChasquiError, type ErrorCode, type ListedDevice } from './error.js';
 export { folded } from './folded.js';
 export { Group, type GroupInfo, type LinkOptions, type Permissions, type Role } from './group.js';
 export type { LoginOptions, RegisterOptions } from './login.js';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 
-import { Account } from '@chasqui/client';
+import { Account, ChasquiError } from '@chasqui/client';
 
 import { password, Server } from './server.js';
 
@@ -113,4 +113,17 @@ test('any_request_without_client_state_can_be_sent', limits, async () => {
   await assert.rejects(account.request({ case: 'nameDevice', value: { device: 7, name: 'x' } }, 'deviceNamed'), { code: 'NOT_FOUND' });
   await assert.rejects(account.request({ case: 'logout', value: {} }, 'loggedOut'), { code: 'INVALID_ARGUMENT' });
   await assert.rejects(account.request({ case: 'ping', value: {} }, 'devices'), /the server sent "pong"/);
+});
+
+test('the_device_limit_error_lists_the_devices_whatever_their_names_are', limits, async () => {
+  const account = await server.register('full');
+  const name = 'a", 99 "b'; // The text of the error cannot represent it.
+  await account.nameDevice(1, name);
+  for (let count = 1; count < 10; count++) await account.linkDevice();
+  const login = Account.login({ server: server.url, handle: 'full', password, store: server.store('eleventh') });
+  const error = await login.catch((thrown: unknown) => thrown);
+  assert(error instanceof ChasquiError);
+  assert.equal(error.devices.length, 10);
+  assert.equal(error.devices[0]?.name, name);
+  assert.match(error.message, /name one to be logged out: 1 "/);
 });

@@ -1,4 +1,5 @@
 // Before somebody is logged in: a new account or an old one, in one form.
+import type { ListedDevice } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
@@ -6,20 +7,8 @@ import { language, languages, speak, texts } from '../i18n.js';
 import { isRefusal, reasonOf } from '../reason.js';
 import { logIn, wasHere } from '../session.js';
 
-interface Device {
-  number: number;
-  name: string;
-  seen: string;
-}
-
-// Of ten devices one must go: the refusal names them, e.g. `3 "Firefox, Linux" (seen 12 days ago)`.
-function devicesIn(message: string): Device[] {
-  const all = message.matchAll(/(\d+) "(.*?)"(?: \(seen (\d+) days? ago\))?(?=, \d+ "|[^"]*$)/gs);
-  return [...all].map(([, number = '', name = '', days = '0']) => ({
-    number: Number(number),
-    name,
-    seen: texts.value.seenDaysAgo(Number(days)),
-  }));
+function daysSince(date: Date): number {
+  return Math.max(0, Math.floor((Date.now() - date.getTime()) / 86_400_000));
 }
 
 export function Welcome({ reason }: { reason: string }): JSX.Element {
@@ -28,7 +17,7 @@ export function Welcome({ reason }: { reason: string }): JSX.Element {
   const [handle, setHandle] = useState('');
   const [password, setPassword] = useState('');
   const [trouble, setTrouble] = useState('');
-  const [devices, setDevices] = useState<Device[]>([]);
+  const [devices, setDevices] = useState<ListedDevice[]>([]);
   const [isBusy, setBusy] = useState(false);
   useEffect(() => {
     if (reason) setTrouble(reason);
@@ -41,7 +30,7 @@ export function Welcome({ reason }: { reason: string }): JSX.Element {
       await logIn(isNew ? 'register' : 'login', { handle, password, ...(endsDevice ? { endsDevice } : {}) });
     } catch (error) {
       const refusal = isRefusal(error) ? error.during('login') : undefined;
-      const full = refusal?.code === 'RESOURCE_EXHAUSTED' ? devicesIn(refusal.message) : [];
+      const full = refusal?.devices ?? [];
       setDevices(full);
       setTrouble(full.length > 0 ? t.tooManyDevices : reasonOf(error));
       setBusy(false);
@@ -109,7 +98,7 @@ export function Welcome({ reason }: { reason: string }): JSX.Element {
             {devices.map((device) => (
               <li key={device.number}>
                 <span>
-                  <bdi>{device.name}</bdi> <small>{device.seen}</small>
+                  <bdi>{device.name}</bdi> <small>{t.seenDaysAgo(daysSince(device.lastSeen))}</small>
                 </span>
                 <button type="button" class="button" disabled={isBusy} onClick={() => void enter(device.number)}>
                   {t.endDevice}
