@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
+#include "net/http/routes.h"
 
 namespace chasqui {
 
@@ -130,10 +131,12 @@ absl::StatusOr<AccountRequest> parse(AccountWish wish, const std::string& body) 
 }  // namespace
 
 std::optional<AccountWish> account_wish_at(std::string_view path) {
-  if (path == "/v1/accounts") return AccountWish::Create;
-  if (path == "/v1/login") return AccountWish::Login;
-  if (path == "/v1/password") return AccountWish::ChangePassword;
-  if (path == "/v1/deletion") return AccountWish::Delete;
+  const std::optional<RouteMatch> match = match_route(path);
+  if (!match) return std::nullopt;
+  if (match->route->id == RouteId::Accounts) return AccountWish::Create;
+  if (match->route->id == RouteId::Login) return AccountWish::Login;
+  if (match->route->id == RouteId::Password) return AccountWish::ChangePassword;
+  if (match->route->id == RouteId::Deletion) return AccountWish::Delete;
   return std::nullopt;
 }
 

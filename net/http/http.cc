@@ -152,45 +152,7 @@ void HttpConnection::on_request(HttpRequest request) {
   is_head_ = request.method() == http::verb::head;
   const bool is_get = request.method() == http::verb::get;
   foreign_page_.clear();
-  if (const auto wish = account_wish_at(path)) {
-    const std::string_view origin = std_text(request[http::field::origin]);
-    if (server_.is_named(origin)) foreign_page_ = origin;
-    if (request.method() == http::verb::options && !foreign_page_.empty()) {  // a browser asks before it posts JSON
-      return respond({204,
-                      "",
-                      "",
-                      {{"Access-Control-Allow-Methods", "POST"},
-                       {"Access-Control-Allow-Headers", "Content-Type"},
-                       {"Access-Control-Max-Age", "86400"}}});
-    }
-    if (request.method() != http::verb::post) {
-      return respond(method_not_allowed("POST"));
-    }
-    return on_account_request(std::move(request), *wish);
-  }
-  if (path == "/healthz" || path == "/readyz") {
-    if (!is_get && !is_head_) {
-      return respond(method_not_allowed("GET, HEAD"));
-    }
-    return respond(path == "/healthz" ? HttpResponse{200, "application/json", R"({"status":"ok"})", {}, false}
-                                      : ready_response());
-  }
-  if (path == "/v1/servers") {
-    if (!is_get && !is_head_) return respond(method_not_allowed("GET, HEAD"));
-    const auto& addresses = server_.config_.addresses;
-    const boost::json::object body{{"servers", boost::json::array(addresses.begin(), addresses.end())}};
-    return respond({200, "application/json", boost::json::serialize(body), {}, false});
-  }
-  if (path == "/v1/connect") {
-    if (!is_get) {
-      return respond(method_not_allowed("GET"));
-    }
-    std::string subprotocol;
-    if (auto refused = refuse_upgrade(request, subprotocol)) {
-      return respond(*refused);
-    }
-    return upgrade(std::move(request), std::move(subprotocol));
-  }
+  if (const std::optional<RouteMatch> match = match_route(path)) return serve(*match->route, std::move(request));
   if (auto file = answer_web_file(server_.config_.web, path, std_text(request[http::field::accept_encoding]),
                                   std_text(request[http::field::if_none_match]))) {
     if (!is_get && !is_head_) return respond(method_not_allowed("GET, HEAD"));
@@ -203,6 +165,42 @@ void HttpConnection::on_request(HttpRequest request) {
     return respond(*file);
   }
   respond(http_problem(404, "this path was not found"));
+}
+
+void HttpConnection::serve(const HttpRoute& route, HttpRequest request) {
+  // A streamed route gets here only on a server without files.
+  if (route.is_streamed) return respond(http_problem(404, "this path was not found"));
+  const std::string_view origin = std_text(request[http::field::origin]);
+  if (route.allows_cors && server_.is_named(origin)) foreign_page_ = origin;
+  if (request.method() == http::verb::options && !foreign_page_.empty()) {  // a CORS preflight
+    return respond({204,
+                    "",
+                    "",
+                    {{"Access-Control-Allow-Methods", std::string(route.methods)},
+                     {"Access-Control-Allow-Headers", "Content-Type"},
+                     {"Access-Control-Max-Age", "86400"}}});
+  }
+  if (!route.allows(std_text(request.method_string()))) return respond(method_not_allowed(route.methods));
+  switch (route.id) {
+    case RouteId::Accounts:
+    case RouteId::Login:
+    case RouteId::Password:
+    case RouteId::Deletion: return on_account_request(std::move(request), *account_wish_at(route.path));
+    case RouteId::Health: return respond({200, "application/json", R"({"status":"ok"})", {}, false});
+    case RouteId::Ready: return respond(ready_response());
+    case RouteId::Servers: {
+      const auto& addresses = server_.config_.addresses;
+      const boost::json::object body{{"servers", boost::json::array(addresses.begin(), addresses.end())}};
+      return respond({200, "application/json", boost::json::serialize(body), {}, false});
+    }
+    case RouteId::Connect: {
+      std::string subprotocol;
+      if (auto refused = refuse_upgrade(request, subprotocol)) return respond(*refused);
+      return upgrade(std::move(request), std::move(subprotocol));
+    }
+    case RouteId::Uploads:
+    case RouteId::Files: break;
+  }
 }
 
 HttpResponse HttpConnection::ready_response() {

@@ -13,6 +13,7 @@
 #include "net/http/account_api.h"
 #include "net/http/exchange.h"
 #include "net/http/http_reader.h"
+#include "net/http/routes.h"
 #include "net/http/server.h"
 
 namespace chasqui {
@@ -48,6 +49,7 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   void read();
   void on_read(ErrorCode error, std::size_t bytes);
   void on_request(HttpRequest request);
+  void serve(const HttpRoute& route, HttpRequest request);
   void on_account_request(HttpRequest request, AccountWish wish);
   void begin_exchange(HttpRequest request);
   void on_body_read(ErrorCode error, std::size_t bytes);

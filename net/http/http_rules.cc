@@ -6,6 +6,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
+#include "net/http/routes.h"
 
 namespace chasqui {
 
@@ -124,10 +125,8 @@ std::string_view path_of(std::string_view target) {
 }
 
 bool is_of_files(std::string_view path) {
-  for (const std::string_view root : {"/v1/uploads", "/v1/files"}) {
-    if (path.substr(0, root.size()) == root && (path.size() == root.size() || path[root.size()] == '/')) return true;
-  }
-  return false;
+  const std::optional<RouteMatch> match = match_route(path);
+  return match && match->route->is_streamed;
 }
 
 std::optional<HttpRefusal> refuse_partial_header(std::string_view bytes, const HttpLimits& limits) {

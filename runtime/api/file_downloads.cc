@@ -11,6 +11,7 @@
 #include "net/clock.h"
 #include "net/http/file_type.h"
 #include "net/http/http_rules.h"
+#include "net/http/routes.h"
 #include "runtime/api/file_links.h"
 #include "runtime/api/file_requests.h"
 #include "runtime/api/file_syntax.h"
@@ -44,8 +45,7 @@ void FileRequests::where_it_is(CallId call, const Download& download, Job job, T
 }
 
 void FileRequests::with_file(CallId call, std::string_view path, OnFile then) {
-  constexpr std::string_view files = "/v1/files/";
-  const auto file = file_of(absl::StrSplit(text(path.substr(std::min(path.size(), files.size()))), '/'));
+  const auto file = file_of(absl::StrSplit(text(match_route(path).value().rest), '/'));
   if (!file) return refuse(call, 404, "invalid file path: use /v1/files/CONVERSATION/SEQ/HASH");
   ask(call, *file, [this, call, file = *file, then = std::move(then)](const FileAnswer& granted) {
     granted.code == 0 ? then(file, granted) : refuse(call, granted);

@@ -19,6 +19,7 @@
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "net/http/http_rules.h"
+#include "net/http/routes.h"
 #include "runtime/api/file_syntax.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/running_digest.h"
@@ -131,8 +132,8 @@ void FileRequests::begin(CallId call, ExchangeRequest request) {
   exchange.begun = mono_now();
   exchange.method = exchange.request.method;
   const std::string_view path = path_of(exchange.request.target);
-  constexpr std::string_view uploads = "/v1/uploads";
-  const bool is_upload = path.substr(0, uploads.size()) == uploads;
+  const RouteMatch match = match_route(path).value();
+  const bool is_upload = match.route->id == RouteId::Uploads;
   const std::string_view instead = exchange.request.field("x-http-method-override");
   if (is_upload && exchange.method == "POST" && !instead.empty()) exchange.method = std::string(instead);
   if (exchange.method == "OPTIONS") {
@@ -162,7 +163,7 @@ void FileRequests::begin(CallId call, ExchangeRequest request) {
     response.fields.emplace_back("Tus-Version", tus_version);
     return answer(call, std::move(response));
   }
-  begin_upload_request(call, path.substr(std::min(path.size(), uploads.size() + 1)));
+  begin_upload_request(call, match.rest);
 }
 
 // ------------------------------------------------------------------------------------------------------------ uploads

@@ -1,0 +1,43 @@
+// The table of all HTTP routes. Any other path is a file of the web client, or is not found.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace chasqui {
+
+enum class RouteId : std::uint8_t {
+  Accounts,
+  Login,
+  Password,
+  Deletion,
+  Health,
+  Ready,
+  Servers,
+  Connect,
+  Uploads,
+  Files
+};
+
+struct HttpRoute {
+  RouteId id;
+  std::string_view path;
+  std::string_view methods;  // as in an Allow header
+  bool allows_cors = false;  // pages of the origins in http.origins may call it
+  // The route includes the paths below it. Its bodies are streamed to and from the server's owner (exchange.h), which
+  // also handles methods and CORS.
+  bool is_streamed = false;
+
+  [[nodiscard]] bool allows(std::string_view method) const;
+};
+
+struct RouteMatch {
+  const HttpRoute* route = nullptr;
+  std::string_view rest;  // the part of the path below the route, without the leading slash
+};
+
+// `path` has no query.
+[[nodiscard]] std::optional<RouteMatch> match_route(std::string_view path);
+
+}  // namespace chasqui
