@@ -7,7 +7,7 @@ find_package(CLI11 CONFIG)
 find_library(EDIT_LIBRARY edit REQUIRED)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
-chasqui_library(chasqui_cli SUBDIRS admin args chat commands device format ipc media terminal
+chasqui_library(chasqui_cli SUBDIRS admin args chat commands device format home ipc media terminal
   DEPS client_transport core_client core_base proto Boost::json PkgConfig::SODIUM PkgConfig::CURL
   ${EDIT_LIBRARY} ${UTF8PROC_LIBRARY})
 target_precompile_headers(chasqui_cli PRIVATE pch.h)

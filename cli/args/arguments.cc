@@ -13,9 +13,9 @@
 #include "absl/strings/str_join.h"
 #include "cli/args/message_arguments.h"
 #include "cli/args/typed_words.h"
-#include "cli/device/home.h"
 #include "cli/format/outcome.h"
 #include "cli/format/printable.h"
+#include "cli/home/home.h"
 
 namespace chasqui::cli {
 namespace {

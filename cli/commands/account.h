@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/device/credentials.h"
-#include "cli/device/home.h"
+#include "cli/home/credentials.h"
+#include "cli/home/home.h"
 #include "cli/terminal/password.h"
 #include "core/base/now.h"
 #include "net/client/server_list.h"

@@ -7,8 +7,8 @@
 #include "cli/commands/account.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/device_link.h"
-#include "cli/device/names.h"
 #include "cli/format/outcome.h"
+#include "cli/home/names.h"
 #include "cli/ipc/session.h"
 #include "core/base/text.h"
 

@@ -8,7 +8,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/args/options.h"
-#include "cli/device/credentials.h"
+#include "cli/home/credentials.h"
 
 namespace chasqui::cli {
 

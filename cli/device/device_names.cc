@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/device/device.h"
-#include "cli/device/titles.h"
 #include "cli/format/group_text.h"
 #include "cli/format/outcome.h"
+#include "cli/home/titles.h"
 #include "core/base/bounds.h"
 #include "core/client/mentions.h"
 

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/format/event_text.h"
-#include "cli/ipc/channel.h"
+#include "cli/format/json_members.h"
 #include "core/base/bounds.h"
 #include "core/base/text.h"
 

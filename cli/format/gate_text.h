@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "cli/format/json_members.h"
 #include "cli/format/printable.h"
-#include "cli/ipc/channel.h"
 
 namespace chasqui::cli {
 

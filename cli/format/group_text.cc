@@ -5,8 +5,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "cli/format/json_members.h"
 #include "cli/format/printable.h"
-#include "cli/ipc/channel.h"
 #include "core/base/bounds.h"
 #include "core/base/text.h"
 

@@ -1,8 +1,8 @@
 #include "cli/format/receipts_text.h"
 
 #include "absl/strings/str_cat.h"
+#include "cli/format/json_members.h"
 #include "cli/format/printable.h"
-#include "cli/ipc/channel.h"
 
 namespace chasqui::cli {
 

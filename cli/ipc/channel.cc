@@ -24,28 +24,4 @@ std::uint64_t id_of(const json::object& object) {
   return number_at(object, "id");
 }
 
-std::string string_at(const json::object& object, const char* name) {
-  const json::value* value = object.if_contains(name);
-  if (value == nullptr || !value->is_string()) return {};
-  return {value->get_string().data(), value->get_string().size()};
-}
-
-std::uint64_t number_at(const json::object& object, const char* name) {
-  const json::value* value = object.if_contains(name);
-  boost::system::error_code inexact;
-  if (value == nullptr || !value->is_number()) return 0;
-  const auto number = value->to_number<std::uint64_t>(inexact);
-  return inexact ? 0 : number;
-}
-
-bool flag_at(const json::object& request, const char* name) {
-  const json::value* value = request.if_contains(name);
-  return value != nullptr && value->is_bool() && value->get_bool();
-}
-
-const json::object* object_at(const json::object& object, const char* name) {
-  const json::value* value = object.if_contains(name);
-  return value != nullptr ? value->if_object() : nullptr;
-}
-
 }  // namespace chasqui::cli

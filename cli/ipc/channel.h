@@ -51,6 +51,7 @@
 #include <functional>
 
 #include "absl/status/status.h"
+#include "cli/format/json_members.h"
 
 namespace chasqui::cli {
 
@@ -72,11 +73,5 @@ class Channel {
 // The status in reply["error"]; Ok if there is none.
 [[nodiscard]] absl::Status error_of(const boost::json::object& reply);
 [[nodiscard]] std::uint64_t id_of(const boost::json::object& object);
-
-// Members of a request or reply, which may come from anybody who can write to the socket: absent is empty.
-[[nodiscard]] std::string string_at(const boost::json::object& object, const char* name);
-[[nodiscard]] std::uint64_t number_at(const boost::json::object& object, const char* name);
-[[nodiscard]] bool flag_at(const boost::json::object& object, const char* name);
-[[nodiscard]] const boost::json::object* object_at(const boost::json::object& object, const char* name);
 
 }  // namespace chasqui::cli

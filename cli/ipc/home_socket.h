@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/device/device.h"
-#include "cli/device/home.h"
+#include "cli/home/home.h"
 #include "cli/ipc/channel.h"
 
 namespace chasqui::cli {

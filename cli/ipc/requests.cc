@@ -3,9 +3,9 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 
-#include "cli/device/edits.h"
 #include "cli/format/content_json.h"
 #include "cli/format/outcome.h"
+#include "cli/home/edits.h"
 #include "cli/ipc/channel.h"
 #include "core/client/mentions.h"
 #include "core/client/refusals.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "cli/device/credentials.h"
 #include "cli/format/outcome.h"
+#include "cli/home/credentials.h"
 #include "cli/ipc/channel.h"
 #include "cli/ipc/requests.h"
 

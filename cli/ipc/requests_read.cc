@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "cli/device/edits.h"
 #include "cli/format/event_text.h"
 #include "cli/format/outcome.h"
+#include "cli/home/edits.h"
 #include "cli/ipc/channel.h"
 #include "cli/ipc/requests.h"
 #include "core/client/client.h"

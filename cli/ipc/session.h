@@ -18,7 +18,7 @@
 #include "absl/status/statusor.h"
 #include "cli/args/options.h"
 #include "cli/device/device.h"
-#include "cli/device/home.h"
+#include "cli/home/home.h"
 #include "cli/ipc/channel.h"
 #include "cli/ipc/home_socket.h"
 #include "cli/ipc/lasting_channel.h"

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/device/file.h"
+#include "cli/home/file.h"
 
 namespace chasqui::cli {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/device/file.h"
+#include "cli/home/file.h"
 #include "cli/media/camera_data.h"
 
 namespace chasqui::cli {

@@ -9,7 +9,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "cli/ipc/channel.h"
+#include "cli/format/json_members.h"
 #include "cli/media/confined.h"
 #include "cli/media/small_picture.h"
 #include "core/base/bounds.h"

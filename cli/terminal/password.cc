@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/device/file.h"
 #include "cli/format/outcome.h"
 #include "cli/format/printable.h"
 #include "cli/format/text_lines.h"
+#include "cli/home/file.h"
 #include "core/base/text.h"
 
 namespace chasqui::cli {

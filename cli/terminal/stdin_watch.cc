@@ -10,7 +10,7 @@
 #include <thread>
 #include <utility>
 
-#include "cli/device/file.h"
+#include "cli/home/file.h"
 #include "core/base/check.h"
 
 namespace chasqui::cli {

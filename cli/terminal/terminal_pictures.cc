@@ -11,7 +11,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "cli/ipc/channel.h"
+#include "cli/format/json_members.h"
 #include "cli/media/camera_data_kinds.h"
 #include "cli/media/confined.h"
 

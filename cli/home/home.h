@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/device/file.h"
+#include "cli/home/file.h"
 
 namespace chasqui::cli {
 

@@ -1,10 +1,10 @@
-#include "cli/device/names.h"
+#include "cli/home/names.h"
 
 #include <boost/json.hpp>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "cli/device/file.h"
+#include "cli/home/file.h"
 #include "core/base/text.h"
 #include "core/client/mentions.h"
 

@@ -1,4 +1,4 @@
-#include "cli/device/credentials.h"
+#include "cli/home/credentials.h"
 
 #include <sodium.h>
 #include <unistd.h>
@@ -12,8 +12,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "cli/format/json_members.h"
 #include "cli/format/outcome.h"
-#include "cli/ipc/channel.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/text.h"

@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/device/home.h"
+#include "cli/home/home.h"
 #include "core/client/client.h"
 
 namespace chasqui::cli {

@@ -1,4 +1,4 @@
-#include "cli/device/journal.h"
+#include "cli/home/journal.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>

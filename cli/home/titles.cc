@@ -1,4 +1,4 @@
-#include "cli/device/titles.h"
+#include "cli/home/titles.h"
 
 #include <utf8proc.h>
 

@@ -1,4 +1,4 @@
-#include "cli/device/file.h"
+#include "cli/home/file.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>

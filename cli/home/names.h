@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "cli/device/home.h"
+#include "cli/home/home.h"
 #include "core/base/ids.h"
 
 namespace chasqui::cli {

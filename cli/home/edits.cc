@@ -1,4 +1,4 @@
-#include "cli/device/edits.h"
+#include "cli/home/edits.h"
 
 #include <cstddef>
 #include <map>

@@ -1,4 +1,4 @@
-#include "cli/device/names.h"
+#include "cli/home/names.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "cli/device/file.h"
+#include "cli/home/file.h"
 
 namespace chasqui::cli {
 namespace {

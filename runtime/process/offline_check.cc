@@ -1,4 +1,4 @@
-#include "runtime/maintenance/offline_check.h"
+#include "runtime/process/offline_check.h"
 
 #include <cstdio>
 #include <filesystem>

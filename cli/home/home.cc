@@ -1,4 +1,4 @@
-#include "cli/device/home.h"
+#include "cli/home/home.h"
 
 #include <fcntl.h>
 #include <sys/file.h>
