@@ -35,7 +35,7 @@ enum class NoteKind : std::uint8_t {
   SnapshotLost,      // shard; a: node, b: parts: it stood still, or the log grew past what may be kept back for it
   SnapshotWanted,    // shard; a: node, b: index
   SnapshotTaken,     // shard; a: index, b: parts
-  SnapshotGivenUp,   // shard; a: node: no part came in time; it is offered anew
+  SnapshotGivenUp,   // shard; a: node: no part came in time; it is offered again
   DiskSlow,          // a: ms that the oldest append waits, b: shards led: they are handed over
   ReplicaDiffers,    // shard; a: index: its state is not what the log makes of it elsewhere, it serves no more
   PasswordChanged,   // a: user

@@ -229,8 +229,7 @@ absl::Status RaftGroup::transfer(Now now, ReplicaId to, Outputs& out) {
   raft_event event = event_of(RAFT_TRANSFER);
   event.transfer.server_id = to.value();
   if (const int rv = step(event, {}, out); rv != 0) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("cannot transfer the leadership to replica ", to.value(), ": ", raft_strerror(rv)));
+    return absl::FailedPreconditionError(absl::StrCat("cannot transfer to ", to.value(), ": ", raft_strerror(rv)));
   }
   settle(out);
   return absl::OkStatus();

@@ -19,6 +19,7 @@ import type { Message } from './message.js';
 import type { ConversationState, News, Operations, Overview, OwnDevice, Place } from './news.js';
 import type { Person } from './person.js';
 import type { Holder, Store } from './platform.js';
+import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './requests.js';
 import { within } from './within.js';
 
 declare module './parents.js' {

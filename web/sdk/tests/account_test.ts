@@ -110,7 +110,9 @@ test('any_request_without_client_state_can_be_sent', limits, async () => {
   const account = await server.register('generic');
   const named = await account.request({ case: 'nameDevice', value: { device: 1, name: 'desk' } }, 'deviceNamed');
   assert.equal(named.name, 'desk');
-  await assert.rejects(account.request({ case: 'nameDevice', value: { device: 7, name: 'x' } }, 'deviceNamed'), { code: 'NOT_FOUND' });
+  await assert.rejects(account.request({ case: 'nameDevice', value: { device: 7, name: 'x' } }, 'deviceNamed'), {
+    code: 'NOT_FOUND',
+  });
   await assert.rejects(account.request({ case: 'logout', value: {} }, 'loggedOut'), { code: 'INVALID_ARGUMENT' });
   await assert.rejects(account.request({ case: 'ping', value: {} }, 'devices'), /the server sent "pong"/);
 });
