@@ -153,6 +153,10 @@ endfunction()
 function(chasqui_has_points result file)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${file})
   file(STRINGS ${file} found REGEX "^#include \"core/base/(points|few)\\.h\"" LIMIT_COUNT 1)
+  file(RELATIVE_PATH path ${CMAKE_SOURCE_DIR} ${file})
+  if(EXISTS ${CMAKE_SOURCE_DIR}/sim/mutants/${path}.patch)  # the patch adds points: see mutants.cmake
+    set(found ON)
+  endif()
   set(${result} ${found} PARENT_SCOPE)
 endfunction()
 

@@ -3,10 +3,15 @@
 # It needs the core with the points of core/base/points.h in it. Where CHASQUI_POINTS is on, the core has them anyway.
 # Elsewhere the files that have points are compiled once more, for sim_core, which is linked whole and before the rest of
 # the core. chasqui-sim-plain has chasquid's core: that both give the same hashes shows that the points change nothing
-# while they are off.
+# while they are off. In both cases, a file that has a patch in mutants/ is compiled from its patched copy.
+include(mutants)
 set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_media core_node)
 add_library(sim_core INTERFACE)
-if(NOT CHASQUI_POINTS)
+if(CHASQUI_POINTS)
+  foreach(room ${rooms})
+    chasqui_use_mutants(${room})
+  endforeach()
+else()
   set(with_points)
   foreach(room ${rooms})
     get_target_property(files ${room} SOURCES)
@@ -24,6 +29,7 @@ if(NOT CHASQUI_POINTS)
   target_compile_definitions(sim_points PRIVATE CHASQUI_SIMULATED=1)
   target_link_libraries(sim_points PUBLIC ${rooms} PRIVATE chasqui_warnings)
   chasqui_unity(sim_points)
+  chasqui_use_mutants(sim_points)
   # The first definition counts. The second comes along if the linker finds some template there that it looks for.
   target_link_options(sim_core INTERFACE LINKER:--allow-multiple-definition)
   target_link_libraries(sim_core INTERFACE $<LINK_LIBRARY:WHOLE_ARCHIVE,sim_points>)

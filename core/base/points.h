@@ -5,6 +5,8 @@
 //   CHASQUI_MARK("cursor_resent");             this rare branch ran; plans can aim a fault at it
 //   if (CHASQUI_MAYBE("short_batch")) ...      true when the plan makes a rare branch happen
 //   if (CHASQUI_CANARY("cursor_early")) ...    true when this bug is switched on, to see that an invariant notices
+//
+// Most injected bugs, including all in authentication and authorization, are patches: see sim/mutants/README.md.
 #pragma once
 
 #ifdef CHASQUI_SIMULATED

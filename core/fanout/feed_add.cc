@@ -1,7 +1,6 @@
 // Of the feed: what an entry owes goes into batches, its events with it.
 #include <algorithm>
 #include <map>
-#include <memory>
 #include <utility>
 
 #include "core/base/check.h"
@@ -31,27 +30,11 @@ void Feed::add(RaftIndex index, const state::Feed& row, const std::vector<FreshE
   for (const state::FeedItem& item : row.items()) {
     const auto conversation = ConversationId::parse(item.conversation());
     if (!conversation) continue;
-    const bool is_todays = CHASQUI_CANARY("current_members");
-    if (is_todays && item.user() != 0 && conversation->is_group() && item.head() != 0) continue;  // who has just left
     if (item.user() == 0) {
-      std::shared_ptr<const std::vector<UserId>> today;
-      for (const FreshEvent& event : events) {
-        if (is_todays && event.conversation == *conversation) today = event.audience;
-      }
       for (const FreshEvent& event : events) {
         if (event.conversation != *conversation || event.audience == nullptr) continue;
-        const std::vector<UserId>& audience = today != nullptr ? *today : *event.audience;
         const IndexMarks marks{event.seq.value(), 0, {event.messages, 0, 0, 0}};
-        add_group_item(index, item.conversation(), marks, audience, &event.bytes);
-        if (!CHASQUI_CANARY("members_cached")) continue;
-        std::vector<UserId> before;  // as those know it to whom something is on its way
-        for (const auto& [id, batch] : sent_) {
-          for (const peer::NotifyItem& earlier : batch.frame.items()) {
-            if (earlier.conversation() != item.conversation()) continue;
-            for (const std::uint64_t user : earlier.users()) before.emplace_back(user);
-          }
-        }
-        add_group_item(index, item.conversation(), marks, before, &event.bytes);
+        add_group_item(index, item.conversation(), marks, *event.audience, &event.bytes);
       }
       continue;
     }
@@ -63,7 +46,7 @@ void Feed::add(RaftIndex index, const state::Feed& row, const std::vector<FreshE
     const std::string* last_event = nullptr;
     for (const FreshEvent& event : events) {
       if (item.head() == 0 || event.conversation != *conversation) continue;
-      if (!is_for(event, UserId(item.user())) && !CHASQUI_CANARY("withheld_rides_along")) continue;
+      if (!is_for(event, UserId(item.user()))) continue;
       if (event.seq.value() == item.head()) {
         last_event = &event.bytes;
         continue;
@@ -107,8 +90,7 @@ void Feed::add_group_item(RaftIndex index, const std::string& conversation, cons
   for (const UserId user : users) by_shard[shard_of(user, shards_)].push_back(user);
   for (const auto& [destination, there] : by_shard) {
     if (is_silent(destination)) {
-      const Counts counts = CHASQUI_CANARY("parked_group_uncounted") ? Counts() : marks.counts;
-      for (const UserId user : there) park(user, conversation, {.head = marks.head, .counts = counts}, index);
+      for (const UserId user : there) park(user, conversation, {.head = marks.head, .counts = marks.counts}, index);
       continue;
     }
     for (std::size_t i = 0; i < there.size();) {

@@ -69,7 +69,7 @@ void Gateway::opened(Now now, const SessionOpened& input, Outputs& out) {
   sessions_.insert(input.session, std::move(session));
   all_.insert(input.session);
   not_logged_in_.insert({now.mono, input.session});
-  if (draining_ && !CHASQUI_CANARY("drain_lets_in")) {
+  if (draining_) {
     end(input.session, client::GoAway::SHUTTING_DOWN, about_to_stop, out);
     return;
   }
@@ -107,7 +107,7 @@ void Gateway::forget(SessionId id) {
     not_logged_in_.erase({session->opened_at, id});
   } else if (std::vector<SessionId>* of_user = by_user_.find(session->user)) {
     std::erase(*of_user, id);
-    if (of_user->empty() && !CHASQUI_CANARY("users_never_forgotten")) by_user_.erase(session->user);
+    if (of_user->empty()) by_user_.erase(session->user);
     const ShardId shard = shard_of(session->user, shards_);
     const auto of_shard = by_shard_.find(shard);
     CHASQUI_ASSERT(of_shard != by_shard_.end(), "a registered session is listed under its shard");
@@ -147,11 +147,6 @@ void Gateway::bad_frame(SessionId id, std::string_view message, Outputs& out) {
 void Gateway::frame(Now now, const SessionFrame& input, std::vector<Request>& requests, Outputs& out) {
   if (find(input.session) == nullptr) {  // closed while the frame was under way
     CHASQUI_MARK("late_frame");
-    if (CHASQUI_CANARY("slot_reused")) {
-      const auto next =
-          std::find_if(all_.begin(), all_.end(), [&](SessionId id) { return find(id)->state == Session::State::Live; });
-      if (next != all_.end()) frame(now, {*next, input.bytes}, requests, out);
-    }
     return;
   }
   absl::StatusOr<client::ClientMessage> message = wire::parse_client_message(input.bytes);
@@ -305,9 +300,7 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     case client::ClientFrame::kRenewDevice:
     case client::ClientFrame::kLogout:
     case client::ClientFrame::kPing: return true;
-    case client::ClientFrame::BODY_NOT_SET:
-      CHASQUI_ASSERT(!CHASQUI_CANARY("assert_on_input"), "every kind of request is known");
-      break;
+    case client::ClientFrame::BODY_NOT_SET: break;
     default:
       if (wire::effect_of(frame) == wire::RequestEffect::Reads) return take(session.pages, pages, "pages requested");
       if (!wire::effect_of(frame)) break;
@@ -428,7 +421,7 @@ void Gateway::settle(Session& session, Outputs& out) {
 void Gateway::send(Now now, Session& session, std::string bytes, Outputs& out) {
   session.bytes_out += bytes.size();
   const bool over = session.bytes_out > limits_.push_budget_bytes_max;
-  if (!session.behind && over && !CHASQUI_CANARY("queue_unbounded")) {
+  if (!session.behind && over) {
     CHASQUI_MARK("session_lags");
     session.behind = true;
     session.progress_at = now.mono;
@@ -548,7 +541,6 @@ void Gateway::push(Now now, std::span<const UserId> users, const ConversationId&
 
 void Gateway::head_moved(Now now, UserId user, const ConversationId& conversation, const Session::Missed& what,
                          bool whole, Outputs& out) {
-  if (CHASQUI_CANARY("mark_after_hello")) return;
   const std::vector<SessionId>* of_user = by_user_.find(user);
   if (of_user == nullptr) return;
   const std::vector<SessionId> ids = *of_user;
@@ -598,7 +590,7 @@ void Gateway::ephemeral(Now now, const std::vector<SessionId>& sessions, const c
   for (const SessionId id : sessions) {
     Session* session = find(id);
     if (session == nullptr || session->state != Session::State::Live || session->behind) continue;
-    if (!is_of_watched(*session, frame) && !CHASQUI_CANARY("unwatched_still_heard")) {
+    if (!is_of_watched(*session, frame)) {
       CHASQUI_MARK("ephemeral_unwanted");
       continue;
     }
@@ -638,7 +630,6 @@ bool Gateway::is_watched(SessionId id, UserId user) {
 }
 
 void Gateway::device_gone(UserId user, DeviceId device, Outputs& out) {
-  if (CHASQUI_CANARY("token_cached")) return;
   const std::vector<SessionId>* of_user = by_user_.find(user);
   if (of_user == nullptr) return;
   const std::vector<SessionId> ids = *of_user;
@@ -674,8 +665,7 @@ std::vector<Gateway::OfShard> Gateway::of_shard(ShardId shard) {
     // One whose Hello is not answered yet is told by that answer, and by greet(), what it lacks.
     const bool is_live = session.state == Session::State::Live;
     if (!is_live) session.registered_unanswered = true;
-    const Version known = CHASQUI_CANARY("registered_from_zero") ? Version() : session.version;
-    const Version told = is_live ? known : Version(~std::uint64_t{0});
+    const Version told = is_live ? session.version : Version(~std::uint64_t{0});
     sessions.push_back({id, session.user, session.device, session.generation, told});
   }
   return sessions;
@@ -690,11 +680,10 @@ void Gateway::drain(Now now, std::uint64_t spread_draw, bool are_others, Outputs
   // Spread over drain_ms, so that the next node does not meet all of them at once. Whoever has another node to go to is
   // served here until its turn comes; else nobody is, and each is told another delay.
   leaving_is_told_ = !are_others;
-  const std::size_t steps = CHASQUI_CANARY("drain_one_by_one") ? std::size_t{1} : std::max<std::size_t>(1, all_.size());
+  const std::size_t steps = std::max<std::size_t>(1, all_.size());
   const std::uint64_t step_ns = limits_.drain_ms * 1'000'000 / steps;
   std::uint64_t number = 0;
   for (const SessionId id : all_) {
-    if (CHASQUI_CANARY("drain_keeps_some") && id.value() % 4 == 0) continue;
     if (!are_others) {
       client::ServerFrame frame;
       frame.mutable_go_away()->set_reason(client::GoAway::SHUTTING_DOWN);
@@ -714,8 +703,7 @@ void Gateway::tick(Now now, Outputs& out) {
     leaving_.erase(leaving_.begin());
     if (find(id) == nullptr) continue;
     if (!leaving_is_told_) {
-      const std::uint32_t after_ms = CHASQUI_CANARY("drain_bids_wait") ? 10'000U : 0U;
-      end(id, client::GoAway::SHUTTING_DOWN, about_to_stop, out, after_ms);
+      end(id, client::GoAway::SHUTTING_DOWN, about_to_stop, out);
       continue;
     }
     out.push_back(SessionClose{id, close_going_away, about_to_stop});

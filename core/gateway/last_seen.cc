@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "core/base/points.h"
-
 namespace chasqui::gateway {
 
 void LastSeen::left(UserId user, WallTime at) {
@@ -20,7 +18,6 @@ std::int64_t LastSeen::ms(UserId user) const {
 }
 
 std::int64_t rounded_last_seen_ms(std::int64_t last_seen_ms, WallTime now) {
-  if (CHASQUI_CANARY("last_seen_to_the_ms")) return last_seen_ms;
   constexpr std::int64_t minute_ms = 60'000;
   constexpr std::int64_t hour_ms = 60 * minute_ms;
   const std::int64_t unit_ms = now.ms - last_seen_ms > 24 * hour_ms ? hour_ms : minute_ms;

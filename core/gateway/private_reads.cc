@@ -1,7 +1,5 @@
 #include "core/gateway/private_reads.h"
 
-#include "core/base/points.h"
-
 namespace chasqui::gateway {
 
 void strip_reads(client::ServerFrame& frame, UserId own) {
@@ -18,7 +16,7 @@ void strip_reads(client::ServerFrame& frame, UserId own) {
       if (is_other(member.user())) member.clear_read_seq();
     }
   }
-  if (frame.has_receipts_of() && !CHASQUI_CANARY("info_shows_reads")) {
+  if (frame.has_receipts_of()) {
     for (client::MemberReceipt& receipt : *frame.mutable_receipts_of()->mutable_members()) {
       receipt.clear_read();
       receipt.clear_read_ms();

@@ -192,11 +192,7 @@ void ShardAsks::flush_waiting(Now now, ShardId shard, Outputs& out) {
   // One that is served here may ask this very shard something: that waits behind the others, and leaves with them.
   for (std::uint64_t id = asks_.next_waiting(shard, 0); id != 0 && router_.of(shard).leader;
        id = asks_.next_waiting(shard, id)) {
-    if (CHASQUI_CANARY("silent_drop")) {
-      asks_.erase(id);
-    } else {
-      dispatch(now, id, out);
-    }
+    dispatch(now, id, out);
   }
 }
 
@@ -274,10 +270,7 @@ void ShardAsks::outcome(Now now, std::uint64_t id, Outcome what, Outputs& out) {
       router_.leads(shard, moved->leader, moved->term);
       return leader_.leader_known(now, shard, out);
     }
-    const bool is_asked_on = CHASQUI_CANARY("former_leader_asked_on");
-    if (route.leader == from && from != config_.node && !is_asked_on) {
-      router_.leads(shard, NodeId(), router_.term(shard));
-    }
+    if (route.leader == from && from != config_.node) router_.leads(shard, NodeId(), router_.term(shard));
     return flush_waiting(now, shard, out);
   }
   if (auto* refusal = std::get_if<gateway::Refusal>(&what)) {
@@ -302,8 +295,7 @@ bool ShardAsks::register_session(Now now, const ShardRequest& hello, std::uint64
     sessions_.tell_gone(shard, hello.session);
     return false;
   }
-  if (sessions_.round(shard) != round && !CHASQUI_CANARY("list_forgets_a_hello"))
-    gateway_.register_when_greeted(hello.session);
+  if (sessions_.round(shard) != round) gateway_.register_when_greeted(hello.session);
   return true;
 }
 

@@ -6,7 +6,6 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/node/impl.h"
 
 namespace chasqui {
@@ -17,7 +16,7 @@ namespace {
 // and the answers too: an idle node wakes 20 times a second, however many shards it leads. Rounded up, since a
 // heartbeat that is asked for too early is none.
 MonoTime with_others(MonoTime due, const Limits& limits) {
-  const std::int64_t half_ms_ns = CHASQUI_CANARY("heartbeats_far_apart") ? 5'000'000 : 500'000;
+  constexpr std::int64_t half_ms_ns = 500'000;
   const std::int64_t step_ns = static_cast<std::int64_t>(std::max<std::uint64_t>(limits.heartbeat_ms, 4)) * half_ms_ns;
   if (due == MonoTime::never() || due.ns <= 0) return due;
   return MonoTime{(due.ns + step_ns - 1) / step_ns * step_ns};
@@ -168,7 +167,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   leadership_.step_begins(now.mono, stood_still);
   if (!started_) {
     start(now, out);
-  } else if (stood_still && !is_alone() && !CHASQUI_CANARY("sleeper_trusts_sessions")) {
+  } else if (stood_still && !is_alone()) {
     sessions_.doubt(now, out);
     asks_.look_at_waiting(now, out);
   }

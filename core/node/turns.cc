@@ -21,22 +21,11 @@ constexpr std::uint64_t steps_between_counts = 1024;  // where they are not
 // So that a step stays under a millisecond; what is left is applied in the next one, which is due at once.
 constexpr std::size_t commands_per_step_max = 128;
 
-// The canary local_clock: an entry as if it said what this node's clock says.
-[[maybe_unused]] std::string at_own_clock(const std::string& bytes, Now now) {
-  log::Entry entry;
-  if (!entry.ParseFromString(bytes)) return bytes;
-  entry.set_log_time_ms(now.wall.ms);
-  return entry.SerializeAsString();
-}
-
 }  // namespace
 
 // Runs until nothing is left that this step can do: propose, apply a bounded part, move what shards owe each other.
 void Node::Impl::settle(Now now, Outputs& out) {
   absl::InlinedVector<ShardId, 8> seen;
-  for (const bool is_early : {CHASQUI_CANARY("ack_before_commit"), CHASQUI_CANARY("result_before_sync")}) {
-    if (is_early && proposals_.oldest_append()) proposals_.appended(now, proposals_.last_append(), out);
-  }
   apply_some(now, out);
   state_transfer_.move(now, out);
   state_check_.propose(now);
@@ -172,12 +161,9 @@ void Node::Impl::apply(Shard& shard, const replica::Committed& entry, Now now, O
   const bool is_command = entry.type == EntryType::Command;
   static const std::string nothing;
   const std::string& bytes = is_command && entry.payload != nullptr ? *entry.payload : nothing;
-  std::string_view said = bytes;
-  std::string otherwise;
-  if (CHASQUI_CANARY("local_clock")) said = otherwise = at_own_clock(bytes, now);
   const std::uint64_t unwritten = shard.machine.unwritten_bytes();
   const std::uint32_t level = shard.machine.level();
-  shard::Applied applied = shard.machine.apply(entry.index, entry.term, is_command, said);
+  shard::Applied applied = shard.machine.apply(entry.index, entry.term, is_command, bytes);
   CHASQUI_ASSERT(shard.machine.applied_index() == entry.index, "applying cannot fail (R6)");
   rows_.changed(shard, unwritten, now);
   feature_level_.see(shard, out);
@@ -216,10 +202,10 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       if (head->marks.head != 0 || head->hides != 0 || head->gate_is_news) sessions_.tell_head(now, shard, *head, out);
     } else if (auto* gate = std::get_if<shard::GateMoved>(&consequence)) {
       const bool may_see_less = gate->stance != state::ACCEPTED;
-      if (may_see_less && !CHASQUI_CANARY("watch_outlives_block")) leading.watchers.forget(gate->user, gate->other);
+      if (may_see_less) leading.watchers.forget(gate->user, gate->other);
     } else if (auto* presence = std::get_if<shard::PresenceMoved>(&consequence)) {
       // Who may watch him still says so again.
-      if (!CHASQUI_CANARY("hidden_presence_told")) leading.watchers.forget(presence->user);
+      leading.watchers.forget(presence->user);
     } else if (auto* gone = std::get_if<shard::DeviceGone>(&consequence)) {
       sessions_.tell_device_gone(shard, gone->user, gone->device, out);
     } else if (auto* privacy = std::get_if<shard::PrivacyMoved>(&consequence)) {

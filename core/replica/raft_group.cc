@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/base/points.h"
 #include "core/replica/image.h"
 #include "core/replica/raft_group_messages.h"
 
@@ -35,8 +34,7 @@ RaftGroup::RaftGroup(const Settings& settings, const Rules& rules) : settings_(s
   raft_set_heartbeat_timeout(&raft_, settings.heartbeat_ms);
   raft_set_install_snapshot_timeout(&raft_, settings.install_snapshot_timeout_ms);
   raft_set_max_inflight_entries(&raft_, settings.window_entries);
-  raft_set_pre_vote(&raft_,
-                    !CHASQUI_CANARY("prevote_off"));  // a replica behind a one-way cut must not raise everybody's term
+  raft_set_pre_vote(&raft_, true);  // a replica behind a one-way cut must not raise everybody's term
 }
 
 RaftGroup::~RaftGroup() {
@@ -62,8 +60,7 @@ absl::Status RaftGroup::start(Now now, Start start, Outputs& out) {
   // Rule 13: the library makes a sole voter the leader of the current term. It may have led in that term before, and
   // entries that it did not sync then may be at a standby: two of one index and term. So the term is new, and durable
   // before the library hears of it.
-  const bool new_term = rules_->sole_voter_new_term && is_only_voter(last_configuration(image), settings_.self) &&
-                        !(CHASQUI_CANARY("sole_voter_same_term") && image.hard_state.vote == settings_.self);
+  const bool new_term = rules_->sole_voter_new_term && is_only_voter(last_configuration(image), settings_.self);
   if (new_term) image.hard_state = {image.hard_state.term.next(), settings_.self};
   starting_ = std::make_unique<ReplicaImage>(std::move(image));
   if (new_term || start.on_disk != OnDisk::All) {
@@ -375,9 +372,7 @@ bool RaftGroup::reads_fresh(Now now) const {
   for (unsigned i = 0; i < raft_.configuration.n; ++i) {
     if (raft_.configuration.servers[i].role == RAFT_VOTER) voters.emplace_back(raft_.configuration.servers[i].id);
   }
-  Duration timeout = milliseconds(settings_.election_timeout_ms);
-  if (CHASQUI_CANARY("lease_too_long")) timeout = Duration{4 * timeout.ns};
-  return lease_.holds(voters, settings_.self, now.mono, timeout);
+  return lease_.holds(voters, settings_.self, now.mono, milliseconds(settings_.election_timeout_ms));
 }
 
 ReplicaId RaftGroup::leader() const {

@@ -7,7 +7,6 @@
 #include "core/base/keys.h"
 #include "core/base/points.h"
 #include "core/replica/snapshot_chunk.h"
-#include "proto/state.pb.h"
 
 namespace chasqui::replica {
 namespace {
@@ -20,14 +19,6 @@ void refuse(NodeId to, const peer::SnapshotPull& pull, peer::SnapshotRefusal::Re
   refusal->set_part(pull.part());
   refusal->set_reason(reason);
   out.push_back(PeerSend{to, frame.SerializeAsString()});
-}
-
-// Canary snapshot_no_outbox: what a conversation remembers of those who send.
-void forget_answers(Row& row) {
-  state::Header header;
-  if (!header.ParseFromString(row.value)) return;
-  for (state::DirectMember& member : *header.mutable_members()) member.clear_senders();
-  row.value = header.SerializeAsString();
 }
 
 }  // namespace
@@ -43,7 +34,7 @@ void SnapshotSource::pull(Now now, NodeId from, const peer::SnapshotPull& pull, 
   if (pull.done()) {
     const bool is_it = found != streams_.end() && found->second.drawn == pull.stream();
     if (is_it) served_[shard] = {found->second.index, now.mono + (now.mono - found->second.opened_at)};
-    if (is_it && !CHASQUI_CANARY("served_keeps_its_place")) close(found, NoteKind::SnapshotServed, out);
+    if (is_it) close(found, NoteKind::SnapshotServed, out);
     return read_some(now, out);
   }
   if (found != streams_.end() && found->second.drawn != pull.stream()) {
@@ -87,7 +78,7 @@ void SnapshotSource::make_room(Now now, chasqui::Outputs& out) {
   const auto silent = std::ranges::find_if(streams_, [&](const auto& one) {
     return !one.second.reading && !one.second.wanted && now.mono - one.second.pulled_at >= patience;
   });
-  if (silent != streams_.end() && !CHASQUI_CANARY("served_keeps_its_place")) close(silent, NoteKind::SnapshotLost, out);
+  if (silent != streams_.end()) close(silent, NoteKind::SnapshotLost, out);
 }
 
 // Whoever has waited longest is next, when the bytes that were sent before have had their time.
@@ -101,7 +92,7 @@ void SnapshotSource::read_some(Now now, chasqui::Outputs& out) {
     if (next == streams_.end()) return;
     const ShardId shard = next->first.second;
     Stream& stream = next->second;
-    stream.wanted = CHASQUI_CANARY("part_wanted_for_ever");
+    stream.wanted = false;
     stream.reading = true;
     RangeRead range;
     range.begin = stream.after.empty() ? keys::shard_begin(shard) : stream.after + '\0';
@@ -134,8 +125,6 @@ void SnapshotSource::rows_read(Now now, StreamRowsRead& read, chasqui::Outputs& 
   for (Row& row : read.result.rows) {
     const auto key = keys::parse(row.key);
     if (key && key->kind == keys::Kind::Ingested) continue;  // of this replica alone
-    if (CHASQUI_CANARY("snapshot_no_outbox") && key && key->kind == keys::Kind::Header) forget_answers(row);
-    if (CHASQUI_CANARY("snapshot_no_cursor") && key && key->kind == keys::Kind::Feed) continue;
     auto* added = chunk->add_rows();
     added->set_key(std::move(row.key));
     added->set_value(std::move(row.value));

@@ -42,13 +42,11 @@ bool has_expiry_row(const client::Event& event) {
 void erase(const ShardView& view, const ConversationId& conversation, client::Event& event, Seq by, Effects& effects) {
   if (has_expiry_row(event)) {
     effects.remove(keys::expiry(view.shard(), event.expires_ms(), conversation, Seq(event.seq())));
-    if (!CHASQUI_CANARY("expiries_only_grow")) --effects.expiries;
+    --effects.expiries;
   }
-  if (by || !CHASQUI_CANARY("expired_readable")) event.clear_payload();
-  if (!CHASQUI_CANARY("deleted_file_stays")) {
-    for (const std::string& hash : event.blobs()) effects.namings.push_back({conversation, hash, -1});
-    event.clear_blobs();
-  }
+  event.clear_payload();
+  for (const std::string& hash : event.blobs()) effects.namings.push_back({conversation, hash, -1});
+  event.clear_blobs();
   if (by)
     event.set_erased_by(by.value());
   else
@@ -65,15 +63,13 @@ std::optional<std::uint32_t> refuse_edit(const ShardView& view, const client::Ev
 std::optional<std::uint32_t> refuse_vote(const log::Send& command, const client::Event& target) {
   if (target.poll_options() == 0) return client::FAILED_PRECONDITION;
   if (command.votes() == 0) return std::nullopt;
-  const std::uint32_t options = target.poll_options() - (CHASQUI_CANARY("last_option_refused") ? 1U : 0U);
-  const bool fits =
-      command.votes() <= std::max<std::uint32_t>(1, target.poll_choices_max()) && command.vote_highest() < options;
+  const bool fits = command.votes() <= std::max<std::uint32_t>(1, target.poll_choices_max()) &&
+                    command.vote_highest() < target.poll_options();
   return fits ? std::nullopt : std::optional<std::uint32_t>(client::INVALID_ARGUMENT);
 }
 
 std::optional<std::uint32_t> refuse_pin(About::Kind kind, const state::Header& header, std::uint64_t seq) {
-  const std::uint64_t most = CHASQUI_CANARY("fourth_pin") ? bounds::pins_max + 1 : bounds::pins_max;
-  const bool has_room = static_cast<std::uint64_t>(header.pins_size()) < most;
+  const bool has_room = static_cast<std::uint64_t>(header.pins_size()) < bounds::pins_max;
   const bool may = kind == About::PIN ? !is_pinned(header, seq) && has_room : is_pinned(header, seq);
   return may ? std::nullopt : std::optional<std::uint32_t>(client::FAILED_PRECONDITION);
 }
@@ -93,8 +89,7 @@ std::optional<std::uint32_t> refuse_about(const ShardView& view, const Conversat
     return client::NOT_FOUND;
   }
   if (kind == About::REPLY) return std::nullopt;
-  const bool is_for_admins = kind == About::DELETION || CHASQUI_CANARY("admin_edits_others");
-  const bool is_own = target->sender() == command.sender() || (is_admin && is_for_admins);
+  const bool is_own = target->sender() == command.sender() || (is_admin && kind == About::DELETION);
   if ((kind == About::EDIT || kind == About::DELETION) && !is_own) return client::PERMISSION_DENIED;
   if (target->erased_by() != 0 || target->expired()) {
     CHASQUI_MARK("about_erased");
@@ -108,7 +103,7 @@ std::optional<std::uint32_t> refuse_about(const ShardView& view, const Conversat
 
 void erase_message(const ShardView& view, const ConversationId& conversation, client::Event message, Seq by,
                    state::Header& header, Effects& effects) {
-  for (Seq edit(message.edited_by()); edit && !CHASQUI_CANARY("payload_kept");) {
+  for (Seq edit(message.edited_by()); edit;) {
     std::optional<client::Event> one = view.event(conversation, edit);
     if (!one) break;  // a gap, which the scrub reports
     CHASQUI_ASSERT(one->edited_before() < one->seq(), "an edit names one before it, or none");
@@ -124,8 +119,7 @@ namespace {
 // Counted at its message. Who does not see all of them is shown the last one that he does (core/shard/gates.h).
 void put_edit(client::Event& target, client::Event& edit) {
   CHASQUI_ASSERT(target.edits() < bounds::edits_per_message_max, "one edit too many was refused");
-  const bool is_its_sender = edit.sender() == target.sender() || CHASQUI_CANARY("admin_edits_others");
-  CHASQUI_ASSERT(is_its_sender, "only its sender edits a message");
+  CHASQUI_ASSERT(edit.sender() == target.sender(), "only its sender edits a message");
   const std::uint64_t shown = target.edits_withheld() ? target.shown_edit() : target.edited_by();
   const std::uint32_t shown_count = target.edits_withheld() ? target.shown_edits() : target.edits();
   if (edit.withheld() || target.edits_withheld()) {
@@ -138,7 +132,7 @@ void put_edit(client::Event& target, client::Event& edit) {
     target.set_shown_edits(shown_count + (edit.withheld() ? 0 : 1));
   }
   edit.set_edited_before(target.edited_by());
-  if (target.edited_by() == 0 || !CHASQUI_CANARY("first_edit_stands")) target.set_edited_by(edit.seq());
+  target.set_edited_by(edit.seq());
   target.set_edits(target.edits() + 1);
 }
 
@@ -176,8 +170,7 @@ void put_timer(const ShardView& view, const ConversationId& conversation, const 
   const std::int64_t by_timer =
       header.timer_s() == 0 ? 0 : view.time().ms + std::int64_t{1'000} * static_cast<std::int64_t>(header.timer_s());
   // What is said on a message, and would make no sense without it, goes when that does.
-  const bool goes_with_target =
-      kind == About::EDIT || kind == About::REACTION || (kind == About::VOTE && !CHASQUI_CANARY("votes_lapse"));
+  const bool goes_with_target = kind == About::EDIT || kind == About::REACTION || kind == About::VOTE;
   event.set_expires_ms(goes_with_target && target ? target->expires_ms() : by_timer);
   if (has_expiry_row(event)) {
     effects.put_new(keys::expiry(view.shard(), event.expires_ms(), conversation, Seq(event.seq())),

@@ -32,7 +32,7 @@ void keep_told(state::Header& header, const ConversationId& conversation, UserId
 // The same, and they stay frozen after the gate has opened, until a mark moves.
 void hold(state::Header& header, const ConversationId& conversation, UserId user) {
   keep_told(header, conversation, user);
-  member(header, conversation, user).set_held(!CHASQUI_CANARY("unblocking_tells_reads"));
+  member(header, conversation, user).set_held(true);
 }
 
 // When the other heard of it. Of what was kept from him until now no other time is noted: it would say when somebody
@@ -72,7 +72,7 @@ bool is_invitation(const state::Index& entry) {
 }
 
 bool is_withheld(const state::Header& header, const ConversationId& conversation, UserId sender) {
-  if (conversation.is_with_oneself() || CHASQUI_CANARY("block_ignored")) return false;
+  if (conversation.is_with_oneself()) return false;
   return gate_of(*member(&header, conversation, conversation.other_than(sender))) == client::BLOCKED;
 }
 
@@ -80,8 +80,6 @@ bool tells_marks(const state::Header& header, const ConversationId& conversation
   if (conversation.is_with_oneself()) return true;
   const client::Gate own = gate_of(*member(&header, conversation, user));
   const client::Gate others = gate_of(*member(&header, conversation, conversation.other_than(user)));
-  if (CHASQUI_CANARY("receipt_to_stranger")) return own != client::BLOCKED;
-  if (CHASQUI_CANARY("receipt_to_blocked")) return own != client::REQUEST;
   return own == client::OPEN && others != client::BLOCKED;
 }
 
@@ -118,9 +116,7 @@ void learn_stance(const ShardView& view, state::Header& header, const Conversati
   own.set_stance(stance);
   own.set_stance_version(version);
   const bool opens = before != client::OPEN && gate_of(own) == client::OPEN;
-  if (opens && !CHASQUI_CANARY("acceptance_tells_no_ticks")) {
-    tell_kept(header, conversation, user, view.time(), effects);
-  }
+  if (opens) tell_kept(header, conversation, user, view.time(), effects);
 }
 
 bool learn_written(state::Header& header, const ConversationId& conversation, UserId user, LogTime time,
@@ -153,7 +149,7 @@ bool holds_withheld(const client::Event& event) {
 
 client::Event as_seen(client::Event event, UserId reader) {
   const bool is_own = event.sender() == reader.value();
-  if (event.withheld() && !is_own && !CHASQUI_CANARY("withheld_served")) {
+  if (event.withheld() && !is_own) {
     CHASQUI_MARK("withheld_as_digest");
     client::Event husk;
     husk.set_seq(event.seq());
@@ -172,7 +168,7 @@ client::Event as_seen(client::Event event, UserId reader) {
       event.set_edits(event.shown_edits());
     }
   }
-  if (!CHASQUI_CANARY("block_told")) event.clear_withheld();
+  event.clear_withheld();
   event.clear_edits_withheld();
   event.clear_shown_edit();
   event.clear_shown_edits();

@@ -6,7 +6,6 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/few.h"
-#include "core/base/points.h"
 #include "core/shard/steps.h"
 
 namespace chasqui::shard {
@@ -110,10 +109,6 @@ void join(state::Group& group, UserId user, client::GroupRole role, Seq seq, con
   if (intervals.size() > most) intervals.DeleteSubrange(0, intervals.size() - most);
   state::Interval& interval = *intervals.Add();
   interval.set_from(group.permissions().history_to_newcomers() ? 1 : seq.value());
-  if (interval.from() > 1 && CHASQUI_CANARY("newcomer_hears_before")) interval.set_from(interval.from() - 1);
-  if (before != nullptr && CHASQUI_CANARY("absence_shown")) {  // he goes on where he left
-    interval.set_from(std::min(interval.from(), before->intervals().rbegin()->left()));
-  }
   interval.set_joined(seq.value());
   auto& members = *group.mutable_members();
   std::rotate(members.pointer_begin() + place, members.pointer_end() - 1, members.pointer_end());
@@ -143,10 +138,6 @@ std::optional<UserId> successor(const state::Group& group, UserId owner) {
     if (member.user() == owner.value()) continue;
     const bool is_better = best == nullptr || member.role() > best->role() ||
                            (member.role() == best->role() && joined(member) < joined(*best));
-    if (best != nullptr && CHASQUI_CANARY("eldest_succeeds")) {
-      if (joined(member) < joined(*best)) best = &member;
-      continue;
-    }
     if (is_better) best = &member;
   }
   return best == nullptr ? std::nullopt : std::optional(UserId(best->user()));

@@ -68,8 +68,7 @@ Refusal refuse_add(const Changer& by, const client::AddMembers& add) {
 Refusal refuse_action(const Changer& by, UserId user, const state::Member* target) {
   if (!is_valid(user) || user == by.user) return client::INVALID_ARGUMENT;
   if (by.member->role() < client::ADMIN) return client::PERMISSION_DENIED;
-  const std::uint32_t spared_from = by.member->role() + (CHASQUI_CANARY("admin_removes_admin") ? 1U : 0U);
-  if (target != nullptr && target->role() >= spared_from) return client::PERMISSION_DENIED;
+  if (target != nullptr && target->role() >= by.member->role()) return client::PERMISSION_DENIED;
   return fine;
 }
 
@@ -89,8 +88,7 @@ Refusal refuse_mute(const Changer& by, const client::MuteMember& mute) {
 }
 
 Refusal refuse_role(const Changer& by, const client::SetRole& set) {
-  const bool is_let = by.member->role() == client::ADMIN && CHASQUI_CANARY("admin_sets_roles");
-  if (by.member->role() != client::OWNER && !is_let) return client::PERMISSION_DENIED;
+  if (by.member->role() != client::OWNER) return client::PERMISSION_DENIED;
   if (!is_role(static_cast<std::uint32_t>(set.role())) || set.user() == by.user.value())
     return client::INVALID_ARGUMENT;
   const state::Member* target = find_member(*by.group, UserId(set.user()));
@@ -209,7 +207,7 @@ class Change {
     const state::FormerMember* before = by_.view.former(by_.conversation, user);
     join(group_, user, role, seq_, before);
     erase_one(*group_.mutable_requests(), user.value());
-    if (!CHASQUI_CANARY("invitation_never_used_up")) erase_one(*group_.mutable_invited(), user.value());
+    erase_one(*group_.mutable_invited(), user.value());
     count_coming(user, before == nullptr ? Seq() : Seq(before->read()));
     if (before == nullptr) return;
     CHASQUI_MARK("member_came_back");
@@ -345,7 +343,6 @@ class Change {
   void revoke_link(const std::string& secret_hash) {
     auto& links = *group_.mutable_links();
     for (int i = 0; i < links.size(); ++i) {
-      if (links[i].uses() > 0 && CHASQUI_CANARY("used_link_stands")) continue;
       if (links[i].secret_hash() == secret_hash) return links.DeleteSubrange(i, 1);
     }
   }
@@ -357,7 +354,7 @@ class Change {
     CHASQUI_ASSERT((link == nullptr) == join.secret().empty(), "a secret that opens no link was refused");
     for (state::Link& used : *group_.mutable_links()) {
       if (link == nullptr || used.secret_hash() != link->secret_hash()) continue;
-      if (!CHASQUI_CANARY("link_uses_uncounted")) used.set_uses(used.uses() + 1);
+      used.set_uses(used.uses() + 1);
     }
     come(by_.user, client::MEMBER);
     join.clear_secret();
@@ -418,10 +415,7 @@ Refusal refuse_change(const Changer& by, const GroupChange& change) {
       const bool is_there = find_link(*by.group, change.revoke_link().secret_hash()) != nullptr;
       return by_admin(by, is_there ? fine : Refusal(client::NOT_FOUND));
     }
-    case GroupChange::kAnswer: {
-      const Refusal refused = refuse_answer(by, change.answer());
-      return CHASQUI_CANARY("any_member_admits") ? refused : by_admin(by, refused);
-    }
+    case GroupChange::kAnswer: return by_admin(by, refuse_answer(by, change.answer()));
     case GroupChange::kDeleteGroup:
       return by.member->role() == client::OWNER ? fine : Refusal(client::PERMISSION_DENIED);
     case GroupChange::kCreate:

@@ -6,7 +6,6 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/shard/group.h"
 #include "core/shard/group_change.h"
 
@@ -25,8 +24,7 @@ const state::Link* open_link(const Changer& by, const std::string& secret) {
     if (!equal_in_constant_time(link.secret_hash(), view(hash))) continue;
     const bool is_late = link.expires_ms() != 0 && by.view.time().ms >= link.expires_ms();
     const bool is_used_up = link.uses_max() != 0 && link.uses() >= link.uses_max();
-    const bool is_kept_out = is_banned(*by.group, by.user) && !CHASQUI_CANARY("banned_come_by_link");
-    return is_late || is_used_up || is_kept_out ? nullptr : &link;
+    return is_late || is_used_up || is_banned(*by.group, by.user) ? nullptr : &link;
   }
   return nullptr;
 }
@@ -44,7 +42,7 @@ bool may_join(const Changer& by, const client::JoinByLink& join) {
 bool asks_approval(const Changer& by, const client::GroupChange& change) {
   if (!change.has_join() || by.member != nullptr) return false;
   const state::Link* link = open_link(by, change.join().secret());
-  return link != nullptr && link->asks_approval() && !CHASQUI_CANARY("approval_skipped");
+  return link != nullptr && link->asks_approval();
 }
 
 void note_request(const Changer& by, Effects& effects) {

@@ -53,8 +53,7 @@ bool is_of_a_stranger(const Changer& by, const log::Send& command) {
 std::optional<std::uint32_t> refuse_message(const Changer& by, const state::Header& header, const log::Send& command,
                                             std::optional<client::Event>& target) {
   if (by.member == nullptr) return client::PERMISSION_DENIED;
-  const bool is_spared = command.about_kind() != 0 && CHASQUI_CANARY("muted_may_answer");
-  const bool is_muted = by.member->muted_until_ms() > by.view.time().ms && !is_spared;
+  const bool is_muted = by.member->muted_until_ms() > by.view.time().ms;
   if (is_muted || by.member->role() < by.group->permissions().send()) {
     CHASQUI_MARK("member_may_not_send");
     return client::PERMISSION_DENIED;
@@ -73,7 +72,6 @@ std::optional<std::uint32_t> refuse_message(const Changer& by, const state::Head
 // An event at n is told to exactly those whose interval holds n: who is a member after it, and who was until it.
 Audience audience_of(const state::Group& group, const std::vector<UserId>& gone) {
   auto users = std::make_shared<std::vector<UserId>>(member_users(group));
-  if (CHASQUI_CANARY("current_members")) return users;
   users->insert(users->end(), gone.begin(), gone.end());
   if (!gone.empty()) std::sort(users->begin(), users->end());
   return users;
@@ -97,7 +95,6 @@ void count(const Changer& by, const log::Send& command, const state::Header& hea
   count_own(standing_of(by.view, by.conversation, header), &by.member->intervals(), read, own);
   tell(by.user, std::move(own));
   for (const std::uint64_t named : command.mentions()) {
-    if (command.about_kind() == client::About::REPLY && CHASQUI_CANARY("reply_names_nobody")) break;
     const UserId user(named);
     if (user == by.user || find_member(*by.group, user) == nullptr) continue;
     CHASQUI_MARK("member_named");
@@ -159,9 +156,6 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
   const state::FormerMember* former = by.member == nullptr ? view.former(conversation, user) : nullptr;
   const state::SenderRow* row = view.sender(conversation, user, device);
   if (!is_valid(user) || !may_know(by, former, row, wanted)) {
-    if (CHASQUI_CANARY("stranger_told") && by.group != nullptr) {
-      return Effects::refused(client::PERMISSION_DENIED, "that group is not for you");
-    }
     return Effects::refused(client::PERMISSION_DENIED, not_a_member(conversation));
   }
   if (row == nullptr && is_of_a_stranger(by, command)) {
@@ -251,8 +245,7 @@ Effects mark_in_group(const ShardView& view, const ConversationId& conversation,
   now.read = std::max(before.read, std::min(command.read(), last));
   now.delivered = std::max({before.delivered, std::min(command.delivered(), last), now.read});
   now.read_told = before.read_told;
-  if (!command.read_is_private() || CHASQUI_CANARY("group_reads_told"))
-    now.read_told = std::max(before.read_told, std::min(command.read(), last));
+  if (!command.read_is_private()) now.read_told = std::max(before.read_told, std::min(command.read(), last));
   CHASQUI_ASSERT(now.read <= now.delivered, "a read mark raises delivered");
   CHASQUI_ASSERT(now.read == before.read || now.read <= header->head(), "no mark moves beyond the head (R8)");
   if (now == before) return Effects::only(as_it_is);

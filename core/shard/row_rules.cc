@@ -6,7 +6,6 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/owed.h"
-#include "core/base/points.h"
 #include "core/shard/group.h"
 #include "core/shard/sender_row.h"
 
@@ -68,8 +67,7 @@ void check(const state::Header& header) {
                  "each event is in the chain");
   CHASQUI_ASSERT(header.messages() <= header.head(), "a message is an event");
   CHASQUI_ASSERT(header.members_size() <= 2, "a direct conversation has two members; a group's are elsewhere");
-  const bool may_have_more = CHASQUI_CANARY("fourth_pin");
-  CHASQUI_ASSERT(static_cast<std::uint64_t>(header.pins_size()) <= bounds::pins_max || may_have_more, "pins are few");
+  CHASQUI_ASSERT(static_cast<std::uint64_t>(header.pins_size()) <= bounds::pins_max, "pins are few");
   for (const std::uint64_t pin : header.pins()) CHASQUI_ASSERT(pin <= header.head(), "what is pinned was said");
   for (const state::WithheldPin& pin : header.pins_withheld()) {
     CHASQUI_ASSERT(holds(header.pins(), pin.seq()), "a withheld pin is a pin");
@@ -86,13 +84,10 @@ void check(const state::Header& header) {
     CHASQUI_ASSERT(windows <= sender_windows_max, "so many devices keep their window");
     CHASQUI_ASSERT(member.withheld() <= header.messages(), "what is withheld was said");
     CHASQUI_ASSERT(member.read() <= member.delivered(), "a read mark raises delivered");
-    const bool is_cut = member.delivered() <= header.head() || CHASQUI_CANARY("ack_unclamped");
-    CHASQUI_ASSERT(is_cut, "marks are cut at the head (R8)");
-    const bool may_sink = CHASQUI_CANARY("mark_assigned");
-    CHASQUI_ASSERT(member.read_told() <= member.read() || may_sink, "no more is told than was read");
-    CHASQUI_ASSERT(member.told_delivered() <= member.delivered() || may_sink,
-                   "a closed gate shows an earlier delivered mark");
-    CHASQUI_ASSERT(member.told_read() <= member.read() || may_sink, "and an earlier read mark");
+    CHASQUI_ASSERT(member.delivered() <= header.head(), "marks are cut at the head (R8)");
+    CHASQUI_ASSERT(member.read_told() <= member.read(), "no more is told than was read");
+    CHASQUI_ASSERT(member.told_delivered() <= member.delivered(), "a closed gate shows an earlier delivered mark");
+    CHASQUI_ASSERT(member.told_read() <= member.read(), "and an earlier read mark");
     CHASQUI_ASSERT(member.stance() == state::NOTHING_SAID || member.stance_version() > 0,
                    "a stance comes with its version");
     check(member.counts());
@@ -116,8 +111,7 @@ void check(const state::Group& group) {
   CHASQUI_ASSERT(owners == (users.empty() ? 0 : 1), "a group has one owner; one that is deleted has nobody");
   CHASQUI_ASSERT(is_ascending(group.banned()), "banned users are ascending");
   const auto is_member = [&](std::uint64_t user) { return std::ranges::binary_search(users, user); };
-  const bool may_come = CHASQUI_CANARY("banned_come_by_link");
-  CHASQUI_ASSERT(std::ranges::none_of(group.banned(), is_member) || may_come, "who is banned is no member");
+  CHASQUI_ASSERT(std::ranges::none_of(group.banned(), is_member), "who is banned is no member");
   CHASQUI_ASSERT(std::ranges::none_of(group.requests(), is_member), "who is a member does not wait to be let in");
   CHASQUI_ASSERT(static_cast<std::uint64_t>(group.banned_size()) <= bounds::group_banned_max, "bans are bounded");
   CHASQUI_ASSERT(static_cast<std::uint64_t>(group.links_size()) <= bounds::group_links_max, "links are few");

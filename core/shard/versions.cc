@@ -1,15 +1,9 @@
 #include "core/shard/versions.h"
 
-#include <algorithm>
-#include <array>
-#include <bit>
-#include <cstdint>
-#include <memory>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/keys.h"
-#include "core/base/points.h"
 
 namespace chasqui::shard {
 
@@ -40,12 +34,6 @@ void move_versions(const ShardView& view, UserId user, Version now,
   }
   state::Version row;
   for (const std::string& conversation : all) row.add_conversations(conversation);
-  if (CHASQUI_CANARY("unordered_apply")) {  // as a hash map's order may be: by where it lies in memory
-    const auto table = std::make_unique<std::array<char, 48>>();
-    if ((std::bit_cast<std::uint64_t>(table.get()) >> 6 & 1) != 0) {
-      std::reverse(row.mutable_conversations()->begin(), row.mutable_conversations()->end());
-    }
-  }
   effects.put_new(keys::version(view.shard(), user, now), std::move(row));
 }
 

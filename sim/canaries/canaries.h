@@ -1,7 +1,7 @@
 // Bugs that can be switched on in the simulator's core, and the invariants that must notice (simulator.md).
 //
-// An invariant that no canary trips is not trusted. A canary is one CHASQUI_CANARY("name") in the core, which chasquid
-// does not hold.
+// An invariant that no canary trips is not trusted. A canary is one CHASQUI_CANARY("name") in the core or in a patch of
+// sim/mutants/. chasquid contains none of them.
 #pragma once
 
 #include <array>

@@ -8,7 +8,6 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/base/text.h"
 #include "core/gateway/content.h"
 
@@ -76,8 +75,7 @@ void Accounts::answer_call(CallId id, HttpAnswer answer, Outputs& out) {
       out.push_back(Note{*kind, {}, {}, answer.user.value(), answer.device.value()});
     }
   }
-  const bool was_wrong =
-      CHASQUI_CANARY("trouble_counts_as_guess") ? answer.code != client::OK : answer.code == client::UNAUTHENTICATED;
+  const bool was_wrong = answer.code == client::UNAUTHENTICATED;
   if (call->is_guess && !was_wrong) {
     login_failures_.at(failures_key(call->handle, call->address)).give_back(failure_rate());
   }
@@ -146,7 +144,7 @@ void Accounts::asked(Now now, HttpCall& in, Outputs& out) {
     }
   }
   // Before the password is looked at: else many guesses that come at once would all be.
-  if (login && !CHASQUI_CANARY("guesses_uncounted")) {
+  if (login) {
     gateway::Bucket& failures = login_failures_.at(failures_key(kept.handle, kept.address));
     if (!failures.take(now.mono, failure_rate())) {
       return refuse_call(in.call, client::RESOURCE_EXHAUSTED,
@@ -273,7 +271,7 @@ void Accounts::hashed(Now now, PasswordHashed& in, Outputs& out) {
     if (call->is_proven) return change_password(now, in.call, *call, std::move(in.credential), out);
     return propose_account(now, in.call, *call, std::move(in.credential), out);
   }
-  const bool is_wrong = in.result == PasswordHashed::Result::Wrong && !CHASQUI_CANARY("password_unheeded");
+  const bool is_wrong = in.result == PasswordHashed::Result::Wrong;
   if (is_wrong || !call->user) return refuse_call(in.call, client::UNAUTHENTICATED, wrong_login, out);
   if (std::holds_alternative<LoginCall>(call->body)) return propose_device(now, in.call, *call, out);
   call->is_proven = true;

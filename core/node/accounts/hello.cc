@@ -37,10 +37,8 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   const Digest digest = blake2b_256(hello.secret());
   // The same words and the same work whether user, device or secret is wrong.
   const bool there = !row.secret_hash().empty();
-  const bool good = equal_in_constant_time(view(digest), there ? row.secret_hash() : std::string(32, '\0')) ||
-                    (CHASQUI_CANARY("reconnect_unchecked") && registry.online(request->user));
-  const bool revoked =
-      registry.check_end(request->user, request->asker.node, request->asker.ask) && !CHASQUI_CANARY("token_cached");
+  const bool good = equal_in_constant_time(view(digest), there ? row.secret_hash() : std::string(32, '\0'));
+  const bool revoked = registry.check_end(request->user, request->asker.node, request->asker.ask);
   if (revoked) CHASQUI_MARK("revoked_amid_hello");
   if (!there || !good || revoked || hello.secret().size() != bounds::secret_bytes) {
     return refuse_hello(now, shard, request, out);
@@ -55,13 +53,12 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   if (!stands) return tell_replaced(shard, {entry}, out);
   // Its other sessions there, of the same user maybe, are not known here: since its link broke, as it seemed from here.
   // They must be before they hear anything, or they would take it for all that there is.
-  if (entry.node != config_.node && registry.round(entry.node) == 0 && !CHASQUI_CANARY("hello_hides_a_gap")) {
+  if (entry.node != config_.node && registry.round(entry.node) == 0) {
     CHASQUI_MARK("hello_before_list");
     const auto id = static_cast<std::uint32_t>(shard.id.value());
     peers_.to(entry.node).before_tells.emplace_back().mutable_register_again()->set_shard(id);
   }
-  const bool same_history =
-      hello.history_epoch() == shard.machine.history_epoch().value() && !CHASQUI_CANARY("sync_from_zero");
+  const bool same_history = hello.history_epoch() == shard.machine.history_epoch().value();
   const bool has_moved = shard.machine.level() >= levels::device_networks && request->network != row.network();
   touch_device(node_, now, shard, request->user, request->device, row.last_seen_ms(),
                has_moved ? request->network : "");

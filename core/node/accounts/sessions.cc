@@ -83,7 +83,7 @@ void Sessions::tell_head(Now now, Shard& shard, const shard::IndexMoved& moved, 
     put_index_marks(moved.marks, head);
     head.set_beside_events(moved.beside_events);
     head.set_version(moved.version.value());
-    if (!CHASQUI_CANARY("hides_stay_at_a_node")) head.set_hides(moved.hides);
+    head.set_hides(moved.hides);
     head.set_gate(static_cast<std::uint32_t>(moved.gate));
     head.set_is_invitation(moved.is_invitation);
     head.set_is_news(moved.gate_is_news);
@@ -91,7 +91,6 @@ void Sessions::tell_head(Now now, Shard& shard, const shard::IndexMoved& moved, 
 }
 
 void Sessions::tell_device_gone(Shard& shard, UserId user, DeviceId device, Outputs& out) {
-  if (CHASQUI_CANARY("token_cached")) return;
   shard.leading->registry.device_gone(user, device);
   for (const NodeId node : shard.leading->registry.nodes_of(user)) {
     if (node == config_.node) {
@@ -114,9 +113,7 @@ void Sessions::tell_replaced(Shard& shard, const std::vector<gateway::Registered
 }
 
 void Sessions::tell_privacy(Shard& shard, const shard::PrivacyMoved& moved) {
-  for (const NodeId node : shard.leading->registry.nodes_of(moved.user)) {
-    if (node == config_.node || !CHASQUI_CANARY("privacy_told_here")) tell_privacy(shard, node, moved);
-  }
+  for (const NodeId node : shard.leading->registry.nodes_of(moved.user)) tell_privacy(shard, node, moved);
 }
 
 void Sessions::tell_privacy(Shard& shard, NodeId node, const shard::PrivacyMoved& moved) {
@@ -221,7 +218,7 @@ void Sessions::caught_up(Shard& shard, const CatchUpPtr& list, const std::vector
   std::vector<peer::RegisteredSession> further;  // more has changed than one read holds
   for (std::size_t i = 0; i < sessions.size(); ++i) {
     const UserId user(sessions[i].user());
-    if (done.results[3 * i].rows.empty() && !CHASQUI_CANARY("logout_lost_with_leader")) {
+    if (done.results[3 * i].rows.empty()) {
       CHASQUI_MARK("registered_but_revoked");
       if (node == config_.node) {
         gateway_.device_gone(user, DeviceId(sessions[i].device()), out);

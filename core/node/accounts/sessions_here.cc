@@ -53,7 +53,7 @@ void Sessions::register_all(Now now, ShardId id, Outputs& out) {
   told = {};
   told.leader = route.leader;
   told.is_in_doubt = is_in_doubt;
-  if (sessions.empty() || !route.leader || CHASQUI_CANARY("registry_lost")) return;
+  if (sessions.empty() || !route.leader) return;
   CHASQUI_MARK("sessions_registered");
   const std::uint64_t round = told.round = ++last_round_;
   peer::Registration registration;
@@ -168,7 +168,7 @@ void Sessions::take(Now now, NodeId from, const peer::Tells& tells, Outputs& out
   if (tells.round() == told.round) {
     const bool is_next = tells.number() == told.number + 1;
     told.number = tells.number();
-    if ((!is_next && !CHASQUI_CANARY("lost_tells_unnoticed")) || CHASQUI_MAYBE("tells_lost")) {
+    if (!is_next || CHASQUI_MAYBE("tells_lost")) {
       CHASQUI_MARK("tells_lost");
       register_all(now, id, out);
     }

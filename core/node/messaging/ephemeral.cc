@@ -49,8 +49,7 @@ bool may_see(const RangeResult* of_user, bool is_oneself) {
   (void)parse(of_user[3], entry);
   if (gate.stance() == state::BLOCKED) return false;
   if (account.presence() == static_cast<std::uint32_t>(client::EVERYONE)) return true;
-  const bool has_written = CHASQUI_CANARY("stranger_is_contact") ? entry.head() > 0 : entry.opened();
-  const bool is_contact = is_oneself || gate.stance() == state::ACCEPTED || has_written;
+  const bool is_contact = is_oneself || gate.stance() == state::ACCEPTED || entry.opened();
   return account.presence() == static_cast<std::uint32_t>(client::CONTACTS) && is_contact;
 }
 
@@ -84,7 +83,7 @@ void Ephemeral::ask_watch(Now now, const gateway::Request& in, Outputs& out) {
     std::vector<UserId> blocked;
     for (std::size_t i = 0; i < users.size(); ++i) {
       const bool is_blocked = told->answers(static_cast<int>(i)).stance() == state::BLOCKED;
-      if (is_blocked && !CHASQUI_CANARY("blocker_still_watches")) {
+      if (is_blocked) {
         blocked.push_back(users[i]);
       } else {
         gateway_.may_watch(in.session, users[i]);
@@ -179,13 +178,7 @@ void Ephemeral::watch(Now now, Shard& shard, const RequestPtr& request, Outputs&
           client::Presence& presence = *frame.mutable_presences()->add_presences();
           presence.set_user(users[i].value());
           const RangeResult* of_user = &done.results[rows_per_watched * i];
-          if (!may_see(of_user, users[i] == request->user)) {
-            if (CHASQUI_CANARY("last_seen_to_all")) {
-              const std::int64_t went_ms = std::max(last_seen_ms(of_user[1]), shard.leading->last_seen.ms(users[i]));
-              presence.set_last_seen_ms(gateway::rounded_last_seen_ms(went_ms, then.wall));
-            }
-            continue;
-          }
+          if (!may_see(of_user, users[i] == request->user)) continue;
           const bool is_online = shard.leading->registry.online(users[i]);
           if (!shard.leading->watchers.add(users[i], watcher, is_online, then, config_.limits)) {
             return node_.refuse(then, request->asker, client::RESOURCE_EXHAUSTED, too_many_watchers, outputs, 30'000);
@@ -215,7 +208,7 @@ void Ephemeral::tell_typing(Now now, Shard& shard, UserId user, const client::Ty
   }
   peer::TypingInGroup told;
   told.set_conversation(conversation->str());
-  told.set_is_over(typing.is_over() && !CHASQUI_CANARY("group_typing_never_over"));
+  told.set_is_over(typing.is_over());
   for (const gateway::Watcher& watcher : watchers) {
     peer::Watcher& one = *told.add_watchers();
     one.set_node(watcher.node.value());
@@ -242,8 +235,7 @@ void Ephemeral::tell_group_typing(Now now, Shard& shard, UserId user, const peer
   if (group == nullptr || shard::find_member(*group, user) == nullptr) return;
   std::vector<gateway::Watcher> members;
   for (const peer::Watcher& watcher : typing.watchers()) {
-    const bool is_member = shard::find_member(*group, UserId(watcher.user())) != nullptr;
-    if (!is_member && !CHASQUI_CANARY("typing_to_outsiders")) continue;
+    if (shard::find_member(*group, UserId(watcher.user())) == nullptr) continue;
     members.push_back({NodeId(watcher.node()), SessionId(watcher.session()), UserId(watcher.user())});
   }
   if (members.empty()) return;
@@ -275,7 +267,6 @@ void Ephemeral::tell_presence(Now now, Shard& shard, Outputs& out) {
   see_off(now, shard);
   const auto is_online = [&shard](UserId user) { return shard.leading->registry.online(user); };
   for (const gateway::Watchers::Change& change : shard.leading->watchers.look(now, is_online)) {
-    if (!change.is_online && CHASQUI_CANARY("never_seen_off")) continue;
     CHASQUI_MARK("presence_told");
     client::ServerFrame frame;
     client::Presence& presence = *frame.mutable_presences()->add_presences();

@@ -132,14 +132,6 @@ void FeedExchange::move(Now now, Outputs& out) {
       CHASQUI_ASSERT(batch.from_shard() == id.value(), "a feed speaks for its own shard (R8)");
       const router::Route route = router_.of(ShardId(batch.to_shard()));
       if (route.here) {
-        if (CHASQUI_CANARY("linger_lost")) {
-          peer::NotifyAck early;
-          early.set_from_shard(batch.from_shard());
-          early.set_from_term(batch.from_term());
-          early.set_to_shard(batch.to_shard());
-          early.add_batches(batch.batch());
-          source.leading->feed.acknowledged(early, now);
-        }
         take(shards_.at(route.shard), batch, config_.node, now, out);
       } else if (route.leader && tells_groups(batch)) {
         ToldTogether& told = together[route.leader];
@@ -201,9 +193,6 @@ void FeedExchange::take(Shard& destination, const peer::NotifyBatch& batch, Node
     CHASQUI_MARK("notify_refused");
     return;  // it comes again
   }
-  if (CHASQUI_CANARY("acked_unseen")) {
-    acknowledge({ShardId(batch.from_shard()), destination.id, RaftTerm(batch.from_term()), batch.batch(), from}, now);
-  }
   for (const peer::NotifyItem& item : batch.items()) {
     if (item.head() == 0 || item.event().empty()) continue;
     if (!item.users().empty()) {
@@ -211,14 +200,6 @@ void FeedExchange::take(Shard& destination, const peer::NotifyBatch& batch, Node
       continue;
     }
     sessions_.tell_push(now, destination, item, out);
-    const auto conversation = ConversationId::parse(item.conversation());
-    if (CHASQUI_CANARY("tick_on_push") && conversation && destination.leading->registry.online(UserId(item.user()))) {
-      if (Shard* home = shards_.led(router_.of_conversation(*conversation).shard)) {
-        (void)home->leading->marks.add(*conversation, UserId(item.user()), Seq(item.head()), Seq(), HistoryEpoch(), {},
-                                       true, now);
-        shards_.touch(home->id);
-      }
-    }
   }
   shards_.touch(destination.id);
 }

@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
-#include "core/base/points.h"
 #include "core/node.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/requests/requests.h"
@@ -116,9 +115,7 @@ void Files::answered(Now now, CallId id, Outcome& what, Outputs& out) {
   if (granted == nullptr) return refuse(id, client::INTERNAL, "another node sent an unexpected response", out);
   FileAnswer yes{id, 0, "", 0, granted->size_bytes, {}};
   if (std::holds_alternative<DownloadCall>(call->body)) {
-    const router::Route route = CHASQUI_CANARY("file_sought_at_the_askers")
-                                    ? node_.router().of_user(call->proof.user)
-                                    : node_.router().of_conversation(conversation_of(*call));
+    const router::Route route = node_.router().of_conversation(conversation_of(*call));
     yes.at = placement_.nodes_of(route.shard);
   }
   answer(std::move(yes), out);
@@ -227,7 +224,7 @@ void Files::held(Now now, NodeId by, const peer::BlobHeld& blob, Outputs& out) {
   for (auto it = gathered_.lower_bound({shard->id, blob.hash(), ConversationId()}); it != gathered_.end(); ++it) {
     if (std::get<ShardId>(it->first) != shard->id || std::get<std::string>(it->first) != blob.hash()) break;
     it->second.holders.insert(by);
-    const bool is_stored = is_majority(shard->id, it->second.holders) || CHASQUI_CANARY("blob_at_one_replica");
+    const bool is_stored = is_majority(shard->id, it->second.holders);
     if (is_stored && !it->second.is_proposed) ready.push_back(it->first);
   }
   for (const Key& key : ready) propose(now, *shard, key, out);
@@ -308,7 +305,7 @@ void Files::here(Now now, const std::string& hash, Outputs& out) {
 void Files::applied(const Shard& shard, const shard::Applied& applied, Outputs& out) const {
   for (const shard::Consequence& consequence : applied.consequences) {
     const auto* stored = std::get_if<shard::BlobStored>(&consequence);
-    if (stored == nullptr || CHASQUI_CANARY("replica_left_without")) continue;
+    if (stored == nullptr) continue;
     BlobWanted wanted{stored->hash, stored->size_bytes, placement_.nodes_of(shard.id)};
     std::erase(wanted.at, config_.node);
     if (!wanted.at.empty()) out.push_back(std::move(wanted));

@@ -236,7 +236,7 @@ void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs
   }
   log::Send& send = *gated.sends.front().command.mutable_send();
   for (const auto& [user, answer] : gated.answers) {
-    if (CHASQUI_CANARY("adds_unheeded") ? answer.may_invite() : answer.may_add()) continue;
+    if (answer.may_add()) continue;
     send.add_not_added(user.value());
     if (answer.may_invite()) send.add_invitations(user.value());
   }

@@ -21,7 +21,7 @@ peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_
   answer.set_version(std::max(as_of.value(), gate ? gate->version() : 0));
   const bool is_blocked = answer.stance() == state::BLOCKED;
   const bool is_contact = answer.stance() == state::ACCEPTED || (entry && entry->opened());
-  answer.set_may_invite(account && (!is_blocked || CHASQUI_CANARY("blocked_still_adds")));
+  answer.set_may_invite(account && !is_blocked);
   const bool by_setting = account && (account->adds() == static_cast<std::uint32_t>(client::EVERYONE) ||
                                       (account->adds() == static_cast<std::uint32_t>(client::CONTACTS) && is_contact));
   answer.set_may_add(answer.may_invite() && by_setting);

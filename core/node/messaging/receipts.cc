@@ -60,7 +60,7 @@ void Receipts::ask_marks(Now now, const gateway::Request& in, Outputs& out) {
   for (int i = 0; i < asked_for.conversations_size(); ++i) {
     const std::string& bytes = asked_for.conversations(i);
     const auto conversation = ConversationId::parse(bytes);
-    if (!conversation || (!conversation->may_have_member(in.user) && !CHASQUI_CANARY("marks_unchecked"))) continue;
+    if (!conversation || !conversation->may_have_member(in.user)) continue;
     std::shared_ptr<ShardRequest>& part = parts[router_.of_conversation(*conversation).shard];
     if (part == nullptr) part = part_of(in);
     part->frame.mutable_marks()->add_conversations(bytes);
@@ -142,8 +142,7 @@ void Receipts::propose_due(Shard& shard, Now now, bool at_once) {
 void Receipts::marks_moved(Now now, Shard& shard, const shard::MarksMoved& moved, Outputs& out) {
   if (moved.conversation.is_group()) {
     // A group's own devices hear of what is read by the index, as of all conversations.
-    Seq above = std::min(moved.delivered_before, moved.read_told_before);
-    if (CHASQUI_CANARY("delivered_hides_read")) above = std::max(moved.delivered_before, moved.read_told_before);
+    const Seq above = std::min(moved.delivered_before, moved.read_told_before);
     (void)shard.leading->receipts.add(moved.conversation,
                                       {moved.user, above, std::max(moved.delivered, moved.read_told)}, now);
     shards_.touch(shard.id);
@@ -171,7 +170,7 @@ void Receipts::tell(Now now, UserId to, const client::Receipt& receipt, Outputs&
   item.set_conversation(receipt.conversation());
   item.set_user(receipt.user());
   item.set_delivered(receipt.delivered_seq());
-  if (!CHASQUI_CANARY("read_lost_between_nodes")) item.set_read(receipt.read_seq());
+  item.set_read(receipt.read_seq());
 }
 
 void Receipts::tell_here(Now now, Shard& shard, UserId to, const client::Receipt& receipt, Outputs& out) {
@@ -210,7 +209,7 @@ void Receipts::tell_due(Now now, Shard& shard, Outputs& out) {
     Seq above = due.moved.front().above;
     Seq to;
     for (const fanout::GroupReceipts::Moved& moved : due.moved) {
-      above = CHASQUI_CANARY("ticks_of_last_reader") ? std::max(above, moved.above) : std::min(above, moved.above);
+      above = std::min(above, moved.above);
       to = std::max(to, moved.to);
     }
     RangeRead events;
@@ -307,7 +306,6 @@ void Receipts::tell_group_here(Now now, Shard& shard, const std::vector<UserId>&
   for (const auto& [node, some] : at) {
     if (node == config_.node) {
       gateway_.group_receipts(now, some, receipts, out);
-      if (CHASQUI_CANARY("group_ticks_stop_here")) return;
       continue;
     }
     peer::GroupTold& told = *sessions_.new_tell(shard, node, UserId()).mutable_group_told();

@@ -7,7 +7,6 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/levels.h"
-#include "core/base/points.h"
 #include "core/base/text.h"
 #include "core/gateway/content.h"
 #include "core/gateway/group_content.h"
@@ -47,7 +46,7 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   if (content.ok() && entry.blobs_size() > 0 && shard.machine.level() < levels::blobs) {
     content = absl::FailedPreconditionError(shard::no_files_yet);
   }
-  if (entry.change().empty() && (content.ok() || CHASQUI_CANARY("refused_but_fed"))) entry.set_payload(send.payload());
+  if (entry.change().empty() && content.ok()) entry.set_payload(send.payload());
   if (!content.ok()) {
     // Its number is taken all the same, so that those behind it go on; a retry hears the same.
     entry.set_refused(static_cast<std::uint32_t>(content.code()));

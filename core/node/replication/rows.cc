@@ -45,14 +45,8 @@ void Rows::write(Shard& shard) {
 
 void Rows::take(Shard& shard, WriteBatch& batch) {
   CHASQUI_ASSERT(unwritten_bytes_ >= shard.machine.unwritten_bytes(), "what the store lacks is counted");
-  if (!CHASQUI_CANARY("rows_written_thrice")) unwritten_bytes_ -= shard.machine.unwritten_bytes();
+  unwritten_bytes_ -= shard.machine.unwritten_bytes();
   shard.machine.write_out(batch, limits_.overlay_bytes_max / shards_.held().size());
-  if (CHASQUI_CANARY("applied_apart")) {
-    WriteBatch numbers;
-    numbers.writes.push_back(std::move(batch.writes.back()));
-    batch.writes.pop_back();
-    store_.write(numbers);
-  }
   CHASQUI_ASSERT(shard.machine.unwritten_bytes() == 0, "a shard's rows are written together (R6)");
   ahead_.erase(shard.id);
 }

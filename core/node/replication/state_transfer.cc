@@ -6,7 +6,6 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/node/replication/proposals.h"
 #include "core/node/replication/rows.h"
 #include "core/node/shards.h"
@@ -30,10 +29,6 @@ StateTransfer::StateTransfer(const Limits& limits, const Pressure& pressure, Sto
 // A copy is installed only if its rows prove that it is complete. The replica can vote, and the replica that it
 // replaces is erased, only after the installation.
 bool StateTransfer::verify(const peer::SnapshotChunk& chunk) {
-  // These injected bugs damage a copy in order to test the simulator's checkers.
-  if (CHASQUI_CANARY("snapshot_no_outbox") || CHASQUI_CANARY("snapshot_no_cursor") ||
-      CHASQUI_CANARY("stream_begins_amid"))
-    return true;
   const ShardId id(chunk.shard());
   if (chunk.part() == 0) verifiers_.erase(id);
   shard::StateVerifier& verifier = verifiers_[id];
@@ -81,8 +76,7 @@ void StateTransfer::move(Now now, Outputs& out) {
     sink_.drop(id);
     verifiers_.erase(id);
     replica::Outputs outputs;
-    const auto origin = CHASQUI_CANARY("ingested_forgotten") ? std::nullopt : origin_of(id);
-    shard.replica.give_up_install(now, shard.machine.applied_index(), origin, outputs);
+    shard.replica.give_up_install(now, shard.machine.applied_index(), origin_of(id), outputs);
     proposals_.take(shard, outputs, out);
     shards_.touch(id);
   }
@@ -120,10 +114,8 @@ void StateTransfer::flushed(Now now, const StoreFlushed& in, Outputs& out) {
     if (found == nullptr || std::exchange(found->doubts_next_flush, false)) continue;
     Shard& shard = *found;
     replica::Outputs outputs;
-    const RaftIndex applied = shard.machine.applied_index();
-    shard.flushed = std::min(flushed.applied, applied);
-    const bool past_flush = CHASQUI_CANARY("compact_past_flush");
-    shard.replica.flushed(now, past_flush ? applied : shard.flushed, log_kept(now, shard, tails), outputs);
+    shard.flushed = std::min(flushed.applied, shard.machine.applied_index());
+    shard.replica.flushed(now, shard.flushed, log_kept(now, shard, tails), outputs);
     proposals_.take(shard, outputs, out);
     shards_.touch(shard.id);
   }

@@ -1,6 +1,5 @@
 // How a group stands, for its members; who may come, who may not and who was there, for its admins.
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/group.h"
 #include "core/shard/receipts.h"
@@ -64,16 +63,14 @@ void describe_group(Service& node, Now now, Shard& shard, const RequestPtr& requ
           const shard::ToldMarks mark = shard::told_of(shard::marks_of(marks, user), user, *asker);
           line.set_user(member.user());
           line.set_role(static_cast<client::GroupRole>(member.role()));
-          const int interval = CHASQUI_CANARY("return_told_as_first") ? 0 : member.intervals_size() - 1;
-          line.set_joined_seq(member.intervals(interval).joined());
+          line.set_joined_seq(member.intervals(member.intervals_size() - 1).joined());
           line.set_muted_until_ms(member.muted_until_ms());
           line.set_delivered_seq(mark.delivered.value());
-          line.set_read_seq(CHASQUI_CANARY("description_tells_reads") ? shard::marks_of(marks, user).read
-                                                                      : mark.read.value());
+          line.set_read_seq(mark.read.value());
           const bool shows_times = asker->role() >= client::ADMIN || user == request->user;
           if (shows_times) *line.mutable_intervals() = shown(member.intervals());
         }
-        if (asker->role() >= client::ADMIN || CHASQUI_CANARY("lists_to_members")) {
+        if (asker->role() >= client::ADMIN) {
           *told.mutable_banned() = group->banned();
           *told.mutable_requests() = group->requests();
           *told.mutable_invited() = group->invited();

@@ -5,7 +5,6 @@
 
 #include "core/base/digest.h"
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/gates.h"
 #include "core/shard/group.h"
@@ -27,8 +26,7 @@ std::optional<bool> sees_in_group(const ReadDone& done, std::size_t first, UserI
   const auto group = parsed<state::Group>(done, first + 1);
   const auto former = parsed<state::FormerMember>(done, first + 2);
   const state::Member* member = group ? shard::find_member(*group, user) : nullptr;
-  const bool was_there = former && !CHASQUI_CANARY("left_without_files");
-  if (!header || (member == nullptr && !was_there)) return std::nullopt;
+  if (!header || (member == nullptr && !former)) return std::nullopt;
   const shard::Intervals& intervals = member != nullptr ? member->intervals() : former->intervals();
   return std::ranges::any_of(shard::visible(intervals, Seq(header->head())),
                              [seq](const shard::SeqRange& range) { return range.from <= seq && seq <= range.to; });
@@ -43,8 +41,7 @@ void prove_device(Service& node, Now now, Shard& shard, const Asker& asker, cons
         const auto device = parsed<state::Device>(done, 0);
         std::string right = device ? device->secret_hash() : std::string(bounds::digest_bytes, '\0');
         if (!text.empty()) right = std::string(view(blake2b_256(right, text)));
-        const bool is_there = device || CHASQUI_CANARY("nobodys_device_proven");
-        if (!equal_in_constant_time(shown, right) || !is_there) {
+        if (!equal_in_constant_time(shown, right) || !device) {
           return node.refuse(then, asker, client::UNAUTHENTICATED, "the token is not valid: log in again", more);
         }
         node.respond(then, asker, DeviceProven{}, more);
@@ -70,8 +67,7 @@ void with_member(Service& node, Now now, Shard& shard, const Asker& asker, UserI
 
 void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out) {
   const auto conversation = ConversationId::parse(ask.query.conversation());
-  const bool may_ask = conversation && (conversation->may_have_member(ask.user) || CHASQUI_CANARY("file_to_who_knows"));
-  if (!may_ask) {
+  if (!conversation || !conversation->may_have_member(ask.user)) {
     return node.refuse(now, asker, client::PERMISSION_DENIED, not_a_member, out);
   }
   const Seq seq(ask.query.seq());

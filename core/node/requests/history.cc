@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/gates.h"
 #include "core/shard/group.h"
@@ -65,7 +64,7 @@ void put_hidden(const std::vector<shard::SeqRange>& seen, std::uint64_t from, st
 
 // What happened to an event after `last` is not for who sees no further.
 void forget_later(client::Event& event, std::uint64_t last) {
-  if (event.edited_by() > last && !CHASQUI_CANARY("later_edits_told")) {
+  if (event.edited_by() > last) {
     event.clear_edited_by();
     event.clear_edits();
   }
@@ -165,11 +164,9 @@ void group_history(Service& node, Now now, Shard& shard, const RequestPtr& reque
       return node.refuse(then, request->asker, client::PERMISSION_DENIED, not_a_member, outputs);
     }
     const shard::Intervals& intervals = member != nullptr ? member->intervals() : former->intervals();
-    std::vector<shard::SeqRange> seen = shard::visible(intervals, Seq(header->head()));
-    if (CHASQUI_CANARY("left_ignored") && !seen.empty()) seen.back().to = Seq(header->head());
+    const std::vector<shard::SeqRange> seen = shard::visible(intervals, Seq(header->head()));
     group_events(node, then, shard, request, *header, seen, member != nullptr, outputs);
   };
-  if (CHASQUI_CANARY("group_history_unfresh")) return node.read_for(now, request->asker, std::move(rows), answer, out);
   node.read_fresh(now, shard, request->asker, std::move(rows), answer, out);
 }
 
@@ -180,7 +177,7 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
   const auto conversation = ConversationId::parse(asked_for.conversation());
   if (!conversation) return node.refuse(now, request->asker, client::INVALID_ARGUMENT, malformed_conversation, out);
   if (conversation->is_group()) return group_history(node, now, shard, request, out);
-  if (!conversation->has_direct_member(request->user) && !CHASQUI_CANARY("history_unchecked")) {
+  if (!conversation->has_direct_member(request->user)) {
     return node.refuse(now, request->asker, client::PERMISSION_DENIED, not_a_member, out);
   }
   RangeRead events;
@@ -192,8 +189,7 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
   const std::string end = keys::event(shard.id, *conversation, Seq(~std::uint64_t{0}));
   if (asked_for.newest()) {
     events.begin = keys::event(shard.id, *conversation, Seq());
-    const Seq below = after && CHASQUI_CANARY("older_page_skips_one") ? Seq(after.value() - 1) : after;
-    events.end = after ? keys::event(shard.id, *conversation, below) : end;
+    events.end = after ? keys::event(shard.id, *conversation, after) : end;
   } else {
     events.begin = after == Seq(~std::uint64_t{0}) ? end : keys::event(shard.id, *conversation, after.next());
     events.end = end;
@@ -215,10 +211,6 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
           }
           page.set_timer_s(row.timer_s());
           std::vector<Row>& rows = done.results[1].rows;
-          if (CHASQUI_CANARY("stale_history")) {
-            page.set_head(row.head() - 1);
-            std::erase_if(rows, [&](const Row& event) { return keys::parse(event.key)->number == row.head(); });
-          }
           if (request->frame.history().newest()) std::reverse(rows.begin(), rows.end());
           for (const Row& row_of_event : rows) {
             client::Event event;

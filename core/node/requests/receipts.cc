@@ -3,7 +3,6 @@
 
 #include "core/base/bounds.h"
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/gates.h"
 #include "core/shard/receipts.h"
@@ -26,8 +25,7 @@ void marks(Service& node, Now now, Shard& shard, const RequestPtr& request, Outp
   const client::Marks& asked_for = request->frame.marks();
   for (int i = 0; i < asked_for.conversations_size() && all.size() < bounds::marks_asked_max; ++i) {
     const auto conversation = ConversationId::parse(asked_for.conversations(i));
-    if (!conversation || (!conversation->may_have_member(request->user) && !CHASQUI_CANARY("marks_unchecked")))
-      continue;
+    if (!conversation || !conversation->may_have_member(request->user)) continue;
     all.push_back({*conversation, Seq(i < asked_for.own_seqs_size() ? asked_for.own_seqs(i) : 0)});
     // Two rows of each, so that the answers stand where they are looked for.
     rows.push_back(RangeRead::row(conversation->is_group() ? keys::group(shard.id, *conversation)
@@ -90,8 +88,7 @@ void receipts_of(Service& node, Now now, Shard& shard, const RequestPtr& request
         const auto header = parsed_or_empty<state::Header>(done, 0);
         const auto group = parsed_or_empty<state::Group>(done, 1);
         const state::Member* reader = id.is_group() ? shard::find_member(group, request->user) : nullptr;
-        if (id.is_group() && (reader == nullptr || (seq <= Seq(header.head()) && !shard::is_told(*reader, seq) &&
-                                                    !CHASQUI_CANARY("info_unseen")))) {
+        if (id.is_group() && (reader == nullptr || (seq <= Seq(header.head()) && !shard::is_told(*reader, seq)))) {
           return node.refuse(then, request->asker, client::PERMISSION_DENIED, not_a_member, outputs);
         }
         if (!seq || seq > Seq(header.head())) {

@@ -22,10 +22,6 @@ void gate_set(Service& node, Now now, const RequestPtr& request, const shard::Ga
   client::ServerFrame frame;
   frame.mutable_gate_set()->set_user(other.value());
   frame.mutable_gate_set()->set_gate(gate.gate);
-  if (CHASQUI_CANARY("block_at_leisure")) {  // said to be in force before the conversation knows
-    frame.mutable_gate_set()->set_in_force(true);
-    return node.respond(now, request->asker, std::move(frame), out);
-  }
   log::Command command;
   log::IndexMark& mark = *command.mutable_notify()->add_marks();
   mark.set_user(request->user.value());

@@ -6,7 +6,6 @@
 #include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/levels.h"
-#include "core/base/points.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/profile.h"
 
@@ -118,8 +117,7 @@ void set_privacy(Service& node, Now now, Shard& shard, const RequestPtr& request
     CHASQUI_ASSERT(privacy != nullptr, "a SetPrivacy is answered with what it is now, or refused");
     client::ServerFrame frame;
     frame.mutable_privacy_set()->set_presence(privacy->presence);
-    frame.mutable_privacy_set()->set_adds(CHASQUI_CANARY("adds_answered_as_presence") ? privacy->presence
-                                                                                      : privacy->adds);
+    frame.mutable_privacy_set()->set_adds(privacy->adds);
     frame.mutable_privacy_set()->set_profile(privacy->profile);
     frame.mutable_privacy_set()->set_read_receipts(!privacy->reads_private);
     return frame;

@@ -36,9 +36,8 @@ void take_versions(const Service& node, const ReadDone& done, Page& page) {
     last = Version(key->number);
     if (done.results[0].more) page.answer.set_next_below(key->number);
   }
-  const std::size_t newest = CHASQUI_CANARY("unchanged_is_restored") ? std::size_t{0} : std::size_t{1};
-  if (done.results[newest].rows.empty()) return;
-  if (const auto key = keys::parse(done.results[newest].rows[0].key)) page.answer.set_top_version(key->number);
+  if (done.results[1].rows.empty()) return;
+  if (const auto key = keys::parse(done.results[1].rows[0].key)) page.answer.set_top_version(key->number);
 }
 
 // Marks that are on their way into the index, told early; all come again with their version. After the others: a device
@@ -60,13 +59,13 @@ client::ServerFrame filled(const Service& node, Now now, const Shard& shard, Use
                            const ReadDone& done) {
   for (std::size_t i = 0; i < page.conversations.size() && i < done.results.size(); ++i) {
     const auto row = parsed<state::Index>(done, i);
-    if (!row || (CHASQUI_CANARY("server_knows_best") && page.hello && row->read() >= row->head())) continue;
+    if (!row) continue;
     client::IndexEntry& entry = *page.answer.add_entries();
     entry.set_conversation(page.conversations[i].str());
     put_index_marks(index_marks_of(*row), entry);
     entry.set_version(row->version());
     entry.set_hides(row->hides());
-    if (!CHASQUI_CANARY("gate_lost_in_sync")) entry.set_gate(shard::gate_of(*row, page.conversations[i]));
+    entry.set_gate(shard::gate_of(*row, page.conversations[i]));
     entry.set_is_invitation(shard::is_invitation(*row));
   }
   if (page.is_first) put_pending(node, shard, user, page.answer);
@@ -80,10 +79,6 @@ client::ServerFrame filled(const Service& node, Now now, const Shard& shard, Use
   answer.set_history_epoch(static_cast<std::uint32_t>(shard.machine.history_epoch().value()));
   answer.set_time_ms(node.clock().erasure_time(now).ms);
   if (answer.time_ms() < now.wall.ms) answer.set_unconfirmed_time_ms(now.wall.ms);
-  if (CHASQUI_CANARY("one_stale_byte")) {
-    const std::unique_ptr<const volatile char[]> stale(new char[40]);
-    answer.mutable_server()->push_back(static_cast<char>('0' + (stale[33] & 7)));
-  }
   *answer.mutable_sync() = std::move(page.answer);
   return frame;
 }
@@ -130,7 +125,7 @@ void sync_since(Service& node, Now now, Shard& shard, const RequestPtr& request,
         take_versions(node, done, page);
         if (page.hello) {
           const auto account = parsed_or_empty<state::Account>(done, 2);
-          page.hello->set_reads_private(account.reads_private() && !CHASQUI_CANARY("reads_private_till_hello"));
+          page.hello->set_reads_private(account.reads_private());
           page.hello->set_privacy_changes(account.privacy_changes());
         }
         read_entries(node, then, shard, request, std::move(page), more);

@@ -33,18 +33,10 @@ Effects mark(const ShardView& view, const log::Mark& command) {
   const bool of_an_older_history = epoch && epoch < view.history_epoch();
   if (of_an_older_history) return Effects::only(now);
 
-  const std::uint64_t head = CHASQUI_CANARY("ack_unclamped") ? ~std::uint64_t{0} : stored->head();
+  const std::uint64_t head = stored->head();
   if (command.delivered() > head || command.read() > head) CHASQUI_MARK("ack_clamped");
-  std::uint64_t read = std::max(before->read(), std::min(command.read(), head));
-  std::uint64_t delivered = std::max({before->delivered(), std::min(command.delivered(), head), read});
-  if (CHASQUI_CANARY("mark_assigned")) {
-    read = std::min(command.read(), head);
-    delivered = std::max(std::min(command.delivered(), head), read);
-  }
-  if (CHASQUI_CANARY("ack_unclamped")) {
-    read = std::max(before->read(), command.read());
-    delivered = std::max({before->delivered(), command.delivered(), read});
-  }
+  const std::uint64_t read = std::max(before->read(), std::min(command.read(), head));
+  const std::uint64_t delivered = std::max({before->delivered(), std::min(command.delivered(), head), read});
   std::uint64_t read_told = before->read_told();
   if (!command.read_is_private()) read_told = std::max(read_told, std::min(command.read(), read));
   CHASQUI_ASSERT(read <= delivered, "a read mark raises delivered");
@@ -62,11 +54,9 @@ Effects mark(const ShardView& view, const log::Mark& command) {
   marks_moved(header, *conversation, user, told_before, view.time(), effects);
   if (read > read_before) {
     // With how many messages there are: what is withheld from the user counts as read, and no head has told of it.
-    const Standing standing = CHASQUI_CANARY("withheld_unread_again") ? standing_of(view, *conversation, header)
-                                                                      : standing_of(view, *conversation, header, user);
+    const Standing standing = standing_of(view, *conversation, header, user);
     count_from(standing, nullptr, Seq(read), *after.mutable_counts());
-    const std::uint64_t read_there = CHASQUI_CANARY("read_not_indexed") ? read_before : read;
-    effects.owe(user, *conversation, {0, read_there, told_counts(after.counts(), header.messages())});
+    effects.owe(user, *conversation, {0, read, told_counts(after.counts(), header.messages())});
   }
   effects.put(keys::header(view.shard(), *conversation), std::move(header));
   effects.reply = Marked{Seq(delivered), Seq(read)};

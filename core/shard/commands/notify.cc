@@ -15,7 +15,6 @@
 #include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/owed.h"
-#include "core/base/points.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
@@ -40,7 +39,6 @@ std::map<UserId, ByConversation> merged(const log::Notify& command) {
 
 // Of what this entry changes.
 Version version_of(const ShardView& view) {
-  if (CHASQUI_CANARY("version_reused")) return Version(view.index().value() % 64 + 1);  // it counts anew now and then
   return Version(view.index().value());
 }
 
@@ -74,12 +72,12 @@ void merge_into_index(const ShardView& view, UserId user, const ByConversation& 
     CHASQUI_ASSERT(index_marks_of(after).covers(owed.marks()), "an index entry holds all that is acknowledged");
     after.set_version(now.value());
     const Version old(before.version());
-    if (old && old != now && !CHASQUI_CANARY("old_versions_stay")) leaving[old].insert(conversation.str());
+    if (old && old != now) leaving[old].insert(conversation.str());
     joining.insert(conversation.str());
     // Nobody is told of an entry without a head, but of its gate; with the head, then, of all that it holds.
     const bool is_more = before.head() == 0 || !of_events.covers(now_known);
     const client::Gate gate = gate_of(after, conversation);
-    const bool is_invited_anew = is_invitation(after) != is_invitation(before) && !CHASQUI_CANARY("invitation_untold");
+    const bool is_invited_anew = is_invitation(after) != is_invitation(before);
     const bool gate_is_news = gate != gate_before(stored, conversation) || is_invited_anew;
     effects.consequences.push_back(IndexMoved{user, conversation, now_known, is_more, now, after.hides(), gate,
                                               is_invitation(after), gate_is_news});

@@ -1,5 +1,4 @@
 // A logout: the device's token is out at once and for ever. A device that is gone already is no error.
-#include "core/base/points.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
 
@@ -13,10 +12,6 @@ Effects remove_device(const ShardView& view, const log::RemoveDevice& command) {
   if (!stands(*stored, device)) return Effects::only(Done{});
 
   Effects effects;
-  if (CHASQUI_CANARY("logout_keeps_token")) {  // only the session ends
-    effects.consequences.push_back(DeviceGone{user, device});
-    return effects;
-  }
   state::Account account = *stored;
   drop_device(view, user, account, device, effects);
   effects.put(keys::account(view.shard(), user), std::move(account));

@@ -1,6 +1,5 @@
 // A new device in place of one whose numbers cannot be trusted any more (a restored backup, a clone), in one step:
 // there is no moment with both or with neither. Told by the new secret's hash, so that a retry is the same device.
-#include "core/base/points.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
 
@@ -26,10 +25,8 @@ Effects renew_device(const ShardView& view, const log::RenewDevice& command) {
   Effects effects;
   state::Account account = *stored;
   std::string name = view.device(user, old)->name();
-  if (!CHASQUI_CANARY("renewed_stands")) drop_device(view, user, account, old, effects);
-  std::string secret_hash = command.secret_hash();
-  if (CHASQUI_CANARY("renewed_by_old_secret")) secret_hash = view.device(user, old)->secret_hash();
-  const DeviceId device = put_new_device(view, user, account, std::move(name), std::move(secret_hash), effects);
+  drop_device(view, user, account, old, effects);
+  const DeviceId device = put_new_device(view, user, account, std::move(name), command.secret_hash(), effects);
   effects.put(keys::account(view.shard(), user), std::move(account));
   effects.reply = AccountCreated{user, device};
   return effects;

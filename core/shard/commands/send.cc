@@ -11,7 +11,6 @@
 //      What a member of a group may not send is refused likewise: core/shard/group_send.h.
 //   5. Else the message gets the next seq, the chain grows by its digest, and the members' indexes are owed the head,
 //      with what is unread now: but not that of who has blocked the sender (core/shard/gates.h).
-#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -64,18 +63,8 @@ std::optional<Effects> out_of_turn(const ShardView& view, const ConversationId& 
   const state::Header* stored = view.header(conversation);
   const state::DirectMember* before = member(stored, conversation, UserId(command.sender()));
   const state::SenderRow* row = before == nullptr ? nullptr : find_sender(*before, DeviceId(command.device()));
-  OutboxSeq next = next_outbox_seq(row);
-  if (CHASQUI_CANARY("sent_rows_off")) next = number;
-  if (CHASQUI_CANARY("outbox_gap")) next = std::max(next, number);
-  if (number < next) {
-    Effects again = repeated_answer(*row, number, digest, {});
-    if (CHASQUI_CANARY("partial_batch")) {
-      state::Header skipped = *stored;
-      skipped.set_head(skipped.head() + 1);
-      again.put(keys::header(view.shard(), conversation), std::move(skipped));
-    }
-    return again;
-  }
+  const OutboxSeq next = next_outbox_seq(row);
+  if (number < next) return repeated_answer(*row, number, digest, {});
   if (number > next) return leaves_a_gap(number, next);
   return std::nullopt;
 }
@@ -98,11 +87,8 @@ void store(const ShardView& view, const ConversationId& conversation, const log:
   const auto counts_of_user = [&](UserId user) {
     return told_counts(member(header, conversation, user).counts(), header.messages());
   };
-  effects.owe(sender, conversation,
-              Owed{.head = seq.value(),
-                   .counts = counts_of_user(sender),
-                   .opened = is_first && (seq == Seq(1) || !CHASQUI_CANARY("reply_opens_nothing"))});
-  if (other != sender && (!event.withheld() || CHASQUI_CANARY("withheld_fed"))) {
+  effects.owe(sender, conversation, Owed{.head = seq.value(), .counts = counts_of_user(sender), .opened = is_first});
+  if (other != sender && !event.withheld()) {
     effects.owe(other, conversation, Owed{.head = seq.value(), .counts = counts_of_user(other)});
   }
   effects.reply = Accepted{seq, view.time(), false};
@@ -131,7 +117,7 @@ Effects send(const ShardView& view, const log::Send& command) {
   Effects effects;
   std::optional<state::Header> stored = view.borrow_header(*conversation);
   state::Header header = stored ? std::move(*stored) : new_header(*conversation);
-  if (command.has_recipient() && !CHASQUI_CANARY("block_forgotten")) {
+  if (command.has_recipient()) {
     learn_stance(view, header, *conversation, conversation->other_than(sender), command.recipient().stance(),
                  command.recipient().version(), effects);
   }
@@ -145,16 +131,13 @@ Effects send(const ShardView& view, const log::Send& command) {
   if (!refused) refused = refuse_blobs(view, *conversation, command);
   if (refused) {
     CHASQUI_MARK("content_turned_down");
-    if (CHASQUI_CANARY("refused_but_fed")) store(view, *conversation, command, std::nullopt, header, effects);
     answer.set_code(*refused);
     effects.reply = kept_refusal(answer.code(), number.next(), {});
   } else {
     store(view, *conversation, command, std::move(target), header, effects);
     answer.set_seq(header.head());
   }
-  if (!refused || !CHASQUI_CANARY("refusal_keeps_number")) {
-    take(member(header, *conversation, sender), device, std::move(answer));
-  }
+  take(member(header, *conversation, sender), device, std::move(answer));
   effects.put(keys::header(view.shard(), *conversation), std::move(header));
   return effects;
 }

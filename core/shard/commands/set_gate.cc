@@ -11,7 +11,6 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/keys.h"
-#include "core/base/points.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/gates.h"
 #include "core/shard/versions.h"
@@ -36,7 +35,7 @@ void put_row(const ShardView& view, UserId user, UserId other, std::uint32_t sta
   row.set_stance(stance);
   row.set_version(next_version(view, stored));
   state::Account account = *view.account(user);
-  const bool did_say = stored != nullptr && says_something(stored->stance()) && !CHASQUI_CANARY("gates_never_fewer");
+  const bool did_say = stored != nullptr && says_something(stored->stance());
   account.set_gates(account.gates() + (says_something(stance) ? 1 : 0) - (did_say ? 1 : 0));
   effects.put(keys::account(view.shard(), user), std::move(account));
   effects.put(keys::gate(view.shard(), user, other), std::move(row));
@@ -80,10 +79,8 @@ Effects set_gate(const ShardView& view, const log::SetGate& command) {
   if (old && old != now) leaving[old].insert(conversation.str());
   move_versions(view, user, now, leaving, {conversation.str()}, effects);
   const client::Gate gate = gate_of(after, conversation);
-  if (!CHASQUI_CANARY("gate_untold")) {
-    effects.consequences.push_back(
-        IndexMoved{user, conversation, index_marks_of(after), false, now, after.hides(), gate, false, true});
-  }
+  effects.consequences.push_back(
+      IndexMoved{user, conversation, index_marks_of(after), false, now, after.hides(), gate, false, true});
   effects.consequences.push_back(GateMoved{user, other, command.stance()});
   effects.put(keys::index(view.shard(), user, conversation), std::move(after));
   effects.owe(user, conversation, Owed{.stance = command.stance(), .stance_version = version.value()});
