@@ -27,7 +27,7 @@ void print_json(const json::object& object) {
   std::printf("%s\n", json::serialize(object).c_str());
 }
 
-const json::array& array_at(const json::object& object, const char* key) {
+const json::array& array_or_empty(const json::object& object, const char* key) {
   static const json::array none;
   const json::value* value = object.if_contains(key);
   return value != nullptr && value->is_array() ? value->get_array() : none;
@@ -36,7 +36,7 @@ const json::array& array_at(const json::object& object, const char* key) {
 // "1-4, 9-": what somebody sees.
 std::string intervals_words(const json::object& member) {
   std::string words;
-  for (const json::value& one : array_at(member, "intervals")) {
+  for (const json::value& one : array_or_empty(member, "intervals")) {
     if (!one.is_object()) continue;
     const std::uint64_t left = number_at(one.get_object(), "left_seq");
     absl::StrAppend(&words, words.empty() ? "" : ", ", number_at(one.get_object(), "from_seq"), "-",
@@ -73,7 +73,7 @@ class ReceiptsAsker {
     } else if (const json::object* marks = object_at(reply, "watermarks")) {
       print_standing(*marks);
     } else {
-      for (const json::value& one : array_at(reply, "conversations")) {
+      for (const json::value& one : array_or_empty(reply, "conversations")) {
         if (one.is_object()) print_conversation(one.get_object());
       }
     }
@@ -100,7 +100,7 @@ class ReceiptsAsker {
 
   void print_standing(const json::object& standing) const {
     if (options_.json) return print_json(standing);
-    for (const json::value& one : array_at(standing, "members")) {
+    for (const json::value& one : array_or_empty(standing, "members")) {
       if (!one.is_object()) continue;
       const json::object& member = one.get_object();
       const std::string role = string_at(member, "role");
@@ -111,7 +111,7 @@ class ReceiptsAsker {
                   static_cast<unsigned long long>(number_at(member, "read_seq")),
                   seen.empty() ? "" : absl::StrCat(", sees ", seen).c_str());
     }
-    for (const json::value& one : array_at(standing, "former")) {
+    for (const json::value& one : array_or_empty(standing, "former")) {
       if (!one.is_object()) continue;
       std::printf("%s (was a member)  sees %s\n", printable(string_at(one.get_object(), "handle")).c_str(),
                   intervals_words(one.get_object()).c_str());
