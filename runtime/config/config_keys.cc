@@ -12,7 +12,7 @@ namespace chasqui {
 
 namespace {
 
-std::string quoted(std::string_view s) {
+std::string toml_string(std::string_view s) {
   return absl::StrCat("\"", text(s), "\"");
 }
 
@@ -29,12 +29,12 @@ KeyRow string_row(std::string_view path, std::string_view doc, std::string Confi
               for (const std::string_view choice : choices) {
                 absl::StrAppend(&list, list.empty() ? "" : ", ", text(choice));
               }
-              return absl::InvalidArgumentError(absl::StrCat("is ", quoted(*value), ": must be one of ", list));
+              return absl::InvalidArgumentError(absl::StrCat("is ", toml_string(*value), ": must be one of ", list));
             }
             config.*member = *value;
             return absl::OkStatus();
           },
-          [member](const Config& config) { return quoted(config.*member); }};
+          [member](const Config& config) { return toml_string(config.*member); }};
 }
 
 KeyRow bool_row(std::string_view path, std::string_view doc, bool Config::* member) {
@@ -84,7 +84,7 @@ KeyRow list_row(std::string_view path, std::string_view doc, std::vector<std::st
           [member](const Config& config) {
             std::string out = "[";
             for (const std::string& value : config.*member) {
-              absl::StrAppend(&out, out.size() > 1 ? ", " : "", quoted(value));
+              absl::StrAppend(&out, out.size() > 1 ? ", " : "", toml_string(value));
             }
             return absl::StrCat(out, "]");
           }};
