@@ -47,7 +47,8 @@ absl::Status refusal(const net::HttpReply& reply) {
   }
   const absl::StatusCode code = code_from_name(string_at(problem, "code"));
   absl::Status status(code == absl::StatusCode::kOk ? absl::StatusCode::kUnknown : code, message);
-  if (problem.contains("reason")) status.SetPayload(reason_payload, absl::Cord(string_at(problem, "reason")));
+  if (problem.contains("reason"))
+    status.SetPayload(reason_payload, absl::Cord(absl::string_view(string_at(problem, "reason"))));
   return status;
 }
 
