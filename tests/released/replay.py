@@ -73,7 +73,7 @@ def check(address: str, steps: list[transcript.Step], kept_ms: int) -> list[str]
 def _check(address: str, recorded: list[frames.Frame], kept_ms: int) -> list[str]:
     sessions: dict[int, _Session] = {}
     findings = []
-    for frame in _questions_first(recorded):
+    for frame in _sessions_open_first(list(_questions_first(recorded))):
         if frame.connection not in sessions:
             sessions[frame.connection] = _Session(address)
         session = sessions[frame.connection]
@@ -95,6 +95,18 @@ def _questions_first(recorded: list[frames.Frame]) -> Iterator[frames.Frame]:
     """Of frames said with no answer in between: the answer of then did not know yet what was said together with it."""
     for (_, is_client), together in itertools.groupby(recorded, lambda frame: (frame.connection, frame.is_client)):
         yield from sorted(together, key=lambda frame: is_client and frame.kind not in QUESTIONS)
+
+
+def _sessions_open_first(recorded: list[frames.Frame]) -> Iterator[frames.Frame]:
+    """Waits for the answer to each Hello at once, because a session that opens too late misses a recorded push."""
+    answers = {frame.connection: frame for frame in recorded if frame.kind == "hello" and not frame.is_client}
+    for frame in recorded:
+        answer = answers.get(frame.connection)
+        if frame is not answer:
+            yield frame
+        if answer and frame.is_client and frame.request == answer.request:
+            yield answer
+
 
 
 def _settled(frame: frames.Frame) -> dict[str, Any]:

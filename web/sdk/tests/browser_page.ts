@@ -94,7 +94,7 @@ async function run(log: (line: string) => void): Promise<void> {
   await third.sdk.Account.open({ store: 'ana' }).catch((error: unknown) => {
     refused = String(error);
   });
-  holds(refused.includes('nobody is logged in'), `the store is gone: ${refused}`);
+  holds(refused.includes('no account is logged in'), `the store is gone: ${refused}`);
   log('a page that is opened later goes on, and is logged out');
 
   const carla = await other.sdk.Account.register({ handle: 'carla', password, store: 'frozen' });
