@@ -363,6 +363,8 @@ std::string_view name(NoteKind kind) {
     case NoteKind::RepairFinished: return "repair_finished";
     case NoteKind::ClockUnconfirmed: return "clock_unconfirmed";
     case NoteKind::ClockConfirmed: return "clock_confirmed";
+    case NoteKind::LimitReached: return "limit_reached";
+
     case NoteKind::LoginRefused: return "login_refused";
     case NoteKind::PeerFrameDropped: return "peer_frame_dropped";
     case NoteKind::PressureChanged: return "pressure_changed";

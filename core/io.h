@@ -272,7 +272,8 @@ struct CompareBlobs {
 // What the owner of another node says to the owner of this one about bytes of blobs.
 struct BlobFrame {
   NodeId from;
-  std::string bytes;  // a peer.PeerFrame with blob_pull or blob_piece
+  std::string bytes;  // a peer.PeerFrame with blob_pull, blob_piece or upload_relay
+  bool is_upload_relay = false;
 };
 
 struct PeerSend {

@@ -41,6 +41,7 @@ struct NodeConfig {
   ClockRecord clock;                     // the last NodeWatch::clock that the owner has saved
   bool repairs = true;        // a damaged store is replaced without an operator (core/node/integrity/repair.h)
   std::string rebuilt_store;  // the ID of this node's store if it replaces a quarantined one; otherwise empty
+  bool is_new_store = false;  // created by this start, so the feature level rises as soon as all nodes are connected
 };
 
 struct AppliedEntry {
@@ -65,6 +66,10 @@ class Node {
   // Every shard is led by a leader that has committed an entry of its own term, so that reads and writes are served,
   // and what was committed when this node started is applied: the next leader to die need not wait for it.
   [[nodiscard]] bool ready() const;
+  // True while a new cluster waits for its first feature level, without which it accepts no files.
+  [[nodiscard]] bool is_forming() const;
+  [[nodiscard]] bool is_peer(NodeId node) const;  // another member of the cluster
+
   // It and the nodes that it has links to hold more than half of all replicas: else it can do little or nothing.
   [[nodiscard]] bool reaches_majority() const;
   [[nodiscard]] std::size_t shards_led() const;

@@ -3,6 +3,8 @@
 
 #include <cstdint>
 
+#include "core/base/bounds.h"
+
 #include "core/base/ids.h"
 
 namespace chasqui {
@@ -55,6 +57,8 @@ enum class NoteKind : std::uint8_t {
   RepairFinished,    // a: shared gaps. Only if there are none may the owner erase the quarantined store
   ClockUnconfirmed,  // a: seconds ahead of the expected time, b: seconds behind it
   ClockConfirmed,    // erasure has resumed
+  LimitReached,      // a: the LimitId of the limit that rejected a request
+
 };
 
 struct Note {
@@ -64,5 +68,9 @@ struct Note {
   std::uint64_t a = 0;
   std::uint64_t b = 0;
 };
+
+[[nodiscard]] inline Note limit_reached(LimitId limit) {
+  return {NoteKind::LimitReached, {}, {}, static_cast<std::uint64_t>(limit), 0};
+}
 
 }  // namespace chasqui

@@ -112,12 +112,12 @@
   X(add_user_burst, 100, 1000000, "people",                                                                            \
     "Burst of people that one user adds or invites to groups. Excess requests fail with RESOURCE_EXHAUSTED.")          \
   X(add_user_refill_ms, 10000, 1, "ms per person", "Refill interval of `add_user_burst`.")                             \
-  X(registration_address_burst, 5, 1000000, "accounts",                                                                \
+  X(registration_address_burst, 600, 1000000, "accounts",                                                              \
     "Burst of sign-ups per IP address, except loopback. Excess requests fail with RESOURCE_EXHAUSTED.")                \
-  X(registration_address_refill_ms, 600000, 1, "ms per account", "Refill interval of `registration_address_burst`.")   \
-  X(login_address_burst, 20, 1000000, "logins",                                                                        \
+  X(registration_address_refill_ms, 120000, 1, "ms per account", "Refill interval of `registration_address_burst`.")   \
+  X(login_address_burst, 1200, 1000000, "logins",                                                                      \
     "Burst of logins per IP address, except loopback. Excess requests fail with RESOURCE_EXHAUSTED.")                  \
-  X(login_address_refill_ms, 10000, 1, "ms per login", "Refill interval of `login_address_burst`.")                    \
+  X(login_address_refill_ms, 5000, 1, "ms per login", "Refill interval of `login_address_burst`.")                     \
   X(login_failure_burst, 5, 1000000, "failures",                                                                       \
     "Burst of failed logins per account and IP address. Further attempts fail with RESOURCE_EXHAUSTED.")               \
   X(login_failure_refill_ms, 60000, 1, "ms per failure", "Refill interval of `login_failure_burst`.")                  \
@@ -133,9 +133,9 @@
     "burst.")                                                                                                          \
   X(blobs_gathered_max, 1024, 65536, "files",                                                                          \
     "Files being replicated to a majority, in all shards that a node leads. Excess uploads fail with HTTP 503.")       \
-  X(connection_address_burst, 50, 1000000, "sockets",                                                                  \
+  X(connection_address_burst, 4000, 1000000, "sockets",                                                                \
     "Burst of new connections per IP address, except loopback. Excess connections are closed.")                        \
-  X(connection_address_refill_ms, 200, 1, "ms per socket", "Refill interval of `connection_address_burst`.")           \
+  X(connection_address_refill_ms, 10, 1, "ms per socket", "Refill interval of `connection_address_burst`.")            \
   X(rate_entries_max, 100000, 100000, "entries",                                                                       \
     "Rate-limit buckets kept in memory. The fullest buckets are evicted first.")                                       \
   X(forward_device_burst, 5, 1000000, "forwards",                                                                      \
@@ -243,6 +243,13 @@ struct Limits {
 #undef CHASQUI_LIMIT_BENCH
     return limits;
   }
+};
+
+// Identifies a limit in a Note. The numbers are never stored or sent.
+enum class LimitId : std::uint8_t {
+#define CHASQUI_LIMIT_ID(name, normal, bench, unit, reason) name,
+  CHASQUI_LIMITS(CHASQUI_LIMIT_ID)
+#undef CHASQUI_LIMIT_ID
 };
 
 namespace bounds {

@@ -75,6 +75,8 @@ void Gateway::opened(Now now, const SessionOpened& input, Outputs& out) {
   }
   const Rate rate = Rate::per_token_ms(limits_.connection_address_burst, limits_.connection_address_refill_ms);
   if (!is_loopback(input.address) && !connections_.at(input.address).take(now.mono, rate)) {
+    out.push_back(limit_reached(LimitId::connection_address_burst));
+
     out.push_back(
         SessionClose{input.session, close_policy, "too many connections from this IP address: try again later"});
     forget(input.session);
@@ -93,6 +95,8 @@ void Gateway::make_room(Now now, SessionId newest, Outputs& out) {
     return forget(oldest);
   }
   CHASQUI_MARK("told_when_to_come");
+  out.push_back(limit_reached(LimitId::sockets_before_hello_max));
+
   end(newest, client::GoAway::SHUTTING_DOWN, too_many, out, turn_of_next_hello(now.mono, hello_takes));
 }
 
@@ -234,9 +238,11 @@ Rate Gateway::hello_rate() const {
 
 // Rates. What is refused is answered here; acks over their rate are dropped: the device says them again.
 bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame, Outputs& out) {
-  const auto take = [&](Bucket& bucket, Rate rate, std::string_view what, std::uint64_t tokens = 1) {
+  const auto take = [&](Bucket& bucket, Rate rate, LimitId limit, std::string_view what, std::uint64_t tokens = 1) {
     if (bucket.take(now.mono, rate, tokens)) return true;
     CHASQUI_MARK("rate_refused");
+    out.push_back(limit_reached(limit));
+
     refuse(now, session.id, frame.request_id(),
            {client::RESOURCE_EXHAUSTED, absl::StrCat("too many ", text(what), ": try again later"),
             bucket.wait_ms(now.mono, rate, tokens), OutboxSeq()},
@@ -253,19 +259,24 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     // An id makes one group at most, however often a shard that cannot take it has it sent again.
     const Rate once = Rate::per_token_ms(1, group_counted_for_ms);
     Bucket& counted = groups_counted_.at(*conversation);
-    if (!counted.take(now.mono, once) || take(group_creations_.at(session.user), rate, "groups created")) return true;
+    if (!counted.take(now.mono, once) ||
+        take(group_creations_.at(session.user), rate, LimitId::group_create_user_burst, "groups created"))
+      return true;
     counted.give_back(once);
     return false;
   };
   const auto take_bytes = [&](std::uint64_t bytes) {
     const std::uint64_t per_ms = std::max<std::uint64_t>(1, limits_.send_bytes_user_per_ms);
-    return take(session.send_bytes, {limits_.send_bytes_user_burst, 1'000'000 / per_ms}, "bytes sent", bytes);
+    return take(session.send_bytes, {limits_.send_bytes_user_burst, 1'000'000 / per_ms}, LimitId::send_bytes_user_burst,
+                "bytes sent", bytes);
   };
   const Rate pages = Rate::per_token_ms(limits_.page_device_burst, limits_.page_device_refill_ms);
   switch (static_cast<int>(frame.body_case())) {
     case client::ClientFrame::kHello: {
       if (hellos_.take(now.mono, hello_rate())) return true;
       CHASQUI_MARK("hello_storm");
+      out.push_back(limit_reached(LimitId::hello_per_second));
+
       const Duration first = milliseconds(hellos_.wait_ms(now.mono, hello_rate()));
       refuse(now, session.id, frame.request_id(),
              {client::UNAVAILABLE, too_many, turn_of_next_hello(now.mono, first), OutboxSeq()}, out);
@@ -276,12 +287,13 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
       const std::uint32_t forwards = forwards_in(frame.send().payload());
       const std::uint64_t steps = forwards == 0 ? 0 : forwards > bounds::forwards_viral ? bounds::forwards_viral : 1;
       const Rate rate = Rate::per_token_ms(limits_.forward_device_burst, limits_.forward_device_refill_ms);
-      if (steps > 0 && !take(session.forwards, rate, "forwards", std::min(steps, limits_.forward_device_burst))) {
+      if (steps > 0 && !take(session.forwards, rate, LimitId::forward_device_burst, "forwards",
+                             std::min(steps, limits_.forward_device_burst))) {
         return false;
       }
       return take_group_creation(frame.send()) &&
              take(session.sends, Rate::per_token_ms(limits_.send_device_burst, limits_.send_device_refill_ms),
-                  "sends") &&
+                  LimitId::send_device_burst, "sends") &&
              take_bytes(frame.send().payload().size());
     }
     case client::ClientFrame::kAck:
@@ -291,21 +303,25 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
           now.mono, Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms));
     case client::ClientFrame::kWatch:
       return take(session.ephemerals,
-                  Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms), "watches");
+                  Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms),
+                  LimitId::ephemeral_device_burst, "watches");
     case client::ClientFrame::kLookup:
       // Handles can be guessed; who knows an id has met its user, and asks now and then what they are called today.
-      if (frame.lookup().handle().empty()) return take(session.pages, pages, "pages requested");
+      if (frame.lookup().handle().empty())
+        return take(session.pages, pages, LimitId::page_device_burst, "pages requested");
       return take(look_ups_.at(session.user),
-                  Rate::per_token_ms(limits_.lookup_user_burst, limits_.lookup_user_refill_ms), "look-ups");
+                  Rate::per_token_ms(limits_.lookup_user_burst, limits_.lookup_user_refill_ms),
+                  LimitId::lookup_user_burst, "look-ups");
     case client::ClientFrame::kRenewDevice:
     case client::ClientFrame::kLogout:
     case client::ClientFrame::kPing: return true;
     case client::ClientFrame::BODY_NOT_SET: break;
     default:
-      if (wire::effect_of(frame) == wire::RequestEffect::Reads) return take(session.pages, pages, "pages requested");
+      if (wire::effect_of(frame) == wire::RequestEffect::Reads)
+        return take(session.pages, pages, LimitId::page_device_burst, "pages requested");
       if (!wire::effect_of(frame)) break;
       return take(session.settings, Rate::per_token_ms(limits_.setting_device_burst, limits_.setting_device_refill_ms),
-                  "settings") &&
+                  LimitId::setting_device_burst, "settings") &&
              take_bytes(frame.set_profile().picture().size());
   }
   refuse(now, session.id, frame.request_id(),

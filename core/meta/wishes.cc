@@ -36,6 +36,8 @@ class Granting {
   absl::Status admit(const Wish::Admit& admit);
   absl::Status stand(std::uint64_t number, state::Process::Standing standing);
   absl::Status move(const Wish::Move& move);
+  absl::Status set_address(const Wish::Process& moved);
+
   void settle(const Wish::Settle& settle);
 
  private:
@@ -194,6 +196,18 @@ absl::Status Granting::stand(std::uint64_t number, state::Process::Standing stan
   return absl::OkStatus();
 }
 
+// An address that another node still has is accepted, because nodes may swap addresses.
+absl::Status Granting::set_address(const Wish::Process& moved) {
+  const state::Process* known = find_process(map_, moved.number());
+  if (known == nullptr || !is_in(*known)) return no_such(moved.number());
+  if (moved.address().empty()) return absl::InvalidArgumentError("a node's address must not be empty");
+  if (known->address() == moved.address()) return absl::OkStatus();
+  state::Process process = *known;
+  process.set_address(moved.address());
+  wire::put(std::move(process), map_);
+  return absl::OkStatus();
+}
+
 NodeId Granting::emptiest_node(const state::Process& process, const Placement& placement) const {
   std::map<NodeId, std::size_t> held;
   for (std::uint32_t shard = 0; shard < shards_.value; ++shard) {
@@ -278,6 +292,8 @@ absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, s
     case Wish::kUndrain: return granting.stand(wish.undrain(), state::Process::SERVES);
     case Wish::kRemove: return granting.stand(wish.remove(), state::Process::REMOVED);
     case Wish::kMove: return granting.move(wish.move());
+    case Wish::kSetAddress: return granting.set_address(wish.set_address());
+
     case Wish::kSettle: granting.settle(wish.settle()); return absl::OkStatus();
     case Wish::kLook: return absl::OkStatus();  // nothing of the map
     case Wish::kRescue:                         // of no leader

@@ -39,6 +39,18 @@ TEST(Wishes, the_first_map_leaves_every_shard_where_it_was) {
   }
 }
 
+TEST(Wishes, a_member_can_change_its_address) {
+  TestMap t(3, 4);
+  peer::MapWish wish;
+  wish.mutable_set_address()->set_number(2);
+  EXPECT_TRUE(absl::IsInvalidArgument(t.wish(wish)));
+  wish.mutable_set_address()->set_address("192.0.2.2:7400");
+  EXPECT_TRUE(t.wish(wish).ok());
+  EXPECT_EQ(find_process(t.map, 2)->address(), "192.0.2.2:7400");
+  wish.mutable_set_address()->set_number(9);
+  EXPECT_TRUE(absl::IsNotFound(t.wish(wish)));
+}
+
 TEST(Wishes, a_map_that_none_of_them_makes_is_not_whole) {
   const TestMap t(3, 4);
   EXPECT_TRUE(is_whole(t.map, t.shards));

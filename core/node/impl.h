@@ -71,6 +71,9 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   [[nodiscard]] std::size_t shards_led() const { return shards_.count_led(); }
   [[nodiscard]] bool reaches_majority() const { return leadership_.reaches_majority(); }
   [[nodiscard]] bool ready() const { return started_ && replay_.is_over() && router_.all_led(); }
+  [[nodiscard]] bool is_forming() const;
+  [[nodiscard]] bool is_peer(NodeId node) const;
+
   [[nodiscard]] bool handed_over() const { return leadership_.handed_over(); }
   [[nodiscard]] std::uint64_t memory_bytes() const;
   [[nodiscard]] NodeSizes sizes() const;
@@ -156,7 +159,6 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void take(Now now, NodeId from, const peer::Ask& ask, Outputs& out);
 
   // peers.cc
-  [[nodiscard]] bool is_peer(NodeId node) const;
   void take(Now now, NodeId from, const peer::RaftFrame& frame, Outputs& out);
   void take(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
   void beat(Now now, Outputs& out);  // each second, with peers

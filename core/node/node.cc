@@ -195,6 +195,8 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   if (moves_due_ <= now.mono) move_replicas(now, out);
   settle(now, out);
   rows_.write_due(now);
+  proposals_.report_limits(out);
+
   news_.send_due(now);
   const auto stamp = [&](ShardId id, NodeId to) {
     Shard* shard = shards_.led(id);

@@ -90,6 +90,8 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     case peer::PeerFrame::kBlobHeld: return files_.held(now, in.from, frame.blob_held(), out);
     case peer::PeerFrame::kBlobPull:
     case peer::PeerFrame::kBlobPiece: out.push_back(BlobFrame{in.from, std::move(in.bytes)}); return;
+    case peer::PeerFrame::kUploadRelay: out.push_back(BlobFrame{in.from, std::move(in.bytes), true}); return;
+
     case peer::PeerFrame::kHello:  // the link's own
     case peer::PeerFrame::kPing:
     case peer::PeerFrame::kJoin:
@@ -157,6 +159,9 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
   for (Shard* shard : shards_.held()) {
     shard->replica.link(stores_.replica_of(shard->id, in.node), true);
     if (shard->led()) announce(shard->id, in.node);
+  }
+  if (config_.is_new_store && !neighbours_.is_large()) {
+    feature_level_.refuse_older_in_store([this](NodeId node) { return leadership_.is_reachable(node); }, out);
   }
 }
 

@@ -23,6 +23,22 @@ void Node::write_rows() {
   impl_->write_all_rows();
 }
 
+bool Node::is_forming() const {
+  return impl_->is_forming();
+}
+bool Node::is_peer(NodeId node) const {
+  return impl_->is_peer(node);
+}
+
+bool Node::Impl::is_forming() const {
+  const bool is_founder = config_.is_new_store && stores_.newest_version() == 0;
+  if (!is_founder || config_.confirms_upgrades || feature_level_.oldest_program() < levels::blobs) return false;
+  for (const Shard* shard : shards_.held()) {
+    if (shard->machine.level() < levels::blobs) return true;
+  }
+  return false;
+}
+
 NodeWatch Node::Impl::watch(Now now) const {
   NodeWatch watch{asks_.accepted(), gateway_.delivered()};
   for (std::uint32_t id = 0; id < config_.shards.value; ++id) {

@@ -78,6 +78,10 @@ constexpr Figure all_figures[] = {
     {"chasqui_events_total", MetricType::Counter, "notes", 1, "event",
      "Number of events by kind, such as logins, rejected requests, slow sessions and snapshots. The log uses the same "
      "event names."},
+    {"chasqui_limit_rejections_total", MetricType::Counter, "limit_rejections", 1, "limit",
+     "Requests and connections rejected by a rate or capacity [limit](limits.md). A series appears with its first "
+     "rejection."},
+
     {"chasqui_object_store_total", MetricType::Counter, "object_store", 1, "event",
      "Object store activity by kind: files moved and restored, chunks fetched, objects deleted, and failures. Present "
      "only if `media.object_store` is set."},
@@ -152,7 +156,7 @@ std::vector<MetricFamily> Metrics::Collect() const {
   const auto answer = std::make_shared<std::promise<Stats>>();
   std::future<Stats> stats = answer->get_future();
   ask_([answer](Stats told) { answer->set_value(std::move(told)); });
-  // A node that does not answer is as good as down: Prometheus hears of nothing, and says so.
+  // A hung node gives an empty scrape. The alert rules detect that by the missing chasqui_ready.
   return stats.wait_for(std::chrono::seconds(1)) == std::future_status::ready ? families(stats.get())
                                                                               : std::vector<MetricFamily>();
 }

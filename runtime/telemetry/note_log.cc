@@ -3,6 +3,7 @@
 #include "core/describe.h"
 #include "net/http/problem.h"
 #include "runtime/base/logging.h"
+#include "runtime/config/limits_text.h"
 
 namespace chasqui {
 
@@ -52,6 +53,8 @@ Level level_of(NoteKind kind) {
     case NoteKind::RepairStarted:
     case NoteKind::RepairFinished:
     case NoteKind::ClockUnconfirmed:
+    case NoteKind::LimitReached:
+
     case NoteKind::PressureChanged: return Level::Warn;
     case NoteKind::ReplicaDiffers:
     case NoteKind::MalformedEntry:
@@ -134,7 +137,8 @@ void write_line(const Note& note, Level level) {
       return logging::log(level, sentence,
                           {{"shard", note.shard.value()},
                            {"action",
-                            "A cluster with a verified majority rebuilds this store. Otherwise restore a backup: see "
+                            "A cluster with a verified majority rebuilds this store if storage.auto_repair is on. "
+                            "Otherwise restore a backup: see "
                             "docs/operating/durability.md."}});
     case NoteKind::SharedGap:
       return logging::log(
@@ -156,6 +160,13 @@ void write_line(const Note& note, Level level) {
            {"action",
             "The shard has no verified majority without that damaged node, so nothing was erased. Start all "
             "other nodes and run chasqui cluster verify: see docs/operating/durability.md."}});
+    case NoteKind::LimitReached:
+      return logging::log(
+          level, sentence,
+          {{"limit", limit_rows()[note.a].name},
+           {"action",
+            "A request was rejected. If the traffic is legitimate, raise this limit in the [limits] section."}});
+
     case NoteKind::RepairStarted: return logging::log(level, sentence, {{"node", note.a}});
     case NoteKind::RepairFinished:
       return logging::log(level, sentence,
@@ -182,6 +193,13 @@ std::string_view NoteLog::name(NoteKind kind) {
 void NoteLog::take(const Note& note, MonoTime now) {
   counts_[static_cast<std::size_t>(note.kind)]++;
   const Level level = level_of(note.kind);
+  if (note.kind == NoteKind::LimitReached) {  // one line a minute for each limit, however busy the log is
+    Rejections& rejected = rejections_[limit_rows()[note.a].name];
+    if (rejected.count++ > 0 && now < rejected.next_line_at) return;
+    rejected.next_line_at = now + seconds(60);
+    return write_line(note, level);
+  }
+
   if (!logging::is_on(level)) {
     return;
   }

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <string_view>
 
 #include "core/io.h"
@@ -17,10 +18,19 @@ class NoteLog {
 
   [[nodiscard]] std::uint64_t count(NoteKind kind) const { return counts_[static_cast<std::size_t>(kind)]; }
   [[nodiscard]] static std::string_view name(NoteKind kind);
-  static constexpr std::size_t kinds = static_cast<std::size_t>(NoteKind::ClockConfirmed) + 1;
+  static constexpr std::size_t kinds = static_cast<std::size_t>(NoteKind::LimitReached) + 1;
+
+  struct Rejections {
+    std::uint64_t count = 0;
+    MonoTime next_line_at;
+  };
+  // By name, for each limit that has rejected a request.
+  [[nodiscard]] const std::map<std::string_view, Rejections>& rejections() const { return rejections_; }
 
  private:
   std::array<std::uint64_t, kinds> counts_{};
+  std::map<std::string_view, Rejections> rejections_;
+
   TokenBucket lines_{50, 10};
   std::uint64_t silenced_ = 0;
 };

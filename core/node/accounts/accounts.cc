@@ -97,6 +97,11 @@ void Accounts::abandoned(CallId id) {
 
 void Accounts::refuse_call(CallId id, client::Code code, std::string message, Outputs& out,
                            std::uint32_t retry_after_ms, std::string details) {
+  if (client::ErrorDetails parsed;
+      parsed.ParseFromString(details) && parsed.reason() == client::ErrorDetails::DEVICE_LIMIT) {
+    out.push_back(limit_reached(LimitId::devices_max));
+  }
+
   HttpAnswer answer;
   answer.details = std::move(details);
   answer.code = static_cast<std::uint32_t>(code);
@@ -116,6 +121,8 @@ void Accounts::asked(Now now, HttpCall& in, Outputs& out) {
   call.body = std::move(in.body);
   calls_.insert(in.call, call);
   if (calls_.size() > node_.limits().calls_max) {
+    out.push_back(limit_reached(LimitId::calls_max));
+
     return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many requests are in flight: try again", out, 1'000);
   }
   const auto handle = gateway::fold_handle(handle_of(call.body), node_.limits());
@@ -139,6 +146,8 @@ void Accounts::asked(Now now, HttpCall& in, Outputs& out) {
                                    node_.limits().registration_address_refill_ms);
     gateway::Bucket& bucket = (login ? logins_ : registrations_).at(in.address);
     if (!bucket.take(now.mono, rate)) {
+      out.push_back(limit_reached(login ? LimitId::login_address_burst : LimitId::registration_address_burst));
+
       return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many requests from this IP address: try again later",
                          out, bucket.wait_ms(now.mono, rate));
     }
@@ -147,6 +156,8 @@ void Accounts::asked(Now now, HttpCall& in, Outputs& out) {
   if (login) {
     gateway::Bucket& failures = login_failures_.at(failures_key(kept.handle, kept.address));
     if (!failures.take(now.mono, failure_rate())) {
+      out.push_back(limit_reached(LimitId::login_failure_burst));
+
       return refuse_call(in.call, client::RESOURCE_EXHAUSTED,
                          "too many failed logins for this account: try again later", out,
                          failures.wait_ms(now.mono, failure_rate()));
@@ -252,6 +263,8 @@ void Accounts::hashed(Now now, PasswordHashed& in, Outputs& out) {
   if (call == nullptr) return;
   call->is_hashed = false;
   if (in.result == PasswordHashed::Result::Overloaded) {
+    out.push_back(limit_reached(LimitId::passwords_waiting_max));
+
     return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many logins are in progress: try again", out, 2'000);
   }
   if (call->made_before) {

@@ -54,6 +54,8 @@ class FeatureLevel {
   void store_refuses_older(std::uint32_t level);
   [[nodiscard]] std::uint32_t of_store() const { return store_level_; }
   void peer_store_refuses_older(NodeId peer, std::uint32_t level);
+  [[nodiscard]] std::uint32_t oldest_program() const { return oldest_program_; }
+
   void peer_runs(NodeId peer, std::uint32_t level);
   // An operator says that its store is lost: no program starts on that any more. Else a node that is lost while its
   // cluster is upgraded could never be replaced, since that is something that all must apply.

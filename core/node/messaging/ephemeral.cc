@@ -181,6 +181,9 @@ void Ephemeral::watch(Now now, Shard& shard, const RequestPtr& request, Outputs&
           if (!may_see(of_user, users[i] == request->user)) continue;
           const bool is_online = shard.leading->registry.online(users[i]);
           if (!shard.leading->watchers.add(users[i], watcher, is_online, then, config_.limits)) {
+            const bool is_shard_full = shard.leading->watchers.size() >= config_.limits.watchers_shard_max;
+            outputs.push_back(limit_reached(is_shard_full ? LimitId::watchers_shard_max : LimitId::watchers_user_max));
+
             return node_.refuse(then, request->asker, client::RESOURCE_EXHAUSTED, too_many_watchers, outputs, 30'000);
           }
           presence.set_is_online(is_online);

@@ -77,6 +77,8 @@ void Files::asked(Now now, FileCall& in, bool has_room, Outputs& out) {
   calls_.insert(call, in);
   const DeviceProof& proof = in.proof;
   if (calls_.size() > config_.limits.calls_max) {
+    out.push_back(limit_reached(LimitId::calls_max));
+
     return refuse(call, client::RESOURCE_EXHAUSTED, "too many requests are in flight: try again", out, 1'000);
   }
   if (!is_valid(proof.user) || proof.secret_hash.size() != bounds::digest_bytes) {
@@ -88,6 +90,8 @@ void Files::asked(Now now, FileCall& in, bool has_room, Outputs& out) {
                   "the server is low on disk space: uploads are rejected until space is freed", out, 60'000);
   }
   if (upload != nullptr && upload->size_bytes > config_.limits.blob_bytes_max) {
+    out.push_back(limit_reached(LimitId::blob_bytes_max));
+
     return refuse(call, client::OUT_OF_RANGE,
                   absl::StrCat("a file can have at most ", config_.limits.blob_bytes_max, " bytes, but this one has ",
                                upload->size_bytes),
@@ -131,6 +135,8 @@ void Files::ask_conversation(Now now, CallId id, Outputs& out) {
     const std::uint64_t tokens = upload->size_bytes / mib + 1;
     gateway::Bucket& bucket = uploads_.at(call.proof.user);
     if (!bucket.take(now.mono, rate, tokens)) {
+      out.push_back(limit_reached(LimitId::upload_user_burst_mib));
+
       return refuse(id, client::RESOURCE_EXHAUSTED, "you have reached your upload rate limit: try again later", out,
                     bucket.wait_ms(now.mono, rate, tokens));
     }
@@ -170,6 +176,8 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
     const std::uint64_t tokens = ask.query.size_bytes() / mib + 1;
     gateway::Bucket& bucket = conversations_.at(*ConversationId::parse(ask.query.conversation()));
     if (ask.query.size_bytes() > 0 && !bucket.take(later.mono, rate, tokens)) {
+      more.push_back(limit_reached(LimitId::upload_conversation_burst_mib));
+
       return node_.refuse(later, asker, client::RESOURCE_EXHAUSTED,
                           "this conversation has reached its upload rate limit: try again later", more,
                           bucket.wait_ms(later.mono, rate, tokens));
@@ -184,6 +192,8 @@ void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask
   if (!gathered_.contains(key)) {
     forget_old(now);
     if (gathered_.size() >= config_.limits.blobs_gathered_max) {
+      out.push_back(limit_reached(LimitId::blobs_gathered_max));
+
       return node_.refuse(now, asker, client::UNAVAILABLE, "too many files are being stored: try again", out, 1'000);
     }
   }

@@ -66,6 +66,8 @@ void Sends::send_gated(Now now, Shard& shard, log::Command command, Sent sent, M
     return;
   }
   if (shard.leading->gated_waiting >= node_.limits().shard_waiting_commands_max) {
+    out.push_back(limit_reached(LimitId::shard_waiting_commands_max));
+
     return Proposals::tell(sender_of(shard, std::move(sent)),
                            gateway::Refusal{client::RESOURCE_EXHAUSTED, too_many_wait, 500, OutboxSeq()}, now, out);
   }

@@ -69,10 +69,12 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
 
 bool Gates::takes_turn(Now now, const Asker& asker, const peer::GateQuery& query, Outputs& out) {
   const Limits& limits = node_.limits();
-  const auto take = [&](gateway::BucketTable<UserId>& table, gateway::Rate rate, std::uint64_t tokens) {
+  const auto take = [&](gateway::BucketTable<UserId>& table, LimitId limit, gateway::Rate rate, std::uint64_t tokens) {
     gateway::Bucket& bucket = table.at(UserId(query.who()));
     if (tokens == 0 || bucket.take(now.mono, rate, tokens)) return true;
     CHASQUI_MARK("stranger_rate_refused");
+    out.push_back(limit_reached(limit));
+
     node_.refuse(
         now, asker, client::RESOURCE_EXHAUSTED,
         absl::StrCat("too many ", query.adds() > 0 ? "people added" : "messages to people who have not replied",
@@ -80,10 +82,11 @@ bool Gates::takes_turn(Now now, const Asker& asker, const peer::GateQuery& query
         out, bucket.wait_ms(now.mono, rate, tokens));
     return false;
   };
-  return take(first_messages_,
+  return take(first_messages_, LimitId::first_message_user_burst,
               gateway::Rate::per_token_ms(limits.first_message_user_burst, limits.first_message_user_refill_ms),
               query.first_messages()) &&
-         take(adds_, gateway::Rate::per_token_ms(limits.add_user_burst, limits.add_user_refill_ms), query.adds());
+         take(adds_, LimitId::add_user_burst,
+              gateway::Rate::per_token_ms(limits.add_user_burst, limits.add_user_refill_ms), query.adds());
 }
 
 bool Gates::is_stance(const log::Command& command, ShardId shard, NodeId from) const {

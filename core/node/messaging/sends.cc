@@ -79,6 +79,8 @@ bool Sends::takes_turn(Now now, Shard& shard, const ConversationId& conversation
   rate.token_ns = std::max(rate.token_ns, members * second_ns / limits.send_conversation_deliveries_per_s);
   gateway::Bucket& bucket = sends_.at(conversation);
   if (bucket.take(now.mono, rate)) return true;
+  out.push_back(limit_reached(LimitId::send_conversation_burst));
+
   node_.refuse(
       now, request.asker, client::RESOURCE_EXHAUSTED,
       absl::StrCat("too many messages in this conversation: the limit is ", second_ns / rate.token_ns, " per second"),

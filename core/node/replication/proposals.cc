@@ -41,11 +41,20 @@ std::optional<Outcome> Proposals::enqueue(Shard& shard, const log::Command& comm
     }
     if (pressure_.store_behind || bytes_in_flight_ > limits_.uncommitted_node_bytes_max ||
         shard.replica.uncommitted_bytes() > limits_.uncommitted_group_bytes_max) {
+      if (!pressure_.store_behind) {
+        const bool is_node_full = bytes_in_flight_ > limits_.uncommitted_node_bytes_max;
+        limits_reached_.push_back(is_node_full ? LimitId::uncommitted_node_bytes_max
+                                               : LimitId::uncommitted_group_bytes_max);
+      }
+
       return gateway::Refusal{client::RESOURCE_EXHAUSTED, "the server's storage is overloaded: try again", 500,
                               OutboxSeq()};
     }
   }
   if (CHASQUI_MAYBE("shard_full") || !shard.leading->batch.add(command, std::move(proposer), now, deadline)) {
+    const bool are_too_many = shard.leading->batch.size() >= limits_.shard_waiting_commands_max;
+    limits_reached_.push_back(are_too_many ? LimitId::shard_waiting_commands_max : LimitId::shard_waiting_bytes_max);
+
     return gateway::Refusal{client::RESOURCE_EXHAUSTED, "too many commands are queued for this shard: try again", 500,
                             OutboxSeq()};
   }

@@ -46,6 +46,10 @@ class Proposals {
         peers_(peers),
         begin_install_(std::move(begin_install)) {}
   void step_begins(MonoTime now) { now_ = now; }
+  void report_limits(Outputs& out) {
+    for (const LimitId limit : limits_reached_) out.push_back(limit_reached(limit));
+    limits_reached_.clear();
+  }
 
   // At the leader. As Service::enqueue().
   std::optional<Outcome> enqueue(Shard& shard, const log::Command& command, Proposer proposer, Now now,
@@ -98,6 +102,8 @@ class Proposals {
   PeerOutbox& peers_;
   BeginInstall begin_install_;
   MonoTime now_;
+  std::vector<LimitId> limits_reached_;  // in this step
+
   AppendId last_append_;
   std::deque<Unsynced> appends_;                                  // in order
   std::deque<std::pair<ShardId, replica::Committed>> committed_;  // likewise
