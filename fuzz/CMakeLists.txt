@@ -18,10 +18,14 @@ chasqui_fuzz(peer_hello SOURCES peer_hello_fuzz.cc ${CMAKE_SOURCE_DIR}/net/peer/
 find_package(tomlplusplus REQUIRED)
 set(readers runtime/config/config.cc runtime/config/config_check.cc runtime/config/config_text.cc runtime/config/cluster_config.cc
   runtime/config/limits_text.cc runtime/config/object_config.cc runtime/config/s3_address.cc net/address.cc net/peer/peer_address.cc
-  net/peer/peer_name.cc runtime/config/config_keys.cc)
+  net/peer/peer_name.cc runtime/config/config_keys.cc net/http/trusted_proxies.cc)
 list(TRANSFORM readers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(config SOURCES config_fuzz.cc ${readers}
   DEPS proto core_base absl::status absl::statusor absl::strings Threads::Threads tomlplusplus::tomlplusplus)
+set(proxy_parsers net/address.cc net/http/proxy_protocol.cc net/http/trusted_proxies.cc)
+list(TRANSFORM proxy_parsers PREPEND ${CMAKE_SOURCE_DIR}/)
+chasqui_fuzz(proxy SOURCES proxy_fuzz.cc ${proxy_parsers} DEPS core_base absl::status absl::statusor absl::strings Threads::Threads)
+
 set(camera_data cli/media/camera_data.cc cli/media/camera_data_boxes.cc
   cli/media/camera_data_pictures.cc net/http/file_type.cc)
 list(TRANSFORM camera_data PREPEND ${CMAKE_SOURCE_DIR}/)

@@ -45,6 +45,18 @@ std::string endpoint_text(const Endpoint& endpoint) {
                                     : absl::StrCat(host, ":", endpoint.port());
 }
 
+std::optional<Address> parse_address(std::string_view given) {
+  if (given.find_first_not_of("0123456789abcdefABCDEF.:") != std::string_view::npos) return std::nullopt;
+  boost::system::error_code error;
+  const ip::address address = ip::make_address(std::string(given), error);
+  return error ? std::nullopt : std::optional(to_address(address));
+}
+
+std::string address_text(const Address& address) {
+  const ip::address_v6 v6(address);
+  return v6.is_v4_mapped() ? ip::make_address_v4(ip::v4_mapped, v6).to_string() : v6.to_string();
+}
+
 Address to_address(const ip::address& address) {
   const ip::address_v6 v6 = address.is_v6() ? address.to_v6() : ip::make_address_v6(ip::v4_mapped, address.to_v4());
   const auto bytes = v6.to_bytes();

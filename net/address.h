@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -17,5 +18,7 @@ using Endpoint = boost::asio::ip::tcp::endpoint;
 [[nodiscard]] absl::StatusOr<Endpoint> parse_endpoint(std::string_view text);
 [[nodiscard]] std::string endpoint_text(const Endpoint& endpoint);
 [[nodiscard]] Address to_address(const boost::asio::ip::address& address);
+[[nodiscard]] std::optional<Address> parse_address(std::string_view text);  // IPv4 or IPv6, without brackets or a port
+[[nodiscard]] std::string address_text(const Address& address);
 
 }  // namespace chasqui

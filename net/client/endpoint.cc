@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
@@ -16,7 +18,7 @@ absl::Status bad(std::string_view url, std::string_view why) {
 }
 
 bool take_prefix(std::string_view& rest, std::string_view prefix) {
-  if (!rest.starts_with(prefix)) return false;
+  if (!absl::StartsWithIgnoreCase(text(rest), text(prefix))) return false;
   rest.remove_prefix(prefix.size());
   return true;
 }
@@ -41,7 +43,7 @@ std::string Endpoint::host_header() const {
 
 absl::StatusOr<Endpoint> parse_endpoint(std::string_view url) {
   Endpoint endpoint;
-  std::string_view rest = url;
+  std::string_view rest = std_view(absl::StripAsciiWhitespace(text(url)));
   if (take_prefix(rest, "https://") || take_prefix(rest, "wss://")) {
     endpoint.secure = true;
   } else if (!take_prefix(rest, "http://") && !take_prefix(rest, "ws://")) {

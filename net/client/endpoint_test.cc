@@ -20,6 +20,8 @@ TEST(Endpoint, a_url_says_host_port_and_whether_it_is_secure) {
   EXPECT_EQ(secure->port, "443");
   EXPECT_EQ(secure->host_header(), "chat.example.org");
 
+  EXPECT_EQ(parse_endpoint(" Https://chat.example.org:443/\r\n")->url(), secure->url());
+
   const auto six = parse_endpoint("http://[::1]:90");
   ASSERT_TRUE(six.ok());
   EXPECT_EQ(six->host, "::1");

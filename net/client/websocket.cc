@@ -73,6 +73,12 @@ class Connection final : public WebSocket, public std::enable_shared_from_this<C
     }
     if (error == websocket::error::upgrade_declined) {
       if (const auto later = come_later(endpoint_, upgrade_answer_.body())) return end(*later);
+      if (upgrade_answer_.result() == beast::http::status::upgrade_required) {
+        return end(absl::UnavailableError(absl::StrCat(
+            "cannot reach ", endpoint_.url(),
+            ": a proxy dropped the WebSocket upgrade (HTTP 426): it must pass the Upgrade and Connection headers")));
+      }
+
       return end(
           absl::UnavailableError(absl::StrCat("cannot reach ", endpoint_.url(), ": the server responded with HTTP ",
                                               upgrade_answer_.result_int(), " to /v1/connect")));

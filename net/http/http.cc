@@ -17,6 +17,7 @@
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "net/http/websocket.h"
+#include "net/origin.h"
 
 namespace chasqui {
 
@@ -48,6 +49,12 @@ HttpResponse tls_required() {
   return response;
 }
 
+HttpResponse ready_response(const std::vector<std::string>& reasons) {
+  const boost::json::object body{{"status", reasons.empty() ? "ready" : "not ready"},
+                                 {"reasons", boost::json::array(reasons.begin(), reasons.end())}};
+  return {reasons.empty() ? 200U : 503U, "application/json", boost::json::serialize(body), {}, false};
+}
+
 HttpResponse method_not_allowed(std::string_view allowed) {
   HttpResponse response = http_problem(405, "this method is not allowed for this path: see the Allow header");
   response.fields.emplace_back("Allow", std::string(allowed));
@@ -64,18 +71,14 @@ HttpConnection::HttpConnection(Server& server, std::uint64_t number, const Addre
 void HttpConnection::start(Duration wait) {
   enter(Phase::Handshake, ms(server_.config_.limits.http_header_ms));
   if (wait.ns <= 0) {
-    return handshake();
+    return begin();
   }
   auto timer = std::make_shared<Timer>(stream_.get_executor());
   timer->expires_after(std::chrono::nanoseconds(wait.ns));
-  timer->async_wait([self = shared_from_this(), timer](ErrorCode) { self->handshake(); });
+  timer->async_wait([self = shared_from_this(), timer](ErrorCode) { self->begin(); });
 }
 
 void HttpConnection::handshake() {
-  if (phase_ != Phase::Handshake) {
-    return;
-  }
-  begun_ = mono_now();
   stream_.async_handshake([self = shared_from_this()](ErrorCode error) {
     if (is_plain_http(error) && self->phase_ == Phase::Handshake) {
       return self->ask_for_tls();
@@ -124,6 +127,8 @@ void HttpConnection::on_read(ErrorCode error, std::size_t bytes) {
   if (phase_ == Phase::Ended || phase_ == Phase::Closing) {
     return;
   }
+  if (phase_ == Phase::Header && !reader_.has_bytes() && rejects_proxy_header({in_.data(), bytes})) return end();
+
   const HttpReader::State state = reader_.feed({in_.data(), bytes});
   sodium_memzero(in_.data(), bytes);
   if (phase_ == Phase::Answering || phase_ == Phase::Writing) {
@@ -132,18 +137,21 @@ void HttpConnection::on_read(ErrorCode error, std::size_t bytes) {
   switch (state) {
     case HttpReader::State::NeedHeader: return read();
     case HttpReader::State::NeedBody:
-      if (phase_ == Phase::Header) {
-        const Limits& limits = server_.config_.limits;
-        const std::uint64_t announced = std::min(std::max<std::uint64_t>(reader_.body_bytes_announced(), 1),
-                                                 std::uint64_t{limits.http_body_bytes_max});
-        enter(Phase::Body, ms(limits.http_header_ms +
-                              announced * 1'000 / std::max<std::uint64_t>(limits.http_body_bytes_per_s_min, 1)));
-      }
-      return read();
+      if (phase_ != Phase::Header) return read();
+      return reader_.expects_continue() ? send_continue([this] { await_small_body(); }) : await_small_body();
     case HttpReader::State::Failed: keep_alive_ = false; return respond(reader_.refusal());
     case HttpReader::State::Done: return on_request(reader_.take_request());
     case HttpReader::State::HeaderDone: return begin_exchange(reader_.take_request());
   }
+}
+
+void HttpConnection::await_small_body() {
+  const Limits& limits = server_.config_.limits;
+  const std::uint64_t announced =
+      std::clamp<std::uint64_t>(reader_.body_bytes_announced(), 1, limits.http_body_bytes_max);
+  enter(Phase::Body,
+        ms(limits.http_header_ms + announced * 1'000 / std::max<std::uint64_t>(limits.http_body_bytes_per_s_min, 1)));
+  read();
 }
 
 void HttpConnection::on_request(HttpRequest request) {
@@ -158,8 +166,8 @@ void HttpConnection::on_request(HttpRequest request) {
     if (!is_get && !is_head_) return respond(method_not_allowed("GET, HEAD"));
     file->policy = policy_with(std::move(file->policy), server_.config_.addresses);
     const std::string_view host = std_text(request[http::field::host]);
-    const bool is_known =
-        server_.is_named(absl::StrCat("https://", text(host))) || server_.is_named(absl::StrCat("http://", text(host)));
+    const bool is_known = server_.is_named(normalized_origin(absl::StrCat("https://", text(host)))) ||
+                          server_.is_named(normalized_origin(absl::StrCat("http://", text(host))));
     std::string why = path == "/" && !is_known ? why_no_page(host) : "";
     if (!why.empty()) return respond({403, "text/plain; charset=utf-8", std::move(why), {}, false});
     return respond(*file);
@@ -187,7 +195,9 @@ void HttpConnection::serve(const HttpRoute& route, HttpRequest request) {
     case RouteId::Password:
     case RouteId::Deletion: return on_account_request(std::move(request), *account_wish_at(route.path));
     case RouteId::Health: return respond({200, "application/json", R"({"status":"ok"})", {}, false});
-    case RouteId::Ready: return respond(ready_response());
+    case RouteId::Ready: return respond(ready_response(server_.owner_.why_not_ready()));
+    case RouteId::NodeReady: return respond(ready_response(server_.owner_.why_node_not_ready()));
+    case RouteId::Diagnostics: return respond(diagnostics(request));
     case RouteId::Servers: {
       const auto& addresses = server_.config_.addresses;
       const boost::json::object body{{"servers", boost::json::array(addresses.begin(), addresses.end())}};
@@ -203,18 +213,6 @@ void HttpConnection::serve(const HttpRoute& route, HttpRequest request) {
   }
 }
 
-HttpResponse HttpConnection::ready_response() {
-  const std::vector<std::string> reasons = server_.owner_.why_not_ready();
-  boost::json::object body;
-  body["status"] = reasons.empty() ? "ready" : "not ready";
-  boost::json::array list;
-  for (const std::string& reason : reasons) {
-    list.emplace_back(reason);
-  }
-  body["reasons"] = std::move(list);
-  return {reasons.empty() ? 200U : 503U, "application/json", boost::json::serialize(body), {}, false};
-}
-
 void HttpConnection::on_account_request(HttpRequest request, AccountWish wish) {
   if (!is_json(std_text(request[http::field::content_type]))) {
     return respond(http_problem(415, "the body must be application/json"));
@@ -228,7 +226,7 @@ void HttpConnection::on_account_request(HttpRequest request, AccountWish wish) {
   call_ = server_.new_call();
   server_.calls_.emplace(call_.value(), number());
   enter(Phase::Answering, ms(server_.config_.limits.http_answer_ms));
-  server_.owner_.on_account_call(call_, address(), *std::move(parsed));
+  server_.owner_.on_account_call(call_, client_of(request).for_limits(), *std::move(parsed));
   read();  // to notice when the other side goes away
 }
 
@@ -245,7 +243,8 @@ void HttpConnection::answer(CallId call, AccountAnswer answer) {
 
 std::optional<HttpResponse> HttpConnection::refuse_upgrade(const HttpRequest& request, std::string& subprotocol) const {
   if (!boost::beast::websocket::is_upgrade(request)) {
-    HttpResponse response = http_problem(426, "this path requires a WebSocket upgrade");
+    HttpResponse response = http_problem(
+        426, "this path requires a WebSocket upgrade: a proxy must pass the Upgrade and Connection headers");
     response.fields.emplace_back("Upgrade", "websocket");
     return response;
   }
@@ -282,7 +281,8 @@ std::optional<HttpResponse> HttpConnection::refuse_upgrade(const HttpRequest& re
 void HttpConnection::upgrade(HttpRequest request, std::string subprotocol) {
   stream_.unread(reader_.take_rest());
   phase_ = Phase::Ended;
-  auto session = std::make_shared<WebSocketSession>(server_, number(), address(), std::move(stream_));
+  auto session =
+      std::make_shared<WebSocketSession>(server_, number(), client_of(request).for_limits(), std::move(stream_));
   server_.replace(*this, session);
   session->start(std::make_shared<const HttpRequest>(std::move(request)), std::move(subprotocol));
 }

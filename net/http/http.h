@@ -6,6 +6,7 @@
 #pragma once
 
 #include <array>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,7 +45,26 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   enum class Phase { Handshake, Header, Body, Answering, Writing, Closing, Ended };
 
   void enter(Phase phase, Duration at_most);
+  // http_proxy.cc: who the client is.
+  struct ClientAddress {
+    Address address{};
+    const char* source = "socket";
+    bool is_forwarded = false;
+    bool ignored_forwarded_for = false;
+
+    [[nodiscard]] Address for_limits() const { return is_forwarded ? without_loopback_exemption(address) : address; }
+  };
+  void begin();
+  void read_proxy_header();
+  void on_proxy_bytes(std::size_t peeked);
+  [[nodiscard]] bool expects_proxy_header() const;
+  [[nodiscard]] bool rejects_proxy_header(std::string_view first_bytes);
+  [[nodiscard]] ClientAddress client_of(const HttpRequest& request);
+  [[nodiscard]] HttpResponse diagnostics(const HttpRequest& request);
+
   void handshake();
+  void send_continue(std::function<void()> then);
+  void await_small_body();
   void ask_for_tls();
   void read();
   void on_read(ErrorCode error, std::size_t bytes);
@@ -58,7 +78,6 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   void send_file();
   void forget_call();
   void end_exchange();
-  [[nodiscard]] HttpResponse ready_response();
   // Why it cannot be one, or nothing: then `subprotocol` is what to echo.
   [[nodiscard]] std::optional<HttpResponse> refuse_upgrade(const HttpRequest& request, std::string& subprotocol) const;
   void upgrade(HttpRequest request, std::string subprotocol);
@@ -69,6 +88,9 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
 
   Stream stream_;
   HttpReader reader_;
+  std::string proxy_header_;             // while it is incomplete
+  std::optional<Address> proxied_peer_;  // from the PROXY header
+
   std::array<char, 4096> in_;
   std::string out_;
   BodyPiece out_piece_;
@@ -77,8 +99,10 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   CallId call_;  // the one that is waited for
   Phase phase_ = Phase::Handshake;
   bool keep_alive_ = true;
-  std::string foreign_page_;  // the origin of one that may read the answer that is due; "": there is none
-  bool is_head_ = false;      // the request whose answer is due
+  std::string foreign_page_;    // the origin of one that may read the answer that is due; "": there is none
+  bool is_head_ = false;        // the request whose answer is due
+  bool owes_continue_ = false;  // the client of an exchange waits for 100 Continue
+
   bool reading_ = false;
   bool creates_ = false;  // the call under way is of /v1/accounts
   bool is_exchanging_ = false;

@@ -43,6 +43,8 @@ void HttpConnection::begin_exchange(HttpRequest request) {
   body_left_ = 0;
   (void)absl::SimpleAtoi(string_of(request[http::field::content_length]), &body_left_);
   asked.body_bytes = body_left_;
+  owes_continue_ = wants_continue(request);
+
   asked.may_send_files = !stream_.is_tls();
   is_exchanging_ = true;
   server_.exchanges_++;
@@ -55,8 +57,24 @@ void HttpConnection::begin_exchange(HttpRequest request) {
   if (body_left_ == 0) read();  // to notice when the other side goes away
 }
 
+void HttpConnection::send_continue(std::function<void()> then) {
+  out_ = "HTTP/1.1 100 Continue\r\n\r\n";
+  enter(Phase::Writing, ms(server_.close_ms_max()));
+  asio::async_write(stream_, asio::buffer(out_),
+                    [self = shared_from_this(), then = std::move(then)](ErrorCode error, std::size_t) {
+                      error || self->phase_ != Phase::Writing ? self->end() : then();
+                    });
+}
+
 void HttpConnection::read_body(CallId call) {
   if (phase_ != Phase::Answering || call != call_ || body_left_ == 0 || reading_) return;
+  if (std::exchange(owes_continue_, false)) {  // only now, so that the body of a rejected request is never sent
+    return send_continue([this, call] {
+      phase_ = Phase::Answering;
+      read_body(call);
+    });
+  }
+
   enter(Phase::Body, ms(server_.config_.limits.exchange_idle_ms));
   body_have_ = 0;
   if (!reader_.has_bytes()) return read_some_body();

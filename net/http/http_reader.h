@@ -17,6 +17,11 @@ namespace chasqui {
 
 using HttpRequest = boost::beast::http::request<boost::beast::http::string_body>;
 
+// HTTP/1.0 has no interim responses. Values other than 100-continue are rejected by http_rules.h.
+[[nodiscard]] inline bool wants_continue(const HttpRequest& request) {
+  return request.version() == 11 && request.count(boost::beast::http::field::expect) > 0;
+}
+
 class HttpReader {
  public:
   // HeaderDone: of a request about files, whose body is not read here: it begins with take_rest().
@@ -38,6 +43,8 @@ class HttpReader {
   [[nodiscard]] HttpResponse refusal() const;
   // NeedBody: how many bytes are announced; 0 if chunked.
   [[nodiscard]] std::uint64_t body_bytes_announced() const;
+  [[nodiscard]] bool expects_continue() const { return parser_ && wants_continue(parser_->get()); }
+
   // What was fed behind the request: WebSocket frames of a hasty client, a body; at most so much.
   [[nodiscard]] std::string take_rest(std::uint64_t bytes_max = ~std::uint64_t{0});
   [[nodiscard]] bool has_bytes() const { return !in_.empty(); }

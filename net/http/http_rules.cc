@@ -92,8 +92,8 @@ std::optional<HttpRefusal> refuse_field(std::string_view line, Framing& framing)
     if (!absl::EqualsIgnoreCase(value, "chunked")) {
       return refusal(400, "the only supported Transfer-Encoding is chunked");
     }
-  } else if (absl::EqualsIgnoreCase(name, "expect")) {
-    return refusal(417, "the Expect header is not supported: send the body without waiting");
+  } else if (absl::EqualsIgnoreCase(name, "expect") && !absl::EqualsIgnoreCase(value, "100-continue")) {
+    return refusal(417, "the only supported Expect header is 100-continue");
   }
   return std::nullopt;
 }

@@ -66,7 +66,7 @@ TEST(HttpRules, other_versions_and_odd_targets_are_refused) {
   EXPECT_EQ(status_of("GET ftp://a/ HTTP/1.1\r\nHost: a\r\n\r\n"), 400U);
   EXPECT_EQ(status_of("GET / /b HTTP/1.1\r\nHost: a\r\n\r\n"), 400U);
   EXPECT_EQ(status_of("\r\nGET / HTTP/1.1\r\nHost: a\r\n\r\n"), 400U);
-  EXPECT_EQ(status_of(with("Host: a\r\nExpect: 100-continue\r\n")), 417U);
+  EXPECT_EQ(status_of(with("Host: a\r\nExpect: 200-ok\r\n")), 417U);
 }
 
 TEST(HttpRules, what_proxies_say_is_understood) {

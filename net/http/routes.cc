@@ -15,6 +15,9 @@ constexpr HttpRoute http_routes[] = {
     {.id = RouteId::Deletion, .path = "/v1/deletion", .methods = "POST", .allows_cors = true},
     {.id = RouteId::Health, .path = "/healthz", .methods = "GET, HEAD"},
     {.id = RouteId::Ready, .path = "/readyz", .methods = "GET, HEAD"},
+    {.id = RouteId::NodeReady, .path = "/readyz/node", .methods = "GET, HEAD"},
+    {.id = RouteId::Diagnostics, .path = "/v1/diagnostics", .methods = "GET"},
+
     {.id = RouteId::Servers, .path = "/v1/servers", .methods = "GET, HEAD"},
     {.id = RouteId::Connect, .path = "/v1/connect", .methods = "GET"},
     {.id = RouteId::Uploads, .path = "/v1/uploads", .methods = "", .is_streamed = true},

@@ -14,6 +14,9 @@ enum class RouteId : std::uint8_t {
   Deletion,
   Health,
   Ready,
+  NodeReady,
+  Diagnostics,
+
   Servers,
   Connect,
   Uploads,

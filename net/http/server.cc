@@ -107,11 +107,13 @@ void Server::on_accepted(Socket socket) {
   ErrorCode error;
   const Endpoint peer = socket.remote_endpoint(error);
   const Address address = error ? Address{} : to_address(peer.address());
-  if (error || !admits(address)) {
+  if (error || !(config_.trusted_proxies.contains(address) || admits(address))) {
     return;  // the socket closes here
   }
   const MonoTime now = mono_now();
   if (sockets_that_wait() >= std::max<std::uint64_t>(1, config_.limits.sockets_before_hello_max) && !make_room()) {
+    owner_.on_limit_reached(LimitId::sockets_before_hello_max);
+
     return turned_away_.tell(std::move(socket), turn_of_next(now));
   }
   const std::uint64_t number = ++next_connection_;
@@ -138,7 +140,9 @@ bool Server::admits(const Address& address) {
     address_rates_.clear();  // everybody gets a new burst: rare, bounded, and cheaper than to order them
   }
   auto [entry, is_new] = address_rates_.try_emplace(address, config_.limits.connection_address_burst, per_second);
-  return entry->second.try_take(1, mono_now());
+  if (entry->second.try_take(1, mono_now())) return true;
+  owner_.on_limit_reached(LimitId::connection_address_burst);
+  return false;
 }
 
 // Who has begun is let finish, or on a slow line nobody ever would.

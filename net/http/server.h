@@ -27,6 +27,7 @@
 #include "net/http/account_api.h"
 #include "net/http/exchange.h"
 #include "net/http/problem.h"
+#include "net/http/trusted_proxies.h"
 #include "net/http/turned_away.h"
 #include "net/http/web_files.h"
 #include "net/tls/stream.h"
@@ -39,6 +40,9 @@ namespace chasqui {
 [[nodiscard]] constexpr Duration ms(std::uint64_t n) {
   return milliseconds(static_cast<std::int64_t>(n));
 }
+
+// A sign that http.trusted_proxies or http.proxy_protocol does not match the proxy in front of this server.
+enum class ProxyMismatch : std::uint8_t { IgnoredForwardedFor, UnexpectedProxyHeader, MissingProxyHeader };
 
 class ServerOwner {
  public:
@@ -55,6 +59,11 @@ class ServerOwner {
   virtual void on_exchange_written(CallId /*call*/) {}
   // Why this server does not serve; empty: it does.
   [[nodiscard]] virtual std::vector<std::string> why_not_ready() = 0;
+  // Like why_not_ready(), but without the reasons that apply to every node of a working cluster.
+  [[nodiscard]] virtual std::vector<std::string> why_node_not_ready() { return why_not_ready(); }
+  virtual void on_limit_reached(LimitId /*limit*/) {}
+  virtual void on_proxy_mismatch(ProxyMismatch /*mismatch*/, const Address& /*peer*/) {}
+
   // Whoever connects should try another server, for the reason given; empty: this one serves, or is about to.
   [[nodiscard]] virtual std::string why_elsewhere() { return {}; }
   // For the log. `what` holds no content and no address in full.
@@ -73,6 +82,8 @@ struct ServerConfig {
   std::span<const WebFile> web = {};  // the client for browsers; empty: none
   // By which people reach the cluster, this process and others: a page of one may go on at another.
   std::vector<std::string> addresses = {};
+  TrustedProxies trusted_proxies = {};
+  bool proxy_protocol = false;  // connections from trusted proxies start with a PROXY header
 };
 
 class Connection;

@@ -25,6 +25,16 @@ std::string post(const std::string& path, const std::string& body, const std::st
          "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
 }
 
+TEST(ServerContinue, a_client_that_waits_is_asked_for_its_body) {
+  Echo echo{Limits()};
+  RawClient client(echo.port());
+  const std::string request = post("/v1/login", login, "Expect: 100-Continue\r\n");
+  client.send(request.substr(0, request.size() - login.size()));
+  ASSERT_TRUE(client.receive());
+  EXPECT_EQ(std::exchange(client.in(), {}), "HTTP/1.1 100 Continue\r\n\r\n");
+  EXPECT_TRUE(client.http(login).starts_with("HTTP/1.1 200"));
+}
+
 TEST(ServerWebSocket, what_one_turn_says_leaves_as_one_message) {
   Echo echo{Limits()};
   RawClient client(echo.port());
