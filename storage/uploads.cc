@@ -41,11 +41,17 @@ absl::StatusOr<std::unique_ptr<Uploads>> Uploads::open(std::string directory, co
   return std::unique_ptr<Uploads>(new Uploads(std::move(directory), blobs));
 }
 
-absl::StatusOr<std::string> Uploads::begin(const UploadAbout& about) {
+NodeId Uploads::holder_of(const std::string& id) {
+  std::uint32_t holder = 0;
+  return is_id(id) && absl::SimpleHexAtoi(id.substr(0, 2 * sizeof holder), &holder) ? NodeId(holder) : NodeId();
+}
+
+absl::StatusOr<std::string> Uploads::begin(const UploadAbout& about, NodeId holder) {
   if (absl::Status status = blobs_.room_for(about.size_bytes); !status.ok()) return status;
-  std::string random(upload_id_bytes, '\0');
+  std::string random(upload_id_bytes - sizeof(std::uint32_t), '\0');
   randombytes_buf(random.data(), random.size());
-  std::string id = absl::BytesToHexString(random);
+  std::string id = absl::StrCat(absl::Hex(static_cast<std::uint32_t>(holder.value()), absl::kZeroPad8),
+                                absl::BytesToHexString(random));
   if (absl::Status status = set_about(id, about); !status.ok()) return status;
   return id;
 }

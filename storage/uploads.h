@@ -39,7 +39,9 @@ class Uploads {
   static absl::StatusOr<std::unique_ptr<Uploads>> open(std::string directory, const BlobFiles& blobs);
 
   // Its id: 32 hexadecimal digits that nobody can guess. ResourceExhausted: it would take the room that messages need.
-  absl::StatusOr<std::string> begin(const UploadAbout& about);
+  absl::StatusOr<std::string> begin(const UploadAbout& about, NodeId holder = NodeId());
+  // The node named by the first eight digits of an ID, or none if `id` is malformed. Older IDs are entirely random.
+  [[nodiscard]] static NodeId holder_of(const std::string& id);
   // NotFound: there is no such upload (any more).
   [[nodiscard]] absl::StatusOr<UploadAbout> about(const std::string& id) const;
   void remove(const std::string& id);

@@ -13,6 +13,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <memory>
 #include <string>
@@ -23,6 +24,7 @@
 
 #include "core/io.h"
 #include "net/http/server.h"
+#include "runtime/api/upload_relay.h"
 #include "runtime/base/worker.h"
 #include "runtime/media/blob_puller.h"
 #include "runtime/media/file_pieces.h"
@@ -32,15 +34,26 @@ namespace chasqui {
 
 class FileRequests {
  public:
+  struct Cluster {
+    NodeId node;
+    std::function<bool(NodeId)> is_peer;
+    std::function<void(PeerSend)> send;
+    std::uint64_t exchange_idle_ms = 0;
+  };
+
   // `ask`: the node, which answers by answered().
   FileRequests(boost::asio::io_context& io, Server& server, FileStore& files, BlobPuller& puller,
-               std::function<void(FileCall)> ask);
+               std::function<void(FileCall)> ask, Cluster cluster);
   void stop() { disk_.stop(); }
 
   void begin(CallId call, ExchangeRequest request);
   void take_bytes(CallId call, std::string bytes);
   void written(CallId call);
-  void abandoned(CallId call) { exchanges_.erase(call.value()); }
+  void abandoned(CallId call) {
+    relay_.cancel(call);
+    exchanges_.erase(call.value());
+  }
+  void take_relay_frame(const BlobFrame& frame);
   void answered(const FileAnswer& answer);
 
  private:
@@ -54,6 +67,8 @@ class FileRequests {
     MonoTime begun;
   };
   static constexpr std::uint32_t unavailable = 14;  // client::UNAVAILABLE
+  static constexpr const char* tus_version = "1.0.0";
+
   struct Patch;
   struct Download;
   using Fields = std::vector<std::pair<std::string, std::string>>;
@@ -71,6 +86,16 @@ class FileRequests {
   // After a pause, if nobody has given up until then; false: it has taken too long.
   [[nodiscard]] bool again_later(CallId call, std::function<void()> again);
   [[nodiscard]] Exchange& at(CallId call) { return exchanges_.at(call.value()); }
+
+  // file_relay.cc
+  [[nodiscard]] SendRelayFrame relay_sender();
+  [[nodiscard]] UploadRelay make_relay();
+  [[nodiscard]] RelayedUploads make_relayed();
+  [[nodiscard]] bool relay_to_holder(CallId call, const std::string& id);  // false if no peer can have the upload
+  void begin_relayed(CallId call, const peer::UploadRelay::Request& request);
+  void tick_relays();
+
+  void discard_probe(CallId call);
 
   void begin_upload_request(CallId call, std::string_view id);
   void create(CallId call);
@@ -105,6 +130,13 @@ class FileRequests {
   BlobPuller& puller_;
   std::function<void(FileCall)> ask_;
   std::unordered_map<std::uint64_t, Exchange> exchanges_;  // by call
+  Cluster cluster_;
+  UploadRelay relay_ = make_relay();
+  RelayedUploads relayed_ = make_relayed();
+  boost::asio::steady_timer relay_timer_{io_};
+  bool is_relay_timer_armed_ = false;
+  CallId probe_;  // the last request to /v1/uploads/probe
+
   FilePieces pieces_;
   Worker disk_;
 };

@@ -17,12 +17,14 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
 #include "net/clock.h"
+#include "net/peer/joining.h"
 #include "net/tls/certificate_files.h"
 #include "runtime/admin/admin.h"
 #include "runtime/base/logging.h"
 #include "runtime/config/cluster_config.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/config.h"
+#include "runtime/config/config_environment.h"
 #include "runtime/config/config_reference.h"
 #include "runtime/config/config_text.h"
 #include "runtime/config/limits_text.h"
@@ -80,21 +82,26 @@ int refuse(int code, const absl::Status& status) {
   return code;
 }
 
-absl::StatusOr<Config> load(Options& options) {
+absl::StatusOr<Config> load(Options& options, const ConfigEnvironment& environment) {
   const std::string& file = options.config_file;
   absl::StatusOr<std::string> content = file.empty() ? std::string() : read_config_file(file);
   if (!content.ok()) {
     return content.status();
   }
-  absl::StatusOr<Config> config = parse_config(*content, file.empty() ? "chasquid.toml" : file, options.limits);
+  absl::StatusOr<Config> config = parse_config(*content, file.empty() ? "chasquid.toml" : file,
+                                               options.limits ? options.limits : environment.limits_profile());
   if (!config.ok()) {
     return config.status();
   }
+  if (absl::Status status = environment.apply(*config); !status.ok()) return status;
+
   config->data_dir = options.data_dir.value_or(config->data_dir);
   config->listen = options.listen.value_or(config->listen);
   config->insecure = config->insecure || options.insecure;
   config->allow_root = config->allow_root || options.allow_root;
   options.is_config_empty = options.is_config_empty || (!file.empty() && absl::StripAsciiWhitespace(*content).empty());
+  if (absl::Status status = environment.normalize(*config); !status.ok()) return status;
+
   if (absl::Status status = check_config(*config); !status.ok()) {
     return status;
   }
@@ -159,11 +166,17 @@ int run(Options& options) {
     std::cout << metrics_markdown();
     return 0;
   }
-  const absl::StatusOr<Config> config = load(options);
+  const auto environment = ConfigEnvironment::read(environ);
+  const absl::StatusOr<Config> config = environment.ok() ? load(options, *environment) : environment.status();
   if (!config.ok()) {
     return refuse(2, config.status());
   }
   logging::start(config->log_format, config->log_level);
+  for (const std::string& name : environment->unknown_names()) {
+    logging::log(logging::Level::Warn, "ignoring an environment variable that matches no configuration key",
+                 {{"name", name}});
+  }
+
   if (options.is_config_empty) {
     logging::log(logging::Level::Warn, "the --config path or file is empty: using the default configuration");
   }
@@ -173,7 +186,9 @@ int run(Options& options) {
   if (absl::Status status = check_exposure(*config); !status.ok()) {
     return refuse(2, status);
   }
-  if (absl::Status status = check_peer_exposure(*config); !status.ok()) {
+  const auto member = read_member(config->data_dir);
+  const bool has_own_key = member.ok() && !member->is_plain();  // it uses TLS without cluster.certificate
+  if (absl::Status status = check_peer_exposure(*config); !status.ok() && !has_own_key) {
     return refuse(2, status);
   }
   auto tls = load_tls(*config);

@@ -103,7 +103,7 @@ class Reader {
     }
     for (const LimitRow& row : limit_rows()) {
       if (absl::StrCat("limits.", text(row.name)) == text(path)) {
-        const auto value = read_config_number(node, 1, std::uint64_t{1} << 40);
+        const auto value = read_config_number(node, 1, limit_value_max);
         if (!value.ok()) {
           return at(node, path, std_view(value.status().message()));
         }

@@ -36,6 +36,8 @@ struct Config {
   std::vector<std::string> http_origins;
   std::vector<std::string> http_public;
   bool http_web = true;
+  std::vector<std::string> trusted_proxies;
+  bool proxy_protocol = false;
 
   std::uint64_t node_id = 1;
   std::uint64_t shards = 64;

@@ -2,6 +2,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
 #include "net/address.h"
+#include "net/http/trusted_proxies.h"
 #include "runtime/config/cluster_config.h"
 #include "runtime/config/config.h"
 #include "runtime/config/object_config.h"
@@ -29,6 +30,14 @@ absl::Status check_config(const Config& config) {
           "http.public: \"", address, "\" is not a valid server URL: use the form https://chat.example.org"));
     }
   }
+  if (const auto proxies = TrustedProxies::parse(config.trusted_proxies); !proxies.ok()) {
+    return absl::InvalidArgumentError(absl::StrCat("http.trusted_proxies: ", proxies.status().message()));
+  }
+  if (config.proxy_protocol && config.trusted_proxies.empty()) {
+    return absl::InvalidArgumentError(
+        "http.proxy_protocol is set, but http.trusted_proxies is empty: list your proxies there");
+  }
+
   if (config.data_dir.empty()) {
     return absl::InvalidArgumentError("data_dir is empty: set it to a directory path");
   }

@@ -142,6 +142,15 @@ const std::vector<KeyRow>& config_key_rows() {
                "Serve the web client at /. IP addresses and localhost work without setup. To use a host name, add its "
                "URL to http.public.",
                &Config::http_web),
+      list_row("http.trusted_proxies",
+               "IP addresses or networks of your reverse proxies and load balancers, such as \"10.0.0.0/24\". Only "
+               "these peers may report a client's address, by X-Forwarded-For or the PROXY protocol.",
+               &Config::trusted_proxies),
+      bool_row("http.proxy_protocol",
+               "Require a PROXY protocol header (version 1 or 2) on every connection from http.trusted_proxies. Other "
+               "peers connect without one.",
+               &Config::proxy_protocol),
+
       number_row("node.id", "ID of this node. In a cluster, it must be unique and from 1 to 4095.", &Config::node_id, 1,
                  1'000'000),
       number_row("node.shards", "Number of shards in a new cluster. It cannot be changed later.", &Config::shards, 1,

@@ -29,6 +29,8 @@ struct KeyRow {
 // Returns the key limits.profile, which must be applied before any individual limit.
 [[nodiscard]] const KeyRow& limits_profile_row();
 
+constexpr std::uint64_t limit_value_max = std::uint64_t{1} << 40;
+
 // Returns the value of `node`, or InvalidArgument unless it is an integer from `min` to `max`.
 [[nodiscard]] absl::StatusOr<std::uint64_t> read_config_number(const toml::node& node, std::uint64_t min,
                                                                std::uint64_t max);

@@ -23,9 +23,9 @@ chasquid --config chasquid.toml                  # start the server
 
 ## File, flags and environment
 
-Command-line flags override the configuration file, and the file overrides the defaults below. The file is optional,
+Flags override environment variables, which override the configuration file and the defaults. The file is optional,
 and `chasquid` reads one only if you pass `--config`. The packaged systemd service passes
-`--config /etc/chasqui/chasquid.toml --data-dir /var/lib/chasqui`. No environment variable sets a key.
+`--config /etc/chasqui/chasquid.toml --data-dir /var/lib/chasqui`.
 
 | Flag | Effect |
 |---|---|
@@ -38,6 +38,13 @@ and `chasquid` reads one only if you pass `--config`. The packaged systemd servi
 The file is TOML. A name such as `tls.key` means the key `key` in the section `[tls]`, and top-level keys must come
 before the first section. Relative paths start at the server's working directory. An unknown key or an invalid value
 makes the server exit with code 2.
+
+Every key has an environment variable: `CHASQUID_`, then the key in upper case with `_` for the dot. Examples are
+`CHASQUID_NODE_ID=2` and `CHASQUID_LIMITS_DEVICES_MAX=20`. Strings need no quotes. A list is comma-separated or a TOML
+array, and `cluster.peers` is always a TOML array. Append `_FILE` to a variable's name to read its value from a file.
+An unknown `CHASQUID_` variable is logged as a warning. No key contains a secret: `tls.key`, `cluster.key` and
+`media.object_store_keys` name files. A path may start with `~/` for `$HOME`.
+
 
 Restart the server to apply a change. SIGHUP reloads only the TLS certificate, key and CA files of `[tls]` and
 `[cluster]`. For complete examples, see [TLS](../operating/tls.md) and [Clusters](../operating/cluster.md).

@@ -75,9 +75,9 @@ class OfflineCheck {
   }
 
   [[nodiscard]] int finish() const {
-    const std::string verdict = problems_ == 0
-                                    ? "no damage found"
-                                    : absl::StrCat("problems: ", problems_, ". See docs/operating/durability.md");
+    const std::string verdict = problems_ == 0 ? "no damage found"
+                                               : absl::StrCat(problems_, problems_ == 1 ? " problem" : " problems",
+                                                              " found. See docs/operating/durability.md");
     std::puts(
         absl::StrCat("checked ", replicas_, " replicas, ", rows_, " rows and ", attachments_, " attachments: ", verdict)
             .c_str());

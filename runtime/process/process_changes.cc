@@ -172,6 +172,22 @@ std::string ProcessNodes::own_address() const {
   return entry == config_.peers.end() ? "" : entry->address;
 }
 
+void ProcessNodes::publish_address() {
+  const auto is_published = [this] {
+    const state::Process* self = meta::find_process(map_, plan_.process.value());
+    return self == nullptr || self->standing() == state::Process::REMOVED || self->address().empty() ||
+           self->address() == own_address();
+  };
+  if (!exchange_ || is_published()) return;
+  peer::MapWish moved;
+  moved.mutable_set_address()->set_number(plan_.process.value());
+  moved.mutable_set_address()->set_address(own_address());
+  wish(moved, is_published, [this](const absl::Status& status) {
+    if (!status.ok()) return after(seconds(2), [this] { publish_address(); });
+    logging::log(logging::Level::Info, "the cluster map has this node's new address", {{"address", own_address()}});
+  });
+}
+
 void ProcessNodes::invite(const ChangeOrder& order, std::function<void(std::string)> done) {
   // Until somebody has joined, an address that was a mistake can be put right.
   const bool is_alone = placement_.get()->domains() == 1;

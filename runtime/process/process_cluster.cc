@@ -62,11 +62,21 @@ absl::Status ProcessNodes::open_plan() {
   }
   if (member.ok()) {
     member_ = *std::move(member);
+    // A list with a single entry dates from when this server was standalone.
+    const auto configured = std::ranges::find(config_.peers, member_->process(), &PeerEntry::node);
+    const bool has_moved =
+        config_.peers.size() > 1 && configured != config_.peers.end() && configured->address != member_->address();
+    if (has_moved) member_->set_address(configured->address);
+
     auto tls = member_->is_plain() ? std::shared_ptr<PeerTls>() : own_peer_tls(config_.data_dir, *member_);
     auto plan = tls.ok() ? plan_member(config_, *member_) : tls.status();
     if (!plan.ok()) {
       return plan.status();
     }
+    if (has_moved) {
+      if (absl::Status status = write_member(config_.data_dir, *member_); !status.ok()) return status;
+    }
+
     peer_tls_ = *std::move(tls);
     plan_ = *std::move(plan);
   } else if (config_.cluster_id.empty()) {

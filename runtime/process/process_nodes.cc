@@ -39,6 +39,8 @@ absl::Status ProcessNodes::open() {
   if (absl::Status status = open_plan(); !status.ok()) {
     return status;
   }
+  is_first_start_ = access(store_directory(0).c_str(), F_OK) != 0;
+
   update_may_repair();
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     if (absl::Status status = open_store(place); !status.ok()) {
@@ -92,8 +94,8 @@ absl::Status ProcessNodes::listen() {
   ReactorOwner& owner = *this;
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     reactors_.push_back(std::make_unique<Reactor>(
-        config_, NodeSeat{place, plan_.nodes[place], plan_.members, memory_ ? memory_->map() : ""}, *stores_[place],
-        files_, tls_, owner, failed_));
+        config_, NodeSeat{place, plan_.nodes[place], plan_.members, memory_ ? memory_->map() : "", is_first_start_},
+        *stores_[place], files_, tls_, owner, failed_));
   }
   if (!plan_.members.empty() || member_) {
     make_exchange();
@@ -137,6 +139,13 @@ void ProcessNodes::run() {
   if (file_mover_) {
     file_mover_->start();
   }
+  // Without waiting for leaders: during an outage, systemd would otherwise kill the node after its start timeout.
+  boost::asio::post(reactors_[0]->io(), [] { sd_notify(0, "READY=1"); });
+  after(seconds(1), [this] {
+    report_status();
+    publish_address();
+  });
+
   reactors_[0]->run();
   watchdog_.reset();
   if (files_.objects) {
@@ -216,7 +225,19 @@ void ProcessNodes::announce() {
                 {"nodes", plan_.nodes.size()},
                 {"peers", peers()},
                 {"ms", static_cast<std::uint64_t>((mono_now() - started_).ns / 1'000'000)}});
-  sd_notify(0, "READY=1");  // nothing is said where no service manager listens
+}
+
+void ProcessNodes::report_status() {
+  const std::uint64_t leaderless = reactors_[0]->watch().shards_without_leader;
+  const std::uint64_t shards = stores_[0]->format().shards.value;
+  const std::string status = absl::StrCat("STATUS=", shards - leaderless, " of ", shards, " shards have a leader");
+  if (sd_notify(0, status.c_str()) != 0) after(seconds(5), [this] { report_status(); });
+}
+
+void ProcessNodes::after(Duration delay, std::function<void()> then) {
+  const auto timer =
+      std::make_shared<boost::asio::steady_timer>(reactors_[0]->io(), std::chrono::nanoseconds(delay.ns));
+  timer->async_wait([timer, then = std::move(then)](ErrorCode) { then(); });
 }
 
 void ProcessNodes::on_signal_stop() {

@@ -96,6 +96,8 @@ class ProcessNodes final : private ReactorOwner {
   void wish(const peer::MapWish& wish, std::function<bool()> shows, std::function<void(absl::Status)> done);
   [[nodiscard]] absl::Status try_out(const peer::MapWish& wish, bool* changes = nullptr) const;  // on the map here
   [[nodiscard]] absl::Status open_peer_port(const std::string& address);
+  void publish_address();  // repeats until the cluster map has it
+
   [[nodiscard]] std::string own_address() const;  // for peers; empty: it has none
   [[nodiscard]] peer::Welcome welcome_for(ProcessId process, const std::string& address) const;
 
@@ -111,7 +113,10 @@ class ProcessNodes final : private ReactorOwner {
   [[nodiscard]] absl::Status open_store(std::size_t place);
   [[nodiscard]] absl::Status open_files();
   void begin_to_keep_files();
-  void keep_files();  // now and each hour
+  void keep_files();     // now and each hour
+  void report_status();  // to systemd, every few seconds
+  void after(Duration delay, std::function<void()> then);
+
   void announce();
   [[nodiscard]] absl::Status listen_for_metrics();
   // From node to node, each on its own thread; then `done` on the first one's.
@@ -131,6 +136,8 @@ class ProcessNodes final : private ReactorOwner {
   SharedPlacement placement_;
   std::vector<std::uint64_t> maps_asked_;  // by place: the version that this node wants kept; first one's thread
   std::vector<std::unique_ptr<storage::NodeStore>> stores_;
+  bool is_first_start_ = false;
+
   FileStore files_;
   std::unique_ptr<FileRows> file_rows_;
   std::vector<std::unique_ptr<Reactor>> reactors_;

@@ -43,6 +43,8 @@ NodeConfig node_config(const Config& config, const NodeSeat& seat, const storage
   node.confirms_upgrades = config.confirms_upgrades;
   node.clock = saved_clock(store);
   node.repairs = config.auto_repair;
+  node.is_new_store = seat.is_new_store;
+
   if (storage::quarantined_store(store.directory())) node.rebuilt_store = store.format().store;
   return node;
 }
@@ -62,7 +64,8 @@ Reactor::Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store,
       node_(node_config(config, seat_, store), store.store(), store.take_log(), new_seed()),
       server_(io_,
               ServerConfig{config.limits, config.http_origins, "chasqui/0.1.0", std::move(tls), true,
-                           config.http_web ? embedded_web_files() : std::span<const WebFile>(), config.http_public},
+                           config.http_web ? embedded_web_files() : std::span<const WebFile>(), config.http_public,
+                           TrustedProxies::parse(config.trusted_proxies).value(), config.proxy_protocol},
               *this),
       admin_(io_, *this),
       started_(mono_now()),
@@ -72,8 +75,10 @@ Reactor::Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store,
       blob_puller_(io_, files,
                    {seat_.node, [this](PeerSend send) { peer_sends_.push_back(std::move(send)); },
                     [this](const std::string& hash) { inputs_.emplace_back(BlobHere{hash}); }}),
-      file_requests_(io_, server_, files, blob_puller_,
-                     [this](FileCall call) { inputs_.emplace_back(std::move(call)); }),
+      file_requests_(
+          io_, server_, files, blob_puller_, [this](FileCall call) { inputs_.emplace_back(std::move(call)); },
+          {seat_.node, [this](NodeId node) { return node_.is_peer(node); },
+           [this](PeerSend send) { peer_sends_.push_back(std::move(send)); }, config.limits.exchange_idle_ms}),
       passwords_pool_(config.limits, [this](PasswordHashed done) { post(std::move(done)); }),
       log_thread_(
           LogSink{[&store](std::span<const LogAppend> group) { return store.log().write(group); },
@@ -300,7 +305,11 @@ void Reactor::carry_out(Now now) {
             [this](const FileAnswer& answer) { file_requests_.answered(answer); },
             [this](BlobWanted& wanted) { blob_puller_.want(std::move(wanted)); },
             [this](const CompareBlobs& compare) { owner_.compare_files(seat_.place, compare); },
-            [this](const BlobFrame& frame) { blob_puller_.take(frame); },
+            [this](const BlobFrame& frame) {
+              if (!frame.is_upload_relay) return blob_puller_.take(frame);
+              pressure_watch_.wrote(0);
+              file_requests_.take_relay_frame(frame);
+            },
             [this](PeerSend& send) { peer_sends_.push_back(std::move(send)); },
             [this](LogAppend& append) { appends_.push_back(std::move(append)); },
             [this](Read& read) { reads_.push_back(std::move(read)); },

@@ -49,6 +49,7 @@ struct NodeSeat {
   NodeId node{1};
   std::vector<Member> members;  // as NodeConfig has them
   std::string cluster_map;      // as the process has kept it
+  bool is_new_store = false;
 };
 
 // What the reactors of a process have in common (process_nodes.h). From the first one's thread, but where it says any.
@@ -132,6 +133,10 @@ class Reactor final : public ServerOwner, public AdminOwner {
   }
   void on_exchange_written(CallId call) override { file_requests_.written(call); }
   std::vector<std::string> why_not_ready() override;
+  std::vector<std::string> why_node_not_ready() override;
+  void on_limit_reached(LimitId limit) override { notes_.take(limit_reached(limit), mono_now()); }
+  void on_proxy_mismatch(ProxyMismatch mismatch, const Address& peer) override;
+
   std::string why_elsewhere() override;
   void on_net_event(std::string what) override;
   CallId new_admin_call() override { return server_.new_call(); }

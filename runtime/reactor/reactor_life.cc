@@ -1,10 +1,12 @@
 // How a reactor's life goes: ready, signals, the end; and what it tells of itself meanwhile.
 #include <unistd.h>
 
+#include <atomic>
 #include <boost/json.hpp>
 #include <csignal>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/address.h"
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "runtime/base/logging.h"
@@ -23,17 +25,45 @@ constexpr auto log_look_interval = std::chrono::seconds(5);
 }  // namespace
 
 std::vector<std::string> Reactor::why_not_ready() {
+  std::vector<std::string> reasons = why_node_not_ready();
+  if (!node_.ready() || !owner_.are_all_ready()) {
+    reasons.insert(reasons.begin() + (is_stopping_ ? 1 : 0), "shards have no leader yet");
+  }
+  return reasons;
+}
+
+std::vector<std::string> Reactor::why_node_not_ready() {
   std::vector<std::string> reasons;
   if (is_stopping_) {
     reasons.emplace_back("it is shutting down");
   }
-  if (!node_.ready() || !owner_.are_all_ready()) {
-    reasons.emplace_back("shards have no leader yet");
-  }
   if (std::string why = why_elsewhere(); !why.empty()) {
     reasons.push_back(std::move(why));
+  } else if (node_.is_forming()) {
+    reasons.emplace_back("the new cluster is waiting for all of its nodes to start");
   }
   return reasons;
+}
+
+// Each kind is logged once per process, because any client can cause it.
+void Reactor::on_proxy_mismatch(ProxyMismatch mismatch, const Address& peer) {
+  static std::atomic<unsigned> logged = 0;
+  const unsigned kind = 1U << static_cast<unsigned>(mismatch);
+  if ((logged.fetch_or(kind) & kind) != 0) return;
+  const auto warn = [&](std::string_view message) { logging::log(Level::Warn, message, {{"from", network_of(peer)}}); };
+  switch (mismatch) {
+    case ProxyMismatch::IgnoredForwardedFor:
+      return warn(
+          "ignoring X-Forwarded-For from an untrusted peer: if it is your proxy, add it to http.trusted_proxies");
+    case ProxyMismatch::UnexpectedProxyHeader:
+      return warn(
+          "rejecting a PROXY header: if it is from your proxy, add that to http.trusted_proxies and set "
+          "http.proxy_protocol");
+    case ProxyMismatch::MissingProxyHeader:
+      return warn(
+          "a trusted proxy sent no valid PROXY header: enable the PROXY protocol in the proxy, or unset "
+          "http.proxy_protocol");
+  }
 }
 
 std::string Reactor::why_elsewhere() {
@@ -139,7 +169,7 @@ void Reactor::add_watch(boost::json::object& stats) {
 
 boost::json::object Reactor::stats() {
   boost::json::object stats;
-  stats["ready"] = node_.ready();
+  stats["ready"] = node_.ready() && !node_.is_forming();
   stats["uptime_ms"] = (mono_now() - started_).ns / 1'000'000;
   stats["sessions"] = server_.sessions();
   stats["shards_led"] = node_.shards_led();
@@ -160,6 +190,10 @@ boost::json::object Reactor::stats() {
     counts[boost::json::string_view(name.data(), name.size())] = notes_.count(kind);
   }
   stats["notes"] = std::move(counts);
+  boost::json::object rejections;
+  for (const auto& [limit, rejected] : notes_.rejections()) rejections[std::string(limit)] = rejected.count;
+  stats["limit_rejections"] = std::move(rejections);
+
   return stats;
 }
 
