@@ -63,6 +63,8 @@ int run(int argc, const char* const* argv) {
     case Command::History: return chasqui::cli::run_history(options);
     case Command::Group: return chasqui::cli::run_group(options);
     case Command::Cluster: return chasqui::cli::run_cluster(options);
+    case Command::Doctor: return chasqui::cli::run_doctor(options);
+
     case Command::Inbox: return chasqui::cli::run_inbox(options);
     case Command::Completion:
       std::fputs(chasqui::cli::completion(*grammar, options.who).c_str(), stdout);

@@ -98,7 +98,8 @@ void print_status(const json::object& status) {
               static_cast<unsigned long long>(number_at(status, "shards")),
               static_cast<unsigned long long>(number_at(status, "without_leader")),
               static_cast<unsigned long long>(number_at(status, "held_here")),
-              static_cast<unsigned long long>(number_at(status, "incomplete")));
+              static_cast<unsigned long long>(std::min(
+                  number_at(status, "incomplete"), number_at(status, "held_here"))));  // it counts the cluster map too
   const std::uint64_t moving = status.contains("moving") ? number_at(status, "moving") : 0;
   if (moving > 0) std::printf("%llu on their way to other nodes\n", static_cast<unsigned long long>(moving));
   if (!with_map.empty() && 2 * up_with_map <= with_map.size()) {

@@ -198,6 +198,11 @@ std::unique_ptr<CLI::App> make_grammar(Options& options) {
 
   add_group_command(*grammar, options);
   add_cluster_command(*grammar, options);
+  add_command(*grammar, options, Command::Doctor, "doctor",
+              "Check a deployment from outside and explain how to fix each failure")
+      ->add_option("URL", options.who, "The address that users open, such as https://chat.example.org")
+      ->required();
+
   CLI::App* completion =
       add_command(*grammar, options, Command::Completion, "completion", "Print a shell completion script");
   completion->add_option("SHELL", options.who, "Shell to generate the script for: bash, zsh or fish")

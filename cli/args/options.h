@@ -48,7 +48,8 @@ enum class Command {
   Completion,
   Cluster,
   Help,
-  Api
+  Api,
+  Doctor
 };
 
 // `chasqui group ACTION ...`; what belongs to which action says arguments_group.cc.

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <array>
 #include <boost/json.hpp>
+#include <chrono>
+#include <thread>
 
 #include "absl/strings/cord.h"
 #include "absl/strings/match.h"
@@ -16,6 +18,7 @@
 #include "cli/ipc/channel.h"
 #include "core/base/digest.h"
 #include "net/client/http.h"
+#include "net/clock.h"
 
 namespace chasqui::cli {
 namespace {
@@ -119,7 +122,14 @@ absl::StatusOr<Login> call_account(const Home& home, net::ServerList servers, Ac
                      {"device_name", device_name()},
                      {"secret_hash", to_hex(view(hash))}};
   if (ends_device != 0) asked["ends_device"] = ends_device;
-  const auto reply = post(servers, absl::StrCat("/v1/", kind), asked, timeout);
+  const MonoTime deadline = mono_now() + timeout;
+  auto reply = post(servers, absl::StrCat("/v1/", kind), asked, timeout);
+  // Behind a load balancer, the next attempt reaches another node.
+  for (std::int64_t pause_ms = 250; pause_ms <= 2'000 && reply.ok() && reply->status >= 502; pause_ms *= 2) {
+    if (deadline < mono_now() + milliseconds(2 * pause_ms)) break;
+    std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms));
+    reply = post(servers, absl::StrCat("/v1/", kind), asked, deadline - mono_now());
+  }
   if (!reply.ok()) return reply.status();
   if (reply->status != 200 && reply->status != 201) {
     absl::Status refused = refusal(*reply);

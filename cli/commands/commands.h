@@ -28,5 +28,6 @@ int run_inbox(const Options& options);
 int run_group(const Options& options);
 int run_chat(const Options& options);
 int run_cluster(const Options& options);
+int run_doctor(const Options& options);
 
 }  // namespace chasqui::cli

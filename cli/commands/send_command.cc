@@ -27,6 +27,7 @@
 #include "cli/format/text_lines.h"
 #include "cli/ipc/channel.h"
 #include "cli/ipc/session.h"
+#include "cli/media/stall_detector.h"
 #include "cli/terminal/progress_line.h"
 #include "cli/terminal/stdin_watch.h"
 
@@ -183,10 +184,14 @@ class Sender {
     if (id == 0) return session_.finish(error_of(reply));
     const auto it = unanswered_.find(id);
     if (it == unanswered_.end()) return;
-    session_.progress();
     if (const json::object* upload = object_at(reply, "upload")) {
+      const std::uint64_t done = number_at(*upload, "done");  // 0 while the file is being hashed
+      StallDetector& file = uploads_[{string_at(*upload, "name"), number_at(*upload, "of")}];
+      if (done == 0 || file.advances_to(done)) session_.progress();
       return progress_.show(string_at(*upload, "name"), number_at(*upload, "done"), number_at(*upload, "of"));
     }
+    session_.progress();
+
     progress_.clear();
     if (reply.contains("kept")) {
       it->second.kept = true;
@@ -277,6 +282,8 @@ class Sender {
   const Options& options_;
   const json::array files_;
   ProgressLine progress_;
+  std::map<std::pair<std::string, std::uint64_t>, StallDetector> uploads_;  // by name and size
+
   boost::asio::steady_timer pace_timer_;
   bool takes_lines_;
   std::unique_ptr<StdinWatch> stdin_;

@@ -10,9 +10,11 @@
 #include <algorithm>
 #include <boost/json.hpp>
 #include <chrono>
+#include <ctime>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -27,6 +29,7 @@
 #include "cli/format/printable.h"
 #include "cli/home/credentials.h"
 #include "cli/home/file.h"
+#include "cli/media/stall_detector.h"
 #include "core/base/bounds.h"
 #include "core/base/text.h"
 #include "net/clock.h"
@@ -43,10 +46,24 @@ constexpr long no_content = 204;
 constexpr long partial_content = 206;
 constexpr long not_found = 404;
 constexpr long conflict = 409;
+constexpr long too_large = 413;
+constexpr long request_timeout = 408;
+
 constexpr long range_beyond = 416;
 constexpr std::size_t answer_bytes_max = 64 * 1'024;
+constexpr std::uint64_t chunk_bytes_max = 32 << 20;
+constexpr std::uint64_t chunk_bytes_min = 16 << 10;
+constexpr char chunk_size_key[] = "chunk_size";  // in the memory file, after a proxy has rejected a larger size
+
+constexpr unsigned upload_restarts_max = 5;
+
 constexpr auto pause_max = std::chrono::seconds(8);
 constexpr std::chrono::milliseconds stop_looked_at(50);
+
+// A reduced chunk size is remembered only for the day, because the operator may raise the proxy's limit.
+std::uint64_t current_day() {
+  return static_cast<std::uint64_t>(std::time(nullptr)) / 86'400;
+}
 
 std::string base64(const std::string& bytes) {
   std::string encoded;
@@ -89,11 +106,12 @@ struct FileTransfer::Call {
   const char* method = "GET";
   std::string path;
   std::vector<std::string> fields = {};
-  const OutgoingFile* source = nullptr;  // the body: this file, from here to its end
+  const OutgoingFile* source = nullptr;  // the body: `chunk_bytes` of this file, from `source_offset`
   std::uint64_t source_offset = 0;
   std::uint64_t source_bytes = 0;
   int target = -1;  // where the answer's body goes, if it is what was asked for
   Progress progress = nullptr;
+  std::uint64_t chunk_bytes = 0;
 };
 
 struct FileTransfer::Reply {
@@ -117,6 +135,10 @@ struct FileTransfer::Upload {
   std::string key;       // in it
   std::string location;  // at the server; empty: not begun
   std::string hash;
+  std::optional<std::uint64_t> offset = std::nullopt;  // as the server last confirmed it; none after a failure
+  std::uint64_t chunk_bytes = chunk_bytes_max;
+  unsigned restarts = 0;
+  StallDetector sent = {};
 };
 
 namespace {
@@ -126,13 +148,14 @@ struct Transport {
   CURL* handle = nullptr;
   const OutgoingFile* source = nullptr;
   std::uint64_t source_at = 0;
+  std::uint64_t source_end = 0;
+
   int target = -1;
   std::map<std::string, std::string>* fields = nullptr;
   std::string* body = nullptr;
   const FileTransfer::Progress* progress = nullptr;
   const std::atomic<bool>* is_stopped = nullptr;
   std::uint64_t before = 0;  // bytes that were there already
-  std::uint64_t moved = 0;
   std::uint64_t of = 0;
   std::function<void()> has_moved;
   bool is_disk_full = false;
@@ -140,7 +163,9 @@ struct Transport {
 
 std::size_t read_source(char* to, std::size_t size, std::size_t count, void* context) {
   auto& transport = *static_cast<Transport*>(context);
-  const absl::StatusOr<std::size_t> got = transport.source->read(transport.source_at, to, size * count);
+  const std::size_t wanted = std::min<std::uint64_t>(size * count, transport.source_end - transport.source_at);
+  if (wanted == 0) return 0;
+  const absl::StatusOr<std::size_t> got = transport.source->read(transport.source_at, to, wanted);
   if (!got.ok()) return CURL_READFUNC_ABORT;
   transport.source_at += *got;
   return *got;
@@ -165,6 +190,8 @@ std::size_t take_body(char* from, std::size_t size, std::size_t count, void* con
     transport.body->append(bytes.substr(0, answer_bytes_max - std::min(answer_bytes_max, transport.body->size())));
     return bytes.size();
   }
+  transport.has_moved();
+
   transport.is_disk_full = !write_all(transport.target, bytes, "").ok();
   return transport.is_disk_full ? 0 : bytes.size();
 }
@@ -172,8 +199,6 @@ std::size_t take_body(char* from, std::size_t size, std::size_t count, void* con
 int look_at_progress(void* context, curl_off_t /*down_of*/, curl_off_t down, curl_off_t /*up_of*/, curl_off_t up) {
   auto& transport = *static_cast<Transport*>(context);
   const auto moved = static_cast<std::uint64_t>(transport.source != nullptr ? up : down);
-  if (moved > transport.moved) transport.has_moved();
-  transport.moved = moved;
   if (transport.is_stopped != nullptr && *transport.is_stopped) return 1;
   if (*transport.progress && transport.of > 0) {
     (*transport.progress)(std::min(transport.before + moved, transport.of), transport.of);
@@ -215,6 +240,8 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
   transport.handle = handle.get();
   transport.source = call.source;
   transport.source_at = call.source_offset;
+  transport.source_end = call.source_offset + call.chunk_bytes;
+
   transport.target = call.target;
   transport.fields = &reply.fields;
   transport.body = &reply.body;
@@ -243,7 +270,7 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
     curl_easy_setopt(curl, CURLOPT_UPLOAD, 1L);
     curl_easy_setopt(curl, CURLOPT_READFUNCTION, read_source);
     curl_easy_setopt(curl, CURLOPT_READDATA, &transport);
-    curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(call.source_bytes - call.source_offset));
+    curl_easy_setopt(curl, CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(call.chunk_bytes));
   } else if (std::string_view(call.method) == "POST") {
     curl_easy_setopt(curl, CURLOPT_POSTFIELDS, "");
   } else if (std::string_view(call.method) == "HEAD") {
@@ -256,10 +283,10 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
   return reply;
 }
 
-absl::Status FileTransfer::wait_after(const Reply& reply) {
+absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
   if (is_stopped_ != nullptr && *is_stopped_) return absl::CancelledError("stopped");
   std::string why = absl::StrCat("cannot reach ", servers_.current().url(), ": ", curl_easy_strerror(reply.failed));
-  const bool is_answer = reply.failed == CURLE_OK && reply.status != 0;
+  bool is_answer = reply.failed == CURLE_OK && reply.status != 0;
   if (is_answer) {
     boost::system::error_code error;
     const json::value parsed = json::parse(reply.body, error);
@@ -268,7 +295,11 @@ absl::Status FileTransfer::wait_after(const Reply& reply) {
     why = problem.contains("detail")
               ? string_at(problem, "detail")
               : absl::StrCat("the server responded with HTTP ", reply.status, ": it may be an older version");
-    const bool may_pass = reply.status == 429 || reply.status >= 500;
+    is_answer = problem.contains("detail") || reply.status < 500;  // otherwise a proxy cannot reach the server
+    if (!is_answer)
+      why = absl::StrCat("cannot reach ", servers_.current().url(), ": its proxy responded with HTTP ", reply.status);
+    const bool may_pass =
+        is_recoverable || reply.status == request_timeout || reply.status == 429 || reply.status >= 500;
     if (!may_pass) return {code.empty() ? absl::StatusCode::kUnimplemented : code_from_name(code), why};
   }
   const auto retry_after = std::chrono::seconds(reply.number("retry-after"));
@@ -300,6 +331,7 @@ absl::Status FileTransfer::begin(Upload& upload) {
     const auto location = reply.fields.find("location");
     if (reply.status == created && location != reply.fields.end()) {
       upload.location = location->second;
+      upload.offset = 0;
       has_moved();
     } else if (absl::Status status = wait_after(reply); !status.ok()) {
       return status;
@@ -311,30 +343,61 @@ absl::Status FileTransfer::begin(Upload& upload) {
 
 // From where the server stands. True: it has all of it, and so has a majority.
 absl::StatusOr<bool> FileTransfer::go_on(Upload& upload, const Progress& progress) {
-  Reply reply = perform({"HEAD", upload.location});
-  if (reply.status == ok && !reply.fields.contains("chasqui-blob")) {
-    const std::uint64_t offset = reply.number("upload-offset");
-    reply = perform({"PATCH",
-                     upload.location,
-                     {"Content-Type: application/offset+octet-stream", absl::StrCat("Upload-Offset: ", offset)},
-                     &upload.file,
-                     offset,
-                     upload.file.size_bytes(),
-                     -1,
-                     progress});
+  Call call{"HEAD", upload.location};
+  if (const std::optional<std::uint64_t> offset = std::exchange(upload.offset, std::nullopt)) {
+    call.method = "PATCH";
+    call.fields = {"Content-Type: application/offset+octet-stream", absl::StrCat("Upload-Offset: ", *offset)};
+    call.source = &upload.file;
+    call.source_offset = *offset;
+    call.source_bytes = upload.file.size_bytes();
+    call.chunk_bytes = std::min(upload.chunk_bytes, call.source_bytes - *offset);
+    call.progress = [&](std::uint64_t done, std::uint64_t of) {
+      if (upload.sent.advances_to(done)) has_moved();
+      if (progress) progress(done, of);
+    };
   }
+  const Reply reply = perform(call);
   if (const auto blob = reply.fields.find("chasqui-blob"); reply.failed == CURLE_OK && blob != reply.fields.end()) {
     if (blob->second == to_hex(upload.hash)) return true;
     return absl::DataLossError(absl::StrCat(upload.file.path(), " changed during the upload: send it again"));
   }
-  if (reply.failed == CURLE_OK && reply.status == not_found) {
-    upload.location.clear();
-    if (absl::Status status = begin(upload); !status.ok()) return status;
-    return false;
+  const std::uint64_t confirmed = reply.number("upload-offset");
+  const bool has_advanced = call.source != nullptr && confirmed > call.source_offset;
+  const bool is_success = reply.failed == CURLE_OK && (reply.status == ok || reply.status == no_content);
+  if (is_success && confirmed < upload.file.size_bytes() && (has_advanced || call.source == nullptr)) {
+    upload.offset = confirmed;
+    if (has_advanced) has_moved();
+  } else if (absl::Status status = recover(upload, reply, call.chunk_bytes); !status.ok()) {
+    return status;
   }
-  if (reply.failed == CURLE_OK && (reply.status == no_content || reply.status == conflict)) return false;
-  if (absl::Status status = wait_after(reply); !status.ok()) return status;
   return false;
+}
+
+absl::Status FileTransfer::recover(Upload& upload, const Reply& reply, std::uint64_t chunk_bytes) {
+  if (reply.status == too_large && !reply.fields.contains("tus-resumable")) {  // from a proxy
+    if (chunk_bytes <= chunk_bytes_min) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("a proxy in front of ", servers_.current().url(), " rejects a request of ", chunk_bytes,
+                       " bytes as too large: ask the operator to raise its body size limit"));
+    }
+    upload.chunk_bytes = std::max(chunk_bytes / 2, chunk_bytes_min);
+    upload.sent = {};
+    change_memory(upload.memory, [&](json::object& memory) {
+      memory[chunk_size_key] = {{"bytes", upload.chunk_bytes}, {"day", current_day()}};
+    });
+    return absl::OkStatus();
+  }
+  if (reply.failed != CURLE_OK || reply.status != not_found) return wait_after(reply, reply.status == conflict);
+  if (upload.restarts == upload_restarts_max) {
+    return absl::FailedPreconditionError(
+        "the server keeps losing the upload: if it is an older version behind a load balancer, ask the operator to "
+        "upgrade it or to enable session affinity");
+  }
+  has_moved();
+  failures_ = upload.restarts++;
+  if (absl::Status status = wait_after(reply, true); !status.ok()) return status;
+  upload.location.clear();
+  return begin(upload);
 }
 
 absl::StatusOr<client::Attachment> FileTransfer::upload(const ConversationId& conversation, const OutgoingFile& file,
@@ -342,7 +405,13 @@ absl::StatusOr<client::Attachment> FileTransfer::upload(const ConversationId& co
   absl::StatusOr<std::string> hash = hash_of(file, is_stopped_);
   if (!hash.ok()) return hash.status();
   const std::string key = key_of(conversation, *hash);
-  Upload upload{conversation, file, memory, key, string_at(read_memory(memory), key.c_str()), *hash};
+  const json::object remembered = read_memory(memory);
+  Upload upload{conversation, file, memory, key, string_at(remembered, key.c_str()), *hash};
+  if (const json::object* size = object_at(remembered, chunk_size_key);
+      size && number_at(*size, "day") == current_day()) {
+    upload.chunk_bytes = std::clamp<std::uint64_t>(number_at(*size, "bytes"), chunk_bytes_min, chunk_bytes_max);
+  }
+  if (progress) progress(0, file.size_bytes());
   has_moved();
   if (absl::Status status = begin(upload); !status.ok()) return status;
   for (absl::StatusOr<bool> is_there = false; !*is_there;) {
@@ -391,8 +460,8 @@ absl::Status FileTransfer::download(const ConversationId& conversation, Seq seq,
     if (reply.body == "disk") return errno_status("cannot write", part);
     if (reply.failed == CURLE_OK && reply.status == range_beyond) break;
     const bool is_given = reply.failed == CURLE_OK && (reply.status == ok || reply.status == partial_content);
-    if (is_given) continue;
-    if (absl::Status status = wait_after(reply); !status.ok()) return status;
+    if (is_given && ::lseek(target.get(), 0, SEEK_END) > have) continue;
+    if (absl::Status status = wait_after(reply, is_given); !status.ok()) return status;
   }
   const absl::StatusOr<OutgoingFile> whole = OutgoingFile::open(part, true);
   if (!whole.ok()) return whole.status();

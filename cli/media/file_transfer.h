@@ -43,13 +43,15 @@ class FileTransfer {
   struct Upload;
   [[nodiscard]] Reply perform(const Call& call);
   // Ok: try again. Else that is the end.
-  [[nodiscard]] absl::Status wait_after(const Reply& reply);
+  [[nodiscard]] absl::Status wait_after(const Reply& reply, bool is_recoverable = false);
   void has_moved() {
     moved_at_ = now();
     failures_ = 0;
   }
   [[nodiscard]] static MonoTime now();
   absl::Status begin(Upload& upload);
+  absl::Status recover(Upload& upload, const Reply& reply, std::uint64_t chunk_bytes);
+
   absl::StatusOr<bool> go_on(Upload& upload, const Progress& progress);
 
   net::ServerList servers_;

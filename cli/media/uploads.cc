@@ -73,6 +73,8 @@ struct Uploads::Running {
   std::atomic<bool> is_stopped = false;
   std::atomic<bool> is_moving = false;  // else it is still being read
   std::atomic<std::uint64_t> done_bytes = 0;
+  bool is_retry = false;  // hashing the file again is no progress
+
   std::uint64_t told_bytes = 0;
   std::thread thread;
 };
@@ -94,6 +96,8 @@ void Uploads::stop() {
 
 void Uploads::begin(const client::FileWanted& file, const net::ServerList& servers, const client::Credentials& me) {
   const auto running = std::make_shared<Running>(io_, file);
+  running->is_retry = file.reference == last_failed_;
+
   running_.push_back(running);
   // Made here, since it sets up what all threads share. It all outlives the thread, which stop() waits for.
   const auto transfer = std::make_shared<FileTransfer>(servers, me, upload_patience, &running->is_stopped);
@@ -113,6 +117,8 @@ void Uploads::end(const std::shared_ptr<Running>& running, const absl::StatusOr<
   running->timer.cancel();
   running->thread.join();
   std::erase(running_, running);
+  last_failed_ = brought.ok() ? "" : running->file.reference;
+
   owner_.done(running->file, brought);
 }
 
@@ -122,7 +128,8 @@ void Uploads::tell_progress(const std::shared_ptr<Running>& running) {
     const std::shared_ptr<Running> still = weak.lock();
     if (error || still == nullptr || still->is_stopped) return;
     const std::uint64_t done = still->done_bytes;
-    if (!still->is_moving || done != std::exchange(still->told_bytes, done)) {
+    const bool has_changed = done != std::exchange(still->told_bytes, done);
+    if (still->is_moving ? has_changed && done > 0 : !still->is_retry) {
       const client::FileWanted& file = still->file;
       owner_.moved({file.conversation, file.outbox_seq, file.attachment.name(), done, file.attachment.size_bytes()});
     }

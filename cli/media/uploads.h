@@ -68,6 +68,7 @@ class Uploads {
   const std::string memory_;
   const Owner owner_;
   std::vector<std::shared_ptr<Running>> running_;
+  std::string last_failed_;  // the reference of the last file, if its upload failed
 };
 
 }  // namespace chasqui::cli

@@ -37,6 +37,8 @@ class Deployment:
         self.root = pathlib.Path(root)
         self.founders, self.shards, self.nodes_per_process, self.limits = founders, shards, nodes_per_process, limits
         self.processes = {}
+        self.environment = {}  # additional variables for the servers
+
         # Holding a port gives this deployment a loopback address of its own, so its other ports can be fixed.
         self.claim = socket.create_server(("127.0.0.1", 0))
         port = self.claim.getsockname()[1]
@@ -72,7 +74,7 @@ class Deployment:
                 lines += [f"peers = [{', '.join(peers)}]"]
             config = self.root / f"config-{node}.toml"
             config.write_text("\n".join(lines) + "\n")
-            env = dict(os.environ)
+            env = dict(os.environ, **self.environment)
             if clock_shift:
                 env.update(LD_PRELOAD=str(self.programs / "libshifted_clock.so"), CHASQUI_CLOCK_SHIFT_S=str(clock_shift))
             command = [self.programs / "chasquid", "--config", config, "--data-dir", self.data(node)]

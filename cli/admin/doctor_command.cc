@@ -1,0 +1,218 @@
+// `chasqui doctor URL` checks a deployment as a client sees it. It needs no account and sends no credentials.
+#include <algorithm>
+#include <boost/json.hpp>
+#include <cstdio>
+#include <string>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "cli/admin/http_probe.h"
+#include "cli/commands/commands.h"
+#include "cli/format/json_members.h"
+#include "cli/format/outcome.h"
+#include "cli/format/printable.h"
+#include "net/address.h"
+#include "net/clock.h"
+#include "net/http/trusted_proxies.h"
+#include "net/origin.h"
+
+namespace chasqui::cli {
+namespace {
+
+struct Diagnosis {
+  std::string detail;
+  std::string fix = {};  // empty if the check passed
+};
+
+boost::json::object probe_json(const ProbeResult& result) {
+  boost::system::error_code error;
+  const boost::json::value value = boost::json::parse(result.body, error);
+  return !error && value.is_object() ? value.get_object() : boost::json::object();
+}
+
+std::string probe_outcome(const ProbeResult& result) {
+  return result.status == 0 ? result.error : absl::StrCat("HTTP ", result.status);
+}
+
+bool is_private_address(const std::string& address) {
+  const auto networks =
+      TrustedProxies::parse({"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "127.0.0.0/8", "::1", "fc00::/7"});
+  return networks->contains(parse_address(address).value_or(Address{}));
+}
+
+class Doctor {
+ public:
+  Doctor(const Options& options, net::Endpoint server) : options_(options), server_(std::move(server)) {}
+
+  int run() {
+    const ProbeResult first = probe({"/readyz"});
+    verifies_certificate_ = !first.is_certificate_error;  // the other checks are still useful
+    const ProbeResult ready = verifies_certificate_ ? first : probe({"/readyz"});
+    if (record("connection", connection(ready))) {
+      record("certificate", certificate(first));
+      record("readiness", readiness(ready));
+      if (record("websocket", websocket())) record("origin", origin());
+      diagnose();
+    }
+    if (options_.json)
+      std::puts(boost::json::serialize(boost::json::object{{"ok", passed_}, {"checks", checks_}}).c_str());
+    return passed_ ? exit_done : exit_refused;
+  }
+
+ private:
+  [[nodiscard]] ProbeResult probe(ProbeRequest request) const {
+    request.verifies_certificate = verifies_certificate_;
+    return http_probe(server_, request, options_.timeout_s);
+  }
+
+  bool record(const char* name, const Diagnosis& diagnosis) {
+    const bool passed = diagnosis.fix.empty();
+    passed_ = passed_ && passed;
+    checks_.push_back({{"name", name}, {"ok", passed}, {"detail", diagnosis.detail}, {"fix", diagnosis.fix}});
+    if (options_.json) return passed;
+    std::printf("%-4s  %-17s  %s\n", passed ? "ok" : "FAIL", name, printable(diagnosis.detail).c_str());
+    if (!passed) std::printf("      Fix: %s\n", printable(diagnosis.fix).c_str());
+    std::fflush(stdout);
+    return passed;
+  }
+
+  static Diagnosis connection(const ProbeResult& ready) {
+    if (probe_json(ready).contains("reasons")) return {"A Chasqui server responds."};
+    if (ready.status == 0) {
+      return {ready.error,
+              "Check the scheme, host name, port and firewall, and that http.proxy_protocol matches the proxy."};
+    }
+    return {absl::StrCat("/readyz returned ", probe_outcome(ready), " instead of a Chasqui server's status."),
+            ready.status >= 500
+                ? "The proxy reaches no node. Check its upstream addresses and that the nodes are running."
+                : "Use the https:// URL if there is one, and let the proxy pass all paths to the nodes."};
+  }
+
+  [[nodiscard]] Diagnosis certificate(const ProbeResult& result) const {
+    if (result.is_certificate_error) {
+      return {result.error, absl::StrCat("Install a current certificate for ", server_.host,
+                                         " with its full chain. For a private CA, pass --ca-file.")};
+    }
+    if (!server_.secure) {
+      if (is_loopback(parse_address(result.local_address).value_or(Address{}))) return {"Loopback needs no TLS."};
+      return {"Passwords and messages travel unencrypted.",
+              "Enable TLS in the proxy, or set tls.certificate and tls.key."};
+    }
+    if (result.certificate_expires_s == 0) return {"The certificate is valid."};
+    const std::int64_t hours = (result.certificate_expires_s - (now().wall.ms / 1'000)) / 3'600;
+    return {absl::StrCat("The certificate is valid for another ", hours < 48 ? hours : hours / 24,
+                         hours < 48 ? " h." : " days.")};
+  }
+
+  static Diagnosis readiness(const ProbeResult& ready) {
+    if (ready.status == 200) return {"Every shard has a leader."};
+    return {"The server is not ready: " + boost::json::serialize(probe_json(ready).at("reasons")),
+            "Run chasqui cluster status on a node, and start the nodes that are down."};
+  }
+
+  [[nodiscard]] ProbeResult upgrade(std::vector<std::string> headers) const {
+    headers.insert(headers.end(),
+                   {"Connection: Upgrade", "Upgrade: websocket", "Sec-WebSocket-Version: 13",
+                    "Sec-WebSocket-Key: Y2hhc3F1aSBkb2N0b3IgIQ==", "Sec-WebSocket-Protocol: chasqui.v1"});
+    return probe({"/v1/connect", std::move(headers)});
+  }
+
+  [[nodiscard]] Diagnosis websocket() const {
+    const ProbeResult result = upgrade({});
+    if (result.status == 101) return {"The WebSocket upgrade succeeds."};
+    return {absl::StrCat("The WebSocket upgrade failed: ", probe_outcome(result), "."),
+            result.status == 503
+                ? "Wait until the server is ready."
+                : "Let the proxy use HTTP/1.1 to the nodes and pass the Upgrade and Connection headers."};
+  }
+
+  [[nodiscard]] Diagnosis origin() const {
+    const std::string page = normalized_origin(server_.url());
+    const ProbeResult result = upgrade({"Origin: " + page});
+    if (result.status != 101) {
+      return {absl::StrCat("A browser at ", page, " cannot connect: ", probe_outcome(result), "."),
+              absl::StrCat("Add \"", page, "\" to http.public on every node.")};
+    }
+    if (probe({"/"}).status == 403)
+      return {"The server refuses to serve the web client.",
+              "Let the proxy pass the original Host header, including its port."};
+    return {absl::StrCat("A browser at ", page, " may connect.")};
+  }
+
+  // The checks that need the server's cooperation.
+  void diagnose() {
+    const std::int64_t before_ms = now().wall.ms;
+    const ProbeResult result = probe({"/v1/diagnostics"});
+    const std::int64_t after_ms = now().wall.ms;
+    if (!probe_json(result).contains("time_ms")) {
+      record("diagnostics", {absl::StrCat("/v1/diagnostics failed: ", probe_outcome(result), "."),
+                             "Upgrade the server, and let the proxy pass this path."});
+      return;
+    }
+    record("body_limit", body_limit());
+    record("forwarded_address", forwarded_address(result));
+    const auto server_ms = static_cast<std::int64_t>(number_at(probe_json(result), "time_ms"));
+    const std::int64_t skew_s = std::max({server_ms - after_ms, before_ms - server_ms, std::int64_t{0}}) / 1'000;
+    record("clock", {absl::StrCat("The server's clock differs from this machine's by ", skew_s, " s."),
+                     skew_s < 5 ? "" : "Enable time synchronization (NTP) on all nodes and on this machine."});
+  }
+
+  [[nodiscard]] Diagnosis body_limit() const {
+    const ProbeResult result =
+        probe({"/v1/uploads/probe", {"Content-Type: application/offset+octet-stream"}, 16 << 20});
+    if (result.status == 204) return {"A request body of 16 MiB reaches the server."};
+    return {absl::StrCat("A request body of 16 MiB failed: ", probe_outcome(result), "."),
+            absl::StrCat("Remove the proxy's body size limit (nginx: client_max_body_size 0).",
+                         result.status == 0 ? " On a slow connection, raise --timeout." : "")};
+  }
+
+  [[nodiscard]] Diagnosis forwarded_address(const ProbeResult& result) const {
+    const boost::json::object seen = probe_json(result);
+    const std::string address = string_at(seen, "client_address");
+    if (flag_at(seen, "ignored_forwarded_for")) {
+      return {
+          absl::StrCat("The server ignores X-Forwarded-For from ", address, ", so all users share its rate limits."),
+          absl::StrCat("Add \"", address, "\" to http.trusted_proxies on every node.")};
+    }
+    const bool is_direct = address == result.local_address &&
+                           number_at(seen, "peer_port") == static_cast<std::uint64_t>(result.local_port);
+    // A different public address is usually the client's own NAT gateway.
+    if (string_at(seen, "address_source") == "socket" && !is_direct &&
+        (flag_at(seen, "peer_is_trusted") || is_private_address(address))) {
+      return {absl::StrCat("The server sees a proxy or gateway at ", address, " instead of this client."),
+              "Let the proxy send X-Forwarded-For or the PROXY protocol, and list it in http.trusted_proxies."};
+    }
+    const std::string claimed = "203.0.113.99";  // reserved for documentation
+    const bool is_believed =
+        string_at(probe_json(probe({"/v1/diagnostics", {"X-Forwarded-For: " + claimed}})), "client_address") == claimed;
+    if (is_believed && !(flag_at(seen, "client_is_trusted") && is_private_address(address))) {
+      return {"The server believes an address that the client made up.",
+              "Let the proxy append the client's address to X-Forwarded-For, and list only proxies in "
+              "http.trusted_proxies."};
+    }
+    return {absl::StrCat("The server sees this client as ", address, ".")};
+  }
+
+  const Options& options_;
+  net::Endpoint server_;
+  boost::json::array checks_;
+  bool verifies_certificate_ = true;
+  bool passed_ = true;
+};
+
+}  // namespace
+
+int run_doctor(const Options& options) {
+  const std::string url(absl::StripAsciiWhitespace(options.who));
+  absl::StatusOr<net::Endpoint> server =
+      net::parse_endpoint(url.find("://") == std::string::npos ? "https://" + url : url);
+  if (!server.ok()) {
+    report(usage_error(std_view(server.status().message())));
+    return exit_usage;
+  }
+  server->ca_file = options.ca_file;
+  return Doctor(options, *std::move(server)).run();
+}
+
+}  // namespace chasqui::cli

@@ -1,0 +1,10 @@
+# Real processes with forwarded addresses, relayed uploads and changing addresses. tests/proxy runs real proxies.
+chasqui_wanted(wanted deployment release)
+if(NOT wanted)
+  return()
+endif()
+foreach(scenario forwarded_for proxy_protocol office relayed_upload faulty_proxy readiness new_addresses environment)
+  add_test(NAME deployment.${scenario} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scenarios.py ${CMAKE_BINARY_DIR}/bin ${scenario})
+  set_tests_properties(deployment.${scenario} PROPERTIES LABELS "release;deployment" TIMEOUT 400)
+endforeach()
+set_property(TEST deployment.office APPEND PROPERTY LABELS slow)  # it hashes 1,000 passwords
