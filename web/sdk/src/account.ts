@@ -38,7 +38,7 @@ export interface AccountEvents {
   unread: Conversation;
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
   typing: { conversation: Conversation; person: Person; isOver: boolean };
-  connection: { isOnline: boolean; isSynced: boolean; trouble: string };
+  connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
   ended: { reason: string; code: ErrorCode }; // for good: logged out (UNAUTHENTICATED), or used from a copy
 }
 
@@ -98,7 +98,7 @@ export class Account extends Emitter<AccountEvents> {
     this.userId = BigInt(overview.user);
     this.#people.set(this.userId, { id: overview.user, handle: overview.handle, name: '' });
     this.me = this.person(this.userId);
-    this.#connection = { isOnline: overview.isOnline, isSynced: overview.isSynced, trouble: overview.trouble };
+    this.#connection = connectionOf(overview);
     this.#take(overview);
   }
 
@@ -187,6 +187,10 @@ export class Account extends Emitter<AccountEvents> {
   // Why there is no connection, in words.
   get trouble(): string {
     return this.#connection.trouble;
+  }
+  // True while the server responds to HTTP but WebSocket connections fail, usually because of a proxy.
+  get isWebSocketBlocked(): boolean {
+    return this.#connection.isWebSocketBlocked ?? false;
   }
   async untilSynced(): Promise<void> {
     if (!this.isSynced) await this.once('connection', ({ isSynced }) => isSynced);
@@ -446,7 +450,7 @@ export class Account extends Emitter<AccountEvents> {
   #hear(news: News): void {
     switch (news.kind) {
       case 'connection': {
-        this.#connection = { isOnline: news.isOnline, isSynced: news.isSynced, trouble: news.trouble };
+        this.#connection = connectionOf(news);
         void this.emit('connection', this.#connection);
         return;
       }
@@ -541,7 +545,7 @@ export class Account extends Emitter<AccountEvents> {
   // What the tab before us had an answer to and could not tell any more: the journal says that it is not under way.
   async #onMoved(): Promise<void> {
     const overview = await this.ask('overview');
-    this.#connection = { isOnline: overview.isOnline, isSynced: overview.isSynced, trouble: overview.trouble };
+    this.#connection = connectionOf(overview);
     void this.emit('connection', this.#connection);
     const still = new Set(overview.sending.map(keyOf));
     for (const [key, message] of this.#sending) {
@@ -610,4 +614,9 @@ export class Account extends Emitter<AccountEvents> {
     message.changed();
     void this.emit('update', message);
   }
+}
+
+function connectionOf(state: AccountEvents['connection']): AccountEvents['connection'] {
+  const { isOnline, isSynced, trouble, isWebSocketBlocked = false } = state;
+  return { isOnline, isSynced, trouble, isWebSocketBlocked };
 }

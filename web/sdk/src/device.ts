@@ -4,7 +4,7 @@
 import { alone, idBytes, isGroup, toHex } from './bytes.js';
 import { pictureId, shownBy } from './contents.js';
 import type { Core } from './core.js';
-import { asError, ChasquiError, type ErrorCode } from './error.js';
+import { asError, ChasquiError } from './error.js';
 import { GoAway_Reason, type Event, type GroupDescription } from './gen/proto/client_pb.js';
 import type { Happening, NamesAsked } from './gen/web/core/web_pb.js';
 import { linkOfDevice, secretBytes } from './login.js';
@@ -15,6 +15,7 @@ import { Outgoing } from './outgoing.js';
 import type { Holder, Login, Platform, Store } from './platform.js';
 import { search } from './search.js';
 import { expectResponse, type RequestBody, type ResponseBody } from './requests.js';
+import { Backoff } from './retry.js';
 import { parseServers, post } from './servers.js';
 import { ShownMarks } from './shown.js';
 import { Transport } from './transport.js';
@@ -49,6 +50,9 @@ export class Device implements Operations, Holder {
     this.#transport = new Transport(core, platform, store, login, {
       hear: (happening) => {
         this.#hear(happening);
+      },
+      diagnosed: () => {
+        this.#tellConnection(this.#isOnline, this.#isSynced);
       },
       failed: (why) => {
         this.#end(why);
@@ -116,7 +120,8 @@ export class Device implements Operations, Holder {
   #tellConnection(isOnline: boolean, isSynced: boolean): void {
     this.#isOnline = isOnline;
     this.#isSynced = isSynced;
-    this.#tell({ kind: 'connection', isOnline, isSynced, trouble: this.#transport.trouble });
+    const { trouble, isWebSocketBlocked } = this.#transport;
+    this.#tell({ kind: 'connection', isOnline, isSynced, trouble, isWebSocketBlocked });
   }
 
   // ------------------------------------------------------------------------------------------------ what the core says
@@ -241,6 +246,7 @@ export class Device implements Operations, Holder {
       isOnline: this.#isOnline,
       isSynced: this.#isSynced,
       trouble: this.#ended?.message ?? this.#transport.trouble,
+      isWebSocketBlocked: this.#transport.isWebSocketBlocked,
       conversations: state,
       sending: this.#outgoing.all,
     });
@@ -337,14 +343,14 @@ export class Device implements Operations, Holder {
   }
   // Asked again if the connection breaks before the answer.
   async #asked(what: Parameters<Transport['ask']>[0]): Promise<Happening> {
-    const passing: ErrorCode[] = ['UNAVAILABLE', 'ABORTED'];
+    const backoff = new Backoff();
     for (;;) {
       await this.#online();
       try {
         return await this.#transport.ask(what);
       } catch (error) {
-        if (!passing.includes(asError(error).code) || this.#ended) throw error;
-        await new Promise((resolve) => setTimeout(resolve, 200));
+        if (this.#ended) throw error;
+        await backoff.wait(error);
       }
     }
   }

@@ -5,7 +5,8 @@ import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { fromHex, toHex } from './bytes.js';
 import { pictureId } from './contents.js';
 import { Conversation } from './conversation.js';
-import { ChasquiError, problemOf } from './error.js';
+import { download } from './download.js';
+import { ChasquiError } from './error.js';
 import {
   GroupChangeSchema,
   GroupPermissionsSchema,
@@ -96,13 +97,15 @@ export class Group extends Conversation {
   async picture(): Promise<Uint8Array> {
     const { picture: hash } = await this.describe();
     if (!pictureId(hash)) return new Uint8Array();
-    const response = await fetch(await this.host.ask('link', { conversation: this.id, seq: 0, hash }));
-    if (!response.ok) throw await problemOf(response);
-    if (Number(response.headers.get('Content-Length') ?? 0) > pictureBytesMax) {
-      await response.body?.cancel();
-      throw new ChasquiError('OUT_OF_RANGE', 'the group picture exceeds 16 MiB: set a smaller one');
+    const chunks: Uint8Array<ArrayBuffer>[] = [];
+    let sizeBytes = 0;
+    for await (const chunk of download(() => this.host.ask('link', { conversation: this.id, seq: 0, hash }))) {
+      sizeBytes += chunk.length;
+      if (sizeBytes > pictureBytesMax)
+        throw new ChasquiError('OUT_OF_RANGE', 'the group picture exceeds 16 MiB: set a smaller one');
+      chunks.push(chunk as Uint8Array<ArrayBuffer>);
     }
-    return new Uint8Array(await response.arrayBuffer());
+    return new Uint8Array(await new Blob(chunks).arrayBuffer());
   }
 
   async info(): Promise<GroupInfo> {

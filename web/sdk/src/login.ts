@@ -7,6 +7,7 @@ import { fromHex, toHex } from './bytes.js';
 import { Core } from './core.js';
 import { asError, ChasquiError } from './error.js';
 import type { Store } from './platform.js';
+import { Backoff } from './retry.js';
 import { parseServers, post, Servers } from './servers.js';
 
 export interface RegisterOptions {
@@ -28,6 +29,7 @@ interface Pending {
 }
 
 export const secretBytes = 32;
+const loginRetryMs = 30_000;
 const passing = ['UNAVAILABLE', 'ABORTED', 'RESOURCE_EXHAUSTED', 'DEADLINE_EXCEEDED', 'UNKNOWN', 'INTERNAL'];
 
 export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, store: Store): Promise<void> {
@@ -52,13 +54,15 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
   const isSame = before && before.kind === kind && before.handle === handle && before.servers === asked.servers;
   const secret = (isSame ? fromHex(before.secret) : undefined) ?? platform.random(secretBytes);
   await store.saveNote('pending', JSON.stringify({ ...asked, secret: toHex(secret) } satisfies Pending));
-  const answer = await post(servers, `/v1/${kind}`, {
+  const body = {
     handle,
     password: options.password,
     device_name: options.deviceName ?? platform.name,
     secret_hash: toHex(core.hashOf(secret)),
     ...(options.endsDevice === undefined ? {} : { ends_device: options.endsDevice }),
-  }).catch(async (error: unknown) => {
+  };
+  const attempts = new Backoff(loginRetryMs).run(() => post(servers, `/v1/${kind}`, body));
+  const answer = await attempts.catch(async (error: unknown) => {
     // Refused for good: the secret was not taken.
     if (!passing.includes(asError(error).code)) await store.saveNote('pending', '{}');
     throw error;
@@ -86,7 +90,7 @@ export function linkOfDevice(
 // `store` is this device from now on. INVALID_ARGUMENT: that is no such link.
 export async function logInByLink(link: string, store: Store): Promise<void> {
   const [, server, user = '', device, secret = '', handle = ''] =
-    /^(https?:\/\/[^/]+)\/#device=(\d+)\.(\d+)\.([0-9a-f]{64})\.([a-z0-9_.]+)$/.exec(link.trim()) ?? [];
+    /^(https?:\/\/[^/]+)\/#device=(\d+)\.(\d+)\.([0-9a-f]{64})\.([a-z0-9_.]+)$/.exec(link.trim().toLowerCase()) ?? [];
   if (!server) throw new ChasquiError('INVALID_ARGUMENT', 'invalid device link: create a new one on the other device');
   if (await store.login())
     throw new ChasquiError('ALREADY_EXISTS', 'an account is already logged in to this store: log out first');

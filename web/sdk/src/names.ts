@@ -4,9 +4,9 @@ import type { Call, Core } from './core.js';
 import { asError, ChasquiError } from './error.js';
 import type { Happening } from './gen/web/core/web_pb.js';
 import type { Store } from './platform.js';
+import { Backoff } from './retry.js';
 
 const namesMax = 10_000; // then it starts anew
-const pauseMs = 200;
 const savesAgainMs = 1_000;
 
 // Texts are full of what looks like a name: 30 of them are looked up at once, then one in ten minutes.
@@ -17,10 +17,6 @@ const nobodyFreshMs = 600_000;
 export interface Asker {
   ask(what: Call): Promise<Happening>;
   online(): Promise<void>; // once there is a connection
-}
-
-function isOutage(error: ChasquiError): boolean {
-  return error.code === 'UNAVAILABLE' || error.code === 'ABORTED' || error.code === 'DEADLINE_EXCEEDED';
 }
 
 export class Names {
@@ -122,6 +118,7 @@ export class Names {
   }
 
   async #lookUp(who: { handle: string; user: bigint }): Promise<bigint> {
+    const backoff = new Backoff();
     for (;;) {
       await this.#asker.online();
       try {
@@ -132,9 +129,8 @@ export class Names {
       } catch (thrown) {
         const error = asError(thrown);
         if (error.code === 'NOT_FOUND' && who.handle) this.#rememberNobody(who.handle);
-        if (!isOutage(error)) throw error;
+        await backoff.wait(error);
       }
-      await new Promise((resolve) => setTimeout(resolve, pauseMs));
     }
   }
   #rememberNobody(handle: string): void {

@@ -24,7 +24,7 @@ export interface Sent extends Place {
 }
 
 export type News =
-  | { kind: 'connection'; isOnline: boolean; isSynced: boolean; trouble: string }
+  | { kind: 'connection'; isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean }
   | { kind: 'event'; conversation: string; event: Event }
   | ({ kind: 'sent' } & Sent)
   | ({ kind: 'accepted'; seq: number; timeMs: number } & Place)
@@ -93,6 +93,7 @@ export interface Overview {
   isOnline: boolean;
   isSynced: boolean;
   trouble: string;
+  isWebSocketBlocked?: boolean; // absent if the tab that holds the store runs an older version
   conversations: ConversationState[];
   sending: Sent[]; // without an answer, also from earlier lives
 }

@@ -57,6 +57,7 @@ export class Outgoing {
   readonly #sending = new Map<string, Sent & { references: string[] }>();
   readonly #said: Map<string, Place>; // by key, the last ones
   readonly #bringing = new Map<string, { stop: AbortController; done: Promise<void> }>();
+  readonly #closing = new AbortController();
   #turn: Promise<unknown> = Promise.resolve(); // one after the other: what is written first is first
 
   constructor(owner: Owner) {
@@ -82,6 +83,7 @@ export class Outgoing {
     return [...this.#sending.values()];
   }
   async close(): Promise<void> {
+    this.#closing.abort();
     for (const { stop } of this.#bringing.values()) stop.abort();
     await Promise.allSettled([...this.#bringing.values()].map(({ done }) => done));
     await this.#turn.catch(() => undefined);
@@ -231,7 +233,7 @@ export class Outgoing {
     signal: AbortSignal,
   ): Promise<Uint8Array> {
     const { transport, login } = this.#owner;
-    return this.#uploads.bring(transport.servers.current, login(), conversation, source, progress, signal);
+    return this.#uploads.bring(transport.servers, login(), conversation, source, progress, signal);
   }
   // Who has sent the original in this life does not know yet by what its files are found.
   async #copy(
@@ -257,6 +259,6 @@ export class Outgoing {
 
   // For what no message names.
   bringAlone(conversation: string, file: Blob): Promise<Uint8Array> {
-    return this.#bringBytes(idBytes(conversation), sourceOf(file), () => undefined, new AbortController().signal);
+    return this.#bringBytes(idBytes(conversation), sourceOf(file), () => undefined, this.#closing.signal);
   }
 }

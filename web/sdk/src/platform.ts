@@ -64,7 +64,8 @@ export interface SocketListener {
   opened(): void;
   message(bytes: Uint8Array): void;
   // Once, and nothing after it. `comeAfterMs`: the server said when to come again; 0: it did not.
-  closed(why: string, comeAfterMs: number): void;
+  // `isUpgradeDropped` is undefined if the handshake failed and the platform hides the response, as browsers do.
+  closed(why: string, comeAfterMs: number, isUpgradeDropped: boolean | undefined): void;
 }
 
 export interface Socket {

@@ -21,11 +21,11 @@ function connect(url: string, listener: SocketListener): Socket {
   if (sockets === undefined) return connectAsPagesDo(url, listener);
   const socket = new sockets.WebSocket(url, 'chasqui.v1', { perMessageDeflate: false, handshakeTimeout: 10_000 });
   let isOver = false;
-  const end = (why: string, comeAfterMs = 0): void => {
+  const end = (why: string, comeAfterMs = 0, isUpgradeDropped = false): void => {
     if (isOver) return;
     isOver = true;
     socket.terminate();
-    listener.closed(why, comeAfterMs);
+    listener.closed(why, comeAfterMs, isUpgradeDropped);
   };
   socket.binaryType = 'nodebuffer';
   socket.on('open', () => {
@@ -46,12 +46,13 @@ function connect(url: string, listener: SocketListener): Socket {
     response.on('data', (part: Buffer) => {
       if (text.length < 4_096) text += part.toString();
     });
-    response.on('end', () => {
+    response.on('close', () => {
       const after = /"retry_after_ms"\s*:\s*(\d+)/.exec(text)?.[1];
       const detail = /"detail"\s*:\s*"([^"]*)"/.exec(text)?.[1];
       end(
         detail ?? `the server responded with HTTP ${String(response.statusCode)}`,
         text.includes('"crowded"') ? Number(after ?? 0) : 0,
+        response.statusCode === 426 && !response.headers.upgrade?.startsWith('TLS/'),
       );
     });
   });

@@ -19,7 +19,8 @@ export function parseServers(typed: string | string[] | undefined): string[] {
   }
   return servers.map((text) => {
     const url = URL.canParse(text) ? new URL(text) : undefined;
-    const isServer = url && /^https?:$/.test(url.protocol) && url.pathname === '/' && !url.search && !url.username;
+    const isServer =
+      url && /^https?:$/.test(url.protocol) && /^\/+$/.test(url.pathname) && !url.search && !url.username;
     if (!isServer) {
       throw new ChasquiError(
         'INVALID_ARGUMENT',
@@ -76,6 +77,15 @@ export async function ask(server: string, path: string, request: RequestInit): P
   }
 }
 
+// Reads a JSON body. Throws UNAVAILABLE if the connection is cut after the headers, or if the body is not JSON.
+export async function jsonOf(response: Response): Promise<Record<string, unknown>> {
+  try {
+    return (await response.json()) as Record<string, unknown>;
+  } catch {
+    throw new ChasquiError('UNAVAILABLE', `incomplete or invalid response from ${response.url}: check the server URL`);
+  }
+}
+
 // Each in turn, until one has an answer that is more than "not now": the secret in `body` makes the call one that may
 // be repeated.
 export async function post(servers: Servers, path: string, body: object): Promise<Record<string, unknown>> {
@@ -89,7 +99,7 @@ export async function post(servers: Servers, path: string, body: object): Promis
         body: JSON.stringify(body),
         signal: AbortSignal.timeout(answerMs),
       });
-      if (response.ok) return (await response.json()) as Record<string, unknown>;
+      if (response.ok) return await jsonOf(response);
       why = await problemOf(response);
       if (response.status < 500) break;
     } catch (error) {

@@ -1,11 +1,10 @@
 // A file of a message: what its sender says of it, and its bytes when somebody wants them.
 import { toHex } from './bytes.js';
 import type { Core } from './core.js';
-import { asError, ChasquiError, problemOf } from './error.js';
+import { download } from './download.js';
+import { ChasquiError } from './error.js';
 import type { Attachment } from './gen/proto/client_pb.js';
-
-const triesMax = 6; // without a byte in between
-const pauseMs = 250;
+import { Backoff, transferRetryMs } from './retry.js';
 
 export interface FileLinks {
   // An address at which the file can be had for ten minutes.
@@ -42,7 +41,7 @@ export class SharedFile {
   }
   // For <img> and <video>. It lasts ten minutes: while a film plays, ask for the next one.
   url(): Promise<string> {
-    return this.#links.link(this.#hash);
+    return new Backoff(transferRetryMs).run(() => this.#links.link(this.#hash));
   }
 
   // In parts, as they come. A line that breaks costs nothing: it goes on where it stood. DATA_LOSS, at the end: other
@@ -52,27 +51,11 @@ export class SharedFile {
     let at = 0;
     let digest: Uint8Array | undefined;
     try {
-      for (let tries = 0; at < this.sizeBytes;) {
-        try {
-          const response = await fetch(await this.url(), { headers: { Range: `bytes=${String(at)}-` } });
-          if (!response.ok || !response.body) throw await problemOf(response);
-          const reader = response.body.getReader();
-          try {
-            for (let part = await reader.read(); !part.done; part = await reader.read()) {
-              hash.add(part.value);
-              at += part.value.length;
-              tries = 0;
-              progress(at, this.sizeBytes);
-              yield part.value;
-            }
-          } finally {
-            await reader.cancel().catch(() => undefined);
-          }
-        } catch (thrown) {
-          const error = thrown instanceof TypeError ? new ChasquiError('UNAVAILABLE', thrown.message) : asError(thrown);
-          if (error.code !== 'UNAVAILABLE' || ++tries === triesMax) throw error;
-          await new Promise((resolve) => setTimeout(resolve, pauseMs * 2 ** tries));
-        }
+      for await (const chunk of download(() => this.#links.link(this.#hash), this.sizeBytes)) {
+        hash.add(chunk);
+        at += chunk.length;
+        progress(at, this.sizeBytes);
+        yield chunk;
       }
       digest = hash.end();
     } finally {

@@ -11,6 +11,7 @@ import type { Happening, Outputs } from './gen/web/core/web_pb.js';
 import type { Login, Platform, Said, Socket, SocketListener, Store } from './platform.js';
 import { fromHex } from './bytes.js';
 import { Servers, socketUrl } from './servers.js';
+import { UpgradeCheck } from './upgrade_check.js';
 
 const never = 2n ** 63n - 1n;
 // Timers stand still while the machine sleeps, and the core's time does not: looked at so often, a connection that died
@@ -26,6 +27,8 @@ const longBytes = 256 * 1024;
 
 export interface Hooks {
   hear(happening: Happening): void;
+  // Called when a failed connection attempt changes `isWebSocketBlocked`.
+  diagnosed(): void;
   // It cannot go on: the journal cannot be written, or the core has failed.
   failed(why: ChasquiError): void;
 }
@@ -37,6 +40,7 @@ export class Transport {
   readonly #hooks: Hooks;
   readonly #client: CoreClient;
   readonly #clock = new Clock();
+  readonly #upgradeCheck = new UpgradeCheck();
   readonly #asked = new Map<bigint, { resolve: (happening: Happening) => void; reject: (why: ChasquiError) => void }>();
   #socket: Socket | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -77,7 +81,10 @@ export class Transport {
   }
 
   get trouble(): string {
-    return this.#trouble;
+    return this.#upgradeCheck.diagnosis || this.#trouble;
+  }
+  get isWebSocketBlocked(): boolean {
+    return this.#upgradeCheck.diagnosis !== '';
   }
 
   start(): void {
@@ -180,13 +187,17 @@ export class Transport {
     const listener: SocketListener = {
       opened: () => {
         this.#trouble = '';
+        this.#upgradeCheck.reset();
         this.tell({ case: 'connected', value: {} });
       },
       message: (bytes) => {
         const out = this.tell({ case: 'received', value: bytes });
         if (out) this.#probeIfUnserved(out);
       },
-      closed: (why, comeAfterMs) => {
+      closed: (why, comeAfterMs, isUpgradeDropped) => {
+        void this.#upgradeCheck.onClosed(this.servers.current, isUpgradeDropped).then((hasChanged) => {
+          if (hasChanged) this.#hooks.diagnosed();
+        });
         this.#trouble = `cannot reach ${this.servers.current}: ${why}`;
         this.#socket = undefined;
         this.servers.next();
@@ -304,6 +315,7 @@ export class Transport {
   }
   #end(): void {
     this.#isOver = true;
+    this.#upgradeCheck.reset();
     clearTimeout(this.#timer);
     this.#hangUp();
     for (const { reject } of this.#asked.values()) reject(new ChasquiError('UNAVAILABLE', 'the account was closed'));

@@ -1,16 +1,17 @@
 // A file on its way to the server, by tus 1.0 (protocol.md, Files): it goes on where it stood, also in another
 // life.
 //
-// Nothing is tried again here: the client core asks for the file once more, after a pause.
+// Transient failures are retried here for a limited time. After that, the client core keeps the message queued and
+// requests the file again, so an outage of any length loses nothing.
 import { base64, idBytes, toHex } from './bytes.js';
+import { chunkBytesMax, ChunkSize } from './chunk_size.js';
 import type { Core } from './core.js';
 import { ChasquiError, problemOf } from './error.js';
 import type { FileSource, Login, Store } from './platform.js';
-import { ask } from './servers.js';
+import { Backoff, delayMs, transferRetryMs } from './retry.js';
+import { ask, jsonOf, type Servers } from './servers.js';
 
-const partBytesMin = 256 * 1024;
-const partBytesMax = 8 * 1024 * 1024;
-const partMs = 1_000; // that a part should take, so that its progress is seen
+const restartsMax = 6; // per file, after the server has lost its upload
 const answerMs = 60_000; // a majority of replicas may have to take it first
 const uploadsMax = 100; // remembered
 
@@ -23,7 +24,7 @@ export function authorization(login: Login): string {
 async function hashOf(core: Core, source: FileSource, signal: AbortSignal): Promise<Uint8Array> {
   const hash = core.hash();
   for (let at = 0; at < source.sizeBytes;) {
-    const bytes = await source.read(at, Math.min(at + partBytesMax, source.sizeBytes));
+    const bytes = await source.read(at, Math.min(at + chunkBytesMax, source.sizeBytes));
     if (bytes.length === 0 || signal.aborted) break;
     hash.add(bytes);
     at += bytes.length;
@@ -31,9 +32,25 @@ async function hashOf(core: Core, source: FileSource, signal: AbortSignal): Prom
   return hash.end();
 }
 
+// One attempt to upload a file to one server.
+interface Attempt {
+  key: string; // identifies the server, the conversation and the file
+  conversation: Uint8Array;
+  source: FileSource;
+  progress: Progress;
+  backoff: Backoff;
+  request: (path: string, init: RequestInit & { headers?: Record<string, string> }) => Promise<Response>;
+}
+
+function modified(): ChasquiError {
+  return new ChasquiError('DATA_LOSS', 'the file was modified during the upload: send it again');
+}
+
 export class Uploads {
   readonly #core: Core;
   readonly #store: Store;
+  readonly #chunkSize = new ChunkSize();
+  readonly #restarts = new Map<string, number>(); // by Attempt.key, at most uploadsMax
   #begun: Map<string, string> | undefined; // where each stands, by conversation and hash
 
   constructor(core: Core, store: Store) {
@@ -52,9 +69,9 @@ export class Uploads {
     if (response.status !== 204) throw await problemOf(response);
   }
 
-  // Returns its hash, by which a message names it. `server`: the one that the session stands with.
+  // Uploads the file and returns its hash. Each attempt goes to the server that the session currently uses.
   async bring(
-    server: string,
+    servers: Servers,
     login: Login,
     conversation: Uint8Array,
     source: FileSource,
@@ -63,60 +80,103 @@ export class Uploads {
   ): Promise<Uint8Array> {
     if (source.sizeBytes === 0) throw new ChasquiError('INVALID_ARGUMENT', 'cannot upload an empty file');
     const hash = await hashOf(this.#core, source, signal);
-    const key = `${server} ${toHex(conversation)}/${toHex(hash)}`;
     const headers = { Authorization: authorization(login), 'Tus-Resumable': '1.0.0' };
-    const request = (path: string, init: RequestInit & { headers?: Record<string, string> }): Promise<Response> =>
-      ask(server, path, {
-        ...init,
-        headers: { ...headers, ...init.headers },
-        signal: AbortSignal.any([signal, AbortSignal.timeout(answerMs)]),
-      });
-    let path = await this.#location(key);
-    let offset = 0;
-    if (path !== undefined) {
-      const response = await request(path, { method: 'HEAD' });
-      if (response.headers.has('Chasqui-Blob')) return this.#check(hash, response);
-      if (response.ok) offset = Number(response.headers.get('Upload-Offset') ?? 0);
-      else path = undefined; // forgotten there: begun anew
-    }
-    if (path === undefined) {
-      const response = await request('/v1/uploads', {
-        method: 'POST',
-        headers: {
-          'Upload-Length': String(source.sizeBytes),
-          'Upload-Metadata': `conversation ${base64(toHex(conversation))}`,
-        },
-      });
-      const location = response.headers.get('Location');
-      if (response.status !== 201 || location === null) throw await problemOf(response);
-      path = location;
-      await this.#remember(key, path);
-    }
-    for (let partBytes = partBytesMin; ;) {
+    const backoff = new Backoff(transferRetryMs, signal);
+    this.#chunkSize.startFile();
+    return backoff.run(async () => {
+      const server = servers.current;
+      const key = `${server} ${toHex(conversation)}/${toHex(hash)}`;
+      const request: Attempt['request'] = (path, init) =>
+        ask(server, path, {
+          ...init,
+          headers: { ...headers, ...init.headers },
+          signal: AbortSignal.any([signal, AbortSignal.timeout(answerMs)]),
+        });
+      const response = await this.#resume({ key, conversation, source, progress, backoff, request });
+      this.#restarts.delete(key);
+      if (response.headers.get('Chasqui-Blob') !== toHex(hash)) throw modified();
+      progress(source.sizeBytes, source.sizeBytes);
+      return hash;
+    });
+  }
+
+  // Continues the upload, or creates one. Returns the response that carries the file's hash.
+  async #resume(attempt: Attempt): Promise<Response> {
+    const path = await this.#location(attempt.key);
+    if (path === undefined) return this.#sendChunks(attempt, await this.#create(attempt), 0);
+    const response = await attempt.request(path, { method: 'HEAD' });
+    if (response.headers.has('Chasqui-Blob')) return response;
+    if (response.ok) return this.#sendChunks(attempt, path, Number(response.headers.get('Upload-Offset') ?? 0));
+    if (response.status >= 500 || response.status === 429) throw await problemOf(response);
+    // A response to HEAD has no body. If the user may no longer upload, the next POST reports the reason.
+    throw this.#restart(attempt.key, response.status);
+  }
+
+  async #create({ key, conversation, source, request }: Attempt): Promise<string> {
+    const response = await request('/v1/uploads', {
+      method: 'POST',
+      headers: {
+        'Upload-Length': String(source.sizeBytes),
+        'Upload-Metadata': `conversation ${base64(toHex(conversation))}`,
+      },
+    });
+    const path = response.headers.get('Location');
+    if (response.status !== 201 || path === null) throw await problemOf(response);
+    await this.#remember(key, path);
+    return path;
+  }
+
+  async #sendChunks(
+    { key, source, progress, backoff, request }: Attempt,
+    path: string,
+    offset: number,
+  ): Promise<Response> {
+    for (;;) {
       progress(offset, source.sizeBytes);
-      const part = await source.read(offset, Math.min(offset + partBytes, source.sizeBytes));
-      if (part.length === 0)
-        throw new ChasquiError('DATA_LOSS', 'the file was modified during the upload: send it again');
-      const began = performance.now();
+      const chunk = await source.read(offset, Math.min(offset + this.#chunkSize.bytes, source.sizeBytes));
+      if (chunk.length === 0) throw modified();
+      const startMs = performance.now();
       const response = await request(path, {
         method: 'PATCH',
         headers: { 'Content-Type': 'application/offset+octet-stream', 'Upload-Offset': String(offset) },
-        body: part as Uint8Array<ArrayBuffer>,
+        body: chunk as Uint8Array<ArrayBuffer>,
+      }).catch((error: unknown) => {
+        this.#chunkSize.onCut(chunk.length);
+        throw error;
       });
-      if (response.headers.has('Chasqui-Blob')) {
-        progress(source.sizeBytes, source.sizeBytes);
-        return this.#check(hash, response);
-      }
-      if (response.status !== 204) throw await problemOf(response);
-      offset = Number(response.headers.get('Upload-Offset') ?? offset + part.length);
-      const tookMs = performance.now() - began;
-      if (tookMs < partMs / 2) partBytes = Math.min(2 * partBytes, partBytesMax);
-      else if (tookMs > 2 * partMs) partBytes = Math.max(partBytes / 2, partBytesMin);
+      if (response.headers.has('Chasqui-Blob')) return response;
+      if (response.status !== 204) throw await this.#onRejected(key, response, chunk.length);
+      offset += chunk.length;
+      backoff.reset();
+      this.#chunkSize.onAccepted(performance.now() - startMs);
     }
   }
-  #check(hash: Uint8Array, response: Response): Uint8Array {
-    if (response.headers.get('Chasqui-Blob') === toHex(hash)) return hash;
-    throw new ChasquiError('DATA_LOSS', 'the file was modified during the upload: send it again');
+
+  // Returns the error for a rejected chunk. After a transient one, the next attempt queries the offset: a proxy may
+  // have forwarded part of the chunk, even if it responded with 413.
+  async #onRejected(key: string, response: Response, chunkBytes: number): Promise<ChasquiError> {
+    const error = await problemOf(response);
+    if (response.status === 404) return this.#restart(key, response.status);
+    const isProxyLimit = response.status === 413 && !response.headers.has('Tus-Resumable');
+    if (isProxyLimit) this.#chunkSize.onTooLarge(chunkBytes);
+    return isProxyLimit || response.status === 409 ? new ChasquiError('ABORTED', error.message) : error;
+  }
+
+  // Forgets an upload that the server has lost. Returns a transient error, or a permanent one after restartsMax.
+  #restart(key: string, status: number): ChasquiError {
+    const restarts = this.#restarts.get(key) ?? 0;
+    this.#begun?.delete(key);
+    this.#restarts.delete(key);
+    if (restarts === restartsMax) {
+      return new ChasquiError(
+        'DATA_LOSS',
+        `the server lost the upload ${String(restarts + 1)} times (HTTP ${String(status)}): ` +
+          'check the deployment with "chasqui doctor", and send the file again',
+      );
+    }
+    if (this.#restarts.size === uploadsMax) this.#restarts.clear();
+    this.#restarts.set(key, restarts + 1);
+    return new ChasquiError('ABORTED', 'the server lost the upload: try again', delayMs(restarts));
   }
 
   async #location(key: string): Promise<string | undefined> {
@@ -158,6 +218,6 @@ export async function linkTo(
     signal: AbortSignal.timeout(answerMs),
   });
   if (response.status !== 201) throw await problemOf(response);
-  const { url } = (await response.json()) as { url: string };
+  const { url } = (await jsonOf(response)) as { url: string };
   return server + url;
 }

@@ -6,18 +6,20 @@ const openMs = 10_000;
 export function openWebSocket(url: string, listener: SocketListener): Socket {
   const socket = new WebSocket(url, 'chasqui.v1');
   socket.binaryType = 'arraybuffer';
+  let wasOpen = false;
   let isOver = false;
   const end = (why: string): void => {
     if (isOver) return;
     isOver = true;
     clearTimeout(timer);
     socket.close();
-    listener.closed(why, 0);
+    listener.closed(why, 0, wasOpen ? false : undefined);
   };
   const timer = setTimeout(() => {
     end('no response');
   }, openMs);
   socket.onopen = () => {
+    wasOpen = true;
     clearTimeout(timer);
     if (!isOver) listener.opened();
   };
