@@ -2,6 +2,10 @@
 // there offline.
 import type { Message, SharedFile } from '@chasqui/client';
 
+import { texts } from './i18n.js';
+import { tell } from './place.js';
+import { size } from './times.js';
+
 const keptBytesMax = 8_000_000; // of one file; larger ones are asked for each time
 const keptMax = 500;
 const shown = new Map<string, Promise<string>>(); // by the file's id
@@ -80,8 +84,44 @@ async function load(file: SharedFile): Promise<string> {
   return URL.createObjectURL(blob);
 }
 
+// Browsers do not reliably resume their own downloads, so the page fetches a file itself unless it is too large to hold.
+const bufferedBytesMax = 256_000_000;
+const bufferKeptMs = 60_000; // for the browser to start saving it
+const progressIntervalMs = 1_000;
+const saving = new Set<string>(); // IDs of the files that are being fetched
+
 export async function save(message: Message, place: number, name: string): Promise<void> {
-  download(await addressOf(message, place), name);
+  const isLocal = message.number === undefined || own.get(message)?.[place] !== undefined;
+  const file = isLocal ? undefined : await fileOf(message, place);
+  if (!file || file.sizeBytes <= keptBytesMax || file.sizeBytes > bufferedBytesMax) {
+    download(await addressOf(message, place), name);
+    return;
+  }
+  if (saving.has(file.id)) return;
+  saving.add(file.id);
+  const url = URL.createObjectURL(await fetchWithProgress(file).finally(() => saving.delete(file.id)));
+  download(url, name);
+  setTimeout(() => {
+    URL.revokeObjectURL(url);
+  }, bufferKeptMs);
+}
+async function fetchWithProgress(file: SharedFile): Promise<Blob> {
+  const chunks: Uint8Array<ArrayBuffer>[] = [];
+  let doneBytes = 0;
+  const showProgress = (): void => {
+    tell(texts.value.downloading(size(doneBytes), size(file.sizeBytes)));
+  };
+  const timer = setInterval(showProgress, progressIntervalMs);
+  try {
+    for await (const chunk of file.stream()) {
+      chunks.push(chunk as Uint8Array<ArrayBuffer>);
+      doneBytes += chunk.length;
+    }
+  } finally {
+    clearInterval(timer);
+    tell('');
+  }
+  return new Blob(chunks, { type: 'application/octet-stream' });
 }
 export function download(address: string, name: string): void {
   const link = document.createElement('a');

@@ -10,7 +10,7 @@ import { isRefusal, reasonOf, refusalText } from './reason.js';
 export type Session = { state: 'opening' } | { state: 'out'; reason: string } | { state: 'in'; account: Account };
 
 export const session = signal<Session>({ state: 'opening' });
-export const connection = signal({ isOnline: false, isSynced: false });
+export const connection = signal({ isOnline: false, isSynced: false, isWebSocketBlocked: false });
 // Raised when something has changed that the list of conversations shows.
 export const listVersion = signal(0);
 
@@ -40,9 +40,17 @@ export function wasHere(): boolean {
 }
 
 function enter(opened: Account): void {
-  connection.value = { isOnline: opened.isOnline, isSynced: opened.isSynced };
-  opened.on('connection', ({ isOnline, isSynced }) => {
-    connection.value = { isOnline, isSynced };
+  let knowsServers = false;
+  const update = (): void => {
+    const { isOnline, isSynced, isWebSocketBlocked } = opened;
+    connection.value = { isOnline, isSynced, isWebSocketBlocked };
+    if (knowsServers) return;
+    knowsServers = true;
+    learnServers(opened).catch(() => (knowsServers = false)); // retried when the connection next changes
+  };
+  update();
+  opened.on('connection', () => {
+    update();
     raiseList();
   });
   opened.on('ended', ({ reason, code }) => {
@@ -56,7 +64,6 @@ function enter(opened: Account): void {
     notify(message);
   });
   session.value = { state: 'in', account: opened };
-  void learnServers(opened).catch(() => undefined);
   void opened.profile(opened.me).then(raiseList, () => undefined);
   void navigator.storage?.persist?.();
 }

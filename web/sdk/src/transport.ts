@@ -28,7 +28,7 @@ const longBytes = 256 * 1024;
 export interface Hooks {
   hear(happening: Happening): void;
   // Called when a failed connection attempt changes `isWebSocketBlocked`.
-  diagnosed(): void;
+  diagnosed?(): void;
   // It cannot go on: the journal cannot be written, or the core has failed.
   failed(why: ChasquiError): void;
 }
@@ -196,7 +196,7 @@ export class Transport {
       },
       closed: (why, comeAfterMs, isUpgradeDropped) => {
         void this.#upgradeCheck.onClosed(this.servers.current, isUpgradeDropped).then((hasChanged) => {
-          if (hasChanged) this.#hooks.diagnosed();
+          if (hasChanged) this.#hooks.diagnosed?.();
         });
         this.#trouble = `cannot reach ${this.servers.current}: ${why}`;
         this.#socket = undefined;

@@ -31,6 +31,8 @@ export const ar: Texts = {
   conversations: 'الدردشات',
   messages: 'الرسائل',
   offline: 'غير متصل',
+  webSocketBlocked:
+    'الخادم يستجيب، لكن اتصالات WebSocket تفشل، لذا يتعذّر إرسال الرسائل واستلامها. اطلب من المسؤول التحقق من أن الخادم الوكيل يمرّر الترويستين Upgrade و Connection.',
   waitingForNetwork: 'غير متصل: ستُرسل الرسائل لاحقًا',
   find: 'ابحث عن شخص أو رسالة',
   findLabel: 'البحث عن مستخدمين ومجموعات ورسائل',
@@ -123,6 +125,7 @@ export const ar: Texts = {
   forwardTo: 'إعادة توجيه إلى',
   forwarded: 'معاد توجيهها',
   findConversation: 'البحث في الدردشات',
+  downloading: (done, total) => `جارٍ التنزيل: ${done} من ${total}`,
   saveFile: 'تنزيل',
   pin: 'تثبيت',
   unpin: 'إلغاء التثبيت',
@@ -254,7 +257,7 @@ export const ar: Texts = {
       INVALID_ARGUMENT: 'تعذّر إرسال الرسالة. قد تكون فارغة أو طويلة جدًا.',
       NOT_FOUND: 'لم يعد المرفق متاحًا. أرفقه مجددًا.',
       FAILED_PRECONDITION: 'لم يعد المرفق متاحًا. أرفقه مجددًا.',
-      OUT_OF_RANGE: 'هذا الملف كبير جدًا.',
+      OUT_OF_RANGE: 'هذا الملف أكبر مما يقبله الخادم أو الخادم الوكيل.',
     },
     reply: {
       NOT_FOUND: 'لم تعد الرسالة التي ترد عليها متاحة.',

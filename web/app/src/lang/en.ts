@@ -28,6 +28,8 @@ export const en = {
   conversations: 'Chats',
   messages: 'Messages',
   offline: 'offline',
+  webSocketBlocked:
+    'The server responds, but WebSocket connections fail, so messages can’t be sent or received. Ask your administrator to check that the proxy passes the Upgrade and Connection headers.',
   waitingForNetwork: 'offline: messages will be sent later',
   find: 'Search people or messages',
   findLabel: 'Search usernames, groups and messages',
@@ -113,6 +115,7 @@ export const en = {
   forwardTo: 'Forward to',
   forwarded: 'Forwarded',
   findConversation: 'Search chats',
+  downloading: (done: string, total: string) => `Downloading: ${done} of ${total}`,
   saveFile: 'Download',
   pin: 'Pin',
   unpin: 'Unpin',
@@ -246,7 +249,7 @@ export const en = {
       INVALID_ARGUMENT: 'This message can’t be sent. It may be empty or too long.',
       NOT_FOUND: 'The attachment is no longer available. Attach it again.',
       FAILED_PRECONDITION: 'The attachment is no longer available. Attach it again.',
-      OUT_OF_RANGE: 'This file is too large.',
+      OUT_OF_RANGE: 'This file is too large for the server or its proxy.',
     },
     reply: {
       NOT_FOUND: 'The message you’re replying to is no longer available.',

@@ -30,6 +30,8 @@ export const es: Texts = {
   conversations: 'Chats',
   messages: 'Mensajes',
   offline: 'sin conexión',
+  webSocketBlocked:
+    'El servidor responde, pero las conexiones WebSocket fallan, así que no se pueden enviar ni recibir mensajes. Pide a tu administrador que compruebe que el proxy reenvía las cabeceras Upgrade y Connection.',
   waitingForNetwork: 'sin conexión: los mensajes se enviarán más tarde',
   find: 'Buscar personas o mensajes',
   findLabel: 'Buscar usuarios, grupos y mensajes',
@@ -122,6 +124,7 @@ export const es: Texts = {
   forwardTo: 'Reenviar a',
   forwarded: 'Reenviado',
   findConversation: 'Buscar chats',
+  downloading: (done, total) => `Descargando: ${done} de ${total}`,
   saveFile: 'Descargar',
   pin: 'Fijar',
   unpin: 'Desfijar',
@@ -257,7 +260,7 @@ export const es: Texts = {
       INVALID_ARGUMENT: 'No se puede enviar el mensaje. Puede que esté vacío o sea demasiado largo.',
       NOT_FOUND: 'El archivo adjunto ya no está disponible. Vuelve a adjuntarlo.',
       FAILED_PRECONDITION: 'El archivo adjunto ya no está disponible. Vuelve a adjuntarlo.',
-      OUT_OF_RANGE: 'Este archivo es demasiado grande.',
+      OUT_OF_RANGE: 'Este archivo es demasiado grande para el servidor o su proxy.',
     },
     reply: {
       NOT_FOUND: 'El mensaje al que respondes ya no está disponible.',

@@ -4,7 +4,7 @@ import { useEffect } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
 import { followAddress, open, sheet } from '../place.js';
-import { listVersion, session } from '../session.js';
+import { connection, listVersion, session } from '../session.js';
 import { Chat } from './chat.js';
 import { Icon } from './icon.js';
 import { later } from './later.js';
@@ -21,6 +21,11 @@ export function Chats(): JSX.Element {
   const { value } = open;
   return (
     <div class={value ? 'chats has-open' : 'chats'}>
+      {connection.value.isWebSocketBlocked && (
+        <p class="connection-banner" role="alert">
+          {t.webSocketBlocked}
+        </p>
+      )}
       <Sidebar />
       <main class="open">
         {value ? (

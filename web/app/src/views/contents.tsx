@@ -1,12 +1,14 @@
 // What a message says, by its kind.
 import type { Content, Message, SharedFile } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
+import { reloadOnError } from '../media_retry.js';
 import { addressOf, save } from '../pictures.js';
 import { plainText } from '../plain_text.js';
 import { attempt, sheet, showPerson } from '../place.js';
+import { connection } from '../session.js';
 import { duration, size } from '../times.js';
 import { dropShown } from '../timeline.js';
 import { watch } from '../watch.js';
@@ -108,6 +110,15 @@ function Files({ message, content }: { message: Message; content: Extract<Conten
 
 function useAddress(message: Message, place: number, isWanted: boolean): string | undefined {
   const [address, setAddress] = useState<string>();
+  // A download that has run out of retries starts again after the next reconnect.
+  const [retries, setRetries] = useState(0);
+  const hasFailed = useRef(false);
+  const { isOnline } = connection.value;
+  useEffect(() => {
+    if (!isOnline || !hasFailed.current) return;
+    hasFailed.current = false;
+    setRetries(retries + 1);
+  }, [isOnline]);
   useEffect(() => {
     let isHere = true;
     if (isWanted)
@@ -115,12 +126,14 @@ function useAddress(message: Message, place: number, isWanted: boolean): string 
         (found) => {
           if (isHere) setAddress(found);
         },
-        () => undefined, // its preview stays
+        () => {
+          if (isHere) hasFailed.current = true; // its preview stays
+        },
       );
     return () => {
       isHere = false;
     };
-  }, [message, place, isWanted, message.number]);
+  }, [message, place, isWanted, message.number, retries]);
   return address;
 }
 
@@ -175,7 +188,14 @@ function Picture({ message, place, file }: FileProps): JSX.Element {
         sheet.value = { kind: 'picture', message, place };
       }}
     >
-      {(address ?? preview) && <img src={address ?? preview} alt="" class={address ? '' : 'is-preview'} />}
+      {(address ?? preview) && (
+        <img
+          src={address ?? preview}
+          alt=""
+          onError={reloadOnError(message, place)}
+          class={address ? '' : 'is-preview'}
+        />
+      )}
     </button>
   );
 }
@@ -185,7 +205,13 @@ function Sound({ message, place, file }: FileProps): JSX.Element {
   const address = useAddress(message, place, true);
   return (
     <figure class="sound">
-      <audio controls preload="metadata" src={address} aria-label={t.voiceNote} />
+      <audio
+        controls
+        preload="metadata"
+        src={address}
+        onError={reloadOnError(message, place)}
+        aria-label={t.voiceNote}
+      />
       {file.durationMs > 0 && <figcaption>{duration(file.durationMs)}</figcaption>}
     </figure>
   );
@@ -194,7 +220,17 @@ function Sound({ message, place, file }: FileProps): JSX.Element {
 function Film({ message, place, file }: FileProps): JSX.Element {
   const [isWanted, setWanted] = useState(false);
   const address = useAddress(message, place, isWanted);
-  if (address) return <video class="film" controls autoplay src={address} aria-label={file.name} />;
+  if (address)
+    return (
+      <video
+        class="film"
+        controls
+        autoplay
+        src={address}
+        onError={reloadOnError(message, place)}
+        aria-label={file.name}
+      />
+    );
   return (
     <button
       type="button"

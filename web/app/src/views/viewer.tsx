@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
+import { reloadOnError } from '../media_retry.js';
 import { nameOf } from '../people.js';
 import { addressOf, save } from '../pictures.js';
 import { attempt } from '../place.js';
@@ -20,7 +21,7 @@ export function Viewer({ message, place }: { message: Message; place: number }):
   }, [message, place]);
   return (
     <Dialog title={`${message.isMine ? t.you : nameOf(message.from)}, ${fullTime(message.time)}`} kind="viewer">
-      {address && <img src={address} alt={name} />}
+      {address && <img src={address} alt={name} onError={reloadOnError(message, place)} />}
       <button
         type="button"
         class="button"
