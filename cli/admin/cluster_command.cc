@@ -39,7 +39,8 @@ int make_certificates(const Options& options) {
   }
   std::vector<ProcessId> processes;
   for (const std::uint64_t node : options.nodes) processes.emplace_back(node);
-  if (absl::Status status = make_cluster_certificates(options.cluster, processes, options.out); !status.ok()) {
+  const int days = options.certificate_days > 0 ? options.certificate_days : node_certificate_days;
+  if (absl::Status status = make_cluster_certificates(options.cluster, processes, options.out, days); !status.ok()) {
     return refuse(absl::IsInvalidArgument(status) ? usage_error(std_view(status.message())) : status);
   }
   const char* out = options.out.c_str();
@@ -48,7 +49,7 @@ int make_certificates(const Options& options) {
   for (const ProcessId process : processes) {
     std::printf("for node %llu: %s/ca.pem, %s/node-%llu.pem and .key, good for %d days; the same call renews them\n",
                 static_cast<unsigned long long>(process.value()), out, out,
-                static_cast<unsigned long long>(process.value()), node_certificate_days);
+                static_cast<unsigned long long>(process.value()), days);
   }
   return exit_done;
 }

@@ -71,6 +71,9 @@ void add_certificate_options(CLI::App& app, Options& options) {
       ->delimiter(',')
       ->type_name("N");
   app.add_option("--out", options.out, "Directory for the certificates and keys; created if missing")->type_name("DIR");
+  app.add_option("--days", options.certificate_days, "Days until the node certificates expire (default: 90)")
+      ->type_name("N")
+      ->check(CLI::Range(1, 3650));
 }
 
 std::vector<ClusterAction> membership_actions() {

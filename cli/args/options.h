@@ -119,6 +119,8 @@ struct Options {
   bool is_unchanged = false;  // files: with camera and place data, and no preview
   std::string cluster;
   std::vector<std::uint64_t> nodes;
+  int certificate_days = 0;  // 0: the default
+
   std::string data_directory = "/var/lib/chasqui";  // cluster: of the server on this machine
   std::vector<std::string> operands;                // cluster: of its action
   std::string address;                              // cluster invite and join: of this machine, for peers

@@ -91,7 +91,7 @@ def office(deploy):
         for _ in range(1000):
             assert request(site, 1, "GET", "/v1/connect", {**UPGRADE, "X-Forwarded-For": "192.0.2.7"}).status == 101
         stats = site.admin(1, "stats")
-        assert stats["limits"] == "default" and not stats["limit_rejections"], stats
+        assert stats["limits"] == "default" and not any(stats["limit_rejections"].values()), stats
 
 
 def token(site, path, handle):
@@ -272,6 +272,14 @@ def environment(deploy):
             variables = {"HOME": str(site.root / "me"), "CHASQUID_DATA_DIR": path, "CHASQUID_LISTEN": "127.0.0.1:0"}
             site.processes[folder] = subprocess.Popen([site.programs / "chasquid"], cwd=site.root, env=variables)
             wait_for(f"{path} is {folder}", (site.root / folder / "listen").exists)
+
+
+def certificate_days(deploy):
+    with deploy() as site:
+        site.run("chasqui", "cluster", "init-certs", "--cluster", "home", "--node", 1, "--out", site.root, "--days", 400)
+        check = ["openssl", "x509", "-in", site.root / "node-1.pem", "-checkend"]
+        assert [subprocess.call([*check, str(days * DAY)]) for days in (399, 401)] == [0, 1]
+
 
 
 if __name__ == "__main__":
