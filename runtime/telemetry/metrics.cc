@@ -79,7 +79,7 @@ constexpr Figure all_figures[] = {
      "Number of events by kind, such as logins, rejected requests, slow sessions and snapshots. The log uses the same "
      "event names."},
     {"chasqui_limit_rejections_total", MetricType::Counter, "limit_rejections", 1, "limit",
-     "Requests and connections rejected by a rate or capacity [limit](limits.md). A series appears with its first "
+     "Requests and connections rejected by a rate or capacity [limit](limits.md). Most series appear with their first "
      "rejection."},
 
     {"chasqui_object_store_total", MetricType::Counter, "object_store", 1, "event",

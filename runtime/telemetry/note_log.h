@@ -24,12 +24,14 @@ class NoteLog {
     std::uint64_t count = 0;
     MonoTime next_line_at;
   };
-  // By name, for each limit that has rejected a request.
+  // By the name of the limit.
   [[nodiscard]] const std::map<std::string_view, Rejections>& rejections() const { return rejections_; }
 
  private:
   std::array<std::uint64_t, kinds> counts_{};
-  std::map<std::string_view, Rejections> rejections_;
+  // These start at zero, because Prometheus misses the first increase of a new series.
+  std::map<std::string_view, Rejections> rejections_{
+      {"connection_address_burst", {}}, {"login_address_burst", {}}, {"registration_address_burst", {}}};
 
   TokenBucket lines_{50, 10};
   std::uint64_t silenced_ = 0;

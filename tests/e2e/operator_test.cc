@@ -96,9 +96,12 @@ TEST(Watchdog, hears_of_a_server_as_long_as_it_turns) {
   const timeval second{1, 0};
   ::setsockopt(listener, SOL_SOCKET, SO_RCVTIMEO, &second, sizeof second);
   const auto next = [&] {
-    char text[256];
-    const ssize_t size = ::recv(listener, text, sizeof text, 0);
-    return std::string(text, size < 0 ? 0 : static_cast<std::size_t>(size));
+    for (;;) {
+      char text[256];
+      const ssize_t size = ::recv(listener, text, sizeof text, 0);
+      std::string message(text, size < 0 ? 0 : static_cast<std::size_t>(size));
+      if (!message.starts_with("STATUS=")) return message;
+    }
   };
   ::setenv("NOTIFY_SOCKET", path.c_str(), 1);
   ::setenv("WATCHDOG_USEC", "300000", 1);

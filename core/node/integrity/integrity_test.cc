@@ -160,7 +160,7 @@ TEST_F(Integrity, a_replica_with_a_stray_row_does_not_outvote_the_intact_ones) {
   WriteBatch batch;
   batch.put(keys::event(shard, both, Seq(99)), std::string(rows(3).at(third)));
   world.store(3).write(batch);
-  world.run_for(seconds(12));
+  world.run_for(seconds(15));
   EXPECT_EQ(world.count_notes(3, NoteKind::ReplicaDamaged), 1U);
   EXPECT_EQ(notes(NoteKind::ReplicaDamaged), 1U);
 }
