@@ -84,7 +84,7 @@ async function load(file: SharedFile): Promise<string> {
   return URL.createObjectURL(blob);
 }
 
-// Browsers do not reliably resume their own downloads, so the page fetches a file itself unless it is too large to hold.
+// Browsers do not reliably resume their own downloads, so the page fetches a file itself unless it is very large.
 const bufferedBytesMax = 256_000_000;
 const bufferKeptMs = 60_000; // for the browser to start saving it
 const progressIntervalMs = 1_000;

@@ -29,7 +29,8 @@ export const en = {
   messages: 'Messages',
   offline: 'offline',
   webSocketBlocked:
-    'The server responds, but WebSocket connections fail, so messages can’t be sent or received. Ask your administrator to check that the proxy passes the Upgrade and Connection headers.',
+    'The server responds, but WebSocket connections fail, so messages can’t be sent or received. ' +
+    'Ask your administrator to check that the proxy passes the Upgrade and Connection headers.',
   waitingForNetwork: 'offline: messages will be sent later',
   find: 'Search people or messages',
   findLabel: 'Search usernames, groups and messages',

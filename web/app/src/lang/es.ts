@@ -31,7 +31,8 @@ export const es: Texts = {
   messages: 'Mensajes',
   offline: 'sin conexión',
   webSocketBlocked:
-    'El servidor responde, pero las conexiones WebSocket fallan, así que no se pueden enviar ni recibir mensajes. Pide a tu administrador que compruebe que el proxy reenvía las cabeceras Upgrade y Connection.',
+    'El servidor responde, pero las conexiones WebSocket fallan, así que no se pueden enviar ni recibir mensajes. ' +
+    'Pide a tu administrador que compruebe que el proxy reenvía las cabeceras Upgrade y Connection.',
   waitingForNetwork: 'sin conexión: los mensajes se enviarán más tarde',
   find: 'Buscar personas o mensajes',
   findLabel: 'Buscar usuarios, grupos y mensajes',
