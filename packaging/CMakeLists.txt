@@ -42,10 +42,24 @@ chasqui_manual(chasquid 8 server)
 chasqui_manual(chasqui 1 client)
 chasqui_manual(chasqui-sim 1 sim)
 install(FILES prometheus/alerts.yml prometheus/dashboard.json DESTINATION share/chasqui/prometheus COMPONENT server)
+install(DIRECTORY proxy/ DESTINATION share/doc/chasqui-server/examples COMPONENT server)
 
-foreach(component server client sim)
-  install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/chasqui-${component} RENAME copyright COMPONENT ${component})
-endforeach()
+# In the Debian packages, package_docs.cmake replaces these files with ones that include third-party notices.
+install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/chasqui-server RENAME copyright COMPONENT server)
+install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/chasqui RENAME copyright COMPONENT client)
+install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/chasqui-sim RENAME copyright COMPONENT sim)
+configure_file(package_docs.cmake.in package_docs.cmake @ONLY)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_BINARY_DIR}/package_docs.cmake)
+
+# The first entry of the Debian changelog sets the packages' version and maintainer. Add an entry for each release.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS changelog)
+file(READ changelog changelog)
+if(NOT changelog MATCHES "^chasqui \\(${PROJECT_VERSION}-([0-9]+)\\)")
+  message(FATAL_ERROR "packaging/changelog does not start with version ${PROJECT_VERSION}: add an entry for ${PROJECT_VERSION}-1")
+endif()
+set(CPACK_DEBIAN_PACKAGE_RELEASE ${CMAKE_MATCH_1})
+string(REGEX MATCH "\n -- ([^>]+>)" signature "${changelog}")
+set(CPACK_DEBIAN_PACKAGE_MAINTAINER "${CMAKE_MATCH_1}")
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
@@ -55,17 +69,29 @@ set(CPACK_DEB_COMPONENT_INSTALL ON)
 set(CPACK_COMPONENTS_ALL server client sim)
 set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
 set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_MAINTAINER "The Chasqui maintainers")
+set(CPACK_DEBIAN_PACKAGE_SOURCE chasqui)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "")  # the first line of each description is its summary
 set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME chasqui-server)
 set(CPACK_DEBIAN_CLIENT_PACKAGE_NAME chasqui)
 set(CPACK_DEBIAN_SIM_PACKAGE_NAME chasqui-sim)
+# postinst runs systemd-sysusers, and the unit's ExecReload runs /bin/kill from procps.
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "systemd-standalone-sysusers | systemd | systemd-sysusers, procps")
+set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS ca-certificates)
+set(CPACK_DEBIAN_CLIENT_PACKAGE_RECOMMENDS ca-certificates)
 set(CPACK_DEBIAN_CLIENT_PACKAGE_SUGGESTS "libvips-tools, ffmpeg")  # for previews
-set(CPACK_COMPONENT_SERVER_DESCRIPTION "chat server with durable, replicated message storage")
-set(CPACK_COMPONENT_CLIENT_DESCRIPTION "command line chat client for interactive use and scripts")
-set(CPACK_COMPONENT_SIM_DESCRIPTION "deterministic fault simulator for the Chasqui chat server")
+set(CPACK_COMPONENT_SERVER_DESCRIPTION "chat server with durable, replicated message storage
+chasquid runs on one machine or as a cluster. This package includes a systemd
+unit, Prometheus alerts and example configurations for reverse proxies.")
+set(CPACK_COMPONENT_CLIENT_DESCRIPTION "command line chat client for interactive use and scripts
+The chasqui command sends and receives messages and files, and manages
+clusters of Chasqui servers.")
+set(CPACK_COMPONENT_SIM_DESCRIPTION "deterministic fault simulator for the Chasqui chat server
+The simulator runs servers and clients under network, disk and clock faults,
+and can replay any run from its seed.")
 set(CPACK_DEBIAN_SERVER_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/conffiles
-  ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm)
+  ${CMAKE_CURRENT_SOURCE_DIR}/postinst ${CMAKE_CURRENT_SOURCE_DIR}/prerm ${CMAKE_CURRENT_SOURCE_DIR}/postrm)
 include(CPack)
 
 chasqui_wanted(wanted release)
