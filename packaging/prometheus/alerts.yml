@@ -3,6 +3,51 @@
 groups:
   - name: chasqui
     rules:
+      # The `up` series of Chasqui nodes. Name the scrape job "chasqui": a target of any other job is recognized only
+      # for a day after it last reported Chasqui metrics.
+      - record: chasqui:up
+        expr: up{job="chasqui"} or (up and on (job, instance) last_over_time(chasqui_ready[1d]))
+      - alert: ChasquiNodeDown
+        expr: chasqui:up == 0
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Prometheus cannot reach {{ $labels.instance }}"
+          action: "Run systemctl status chasquid on the node. If the server is running, check metrics.listen and the firewall."
+      - alert: ChasquiNodeHung
+        expr: chasqui:up == 1 unless on (job, instance) chasqui_ready
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} responds to scrapes but reports no metrics"
+          action: "A server thread is blocked or overloaded. Check the node's disk, CPU and log, then restart it."
+      - alert: ChasquiClusterDown
+        expr: count by (job) (chasqui:up) unless on (job) chasqui_ready
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "Every node of job {{ $labels.job }} is down or hung"
+          action: "Start the nodes. If they are running, check the network between them and Prometheus."
+      - alert: ChasquiTargetsMissing
+        expr: absent(chasqui:up)
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "Prometheus has no Chasqui targets"
+          action: "Check that the nodes exist, that service discovery finds them, and that the scrape job is named chasqui."
+      - alert: ChasquiObjectStoreFailing
+        expr: sum by (instance) (increase(chasqui_object_store_total{event="failed"}[1h])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Object store operations on {{ $labels.instance }} failed in the last hour"
+          action: "Read the error in the node's log, and check the credentials, the bucket's permissions and the network."
+      - alert: ChasquiLimitRejections
+        expr: sum by (instance, limit) (increase(chasqui_limit_rejections_total[5m])) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps rejecting requests because of {{ $labels.limit }}"
+          action: "Behind a proxy, check http.trusted_proxies. If the traffic is legitimate, raise the limit."
       - alert: ChasquiShardsWithoutLeader
         expr: max by (instance) (chasqui_shards_without_leader) > 0
         for: 1m
