@@ -1,0 +1,22 @@
+# Builds Chasqui from source: docker build -t localhost/chasqui .
+# See docs/operating/containers.md.
+FROM debian:12 AS build
+WORKDIR /src
+COPY ci/install-deps ci/
+RUN ci/install-deps && apt-get install -y --no-install-recommends busybox ca-certificates
+COPY . .
+# The number of parallel compilers. Allow 1.5 GB of memory for each.
+ARG CHASQUI_JOBS=2
+RUN cmake --preset release && ninja -C build/release -j "$CHASQUI_JOBS" chasquid chasqui
+RUN packaging/container/assemble_root build/release/bin /rootfs
+
+# packaging/container/build_image runs only this stage, with programs that are already built.
+FROM scratch
+COPY --from=build /rootfs/ /
+COPY --from=build --chown=65532:65532 /rootfs/var/empty/ /var/lib/chasqui/
+LABEL org.opencontainers.image.title="Chasqui" org.opencontainers.image.licenses="Apache-2.0"
+ENV PATH=/usr/bin:/bin CHASQUID_DATA_DIR=/var/lib/chasqui CHASQUID_LISTEN=0.0.0.0:8080
+USER 65532:65532
+VOLUME /var/lib/chasqui
+EXPOSE 8080
+ENTRYPOINT ["chasquid"]

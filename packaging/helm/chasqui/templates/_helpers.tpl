@@ -1,0 +1,47 @@
+{{/* The name of the resources and of the Chasqui cluster. It must fit into the CA's common name. */}}
+{{- define "chasqui.name" -}}
+{{- $name := ternary .Release.Name (printf "%s-chasqui" .Release.Name) (contains "chasqui" .Release.Name) -}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,47}$" $name) -}}
+{{- fail (printf "%q is not a usable name: choose a release name of at most 40 characters from a-z, 0-9 and - that starts with a letter" $name) -}}
+{{- end -}}
+{{- $name -}}
+{{- end -}}
+
+{{- define "chasqui.labels" -}}
+app.kubernetes.io/name: chasqui
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end -}}
+
+{{- define "chasqui.peerDomain" -}}
+{{ include "chasqui.name" . }}-peers.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
+{{- end -}}
+
+{{- define "chasqui.replicas" -}}
+{{- $initial := int .Values.cluster.initialNodes -}}
+{{- $replicas := ternary $initial (int .Values.replicas) (kindIs "invalid" .Values.replicas) -}}
+{{- if and (gt $replicas 0) (lt $replicas $initial) -}}
+{{- fail (printf "replicas is %d, but the cluster needs its initial nodes: set it to %d or more, or to 0 to stop the cluster" $replicas $initial) -}}
+{{- end -}}
+{{- $replicas -}}
+{{- end -}}
+
+{{/* The value of cluster.peers. It does not depend on `replicas`, so scaling restarts no pod. */}}
+{{- define "chasqui.peers" -}}
+{{- $peers := list -}}
+{{- range until (int .Values.cluster.initialNodes) -}}
+{{- $host := printf "%s-%d.%s" (include "chasqui.name" $) . (include "chasqui.peerDomain" $) -}}
+{{- $peers = append $peers (printf "{node = %d, address = \"%s:7400\"}" (add1 .) $host) -}}
+{{- end -}}
+[{{ join ", " $peers }}]
+{{- end -}}
+
+{{/* The fields that both containers of a pod share. */}}
+{{- define "chasqui.container" -}}
+image: {{ required "image is not set: build and push the image, and pass --set image=REPOSITORY:TAG" .Values.image | quote }}
+resources: {{ toJson .Values.resources }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+terminationMessagePolicy: FallbackToLogsOnError
+{{- end -}}

@@ -1,0 +1,60 @@
+# See docs/operating/containers.md.
+
+# Required: the image that you built and pushed, with its tag or digest.
+image: ""
+imagePullSecrets: []
+
+# Number of pods. If null, it is cluster.initialNodes. Each further pod waits until you join it with a token.
+replicas: null
+
+# You cannot change these settings after installation. See docs/operating/capacity.md.
+cluster:
+  # Number of nodes that form the cluster automatically: three or more.
+  initialNodes: 3
+  shards: 64
+  # Threads that serve shards on each node.
+  nodesPerProcess: 1
+
+# Each pod's volume. Kubernetes does not let you change these values later; resize the claims instead.
+storage:
+  size: 20Gi
+  # If empty, the default storage class is used.
+  className: ""
+
+# Host name that users open over HTTPS, such as chat.example.org.
+host: ""
+# Addresses or networks that the ingress controller connects from. Only they may report a client's address.
+trustedProxies: []
+
+ingress:
+  enabled: false
+  className: ""
+  annotations: {}
+  # Secret with the certificate for `host`. If empty, the controller chooses the certificate.
+  tlsSecret: ""
+
+# Secret with the CA for TLS between nodes, as tls.crt and tls.key. If empty, the chart creates one and keeps it.
+# Set this if you deploy the output of `helm template`, which would contain a different CA each time. Create the CA
+# with `chasqui cluster init-certs`, and pass the name of the StatefulSet as --cluster.
+peerCaSecret: ""
+
+# Further settings, such as {CHASQUID_LOG_LEVEL: debug}. See docs/reference/configuration.md.
+env: {}
+# Further volumes, such as a Secret with object store credentials. Give a Secret `defaultMode: 0440`.
+extraVolumes: []
+extraVolumeMounts: []
+
+# DoNotSchedule requires the spread, and ScheduleAnyway only prefers it. To require a spread over zones, your machines
+# must have the label topology.kubernetes.io/zone.
+spread:
+  machines: DoNotSchedule
+  zones: ScheduleAnyway
+
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+
+# DNS domain of the Kubernetes cluster.
+clusterDomain: cluster.local

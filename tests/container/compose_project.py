@@ -1,0 +1,53 @@
+"""Renders compose.yaml with Docker Compose and runs its services in a Sandbox. Debian's Caddy replaces the Caddy image."""
+
+import graphlib
+import json
+import pathlib
+import shutil
+
+from sandbox import TOP, image_setting, run, start, succeeds, wait_for
+
+
+class ComposeProject:
+    def __init__(self, sandbox, host):
+        self.sandbox = sandbox
+        rendered = run("env", f"CHASQUI_HOST={host}", "docker-compose", "--env-file", "/dev/null", "--file", TOP / "compose.yaml",
+                       "config", "--format=json")
+        self.services = json.loads(rendered.replace("$$", "$"))["services"]
+        self.processes, self.prefixes = {}, {}
+        proxy = self.services["proxy"]
+        proxy["user"], proxy["entrypoint"] = "0:0", []
+        proxy["environment"].update(XDG_DATA_HOME="/data", XDG_CONFIG_HOME="/data")
+        shutil.copy("/usr/bin/caddy", sandbox.root / "usr/bin")
+        self.proxy_address = sandbox.add_host(host, proxy["networks"]["default"]["ipv4_address"])
+
+    def start(self, name):
+        service = self.services[name]
+        for dependency in service.get("depends_on", []):
+            assert self.processes[dependency].wait(120) == 0, f"{dependency} failed"
+        for volume in service["volumes"]:
+            if volume["type"] == "volume":
+                pathlib.Path(volume["source"]).mkdir(exist_ok=True)
+            if volume["target"] == image_setting("VOLUME"):  # A new volume inherits the owner of the image's directory.
+                run("chown", image_setting("USER"), volume["source"])
+        mounts = [(volume["source"], volume["target"], volume.get("read_only")) for volume in service["volumes"]]
+        address = self.proxy_address if name == "proxy" else self.sandbox.add_host(name)
+        user = service.get("user", image_setting("USER"))
+        entrypoint = json.loads(image_setting("ENTRYPOINT")) if service["entrypoint"] is None else service["entrypoint"]
+        self.prefixes[name] = self.sandbox.container(address, user, service.get("environment", {}), mounts)
+        self.processes[name] = start(name, *self.prefixes[name], *entrypoint, *(service["command"] or []))
+
+    def is_healthy(self, name):
+        return succeeds(*self.prefixes[name], *self.services[name]["healthcheck"]["test"][1:])
+
+    def up(self):
+        dependencies = {name: service.get("depends_on", []) for name, service in self.services.items()}
+        for name in graphlib.TopologicalSorter(dependencies).static_order():
+            self.start(name)
+        wait_for("the health checks", lambda: all(self.is_healthy(name) for name in self.services if "healthcheck" in self.services[name]))
+
+    def down(self):
+        for process in self.processes.values():
+            process.terminate()
+        for process in self.processes.values():
+            process.wait(60)

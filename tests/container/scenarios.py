@@ -1,0 +1,206 @@
+"""Scenarios for the image, the Compose file and the Helm chart. Run them with `check`."""
+
+import json
+import os
+import pathlib
+import re
+import sys
+import tempfile
+
+from chart import CHART, NAMESPACE, Pod, Release, helm
+from compose_project import ComposeProject
+from sandbox import CLIENT_ADDRESS, TOP, Sandbox, responds, run, start, succeeds, wait_for
+
+INGRESS = {"host": "chat.example.org", "trustedProxies": [CLIENT_ADDRESS, "10.1.0.0/16"], "ingress": {"enabled": True}}
+
+
+class Chat:
+    """Two users. Each exchange sends a file and checks that every message so far has arrived exactly once."""
+
+    def __init__(self, url, *options):
+        self.url, self.options, self.sent = url, options, []
+        pathlib.Path("password").write_text("correct horse battery staple\n")
+        for user in ("ana", "beto"):
+            self.call(user, url, "register", user, "--password-file", "password")
+
+    def call(self, user, url, *arguments):
+        return run("chasqui", "--home", user, "--server", url or self.url, "--timeout", 120, *self.options, *arguments)
+
+    def exchange(self, sender_url=None, receiver_url=None):
+        content, downloads = os.urandom(200_000), tempfile.mkdtemp(dir=".")
+        pathlib.Path("file.bin").write_bytes(content)
+        self.sent.append(f"message-{len(self.sent)}")
+        number = self.call("ana", sender_url, "send", "beto", self.sent[-1], "--file", "file.bin").split()[-1]
+        wait_for("the history", lambda: re.findall(r"message-\d+", self.call("beto", receiver_url, "history", "ana")) == self.sent)
+        self.call("beto", receiver_url, "save", "ana", number, "--out", downloads)
+        assert pathlib.Path(downloads, "file.bin").read_bytes() == content
+
+
+def image(bin_dir):
+    print(run(TOP / "packaging/container/build_image", bin_dir, "image.tar"))
+    assert os.path.getsize("image.tar") < 40 << 20
+    buildah = ["buildah", "--root", os.path.abspath("storage"), "--runroot", os.path.abspath("run"), "--storage-driver", "vfs"]
+    container = run(*buildah, "from", "--quiet", "oci-archive:image.tar").strip()
+    entrypoint = json.loads(run(*buildah, "inspect", container))["OCIv1"]["config"]["Entrypoint"]
+    execute = [*buildah, "run", "--isolation", "chroot", container, "--"]
+    assert run(*execute, "grep", "^Uid", "/proc/self/status").split()[1:] == ["65532"] * 4
+    assert "Permission denied" in run(*execute, "rm", "/usr/bin/chasquid", fails=True)
+    assert "--insecure" in run(*execute, *entrypoint, fails=True)
+    start("server", *execute, *entrypoint, "--insecure")
+    wait_for("the server", lambda: responds("http://127.0.0.1:8080/readyz"))
+    Chat("http://127.0.0.1:8080").exchange()
+    run(*execute, "chasqui", "cluster", "verify")
+
+
+def compose(bin_dir):
+    # Caddy uses its internal CA for this name. Unlike "localhost", curl does not resolve it to the loopback address.
+    url, ca = "https://chat.local", "proxy/caddy/pki/authorities/local/root.crt"
+    project = ComposeProject(Sandbox(bin_dir), "chat.local")
+    project.up()
+    run("openssl", "x509", "-checkend", 9 * 365 * 86400, "-in", "tls1/node.pem")
+    wait_for("the proxy", lambda: succeeds("curl", "--fail", "--cacert", ca, f"{url}/readyz"))
+    assert f"sees this client as {CLIENT_ADDRESS}." in run("chasqui", "--ca-file", ca, "doctor", url)
+    chat = Chat(url, "--ca-file", ca)
+    chat.exchange()
+    project.processes["node1"].kill()
+    chat.exchange()
+    project.processes["node2"].kill()
+    wait_for("the last node to fail its health check", lambda: not project.is_healthy("node3"))
+    project.down()
+    project.up()
+    chat.exchange()
+
+
+def install_chart(bin_dir):
+    sandbox, release = Sandbox(bin_dir), Release(**INGRESS, env={"CHASQUID_STORAGE_BLOCK_CACHE_BYTES": 33554432})
+    pods = [Pod(sandbox, release, ordinal) for ordinal in range(release.spec["replicas"])]
+    # The first pod must stay alive although its peers' names do not resolve, and Kubernetes must not wait for it.
+    pods[0].start()
+    assert pods[0].probe("livenessProbe") and not pods[0].probe("readinessProbe")
+    assert release.spec["podManagementPolicy"] == "Parallel"
+    assert release.objects["Service", release.spec["serviceName"]]["spec"]["publishNotReadyAddresses"]
+    for pod in pods[1:]:
+        pod.start()
+    wait_for("ready pods", lambda: all(pod.probe("readinessProbe") for pod in pods))
+    chat = Chat(",".join(pod.url() for pod in pods))
+    chat.exchange(pods[0].url(), pods[2].url())
+    return pods, chat
+
+
+def helm_first_start(bin_dir):
+    [pod, *_], _ = install_chart(bin_dir)
+    assert responds(pod.url("metrics") + "/metrics")
+    assert "192.0.2.7" in run("curl", "--header", "X-Forwarded-For: 192.0.2.7", pod.url() + "/v1/diagnostics")
+    run("openssl", "x509", "-checkend", 9 * 365 * 86400, stdin=pod.execute("cat", "/tls/node-1.pem"))
+    assert not succeeds(*pod.prefix, "cat", "/tls/ca.key"), "the server can read the CA's key"
+
+
+def helm_restarts(bin_dir):
+    """Every start gives the pod a new IP address and a new certificate."""
+    pods, chat = install_chart(bin_dir)
+    for pod in reversed(pods):
+        pod.delete()
+        chat.exchange(*(other.url() for other in pods if other is not pod))
+        pod.start()
+        wait_for(f"{pod.name} to be ready", pod.is_ready)
+    for pod in pods:
+        pod.process.kill()
+        pod.process.wait()
+    with_new_ca = Release()
+    for pod in pods:
+        pod.release = with_new_ca
+        pod.start()
+    wait_for("ready pods", lambda: all(pod.probe("readinessProbe") for pod in pods))
+    chat.exchange()
+
+
+def helm_lost_volume(bin_dir):
+    [first, _, last], chat = install_chart(bin_dir)
+    last.delete()
+    run("rm", "-r", f"{last.name}/data")
+    last.start()
+    wait_for("the new disk to be noticed", lambda: succeeds(*first.prefix, "chasqui", "cluster", "replace", "3", "--dry-run"))
+    assert last.probe("livenessProbe") and not last.probe("readinessProbe")
+    first.execute("chasqui", "cluster", "replace", 3)
+    wait_for("the replaced pod to be ready", last.is_ready)
+    chat.exchange(last.url(), last.url())
+
+
+def helm_scaling(bin_dir):
+    [first, *_], chat = install_chart(bin_dir)
+    scaled = Release(replicas=4)
+    assert scaled.spec["template"] == Release().spec["template"], "scaling would restart the pods"
+    added = Pod(first.sandbox, first.release, 3)
+    added.create()
+    wait_for("the instructions", lambda: "waiting to join" in pathlib.Path(f"{added.name}.log").read_text())
+    token = json.loads(first.execute(*scaled.command_in_notes("invite"), "--json"))["token"]
+    added.execute(*(word.replace("TOKEN", token) for word in scaled.command_in_notes("cluster join")))
+    added.start_server()
+    status = scaled.command_in_notes("cluster status")
+    wait_for("node 4 to hold shards", lambda: re.search(r"node 4 .*holds [1-9]", first.execute(*status)))
+    added.delete()
+    added.start()
+    wait_for("the added pod to be ready", added.is_ready)
+    chat.exchange(added.url(), first.url())
+    first.execute("chasqui", "cluster", "drain", 4)
+    wait_for("the drain", lambda: "it can be removed" in first.execute(*status))
+    added.delete()
+    first.execute("chasqui", "cluster", "remove", 4)
+    chat.exchange()
+
+
+def helm_values(_):
+    run("helm", "lint", "--strict", CHART, "--set", "image=localhost/chasqui:1")
+    for values, error in [({"image": ""}, "image is not set"), ({"replicas": 2}, "set it to 3 or more"),
+                          ({"cluster": {"initialNodes": 2}}, "initialNodes"), ({"replicaCount": 5}, "replicaCount"),
+                          ({"host": "https://chat.example.org"}, "/host"), ({**INGRESS, "host": ""}, "set host"),
+                          ({**INGRESS, "trustedProxies": []}, "trustedProxies is empty")]:
+        assert error in helm("template", fails=True, **values), values
+    assert Release(replicas=0).spec["replicas"] == 0
+    assert Release(cluster={"initialNodes": 5}, peerCaSecret="own").spec["replicas"] == 5
+    assert helm("template", peerCaSecret="own") == helm("template", peerCaSecret="own")
+
+
+def helm_api_server(_):
+    """Installs the chart in a real Kubernetes API server, which validates the objects but runs no pods."""
+    url, ca, token = "https://127.0.0.1:6443", "api/apiserver.crt", os.urandom(16).hex()
+    pathlib.Path("tokens").write_text(f"{token},test,1,system:masters\n")
+    run("openssl", "genrsa", "-out", "signing.key")
+    start("etcd", "etcd")
+    start("api", "kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--cert-dir=api", "--token-auth-file=tokens",
+          "--bind-address=127.0.0.1", f"--advertise-address={CLIENT_ADDRESS}", "--disable-admission-plugins=ServiceAccount",
+          f"--service-account-issuer={url}", "--service-account-key-file=signing.key", "--service-account-signing-key-file=signing.key")
+    os.environ.update(HELM_KUBEAPISERVER=url, HELM_KUBETOKEN=token, HELM_KUBECAFILE=ca)
+    curl = ["curl", "--silent", "--fail-with-body", "--cacert", ca, "--oauth2-bearer", token]
+    wait_for("the API server", lambda: succeeds(*curl, f"{url}/readyz"))
+
+    def api(path, body=None):
+        return json.loads(run(*curl, f"{url}/api/v1/namespaces{path}", *(["--json", json.dumps(body)] if body else [])))
+
+    api("", {"metadata": {"name": NAMESPACE, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
+    pod = Release().spec["template"]["spec"]
+    pod["volumes"].append({"name": "data", "persistentVolumeClaim": {"claimName": "data"}})
+    api(f"/{NAMESPACE}/pods?fieldValidation=Strict", {"metadata": {"name": "restricted"}, "spec": pod})
+
+    secret = f"/{NAMESPACE}/secrets/chat-chasqui-peer-ca"
+    helm("install", **INGRESS)
+    peer_ca = api(secret)["data"]
+    helm("upgrade", image="localhost/chasqui:2", replicas=4, extraVolumes=[{"name": "s3", "secret": {"secretName": "s3"}}],
+         extraVolumeMounts=[{"name": "s3", "mountPath": "/s3"}])
+    for setting in ("initialNodes", "shards", "nodesPerProcess"):
+        assert "updates to statefulset spec" in helm("upgrade", fails=True, cluster={setting: 5})
+    run("helm", "uninstall", "chat", "--namespace", NAMESPACE)
+    helm("install")
+    assert api(secret)["data"] == peer_ca
+
+
+if __name__ == "__main__":
+    assert os.getpid() == 1, "this program changes mounts and network interfaces: run it with tests/container/check"
+    os.umask(0o022)
+    run("ip", "link", "set", "lo", "up")
+    try:
+        globals()[sys.argv[2]](sys.argv[1])
+    except Exception:
+        for log in sorted(pathlib.Path().glob("*.log")):
+            print(f"== {log}", *log.read_text().splitlines()[-15:], sep="\n", flush=True)
+        raise
