@@ -25,6 +25,10 @@ chasqui_fuzz(config SOURCES config_fuzz.cc ${readers}
 set(proxy_parsers net/address.cc net/http/proxy_protocol.cc net/http/trusted_proxies.cc)
 list(TRANSFORM proxy_parsers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(proxy SOURCES proxy_fuzz.cc ${proxy_parsers} DEPS core_base absl::status absl::statusor absl::strings Threads::Threads)
+find_package(pugixml REQUIRED)
+set(s3_parsers runtime/media/s3/s3_keys.cc runtime/media/s3/s3_xml.cc)
+list(TRANSFORM s3_parsers PREPEND ${CMAKE_SOURCE_DIR}/)
+chasqui_fuzz(s3 SOURCES s3_fuzz.cc ${s3_parsers} DEPS core_base absl::status absl::statusor absl::strings pugixml::pugixml)
 
 set(camera_data cli/media/camera_data.cc cli/media/camera_data_boxes.cc
   cli/media/camera_data_pictures.cc net/http/file_type.cc)

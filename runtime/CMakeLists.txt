@@ -1,6 +1,7 @@
 # runtime: the programs. `runtime` is what chasquid is made of; it alone sees core, storage and net together.
 find_package(spdlog REQUIRED)
 find_package(tomlplusplus REQUIRED)
+find_package(pugixml REQUIRED)
 find_package(CLI11 CONFIG)
 find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
@@ -8,7 +9,7 @@ pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-pull)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 chasqui_library(runtime SUBDIRS admin api auth base cluster config maintenance media media/s3 process reactor telemetry
   TEST_LABELS threads DEPS core_node storage net web_files spdlog::spdlog tomlplusplus::tomlplusplus
-  ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL)
+  ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml)
 target_precompile_headers(runtime PRIVATE base/pch.h)
 
 chasqui_program(chasquid SOURCES chasquid/main.cc DEPS runtime)

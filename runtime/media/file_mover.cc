@@ -23,7 +23,8 @@ namespace {
 
 constexpr std::uint64_t moved_at_once = 1 << 20;
 constexpr std::uint64_t object_bytes_max =
-    std::uint64_t{5'000'000'000};  // what S3 takes in one piece, and a little less
+    std::uint64_t{5'000'000'000};                   // what S3 takes in one piece, and a little less
+constexpr std::size_t listing_pages_max = 100'000;  // Per shard and pass.
 constexpr std::int64_t hour_ns = std::int64_t{3'600} * 1'000'000'000;
 
 constexpr Duration looked_again_each = seconds(60);  // or as often as files are looked at, if that is more often
@@ -46,7 +47,6 @@ std::int64_t clock_ns(clockid_t clock) {
 struct FileMover::Source {
   std::shared_ptr<const storage::BlobReader> file;
   std::string sums;  // behind the file's bytes
-  std::string md5;   // of both, in hexadecimal digits
   ObjectBytes bytes;
 };
 
@@ -186,7 +186,7 @@ absl::StatusOr<std::unique_ptr<FileMover::Source>> FileMover::open(const std::st
   source->sums = source->file->sums().text();
   sha256.add(source->sums);
   md5.add(source->sums);
-  source->md5 = absl::BytesToHexString(md5.end());
+  source->bytes.md5 = md5.end();
   source->bytes.sha256 = sha256.end();
   source->bytes.size_bytes = source->file->size_bytes() + source->sums.size();
   source->bytes.read = [file = source->file, sums = source->sums](std::uint64_t offset,
@@ -204,7 +204,7 @@ absl::Status FileMover::compare(const std::string& name, const ObjectSeen& seen,
   const absl::Status differs =
       absl::DataLossError(absl::StrCat("the object ", name, " differs from the uploaded data"));
   if (seen.size_bytes != source.bytes.size_bytes) return differs;
-  if (seen.tag == source.md5) return absl::OkStatus();
+  if (seen.tag == absl::BytesToHexString(source.bytes.md5)) return absl::OkStatus();
   const std::uint64_t size = source.file->size_bytes();
   for (std::uint64_t at = 0; at < size; at += moved_at_once) {
     const absl::StatusOr<std::string> piece = objects_.store().get(name, at, std::min(moved_at_once, size - at));
@@ -270,12 +270,11 @@ void FileMover::collect() {
 void FileMover::collect(std::size_t node, ShardId shard) {
   const std::string begin = absl::StrCat(options_.begin, shard.value(), "/");
   std::set<media::ObjectCollector::Object> candidates;
-  absl::StatusOr<std::vector<std::string>> names;
-  for (std::string after; goes_on() && candidates.size() < media::candidates_max; after = names->back()) {
-    names = objects_.store().list(begin, after);
-    if (!names.ok()) return tell(names.status());
-    if (names->empty() || names->back() <= after) break;  // the latter: a store that does not go on where it is told
-    for (const std::string& name : *names) {
+  std::string token;
+  for (std::size_t pages = 1; goes_on() && candidates.size() < media::candidates_max; ++pages) {
+    const absl::StatusOr<ObjectPage> page = objects_.store().list(begin, token);
+    if (!page.ok()) return tell(page.status());
+    for (const std::string& name : page->names) {
       const std::vector<std::string> parts = absl::StrSplit(name.substr(std::min(begin.size(), name.size())), '/');
       std::uint64_t stored = 0;
       const bool is_ours = parts.size() == 2 && parts[0].size() == 2 * bounds::digest_bytes &&
@@ -284,6 +283,14 @@ void FileMover::collect(std::size_t node, ShardId shard) {
       const std::string hash = absl::HexStringToBytes(parts[0]);
       if (!rows_.has_row(node, shard, hash, RaftIndex(stored))) candidates.emplace(hash, RaftIndex(stored));
     }
+    if (!page->is_truncated) break;
+    if (page->next_token.empty() || page->next_token == token || pages == listing_pages_max) {
+      tell(absl::DataLossError(absl::StrCat(
+          "the object listing cannot continue after page ", pages,
+          ", so some deleted files remain stored; check that the store supports ListObjectsV2 continuation tokens")));
+      break;  // The candidates found so far can still be deleted.
+    }
+    token = page->next_token;
   }
   if (!goes_on()) return;
   for (const auto& [hash, stored] : collector_.pass(mono_now(), shard, std::move(candidates), rows_.snapshot(node))) {

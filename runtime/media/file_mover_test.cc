@@ -55,13 +55,14 @@ class Objects final : public ObjectStore {
     if (offset + bytes > all[name].size()) return absl::DataLossError("shorter");
     return all[name].substr(offset, bytes);
   }
-  absl::StatusOr<std::vector<std::string>> list(const std::string& begin, const std::string& after) override {
+  absl::StatusOr<ObjectPage> list(const std::string& begin, const std::string& after) override {
     if (is_away) return absl::UnavailableError("away");
     std::vector<std::string> names;
     for (auto it = all.upper_bound(std::max(begin, after)); it != all.end() && names.size() < 2; ++it) {
       if (absl::StartsWith(it->first, begin)) names.push_back(it->first);
     }
-    return names;
+    const bool is_full = names.size() == 2;
+    return ObjectPage{names, is_full, is_full ? names.back() : ""};
   }
   absl::Status remove(const std::string& name) override {
     all.erase(name);

@@ -2,7 +2,7 @@
 chasqui_wanted(wanted release)
 if(wanted)
   add_dependencies(chasqui_tests chasquid chasqui)
-  foreach(test uploads objects objects_cluster)
+  foreach(test uploads objects objects_cluster objects_protocol)
     add_test(NAME interop.${test} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${CMAKE_BINARY_DIR} ${test}
       WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
     set_tests_properties(interop.${test} PROPERTIES LABELS "release;interop" TIMEOUT 300 SKIP_RETURN_CODE 77)

@@ -18,6 +18,7 @@ namespace chasqui {
 struct ObjectBytes {
   std::uint64_t size_bytes = 0;
   std::string sha256;  // of all of them
+  std::string md5;     // The raw digest, like sha256.
   // Fewer only at the end.
   std::function<absl::StatusOr<std::string>(std::uint64_t offset, std::uint64_t bytes)> read;
 };
@@ -25,6 +26,13 @@ struct ObjectBytes {
 struct ObjectSeen {
   std::uint64_t size_bytes = 0;
   std::string tag;  // with most stores the MD5 of its bytes in hexadecimal digits
+};
+
+// One page of a listing. A page can be empty and still be followed by more pages.
+struct ObjectPage {
+  std::vector<std::string> names;
+  bool is_truncated = false;
+  std::string next_token;  // Requests the next page if this one is truncated.
 };
 
 class ObjectStore {
@@ -40,9 +48,8 @@ class ObjectStore {
   // Exactly so many.
   [[nodiscard]] virtual absl::StatusOr<std::string> get(const std::string& name, std::uint64_t offset,
                                                         std::uint64_t bytes) = 0;
-  // Names that begin so, behind `after`, ascending: some of them, none only if there are no more.
-  [[nodiscard]] virtual absl::StatusOr<std::vector<std::string>> list(const std::string& begin,
-                                                                      const std::string& after) = 0;
+  // Lists the names that start with `prefix`. `token` is empty for the first page, then the previous page's next_token.
+  [[nodiscard]] virtual absl::StatusOr<ObjectPage> list(const std::string& prefix, const std::string& token) = 0;
   virtual absl::Status remove(const std::string& name) = 0;  // OK if there was none
   // Calls under way end soon, and later ones at once, as Cancelled.
   virtual void stop() = 0;

@@ -11,6 +11,9 @@ namespace chasqui {
 struct S3Keys {
   std::string id;
   std::string secret;
+  std::string session_token = {};  // Empty unless the credentials are temporary.
+
+  bool operator==(const S3Keys&) const = default;
 };
 
 struct S3Request {

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstring>
 #include <ctime>
+#include <optional>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -13,10 +15,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "core/base/text.h"
 #include "net/clock.h"
+#include "runtime/base/logging.h"
 #include "runtime/base/running_digest.h"
+#include "runtime/media/s3/s3_retry.h"
+#include "runtime/media/s3/s3_xml.h"
 
 namespace chasqui {
 namespace {
@@ -52,44 +57,7 @@ std::string s3_time() {
   return time;
 }
 
-// What stands between <NAME> and </NAME>, the first time from `at` on, which goes behind it; empty if there is none.
-std::string_view xml_text(std::string_view xml, const std::string& name, std::size_t& at) {
-  const std::string begin = absl::StrCat("<", name, ">");
-  const std::size_t from = xml.find(begin, at);
-  const std::size_t to = from == std::string_view::npos ? from : xml.find(absl::StrCat("</", name, ">"), from);
-  at = to;
-  return to == std::string_view::npos ? std::string_view() : xml.substr(from + begin.size(), to - from - begin.size());
-}
-
-std::string_view xml_text(std::string_view xml, const std::string& name) {
-  std::size_t at = 0;
-  return xml_text(xml, name, at);
-}
-
 }  // namespace
-
-absl::StatusOr<S3Keys> parse_s3_keys(std::string_view bytes, std::string_view name) {
-  constexpr std::string_view mark = "\xef\xbb\xbf";
-  if (bytes.starts_with(mark)) bytes.remove_prefix(mark.size());
-  const std::vector<std::string> words = absl::StrSplit(text(bytes), absl::ByAnyChar(" \t\r\n\v\f"), absl::SkipEmpty());
-  const bool is_text = std::ranges::all_of(bytes, [](char byte) {
-    return static_cast<unsigned char>(byte) < 0x7f &&
-           (byte >= ' ' || absl::ascii_isspace(static_cast<unsigned char>(byte)));
-  });
-  if (words.size() == 2 && is_text) return S3Keys{words[0], words[1]};
-  return absl::InvalidArgumentError(absl::StrCat(
-      text(name), " has ", is_text ? absl::StrCat(words.size(), " words") : "non-ASCII or control characters",
-      ": it must have two lines, the access key ID and the secret access key"));
-}
-
-std::vector<std::string> names_in_s3_list(std::string_view xml) {
-  std::vector<std::string> names;
-  for (std::size_t at = 0; at != std::string_view::npos;) {
-    const std::string_view object = xml_text(xml, "Contents", at);
-    if (!object.empty()) names.emplace_back(xml_text(object, "Key"));
-  }
-  return names;
-}
 
 struct S3Store::Call {
   const char* method = "GET";
@@ -101,6 +69,7 @@ struct S3Store::Call {
 };
 
 struct S3Store::Reply {
+  CURLcode failure = CURLE_OK;
   long status = 0;
   std::map<std::string, std::string> fields;  // by name in small letters
   std::string body;
@@ -193,8 +162,11 @@ struct S3Transfer {
 
 }  // namespace
 
-S3Store::S3Store(S3Address address, std::string region, S3Keys keys, std::string ca_file)
-    : address_(std::move(address)), region_(std::move(region)), keys_(std::move(keys)), ca_file_(std::move(ca_file)) {
+S3Store::S3Store(S3Address address, std::string region, std::string key_file, S3Keys keys, std::string ca_file)
+    : address_(std::move(address)),
+      region_(std::move(region)),
+      key_file_(std::move(key_file), std::move(keys)),
+      ca_file_(std::move(ca_file)) {
   curl_global_init(CURL_GLOBAL_DEFAULT);
 }
 
@@ -202,11 +174,8 @@ S3Store::~S3Store() {
   for (void* handle : handles_) curl_easy_cleanup(handle);
 }
 
-absl::Status S3Store::away(std::string why) {
-  const std::lock_guard lock(mutex_);
-  away_until_ns_ = mono_now().ns + away_ns;
-  why_away_ = absl::StrCat("the object store ", address_.host, " ", why);
-  return absl::UnavailableError(why_away_);
+absl::Status S3Store::away(const std::string& why) const {
+  return absl::UnavailableError(absl::StrCat("the object store ", address_.host, " ", why));
 }
 
 absl::StatusOr<S3Store::Reply> S3Store::perform(const Call& call) {
@@ -215,6 +184,26 @@ absl::StatusOr<S3Store::Reply> S3Store::perform(const Call& call) {
     const std::lock_guard lock(mutex_);
     if (mono_now().ns < away_until_ns_) return absl::UnavailableError(why_away_);
   }
+  for (int attempts = 1; !is_stopped_; ++attempts) {
+    Reply reply;
+    const absl::Status status = attempt(call, reply);
+    if (status.ok()) return reply;
+    if (!absl::IsUnavailable(status)) return status;
+    const bool is_transient = reply.failure == CURLE_OK || is_transient_s3_failure(reply.failure);
+    if (!is_transient || attempts == s3_attempts_max) {
+      const std::lock_guard lock(mutex_);
+      away_until_ns_ = mono_now().ns + away_ns;
+      why_away_ = std::string(status.message());
+      return status;
+    }
+    logging::log(logging::Level::Debug, "retrying an object store request", {{"reason", std_view(status.message())}});
+    std::this_thread::sleep_for(s3_retry_delay(attempts));
+  }
+  return absl::CancelledError("the server is shutting down");
+}
+
+// Signs the request with the current time and credentials, and sends it once.
+absl::Status S3Store::attempt(const Call& call, Reply& reply) {
   RunningDigest nothing(EVP_sha256());
   const std::string sha256 = call.body != nullptr ? call.body->sha256 : nothing.end();
   S3Request request{
@@ -222,6 +211,10 @@ absl::StatusOr<S3Store::Reply> S3Store::perform(const Call& call) {
       call.name.empty() && !address_.path.empty() ? address_.path : absl::StrCat(address_.path, "/", call.name),
       call.query,
       {{"host", address_.host}, {"x-amz-content-sha256", absl::BytesToHexString(sha256)}, {"x-amz-date", s3_time()}}};
+  const S3Keys keys = key_file_.current();
+  if (!keys.session_token.empty()) request.fields["x-amz-security-token"] = keys.session_token;
+  // AWS requires a checksum for uploads to a bucket with Object Lock retention.
+  if (call.body != nullptr) request.fields["content-md5"] = absl::Base64Escape(call.body->md5);
 
   std::unique_ptr<curl_slist, void (*)(curl_slist*)> fields(nullptr, &curl_slist_free_all);
   const auto add = [&fields](const std::string& field) {
@@ -229,12 +222,11 @@ absl::StatusOr<S3Store::Reply> S3Store::perform(const Call& call) {
     (void)fields.release();
     fields.reset(all);
   };
-  add("Authorization: " + s3_authorization(request, keys_, region_));
+  add("Authorization: " + s3_authorization(request, keys, region_));
   add("Expect:");  // the body follows at once
   for (const auto& [name, value] : request.fields) add(absl::StrCat(name, ": ", value));
   if (!call.range.empty()) add("Range: " + call.range);
 
-  Reply reply;
   S3Transfer transfer{call.body, 0, {}, 0, {}, reply.fields, reply.body, call.bytes_max, is_stopped_};
   const Handle handle(*this);
   CURL* curl = handle.get();
@@ -272,6 +264,7 @@ absl::StatusOr<S3Store::Reply> S3Store::perform(const Call& call) {
     is_head ? curl_easy_setopt(curl, CURLOPT_NOBODY, 1L) : curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, call.method);
   }
   const CURLcode failed = curl_easy_perform(curl);
+  reply.failure = failed;
   curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &reply.status);
   if (is_stopped_) return absl::CancelledError("the server is shutting down");
   if (!transfer.source_failed.ok()) return transfer.source_failed;
@@ -282,22 +275,26 @@ absl::StatusOr<S3Store::Reply> S3Store::perform(const Call& call) {
         "media.object_store_ca to its CA certificate");
   }
   if (failed != CURLE_OK) return away(absl::StrCat("cannot be reached: ", curl_easy_strerror(failed)));
-  if (reply.status < 300) return reply;
+  if (reply.status < 300) return absl::OkStatus();
   return refusal(reply);
 }
 
-absl::Status S3Store::refusal(const Reply& reply) {
+absl::Status S3Store::refusal(const Reply& reply) const {
   constexpr long not_found = 404;
   constexpr long beyond = 416;
-  constexpr long too_many = 429;
   constexpr long unauthorized = 401;
   constexpr long forbidden = 403;
-  const std::string code(xml_text(reply.body, "Code"));
+  const auto [code, message] = parse_s3_error(reply.body);
   if (reply.status == not_found && code != "NoSuchBucket") return absl::NotFoundError("there is no such object");
   if (reply.status == beyond) return absl::DataLossError("the object is shorter than the uploaded data");
-  const std::string said = absl::StrCat("returned HTTP ", reply.status, code.empty() ? "" : " ", code,
-                                        code.empty() ? "" : ": ", text(xml_text(reply.body, "Message")));
-  if (reply.status >= 500 || reply.status == too_many) return away(said);
+  const std::string said =
+      absl::StrCat("returned HTTP ", reply.status, code.empty() ? "" : " ", code, code.empty() ? "" : ": ", message);
+  if (is_transient_s3_response(reply.status, code)) return away(said);
+  if (code == "ExpiredToken" || code == "InvalidToken" || code == "TokenRefreshRequired") {
+    return absl::PermissionDeniedError(
+        absl::StrCat("the object store ", address_.host, " ", said,
+                     "; write new credentials to the file named by media.object_store_keys"));
+  }
   if (reply.status == unauthorized || reply.status == forbidden) {
     return absl::PermissionDeniedError(absl::StrCat("the object store ", address_.host, " ", said,
                                                     "; check that media.object_store_keys has the right credentials, "
@@ -334,17 +331,30 @@ absl::StatusOr<std::string> S3Store::get(const std::string& name, std::uint64_t 
   return absl::DataLossError(absl::StrCat("the object store returned ", reply->body.size(), " of ", bytes, " bytes"));
 }
 
-absl::StatusOr<std::vector<std::string>> S3Store::list(const std::string& begin, const std::string& after) {
+absl::StatusOr<ObjectPage> S3Store::list(const std::string& prefix, const std::string& token) {
   Call call;
-  call.query = absl::StrCat("list-type=2&prefix=", url_encoded(begin));
-  if (!after.empty()) absl::StrAppend(&call.query, "&start-after=", url_encoded(after));
+  // The signature requires the parameters in alphabetical order.
+  if (!token.empty()) call.query = absl::StrCat("continuation-token=", url_encoded(token), "&");
+  absl::StrAppend(&call.query, "list-type=2&prefix=", url_encoded(prefix));
   const absl::StatusOr<Reply> reply = perform(call);
-  return reply.ok() ? absl::StatusOr<std::vector<std::string>>(names_in_s3_list(reply->body)) : reply.status();
+  if (!reply.ok()) return reply.status();
+  if (std::optional<ObjectPage> page = parse_s3_listing(reply->body)) return *std::move(page);
+  return absl::FailedPreconditionError(
+      absl::StrCat("the object store ", address_.host,
+                   " returned an invalid object listing; check that media.object_store is the URL of a bucket"));
 }
 
 absl::Status S3Store::remove(const std::string& name) {
-  const absl::Status removed = perform({"DELETE", name}).status();
-  return absl::IsNotFound(removed) ? absl::OkStatus() : removed;
+  const absl::StatusOr<Reply> reply = perform({"DELETE", name});
+  if (!reply.ok()) return absl::IsNotFound(reply.status()) ? absl::OkStatus() : reply.status();
+  // Old versions may be the operator's backup, so the server does not delete them.
+  if (reply->field("x-amz-delete-marker") == "true" && !has_warned_of_versions_.exchange(true)) {
+    logging::log(logging::Level::Warn,
+                 "the bucket is versioned, so deleted files remain stored: make sure that a lifecycle rule expires "
+                 "noncurrent versions",
+                 {{"bucket", address_.host + address_.path}});
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace chasqui

@@ -2,8 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/media/s3/s3_keys.h"
+#include "runtime/media/s3/s3_retry.h"
+#include "runtime/media/s3/s3_xml.h"
 
 namespace chasqui::s3_store_test {
 namespace {
@@ -67,7 +72,7 @@ TEST(S3Keys, are_two_lines_however_they_were_saved) {
 }
 
 TEST(S3Keys, that_are_none_are_refused_without_being_shown) {
-  for (const char* typed : {"", "id", "id\nsecret\nmore",
+  for (const char* typed : {"", "id", "id\nsecret\ntoken\nmore", "key = secret\n",
                             "id\ns\xc3\xa9"
                             "cret"}) {
     const auto keys = parse_s3_keys(typed, "/etc/keys");
@@ -81,9 +86,43 @@ TEST(S3Store, reads_names_out_of_a_list) {
   const std::string list =
       "<?xml version=\"1.0\"?><ListBucketResult><Name>chat</Name><Prefix>a/</Prefix><IsTruncated>false</IsTruncated>"
       "<Contents><Key>a/1</Key><Size>5</Size></Contents><Contents><Key>a/2</Key></Contents></ListBucketResult>";
-  EXPECT_EQ(names_in_s3_list(list), (std::vector<std::string>{"a/1", "a/2"}));
-  EXPECT_TRUE(names_in_s3_list("<ListBucketResult/>").empty());
-  EXPECT_TRUE(names_in_s3_list("<Contents><Key>a").empty());
+  EXPECT_EQ(parse_s3_listing(list).value().names, (std::vector<std::string>{"a/1", "a/2"}));
+  EXPECT_FALSE(parse_s3_listing(list).value().is_truncated);
+  EXPECT_TRUE(parse_s3_listing("<ListBucketResult/>").value().names.empty());
+}
+
+TEST(S3Xml, a_broken_listing_is_not_an_empty_bucket) {
+  for (const char* body : {"", "<ListBucketResult><Contents><Key>a", "<html/>", "<ListAllMyBucketsResult/>"}) {
+    EXPECT_FALSE(parse_s3_listing(body).has_value()) << body;
+  }
+}
+
+TEST(S3Xml, entities_and_cdata_are_decoded) {
+  const ObjectPage page = parse_s3_listing(
+                              "<ListBucketResult><IsTruncated>true</IsTruncated>"
+                              "<NextContinuationToken>a&amp;b&#x3d;</NextContinuationToken></ListBucketResult>")
+                              .value();
+  EXPECT_TRUE(page.is_truncated);
+  EXPECT_EQ(page.next_token, "a&b=");
+  const S3Error error = parse_s3_error("<Error><Code>SlowDown</Code><Message><![CDATA[a < b]]></Message></Error>");
+  EXPECT_EQ(error.code, "SlowDown");
+  EXPECT_EQ(error.message, "a < b");
+}
+
+TEST(S3Keys, a_long_session_token_is_never_truncated) {
+  const std::string token(8'000, 't');
+  EXPECT_EQ(parse_s3_keys("id\r\nsecret\r\n" + token, "keys").value().session_token, token);
+  EXPECT_FALSE(parse_s3_keys("id\nsecret\n" + std::string(s3_key_file_bytes_max, 't'), "keys").ok());
+}
+
+TEST(S3Retry, delays_double_and_have_jitter) {
+  for (const auto& [failures, delay_ms_min] : {std::pair{1, 100}, {2, 200}, {3, 400}}) {
+    std::set<std::int64_t> delays_ms;
+    for (int i = 0; i < 100; ++i) delays_ms.insert(s3_retry_delay(failures).count());
+    EXPECT_GT(delays_ms.size(), 10U);
+    EXPECT_GE(*delays_ms.begin(), delay_ms_min);
+    EXPECT_LE(*delays_ms.rbegin(), 2 * delay_ms_min);
+  }
 }
 
 }  // namespace

@@ -1,0 +1,22 @@
+// Decides which failed S3 requests are retried, and when. Every request that the server sends is idempotent.
+#pragma once
+
+#include <curl/curl.h>
+
+#include <chrono>
+#include <string_view>
+
+namespace chasqui {
+
+inline constexpr int s3_attempts_max = 4;
+
+// Whether a response with this HTTP status and S3 error code reports a temporary condition.
+[[nodiscard]] bool is_transient_s3_response(long status, std::string_view code);
+
+// Whether a connection was refused or interrupted. Timeouts are excluded, because the caller has already waited long.
+[[nodiscard]] bool is_transient_s3_failure(CURLcode failure);
+
+// Returns a random delay of 100 to 200 ms after the first failed attempt. The range doubles with each further failure.
+[[nodiscard]] std::chrono::milliseconds s3_retry_delay(int failures);
+
+}  // namespace chasqui

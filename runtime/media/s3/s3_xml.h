@@ -1,0 +1,23 @@
+// Reads the XML bodies of S3 responses. pugixml neither expands custom entities nor loads external ones.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "runtime/media/s3/object_store.h"
+
+namespace chasqui {
+
+struct S3Error {
+  std::string code;
+  std::string message;
+};
+
+// Both members are empty if the body is not an S3 error, such as a proxy's error page.
+[[nodiscard]] S3Error parse_s3_error(std::string_view xml);
+
+// Returns nullopt unless the body is a complete ListObjectsV2 response.
+[[nodiscard]] std::optional<ObjectPage> parse_s3_listing(std::string_view xml);
+
+}  // namespace chasqui
