@@ -8,7 +8,7 @@ import { Core } from './core.js';
 import { asError, ChasquiError } from './error.js';
 import type { Store } from './platform.js';
 import { Backoff } from './retry.js';
-import { parseServers, post, Servers } from './servers.js';
+import { parseServers, post, Servers, UnreachableError } from './servers.js';
 
 export interface RegisterOptions {
   server?: string | string[]; // one or several of a cluster; in a page its own, if it is not said
@@ -30,6 +30,8 @@ interface Pending {
 
 export const secretBytes = 32;
 const loginRetryMs = 30_000;
+const unreachableAttemptsMax = 3; // a wrong host name, port or certificate must fail quickly
+
 const passing = ['UNAVAILABLE', 'ABORTED', 'RESOURCE_EXHAUSTED', 'DEADLINE_EXCEEDED', 'UNKNOWN', 'INTERNAL'];
 
 export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, store: Store): Promise<void> {
@@ -61,7 +63,14 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
     secret_hash: toHex(core.hashOf(secret)),
     ...(options.endsDevice === undefined ? {} : { ends_device: options.endsDevice }),
   };
-  const attempts = new Backoff(loginRetryMs).run(() => post(servers, `/v1/${kind}`, body));
+  const giveUp = new AbortController();
+  let unreachable = 0;
+  const attempts = new Backoff(loginRetryMs, giveUp.signal).run(() =>
+    post(servers, `/v1/${kind}`, body).catch((error: unknown) => {
+      if (error instanceof UnreachableError && ++unreachable === unreachableAttemptsMax) giveUp.abort();
+      throw error;
+    }),
+  );
   const answer = await attempts.catch(async (error: unknown) => {
     // Refused for good: the secret was not taken.
     if (!passing.includes(asError(error).code)) await store.saveNote('pending', '{}');

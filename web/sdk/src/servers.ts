@@ -66,6 +66,10 @@ export function socketUrl(server: string): string {
   return `${server.replace(/^http/, 'ws')}/v1/connect`;
 }
 
+// No response arrived, not even from a proxy.
+export class UnreachableError extends ChasquiError {}
+
+
 // fetch() says only that it failed: this says whom we did not reach.
 export async function ask(server: string, path: string, request: RequestInit): Promise<Response> {
   try {
@@ -73,7 +77,7 @@ export async function ask(server: string, path: string, request: RequestInit): P
   } catch (error) {
     const cause: unknown = error instanceof Error ? (error.cause ?? error) : error;
     const why = cause instanceof Error ? cause.message || cause.name : String(cause);
-    throw new ChasquiError('UNAVAILABLE', `cannot reach ${server}: ${why}`);
+    throw new UnreachableError('UNAVAILABLE', `cannot reach ${server}: ${why}`);
   }
 }
 

@@ -52,6 +52,14 @@ test('sign_up_and_login_survive_proxy_errors_and_create_one_device_each', option
   assert.equal((await ana.devices()).length, 2);
 });
 
+test('login_gives_up_soon_without_any_response', options, async () => {
+  proxy.inject('POST /v1/login', 'reset', 'reset', 'reset');
+  const login = { server: proxy.url, handle: 'beto', password, store: server.store('unreachable') };
+  await assert.rejects(Account.login(login), { name: 'ChasquiError', code: 'UNAVAILABLE' });
+  assert.equal(proxy.seen('POST /v1/login').length, 3);
+});
+
+
 test('a_wrong_password_is_not_retried', options, async () => {
   const login = { server: proxy.url, handle: 'beto', password: `${password}!`, store: server.store('wrong') };
   await assert.rejects(Account.login(login), { code: 'UNAUTHENTICATED' });
