@@ -211,6 +211,8 @@ TEST_F(GatewayTest, who_comes_back_with_thousands_on_a_slow_line_is_told_once_wh
 }
 
 TEST_F(GatewayTest, one_address_cannot_open_sockets_without_end) {
+  limits.connection_address_burst = 50;
+
   for (std::uint64_t id = 1; id <= 51; ++id) open(id, 9);
   EXPECT_FALSE(was_closed(50));
   EXPECT_TRUE(was_closed(51));
@@ -219,6 +221,8 @@ TEST_F(GatewayTest, one_address_cannot_open_sockets_without_end) {
 }
 
 TEST_F(GatewayTest, a_proxy_on_this_machine_speaks_for_many) {
+  limits.connection_address_burst = 50;
+
   Address v4{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF, 127, 0, 0, 1};
   for (std::uint64_t id = 1; id <= 60; ++id) gateway.opened(now, SessionOpened{SessionId(id), v4}, out);
   EXPECT_FALSE(was_closed(60));

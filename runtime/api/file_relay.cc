@@ -2,6 +2,7 @@
 #include <sodium.h>
 #include <chrono>
 
+#include "net/clock.h"
 #include "runtime/api/file_requests.h"
 
 namespace chasqui {

@@ -207,7 +207,8 @@ const std::vector<KeyRow>& config_key_rows() {
                  &Config::object_store),
       string_row("media.object_store_keys",
                  "Credentials file for the object store, with two lines: the access key ID and the secret access key. "
-                 "Make it readable only by its owner.",
+                 "An optional third line holds a session token. Changes apply without a restart. Make it readable only "
+                 "by its owner.",
                  &Config::object_store_keys),
       string_row("media.object_store_ca",
                  "PEM file with the certificate authority (CA) of the object store, if you use a private CA. If empty, "

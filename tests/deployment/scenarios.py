@@ -281,7 +281,6 @@ def certificate_days(deploy):
         assert [subprocess.call([*check, str(days * DAY)]) for days in (399, 401)] == [0, 1]
 
 
-
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory() as root:
         globals()[sys.argv[2]](functools.partial(Deployment, sys.argv[1], root))
