@@ -34,7 +34,9 @@ constexpr Duration time_enough = seconds(3);
 absl::Status cannot_listen(const Endpoint& endpoint, const ErrorCode& error) {
   return absl::UnavailableError(
       absl::StrCat("cannot listen on ", endpoint_text(endpoint), ": ", error.message(),
-                   ": choose another address with --listen, or stop the process that is using this one"));
+                   error == asio::error::access_denied
+                       ? ": grant CAP_NET_BIND_SERVICE, or choose a port of 1024 or above"
+                       : ": choose another address with --listen, or stop the process that is using this one"));
 }
 
 }  // namespace
