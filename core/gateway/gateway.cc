@@ -472,6 +472,8 @@ void Gateway::writable(Now now, const SessionWritable& input, Outputs& out) {
     return;
   }
   session->behind = false;
+  session->receipts_behind = 0;
+
   out.push_back(Note{NoteKind::SessionCaughtUp, {}, session->id, session->missed.size(), 0});
   if (!session->reading && session->unanswered <= limits_.session_unanswered_max / 2) {
     session->reading = true;
@@ -587,7 +589,8 @@ void Gateway::receipt(Now now, UserId to, const client::Receipt& receipt, Output
   for (const SessionId id : *of_user) {
     Session& session = *find(id);
     // Not kept for a session that cannot take it: a device asks for marks after Hello, and again when it wants them.
-    if (session.state != Session::State::Live || session.behind) continue;
+    if (session.state != Session::State::Live || session.receipts_behind == Session::receipts_behind_max) continue;
+    if (session.behind) ++session.receipts_behind;
     const bool hides_read = session.reads_private && UserId(receipt.user()) != to;
     std::string& bytes = hides_read ? without : with_read;
     if (bytes.empty()) {

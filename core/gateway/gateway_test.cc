@@ -231,6 +231,17 @@ TEST_F(GatewayTest, a_proxy_on_this_machine_speaks_for_many) {
   EXPECT_TRUE(was_closed(120));
 }
 
+TEST_F(GatewayTest, a_session_that_is_behind_gets_a_bounded_number_of_receipts) {
+  log_in(1, 7);
+  limits.push_budget_bytes_max = 1;
+  for (int round = 0; round < 2; ++round) {
+    gateway.writable(now, SessionWritable{SessionId(1), 1'000'000}, out);
+    out.clear();
+    for (int i = 0; i < 1'000; ++i) gateway.receipt(now, UserId(7), client::Receipt(), out);
+    EXPECT_EQ(sent(1).size(), 1U + Session::receipts_behind_max);  // the first one exceeds the budget
+  }
+}
+
 TEST_F(GatewayTest, a_session_with_64_unanswered_requests_is_not_read) {
   log_in(1, 7);
   requests.clear();

@@ -93,6 +93,8 @@ struct Session {
   enum class State : std::uint8_t { Opened, Checking, Greeting, Live };
   // Heads kept for a session that cannot be told now; one more ends it: it comes back and syncs.
   static constexpr std::size_t missed_max = 1024;
+  // Receipts that are still sent each time the session is behind. They are tiny, and nothing else would replace them.
+  static constexpr std::uint16_t receipts_behind_max = 256;
 
   struct Missed {
     IndexMarks marks;
@@ -128,6 +130,8 @@ struct Session {
   bool is_leaving = false;       // its Logout or RenewDevice is under way
   bool reading = true;
   bool behind = false;
+  std::uint16_t receipts_behind = 0;
+
   MonoTime progress_at;  // when a behind session last read something
   absl::btree_map<ConversationId, Missed> missed;
   // What is unread there has changed, and nothing else: told together a little later, unless a head is told before.
