@@ -69,7 +69,6 @@ export function socketUrl(server: string): string {
 // No response arrived, not even from a proxy.
 export class UnreachableError extends ChasquiError {}
 
-
 // fetch() says only that it failed: this says whom we did not reach.
 export async function ask(server: string, path: string, request: RequestInit): Promise<Response> {
   try {

@@ -59,7 +59,6 @@ test('login_gives_up_soon_without_any_response', options, async () => {
   assert.equal(proxy.seen('POST /v1/login').length, 3);
 });
 
-
 test('a_wrong_password_is_not_retried', options, async () => {
   const login = { server: proxy.url, handle: 'beto', password: `${password}!`, store: server.store('wrong') };
   await assert.rejects(Account.login(login), { code: 'UNAUTHENTICATED' });
