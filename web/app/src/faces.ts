@@ -2,19 +2,23 @@
 import type { Group, Person } from '@chasqui/client';
 import { signal, type Signal } from '@preact/signals';
 
-import { prepareFace } from './prepare_files.js';
-import { account, connection } from './session.js';
+import { cacheWriter, eraseCached, readCached } from './media/cache.js';
+import { avatarOf, decodeImage } from './media/canvas.js';
+import { onReconnect, retryDelayMs } from './media/retry.js';
+import { account, connection, session } from './session.js';
 
 type Face = Signal<string | undefined>; // an address for <img>
 
 interface Wanted {
   key: string; // under which the browser keeps it
   ask: () => Promise<Uint8Array | Blob>; // without bytes: there is none
+  retries?: number;
 }
 
 const faces = new Map<string, Face>();
 const wanted: Wanted[] = [];
 const wantedMax = 50; // who scrolls fast wants the last ones
+const failed = new Set<Wanted>(); // at most one per entry of `faces`
 let asking = 0;
 const askingMax = 2;
 
@@ -32,33 +36,63 @@ function find(want: Wanted, mayChange: boolean): Face {
   const face: Face = signal(undefined);
   faces.set(want.key, face);
   const look = async (): Promise<void> => {
-    const kept = await caches.match(want.key).catch(() => undefined);
-    if (kept) put(want.key, await kept.blob());
+    const kept = await readCached(want.key);
+    if (kept) put(want.key, kept);
     if (kept && !mayChange) return;
-    wanted.push(want);
-    if (wanted.length > wantedMax) faces.delete(wanted.shift()?.key ?? '');
-    void askNext();
+    enqueue(want);
   };
   void look();
   return face;
 }
 
+function enqueue(want: Wanted): void {
+  wanted.push(want);
+  if (wanted.length > wantedMax) faces.delete(wanted.shift()?.key ?? '');
+  void askNext();
+}
+
+function retryLater(want: Wanted): void {
+  const { retries = 0 } = want;
+  const delayMs = retryDelayMs(retries);
+  failed.add(want);
+  if (delayMs === undefined) return;
+  setTimeout(() => {
+    if (failed.delete(want)) enqueue({ ...want, retries: retries + 1 });
+  }, delayMs);
+}
+onReconnect(() => {
+  for (const want of failed) enqueue({ ...want, retries: 0 });
+  failed.clear();
+});
+
+// The next account may not be allowed to see the same pictures.
+session.subscribe(({ state }) => {
+  if (state === 'in') return;
+  for (const face of faces.values()) URL.revokeObjectURL(face.peek() ?? '');
+  faces.clear();
+  failed.clear();
+  wanted.length = 0;
+});
+
 async function askNext(): Promise<void> {
   const next = connection.value.isOnline && asking < askingMax ? wanted.pop() : undefined;
   if (!next) return;
   asking++;
-  await refresh(next).catch(() => undefined);
+  await refresh(next).catch(() => {
+    if (faces.has(next.key)) retryLater(next);
+  });
   asking--;
   void askNext();
 }
 connection.subscribe(() => void askNext());
 
 async function refresh({ key, ask }: Wanted): Promise<void> {
+  const write = cacheWriter();
   const picture = await ask();
+  if (session.peek().state !== 'in') return;
   put(key, picture);
-  const cache = await caches.open('pictures');
-  if (faces.get(key)?.value) await cache.put(key, new Response(picture as Blob));
-  else await cache.delete(key);
+  if (faces.get(key)?.value) await write(key, new Blob([picture as BlobPart]));
+  else await eraseCached(key);
 }
 
 const ofPerson = (person: Person): Wanted => ({
@@ -79,6 +113,10 @@ export function showFace(person: Person, picture: Blob): void {
 // What members have set may be large: a small one is kept.
 export function faceOfGroup(group: Group): string | undefined {
   if (!group.pictureId) return undefined;
-  const ask = async (): Promise<Blob> => prepareFace(new Blob([(await group.picture()) as Uint8Array<ArrayBuffer>]));
+  const ask = async (): Promise<Blob> => {
+    const original = new Blob([(await group.picture()) as Uint8Array<ArrayBuffer>]);
+    const frame = await decodeImage(original);
+    return frame ? (avatarOf(frame) ?? original) : new Blob();
+  };
   return find({ key: `/faces/${group.pictureId}`, ask }, false).value;
 }

@@ -1,46 +1,116 @@
-// Files on their way into a message. Photographs are drawn anew: smaller, upright, and without what the camera wrote
-// into them about place and time. Everything else goes as it is.
+// Prepares every file that the user sends: removes location metadata, shrinks large photos, and adds dimensions,
+// duration and a thumbnail.
 import type { FileDetails } from '@chasqui/client';
 
-const sideMax = 2_560; // pixels
-const previewSide = 40;
-const quality = 0.86;
+import { loadClient } from './client.js';
+import { avatarOf, decodeImage, fitWithin, isCanvasReadable, thumbnailOf, toJpeg } from './media/canvas.js';
+import { kindOf } from './media/kinds.js';
+import { probe, seek } from './media/probe.js';
+import { serialRunner } from './media/serial.js';
+import { mediaTexts } from './media/texts.js';
+import { size } from './times.js';
 
-async function drawn(picture: ImageBitmap, side: number, sharpness: number): Promise<Blob> {
-  const scale = Math.min(1, side / Math.max(picture.width, picture.height));
-  const canvas = new OffscreenCanvas(
-    Math.max(1, Math.round(picture.width * scale)),
-    Math.max(1, Math.round(picture.height * scale)),
-  );
-  const paper = canvas.getContext('2d');
-  if (!paper) throw new Error('This browser cannot resize images: canvas is not available.');
-  paper.fillStyle = '#fff';
-  paper.fillRect(0, 0, canvas.width, canvas.height);
-  paper.drawImage(picture, 0, 0, canvas.width, canvas.height);
-  return canvas.convertToBlob({ type: 'image/jpeg', quality: sharpness });
+const photoSideMax = 2_560; // pixels
+const photoBytesMax = 2_000_000; // Larger photos are compressed again.
+const photoQuality = 0.86;
+const messagePreviewBytesMax = 32_768;
+const smallPreviewBytesMax = 3_200; // Ten of these fit into a message.
+const largePreviewBytesMax = 16_000;
+const durationMsMax = 2 ** 32 - 1;
+
+export interface PreparedFile extends FileDetails {
+  data: Blob;
+  name: string;
+  mayRevealLocation: boolean; // The metadata could not be removed: warn the user before sending.
+  largePreview?: Uint8Array; // replaces `preview` if the message has room
 }
 
-export async function prepare(file: File): Promise<FileDetails & { data: Blob }> {
-  const plain = { data: file, name: file.name || 'file', ...(file.type ? { type: file.type } : {}) };
-  if (!file.type.startsWith('image/') || file.type === 'image/svg+xml') return plain;
+type Stripper = { stripMetadata(data: Blob): Promise<{ data: Blob; type: string; status: string }> };
+interface Cleaned {
+  data: Blob;
+  type: string;
+  mayRevealLocation: boolean;
+}
+
+const results = new WeakMap<Blob, Promise<PreparedFile>>();
+const inTurn = serialRunner();
+
+// Never rejects. Repeated calls for the same File share one result.
+export function prepare(file: File): Promise<PreparedFile> {
+  const result = results.get(file) ?? inTurn(() => prepareOnce(file));
+  results.set(file, result);
+  return result;
+}
+
+// Returns the `files` option of send(), with the best thumbnails that fit into one message.
+export function attachmentsOf(files: PreparedFile[]): (FileDetails & { data: Blob })[] {
+  let freeBytes = files.reduce((free, { preview }) => free - (preview?.length ?? 0), messagePreviewBytesMax);
+  return files.map(({ data, name, type, width, height, durationMs, preview, largePreview = preview }) => {
+    const extraBytes = (largePreview?.length ?? 0) - (preview?.length ?? 0);
+    const fits = extraBytes <= freeBytes;
+    if (fits) freeBytes -= extraBytes;
+    return { data, name, type, width, height, durationMs, preview: fits ? largePreview : preview };
+  });
+}
+
+// Returns a profile or group photo of at most `bytesMax` bytes. Rejects if its metadata cannot be removed.
+export async function prepareFace(file: Blob, bytesMax: number): Promise<Blob> {
+  const frame = await decodeImage(file);
+  if (!frame) throw new Error(mediaTexts().notAnImage);
+  const avatar = avatarOf(frame);
+  if (avatar) return avatar;
+  const { data, type, mayRevealLocation } = await clean(file);
+  if (mayRevealLocation || data.size > bytesMax || !/^image\/(jpeg|png|webp)$/.test(type))
+    throw new Error(mediaTexts().cannotResize(size(bytesMax)));
+  return data;
+}
+
+async function prepareOnce(file: File): Promise<PreparedFile> {
+  const cleaned = await clean(file);
+  const details = await describe(cleaned).catch(() => undefined); // A file can be sent without a thumbnail.
+  return { ...cleaned, type: cleaned.type || undefined, name: file.name || 'file', ...details };
+}
+
+async function clean(file: Blob): Promise<Cleaned> {
   try {
-    const picture = await createImageBitmap(file, { imageOrientation: 'from-image' });
-    const preview = new Uint8Array(await (await drawn(picture, previewSide, 0.5)).arrayBuffer());
-    const isPhotograph = file.type === 'image/jpeg';
-    const data = isPhotograph ? await drawn(picture, sideMax, quality) : file;
-    const scale = isPhotograph ? Math.min(1, sideMax / Math.max(picture.width, picture.height)) : 1;
-    const [width, height] = [Math.round(picture.width * scale), Math.round(picture.height * scale)];
-    picture.close();
-    return { ...plain, data, width, height, ...(preview.length < 3_000 ? { preview } : {}) };
+    const { data, type, status } = await ((await loadClient()) as unknown as Stripper).stripMetadata(file);
+    // Audio shares its containers with video, and documents share theirs with archives.
+    const isDetected = (file.type.startsWith('audio/') ? /^(image|audio)\// : /^(image|audio|video)\//).test(type);
+    return { data, type: isDetected ? type : file.type || type, mayRevealLocation: status === 'unsupported' };
   } catch {
-    return plain; // no picture that this browser knows
+    results.delete(file); // The module may load on the next attempt.
+    return { data: file, type: file.type, mayRevealLocation: file.type !== 'text/plain' };
   }
 }
 
-// A small square, for a profile or a group.
-export async function prepareFace(file: Blob): Promise<Blob> {
-  const whole = await createImageBitmap(file, { imageOrientation: 'from-image' });
-  const side = Math.min(whole.width, whole.height);
-  const middle = await createImageBitmap(whole, (whole.width - side) / 2, (whole.height - side) / 2, side, side);
-  return drawn(middle, 192, 0.8);
+async function describe(file: Cleaned): Promise<Partial<PreparedFile> | undefined> {
+  const kind = kindOf(file);
+  if (kind === 'file') return undefined;
+  return kind === 'image' ? describeImage(file) : probe(file.data, describeRecording);
+}
+
+async function describeImage({ data, type, mayRevealLocation }: Cleaned): Promise<Partial<PreparedFile>> {
+  const frame = await decodeImage(data);
+  if (!frame) return {};
+  const { width, height } = frame;
+  if (!isCanvasReadable()) return { width, height };
+  const preview = await thumbnailOf(frame, 40, smallPreviewBytesMax);
+  const needsRedraw = mayRevealLocation || Math.max(width, height) > photoSideMax || data.size > photoBytesMax;
+  if (type !== 'image/jpeg' || !needsRedraw) return { width, height, preview };
+  // An sRGB canvas would clip the colours of a wide-gamut photo.
+  const hasProfile = (await data.slice(0, 262_144).text()).includes('ICC_PROFILE\0');
+  const dimensions = fitWithin(frame, photoSideMax);
+  const redrawn = toJpeg(frame, dimensions, photoQuality, hasProfile ? 'display-p3' : 'srgb');
+  return { ...dimensions, preview, data: redrawn, mayRevealLocation: false };
+}
+
+async function describeRecording(player: HTMLVideoElement): Promise<Partial<PreparedFile>> {
+  const { videoWidth: width, videoHeight: height } = player;
+  const durationMs = Math.round(player.duration * 1_000);
+  const details = { width, height, durationMs: durationMs <= durationMsMax ? durationMs : 0 };
+  if (width === 0 || !isCanvasReadable()) return details;
+  await seek(player, Math.min(1, player.duration / 2)); // The first frame is often black.
+  const frame = { image: player, width, height };
+  const preview = await thumbnailOf(frame, 160, smallPreviewBytesMax);
+  return { ...details, preview, largePreview: await thumbnailOf(frame, 480, largePreviewBytesMax) };
 }

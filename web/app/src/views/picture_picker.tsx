@@ -6,6 +6,9 @@ import { texts } from '../i18n.js';
 import { attempt } from '../place.js';
 import { prepareFace } from '../prepare_files.js';
 
+const profileBytesMax = 32_000;
+const groupBytesMax = 16_000_000;
+
 interface Props {
   label: string;
   kind: string; // of button
@@ -15,6 +18,7 @@ interface Props {
 
 export function PicturePicker({ label, kind, take, children }: Props): JSX.Element {
   const picker = useRef<HTMLInputElement>(null);
+  const bytesMax = kind === 'face' ? profileBytesMax : groupBytesMax;
   return (
     <>
       <input
@@ -25,7 +29,7 @@ export function PicturePicker({ label, kind, take, children }: Props): JSX.Eleme
         onChange={(event) => {
           const file = event.currentTarget.files?.[0];
           event.currentTarget.value = '';
-          if (file) attempt(prepareFace(file).then(take), texts.value.saved);
+          if (file) attempt(prepareFace(file, bytesMax).then(take), texts.value.saved);
         }}
       />
       <button type="button" class={kind} aria-label={label} title={label} onClick={() => picker.current?.click()}>

@@ -1,0 +1,114 @@
+// Erases cached media whose message is deleted, expired or hidden.
+//
+// A sweep compares the whole cache with the stored messages. Events only decide when it runs, so it also catches
+// deletions that happened while the page was closed.
+import type { Account, Group, Message } from '@chasqui/client';
+
+import { cachedKeys, cacheWriter, eraseCached, keyOf, legacyPrefix, ownerOf, readCached, type Owner } from './cache.js';
+import { walkHistory } from './history.js';
+import { attachmentsIn } from './kinds.js';
+
+const delayMs = 200; // combines a burst of events into one sweep
+const intervalMs = 60_000;
+
+let active: Cleaner | undefined;
+
+// Keeps the cache clean for `account`. Pass undefined to stop.
+export function cleanCacheFor(account: Account | undefined): void {
+  active?.stop();
+  active = account && new Cleaner(account);
+}
+
+export function sweepSoon(): void {
+  active?.schedule(Date.now() + delayMs);
+}
+
+class Cleaner {
+  readonly #account: Account;
+  readonly #subscriptions: (() => void)[];
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #dueMs = Infinity;
+  #isSweeping = false;
+
+  constructor(account: Account) {
+    this.#account = account;
+    this.#subscriptions = (['connection', 'update', 'group'] as const).map((event) => account.on(event, sweepSoon));
+    this.schedule(Date.now());
+  }
+
+  stop(): void {
+    clearTimeout(this.#timer);
+    this.#dueMs = -Infinity;
+    for (const unsubscribe of this.#subscriptions) unsubscribe();
+  }
+
+  // Starts a sweep no later than `timeMs`.
+  schedule(timeMs: number): void {
+    if (timeMs >= this.#dueMs) return;
+    this.#dueMs = timeMs;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      this.#dueMs = Infinity;
+      this.schedule(Date.now() + (this.#isSweeping ? delayMs : intervalMs));
+      if (this.#isSweeping) return;
+      this.#isSweeping = true;
+      this.#sweep()
+        .catch(() => undefined) // The next sweep tries again.
+        .finally(() => (this.#isSweeping = false));
+    }, timeMs - Date.now());
+  }
+
+  // During a sync, history comes from the server. The end of the sync triggers another sweep.
+  get #canSweep(): boolean {
+    return active === this && (this.#account.isSynced || !this.#account.isOnline);
+  }
+
+  async #sweep(): Promise<void> {
+    const keys = await cachedKeys();
+    for (const key of keys) {
+      if (!this.#canSweep) return;
+      if (!(await this.#isNeeded(key)) && active === this) await eraseCached(key);
+    }
+    const legacyKeys = keys.filter((key) => key.startsWith(legacyPrefix));
+    if (legacyKeys.length > 0) await this.#migrate(new Set(legacyKeys));
+  }
+
+  async #isNeeded(key: string): Promise<boolean> {
+    const groupPicture = /^\/faces\/([0-9a-f]{64})$/.exec(key)?.[1];
+    if (groupPicture && this.#account.isSynced)
+      return this.#account.conversations.some((one) => one.isGroup && (one as Group).pictureId === groupPicture);
+    const owner = ownerOf(key);
+    if (!owner) return true;
+    const message = await this.#find(owner);
+    if (!message || !attachmentsIn(message).some(({ file }) => [owner.fileId, ''].includes(file.id))) return false;
+    if (message.disappears) this.schedule(message.disappears.getTime());
+    return true;
+  }
+
+  async #find({ conversation: id, number }: Owner): Promise<Message | undefined> {
+    const conversation = this.#account.conversations.find((one) => one.id === id);
+    if (!conversation || conversation.isHidden(number)) return undefined;
+    const message =
+      conversation.messages.get(number) ?? (await conversation.history({ before: number + 1, limit: 1 }))[0];
+    return message?.number === number ? message : undefined;
+  }
+
+  // Assigns files that a released version cached to their messages, and erases those that no recent message contains.
+  async #migrate(keys: Set<string>): Promise<void> {
+    const write = cacheWriter();
+    for (const conversation of this.#account.conversations) {
+      for await (const message of walkHistory(conversation, -1)) {
+        if (!this.#canSweep || keys.size === 0) return;
+        for (const { file } of attachmentsIn(message)) {
+          const key = legacyPrefix + file.id;
+          const data = keys.delete(key) && (await readCached(key));
+          if (!data) continue;
+          await write(keyOf({ conversation: conversation.id, number: message.number ?? 0, fileId: file.id }), data);
+          await eraseCached(key);
+          sweepSoon(); // The message may be about to expire.
+        }
+      }
+    }
+    await Promise.all([...keys].map(eraseCached));
+  }
+}
