@@ -4,6 +4,15 @@ import { ChasquiError, problemOf } from './error.js';
 export const serversMax = 32;
 const answerMs = 10_000;
 
+// URL.canParse() needs Safari 17.
+function parseUrl(text: string): URL | undefined {
+  try {
+    return new URL(text);
+  } catch {
+    return undefined;
+  }
+}
+
 // "http://a:8080,http://b:8080" or a list of them; undefined: the page's own.
 export function parseServers(typed: string | string[] | undefined): string[] {
   const own = typeof location === 'undefined' ? undefined : location.origin;
@@ -18,7 +27,7 @@ export function parseServers(typed: string | string[] | undefined): string[] {
     throw new ChasquiError('INVALID_ARGUMENT', `too many servers: specify at most ${String(serversMax)}`);
   }
   return servers.map((text) => {
-    const url = URL.canParse(text) ? new URL(text) : undefined;
+    const url = parseUrl(text);
     const isServer =
       url && /^https?:$/.test(url.protocol) && /^\/+$/.test(url.pathname) && !url.search && !url.username;
     if (!isServer) {
@@ -69,23 +78,37 @@ export function socketUrl(server: string): string {
 // No response arrived, not even from a proxy.
 export class UnreachableError extends ChasquiError {}
 
-// fetch() says only that it failed: this says whom we did not reach.
-export async function ask(server: string, path: string, request: RequestInit): Promise<Response> {
+// Sends a request whose response is small, and buffers that response. Throws UnreachableError if the request fails,
+// `request.signal` aborts, or no response arrives within `timeoutMs`.
+//
+// AbortSignal.any() cannot be used here: it needs Safari 17.4, and Node.js 20 garbage-collects an
+// AbortSignal.timeout() that only a combined signal references, so the timeout never fires.
+export async function ask(server: string, path: string, request: RequestInit, timeoutMs: number): Promise<Response> {
+  const stop = new AbortController();
+  const abort = (): void => stop.abort();
+  const timer = setTimeout(() => stop.abort(new Error(`no response for ${String(timeoutMs / 1000)} s`)), timeoutMs);
+  request.signal?.addEventListener('abort', abort);
+  if (request.signal?.aborted) abort();
   try {
-    return await fetch(server + path, request);
+    const response = await fetch(server + path, { ...request, signal: stop.signal });
+    const body = await response.text().catch(() => ''); // The status and the headers count even if the body is cut.
+    return new Response(body || null, { status: response.status, headers: response.headers });
   } catch (error) {
     const cause: unknown = error instanceof Error ? (error.cause ?? error) : error;
     const why = cause instanceof Error ? cause.message || cause.name : String(cause);
     throw new UnreachableError('UNAVAILABLE', `cannot reach ${server}: ${why}`);
+  } finally {
+    clearTimeout(timer);
+    request.signal?.removeEventListener('abort', abort);
   }
 }
 
 // Reads a JSON body. Throws UNAVAILABLE if the connection is cut after the headers, or if the body is not JSON.
-export async function jsonOf(response: Response): Promise<Record<string, unknown>> {
+export async function jsonOf(server: string, response: Response): Promise<Record<string, unknown>> {
   try {
     return (await response.json()) as Record<string, unknown>;
   } catch {
-    throw new ChasquiError('UNAVAILABLE', `incomplete or invalid response from ${response.url}: check the server URL`);
+    throw new ChasquiError('UNAVAILABLE', `incomplete or invalid response from ${server}: check the server URL`);
   }
 }
 
@@ -96,13 +119,9 @@ export async function post(servers: Servers, path: string, body: object): Promis
   for (let i = 0; i < servers.all.length; i++) {
     if (i > 0) servers.next();
     try {
-      const response = await ask(servers.current, path, {
-        method: 'POST',
-        headers: { 'Content-Type': 'application/json' },
-        body: JSON.stringify(body),
-        signal: AbortSignal.timeout(answerMs),
-      });
-      if (response.ok) return await jsonOf(response);
+      const request = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
+      const response = await ask(servers.current, path, request, answerMs);
+      if (response.ok) return await jsonOf(servers.current, response);
       why = await problemOf(response);
       if (response.status < 500) break;
     } catch (error) {

@@ -2,6 +2,8 @@
 //
 // Node.js sees the server's 426. Browsers hide the response to a handshake, so there the evidence is indirect: several
 // handshakes in a row fail while the server reports over HTTP that it is ready.
+import { ask } from './servers.js';
+
 const failuresMin = 3;
 const probeMs = 10_000;
 
@@ -46,7 +48,7 @@ export class UpgradeCheck {
 
 async function isReady(server: string): Promise<boolean> {
   try {
-    const response = await fetch(`${server}/readyz/node`, { cache: 'no-store', signal: AbortSignal.timeout(probeMs) });
+    const response = await ask(server, '/readyz/node', { cache: 'no-store' }, probeMs);
     return ((await response.json()) as { status?: unknown }).status === 'ready';
   } catch {
     return false;

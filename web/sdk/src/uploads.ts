@@ -61,11 +61,8 @@ export class Uploads {
   // What that message names, "CONVERSATION/SEQ/HASH", without its bytes.
   async copy(server: string, login: Login, conversation: Uint8Array, file: string, signal: AbortSignal): Promise<void> {
     const metadata = `conversation ${base64(toHex(conversation))},copy ${base64(file)}`;
-    const response = await ask(server, '/v1/uploads', {
-      method: 'POST',
-      headers: { Authorization: authorization(login), 'Tus-Resumable': '1.0.0', 'Upload-Metadata': metadata },
-      signal: AbortSignal.any([signal, AbortSignal.timeout(answerMs)]),
-    });
+    const headers = { Authorization: authorization(login), 'Tus-Resumable': '1.0.0', 'Upload-Metadata': metadata };
+    const response = await ask(server, '/v1/uploads', { method: 'POST', headers, signal }, answerMs);
     if (response.status !== 204) throw await problemOf(response);
   }
 
@@ -87,11 +84,7 @@ export class Uploads {
       const server = servers.current;
       const key = `${server} ${toHex(conversation)}/${toHex(hash)}`;
       const request: Attempt['request'] = (path, init) =>
-        ask(server, path, {
-          ...init,
-          headers: { ...headers, ...init.headers },
-          signal: AbortSignal.any([signal, AbortSignal.timeout(answerMs)]),
-        });
+        ask(server, path, { ...init, headers: { ...headers, ...init.headers }, signal }, answerMs);
       const response = await this.#resume({ key, conversation, source, progress, backoff, request });
       this.#restarts.delete(key);
       if (response.headers.get('Chasqui-Blob') !== toHex(hash)) throw modified();
@@ -212,12 +205,9 @@ export async function linkTo(
   hash: Uint8Array,
 ): Promise<string> {
   const path = `/v1/files/${toHex(idBytes(conversation))}/${String(seq)}/${toHex(hash)}`;
-  const response = await ask(server, path, {
-    method: 'POST',
-    headers: { Authorization: authorization(login) },
-    signal: AbortSignal.timeout(answerMs),
-  });
+  const headers = { Authorization: authorization(login) };
+  const response = await ask(server, path, { method: 'POST', headers }, answerMs);
   if (response.status !== 201) throw await problemOf(response);
-  const { url } = (await jsonOf(response)) as { url: string };
+  const { url } = (await jsonOf(server, response)) as { url: string };
   return server + url;
 }

@@ -92,7 +92,10 @@ export class FaultyProxy {
         else pipeline(response, outgoing, () => undefined);
       },
     );
-    incoming.pipe(upstream).on('error', fail.bind(undefined, 502));
+    incoming.pipe(upstream).on('error', () => {
+      incoming.unpipe(upstream).resume(); // An unread body would block the next request on this connection.
+      fail(502);
+    });
   }
 
   #onUpgrade({ url = '', headers }: IncomingMessage, client: Duplex): void {
