@@ -10,13 +10,13 @@ import { peopleOf } from './contents.js';
 import { Core } from './core.js';
 import { Device } from './device.js';
 import { Emitter } from './emitter.js';
-import { asError, ChasquiError, type ErrorCode } from './error.js';
+import { asError, ChasquiError } from './error.js';
 import { exportLines } from './export.js';
 import { About_Kind, Audience, CreateGroupSchema, Gate, type Event } from './gen/proto/client_pb.js';
 import { Group, parseLink, permissionsMessage, type Permissions } from './group.js';
 import { logIn, logInByLink, type LoginOptions, type RegisterOptions } from './login.js';
 import type { Message } from './message.js';
-import type { ConversationState, News, Operations, Overview, OwnDevice, Place } from './news.js';
+import type { ConversationState, Ended, Erasure, News, Operations, Overview, OwnDevice, Place } from './news.js';
 import type { Person } from './person.js';
 import type { Holder, Store } from './platform.js';
 import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './requests.js';
@@ -39,7 +39,9 @@ export interface AccountEvents {
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
   typing: { conversation: Conversation; person: Person; isOver: boolean };
   connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
-  ended: { reason: string; code: ErrorCode }; // for good: logged out (UNAUTHENTICATED), or used from a copy
+  // In a browser, a stored message was deleted, hidden or expired. `fileIds` are the IDs of its attachments.
+  erased: { conversation: Conversation; number: number; fileIds: string[] };
+  ended: Ended; // The account no longer works on this device.
 }
 
 export type Privacy = 'everyone' | 'contacts' | 'nobody';
@@ -87,6 +89,7 @@ export class Account extends Emitter<AccountEvents> {
   readonly #sending = new Map<string, Message>(); // until they are answered
   #connection: AccountEvents['connection'];
   #watched: bigint[] = [];
+  #refreshing = Promise.resolve();
   #early: Extract<News, { kind: 'event' }>[] | undefined; // while what was missed is still asked for
   #isListening = false;
 
@@ -96,7 +99,7 @@ export class Account extends Emitter<AccountEvents> {
     this.core = core;
     this.#holder = holder;
     this.userId = BigInt(overview.user);
-    this.#people.set(this.userId, { id: overview.user, handle: overview.handle, name: '' });
+    this.#people.set(this.userId, { id: overview.user, handle: overview.handle, name: overview.name ?? '' });
     this.me = this.person(this.userId);
     this.#connection = connectionOf(overview);
     this.#take(overview);
@@ -145,6 +148,7 @@ export class Account extends Emitter<AccountEvents> {
     module.catch(() => undefined); // whoever waits for it hears of it
     const hold = async (store: Store): Promise<Holder> => {
       await prepare?.(store);
+      prepare = undefined; // A tab that takes the store back later must not log in again.
       const login = await store.login();
       if (!login)
         throw new ChasquiError(
@@ -356,6 +360,10 @@ export class Account extends Emitter<AccountEvents> {
       this.#isListening = true;
       void this.#catchUp();
     }
+    if (name === 'erased')
+      this.ask('pendingErasures')
+        .then((all) => this.#onErased(all))
+        .catch(() => undefined);
     return stop;
   }
 
@@ -432,7 +440,13 @@ export class Account extends Emitter<AccountEvents> {
     return conversation;
   }
   #take({ conversations, sending }: Overview): void {
-    for (const state of conversations) this.#conversation(state.conversation).update(state);
+    for (const state of conversations) {
+      const conversation = this.#conversation(state.conversation);
+      const loaded = state.hidden.length > 0 ? [...conversation.messages.keys()] : [];
+      const visible = loaded.filter((number) => !conversation.isHidden(number));
+      conversation.update(state);
+      for (const number of visible) if (conversation.isHidden(number)) this.#tellUpdate(conversation, number);
+    }
     for (const sent of sending) {
       if (!this.#sending.has(keyOf(sent)))
         this.#sending.set(keyOf(sent), this.#conversation(sent.conversation).left(sent));
@@ -461,6 +475,7 @@ export class Account extends Emitter<AccountEvents> {
         const message = this.#written.get(news.key) ?? this.#conversation(news.conversation).left(news);
         message.outboxSeq = news.outboxSeq;
         message.adopt(news.payload);
+        message.changed();
         this.#sending.set(keyOf(news), message);
         if (!this.#written.delete(news.key) && !message.isRemark) void this.emit('sent', message);
         return;
@@ -470,6 +485,7 @@ export class Account extends Emitter<AccountEvents> {
         if (!message) return;
         const { conversation } = message;
         const { about, content } = message.payload;
+        if (news.payload) message.adopt(news.payload);
         conversation.accepted(message, news.seq, news.timeMs);
         if (!message.isRemark) this.ticked(message);
         else if (content.case === 'change') this.#tellChange(conversation, this.me, message);
@@ -489,7 +505,7 @@ export class Account extends Emitter<AccountEvents> {
         this.#conversation(news.conversation).onMarks(news.user, news.deliveredSeq, news.readSeq);
         return;
       case 'counts':
-        this.#conversation(news.conversation).onCounts(news.seq, news.delivered, news.read, news.of);
+        this.#conversation(news.conversation).receipts.onCounts(news.seq, news.delivered, news.read, news.of);
         return;
       case 'unread': {
         const conversation = this.#conversation(news.conversation);
@@ -520,7 +536,7 @@ export class Account extends Emitter<AccountEvents> {
         return;
       }
       case 'hidden':
-        void this.refresh().catch(() => undefined);
+        this.#refreshing = this.refresh().catch(() => undefined);
         return;
       case 'progress':
         this.#sending.get(keyOf(news))?.progress(news.doneBytes, news.ofBytes);
@@ -529,8 +545,22 @@ export class Account extends Emitter<AccountEvents> {
         void this.#onMoved();
         return;
       case 'ended':
-        void this.emit('ended', { reason: news.reason, code: news.code });
+        void this.emit('ended', { reason: news.reason, code: news.code, cause: news.cause });
         return;
+      case 'erased':
+        void this.#onErased(news.erasures).catch(() => undefined);
+        return;
+    }
+  }
+  async #onErased(erasures: Erasure[]): Promise<void> {
+    await this.#refreshing; // Listeners must see which messages are hidden.
+    for (const erasure of erasures) {
+      const { seq: number, fileIds } = erasure;
+      const conversation = this.#conversation(erasure.conversation);
+      conversation.messages.get(number)?.changed();
+      if (!this.hasListener('erased')) continue;
+      await this.emit('erased', { conversation, number, fileIds });
+      if (fileIds.length > 0) await this.ask('confirmErasure', erasure);
     }
   }
   async #named(user: bigint): Promise<Person> {

@@ -6,9 +6,13 @@
 // it has taken.
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import { result } from './database.js';
-import { About_Kind, EventSchema, type Event } from './gen/proto/client_pb.js';
-import type { KeptConversation, KeptEvents, Stretch } from './news.js';
+import { toHex } from './bytes.js';
+import { result, type Database } from './database.js';
+import { asError, type ChasquiError } from './error.js';
+import { About_Kind, EventSchema, PayloadSchema, type Event } from './gen/proto/client_pb.js';
+import { hiddenFrom } from './hidden.js';
+import type { Erasure, KeptConversation, KeptEvents, Stretch } from './news.js';
+import { isRemark } from './remarks.js';
 
 interface Row {
   conversation: string;
@@ -27,7 +31,7 @@ type Act = (transaction: IDBTransaction) => void;
 export type Write = (stores: string[], act: Act) => Promise<void>;
 
 const stores = ['messages', 'remarks', 'conversations'];
-const waitMsMax = 3_600_000; // for what disappears next: a timer cannot wait for months
+const waitMsMax = 60_000; // between checks for expired messages, because timers pause while the device sleeps
 const searchRows = 500; // read at once
 
 export function createArchive(database: IDBDatabase): void {
@@ -36,17 +40,23 @@ export function createArchive(database: IDBDatabase): void {
   database.createObjectStore('conversations', { keyPath: 'conversation' });
 }
 
-export function isRemark({ about, body }: Event): boolean {
-  const kind = about?.kind ?? About_Kind.NOTHING;
-  return body.case !== 'change' && kind !== About_Kind.NOTHING && kind !== About_Kind.REPLY;
+function without(event: Event, change: Partial<Event>): Uint8Array {
+  return toBinary(EventSchema, create(EventSchema, { ...event, body: { case: undefined }, blobs: [], ...change }));
 }
 
-function without(event: Event, change: Partial<Event>): Uint8Array {
-  return toBinary(EventSchema, create(EventSchema, { ...event, body: { case: undefined }, ...change }));
+function fileIdsOf(payload: Uint8Array): string[] {
+  const { content } = fromBinary(PayloadSchema, payload);
+  return content.case === 'files' ? content.value.attachments.map(({ hash }) => toHex(hash)) : [];
 }
 
 export class Archive {
-  readonly #database: IDBDatabase;
+  // Called once the content of these messages is no longer on disk.
+  onErased: (erasures: Erasure[]) => void = () => undefined;
+  // Called if a write fails. Nothing is written after that, and the next run restores the events from the journal.
+  onFailed: (why: ChasquiError) => void = () => undefined;
+  #isStopped = false;
+  #erasures: Erasure[] = []; // of the current transaction
+  readonly #database: Database;
   readonly #write: Write;
   readonly #conversations: Map<string, KeptConversation>;
   readonly #changed = new Set<string>();
@@ -54,19 +64,26 @@ export class Archive {
   #expiry: { timeMs: number; timer: ReturnType<typeof setTimeout> } | undefined;
   #writing: Promise<void> | undefined;
 
-  private constructor(database: IDBDatabase, write: Write, conversations: KeptConversation[]) {
+  private constructor(database: Database, write: Write, conversations: KeptConversation[]) {
     this.#database = database;
     this.#write = write;
     this.#conversations = new Map(conversations.map((one) => [one.conversation, one]));
   }
 
-  static async open(database: IDBDatabase, write: Write): Promise<Archive> {
-    const all = database.transaction('conversations').objectStore('conversations').getAll();
-    const archive = new Archive(database, write, (await result(all)) as KeptConversation[]);
-    archive.expire();
-    return archive;
+  static async open(database: Database, write: Write): Promise<Archive> {
+    const all = await database.run(['conversations'], 'readonly', (transaction) =>
+      result(transaction.objectStore('conversations').getAll()),
+    );
+    return new Archive(database, write, all as KeptConversation[]);
+  }
+  stop(): void {
+    this.#isStopped = true;
+    clearTimeout(this.#expiry?.timer);
   }
 
+  conversations(): KeptConversation[] {
+    return [...this.#conversations.values()];
+  }
   conversation(id: string): KeptConversation | undefined {
     return this.#conversations.get(id);
   }
@@ -79,12 +96,19 @@ export class Archive {
   add(conversation: string, event: Event): void {
     if (event.withheld) return;
     const seq = Number(event.seq);
-    const bytes = toBinary(EventSchema, event);
     const about = Number(event.about?.seq ?? 0n);
+    const { hidden = [] } = this.conversation(conversation) ?? {};
+    const isHidden = event.body.case === 'payload' && hiddenFrom(hidden, isRemark(event) ? about : seq) !== undefined;
+    const bytes = isHidden ? without(event, {}) : toBinary(EventSchema, event);
     if (!isRemark(event)) {
       const expires = event.expiresMs === 0n || event.expired ? {} : { expires: Number(event.expiresMs) };
       const row: Row = { conversation, seq, event: bytes, ...expires };
-      this.#soon((transaction) => transaction.objectStore('messages').put(row));
+      this.#soon((transaction) => {
+        // An event that is restored from the journal may replace a row that still has its content.
+        if (event.expired || event.erasedBy !== 0n)
+          this.#erase(transaction, conversation, seq, seq, { expired: event.expired, erasedBy: event.erasedBy });
+        transaction.objectStore('messages').put(row);
+      });
       if (row.expires !== undefined) this.#expireAt(row.expires);
       if (seq > (this.conversation(conversation)?.lastSeq ?? 0))
         this.keep(conversation, { lastSeq: seq, last: [bytes], lastExpires: expires.expires ?? Infinity });
@@ -104,10 +128,11 @@ export class Archive {
   }
 
   // From this user's sight ("delete for me").
+  // `ranges` lists all hidden messages of the conversation, including those that have not arrived yet.
   hide(conversation: string, ranges: number[]): void {
-    const { lastSeq = 0 } = this.conversation(conversation) ?? {};
-    if (ranges.some((first, i) => i % 2 === 0 && first <= lastSeq && lastSeq <= (ranges[i + 1] ?? 0)))
-      this.keep(conversation, { last: [] });
+    const { lastSeq = 0, hidden = [] } = this.conversation(conversation) ?? {};
+    if (hidden.join() === ranges.join()) return;
+    this.keep(conversation, { hidden: ranges, ...(hiddenFrom(ranges, lastSeq) === undefined ? {} : { last: [] }) });
     this.#soon((transaction) => {
       for (let i = 0; i + 1 < ranges.length; i += 2)
         this.#erase(transaction, conversation, ranges[i] ?? 0, ranges[i + 1] ?? 0, {});
@@ -121,11 +146,29 @@ export class Archive {
     rows.onsuccess = () => {
       const cursor = rows.result;
       if (!cursor) return;
-      const { conversation, seq, event } = cursor.value as Row;
-      cursor.update({ conversation, seq, event: without(fromBinary(EventSchema, event), change) } satisfies Row);
+      const { seq, event: bytes } = cursor.value as Row;
+      const event = fromBinary(EventSchema, bytes);
+      if (event.body.case === 'payload') {
+        const erasure = { conversation, seq, fileIds: fileIdsOf(event.body.value) };
+        if (erasure.fileIds.length > 0) transaction.objectStore('notes').put(erasure, ['erased', conversation, seq]);
+        this.#erasures.push(erasure);
+      }
+      if (event.body.case === 'payload' || Object.keys(change).length > 0)
+        cursor.update({ conversation, seq, event: without(event, change) } satisfies Row);
       cursor.continue();
     };
     transaction.objectStore('remarks').delete(IDBKeyRange.bound([conversation, first], [conversation, last, Infinity]));
+  }
+
+  // Erased messages whose files the application may still have cached. There is at most one for each stored message.
+  pendingErasures(): Promise<Erasure[]> {
+    const all = IDBKeyRange.bound(['erased'], ['erased', []]);
+    return this.#database.run(['notes'], 'readonly', (transaction) =>
+      result(transaction.objectStore('notes').getAll(all) as IDBRequest<Erasure[]>),
+    );
+  }
+  confirmErasure({ conversation, seq }: Erasure): void {
+    this.#soon((transaction) => transaction.objectStore('notes').delete(['erased', conversation, seq]));
   }
 
   #expireAt(timeMs: number): void {
@@ -162,21 +205,28 @@ export class Archive {
 
   // What comes in one turn goes into one transaction.
   #soon(act: Act): void {
+    if (this.#isStopped) return;
     this.#acts.push(act);
     this.#writing ??= this.#writeAll();
   }
   async #writeAll(): Promise<void> {
     await Promise.resolve();
-    while (this.#acts.length > 0) {
+    while (this.#acts.length > 0 && !this.#isStopped) {
       const acts = this.#acts;
       const changed = [...this.#changed].map((id) => this.#conversations.get(id));
       this.#acts = [];
       this.#changed.clear();
-      // A full disk refuses it: then the server is asked for what is not here.
-      await this.#write(stores, (transaction) => {
-        for (const act of acts) act(transaction);
-        for (const one of changed) transaction.objectStore('conversations').put(one);
-      }).catch(() => undefined);
+      try {
+        await this.#write(stores, (transaction) => {
+          this.#erasures = [];
+          for (const act of acts) act(transaction);
+          for (const one of changed) transaction.objectStore('conversations').put(one);
+        });
+        if (this.#erasures.length > 0) this.onErased(this.#erasures);
+      } catch (error) {
+        this.stop();
+        this.onFailed(asError(error));
+      }
     }
     this.#writing = undefined;
   }
@@ -188,13 +238,15 @@ export class Archive {
   // ---------------------------------------------------------------------------------------------------------- reading
 
   // The last messages below `before`, or the first ones above `after`.
-  async page({ conversation, before, after, limit }: Stretch): Promise<KeptEvents> {
+  async page(range: Stretch): Promise<KeptEvents> {
     await this.settled();
-    const transaction = this.#database.transaction(['messages', 'remarks']);
+    return this.#database.run(['messages', 'remarks'], 'readonly', (transaction) => this.#page(transaction, range));
+  }
+  async #page(transaction: IDBTransaction, { conversation, before, after, limit }: Stretch): Promise<KeptEvents> {
     const isUpwards = after !== undefined;
     const range = isUpwards
       ? IDBKeyRange.bound([conversation, after], [conversation, Infinity], true, true)
-      : IDBKeyRange.bound([conversation, 0], [conversation, before ?? Infinity], true, true);
+      : IDBKeyRange.bound([conversation, 0], [conversation, before || Infinity], true, true);
     const rows = await new Promise<Row[]>((resolve, reject) => {
       const found: Row[] = [];
       const request = transaction.objectStore('messages').openCursor(range, isUpwards ? 'next' : 'prev');
@@ -216,14 +268,14 @@ export class Archive {
     return { messages: events(rows), remarks: events(remarks) };
   }
 
-  // Everything in turn, the newest of each conversation first; `look` says whether to go on.
+  // Everything in turn, the newest of each conversation first; `look` returns whether to continue in that one.
   async read(of: string | undefined, look: (conversation: string, events: Event[]) => boolean): Promise<void> {
     await this.settled();
     for (const conversation of of === undefined ? this.#conversations.keys() : [of]) {
       for (let before: number | undefined; ;) {
         const { messages, remarks } = await this.page({ conversation, before, after: undefined, limit: searchRows });
         if (messages.length === 0) break;
-        if (!look(conversation, [...messages, ...remarks])) return;
+        if (!look(conversation, [...messages, ...remarks])) break;
         before = Number(messages[0]?.seq);
       }
     }

@@ -124,6 +124,22 @@ export function contentOf(payload: Payload, links: FileLinks, person: (user: big
   }
 }
 
+export function searchTextOf({ content }: Payload): string {
+  switch (content.case) {
+    case 'text':
+      return content.value;
+    case 'files':
+      return [content.value.caption, ...content.value.attachments.map(({ name }) => name)].join('\n');
+    case 'poll':
+      return [content.value.question, ...content.value.options].join('\n');
+    case 'location':
+    case 'contact':
+      return content.value.name;
+    default:
+      return '';
+  }
+}
+
 export function placeContent({ latitude, longitude, accuracyMeters = 0, name = '' }: Place): PayloadContent {
   const value = {
     latitudeE7: Math.round(latitude * degree),

@@ -8,11 +8,14 @@ import type { Contact, PayloadContent, Place, Poll } from './contents.js';
 import type { ConversationHost } from './conversation_host.js';
 import { ChasquiError } from './error.js';
 import { About_Kind, AboutSchema, Gate, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
-import { numberOf, peopleIn, readPage, type HistoryOptions } from './history.js';
-import { Message, Remarks, type MessageState, type SendOptions } from './message.js';
+import { hiddenFrom } from './hidden.js';
+import { findUnread, numberOf, peopleIn, readPage, type HistoryOptions } from './history.js';
+import { Message, type SendOptions } from './message.js';
 import type { ConversationState, Original, Sent } from './news.js';
 import type { Parents } from './parents.js';
 import type { Person } from './person.js';
+import { ReceiptTracker } from './receipt_tracker.js';
+import { Remarks } from './remarks.js';
 import type { FileLinks } from './shared_file.js';
 
 declare module './parents.js' {
@@ -23,21 +26,18 @@ declare module './parents.js' {
 
 const messagesMax = 5_000; // kept; older ones are asked for again
 
-interface Marks {
-  delivered: number;
-  read: number;
-}
-
 export class Conversation {
   readonly id: string; // 32 hexadecimal digits
   readonly account: Parents['account'];
   // Internal: what the account tells.
   readonly messages = new Map<number, Message>();
-  readonly marks = new Map<bigint, Marks>(); // of the others
+  readonly receipts = new ReceiptTracker(
+    (number) => this.othersAt(number),
+    (message) => this.host.ticked(message),
+  );
   turn: Promise<void> = Promise.resolve(); // events are taken one after the other
   protected state: ConversationState;
   readonly #remarks = new Map<number, Remarks>();
-  readonly #unticked = new Set<Message>();
   readonly #showing = new Set<number>(); // messages whose listeners are still at work
   #otherId: bigint | undefined; // once it was asked for, which is often
   #heard = 0;
@@ -67,10 +67,18 @@ export class Conversation {
   get name(): string {
     return this.host.person(this.#otherUser).handle;
   }
-  // The last message, or change of a group, as far as one has come here; undefined also if it is hidden.
+  // The last message, or change of a group, that is loaded and not hidden.
   get last(): Message | undefined {
     if (this.#lastSent?.state === 'sending') return this.#lastSent;
-    return this.#last && !this.isHidden(this.#last.number ?? 0) ? this.#last : undefined;
+    if (!this.isHidden(this.#last?.number ?? 0)) return this.#last;
+    return this.messages.get(Math.max(...[...this.messages.keys()].filter((number) => !this.isHidden(number))));
+  }
+  // The time of `last`, or of the last hidden message if all are hidden.
+  get lastActivity(): Date | undefined {
+    return (this.last ?? this.#last)?.time;
+  }
+  protected get lastIncludingHidden(): Message | undefined {
+    return this.#last;
   }
   get unread(): number {
     return this.state.unread;
@@ -188,7 +196,7 @@ export class Conversation {
       at = page.next;
       if (page.isLast) break;
     }
-    if (found.some((message) => this.#unticked.has(message))) void this.#askMarks();
+    if (found.some((message) => this.receipts.unread.has(message))) void this.#askMarks();
     return isUpwards ? found.slice(0, limit) : found.slice(-limit);
   }
   // Of what another device has sent nobody tells how far it is, unless it is asked for.
@@ -220,6 +228,12 @@ export class Conversation {
     return { pinned: pinned.flat(), timerSeconds: timerS };
   }
 
+  // The oldest unread message that is not hidden.
+  async firstUnread(): Promise<Message | undefined> {
+    const numbers = await findUnread(this.host, this.id, this.unread);
+    const first = numbers.findLast((number) => !this.isHidden(number));
+    return first === undefined ? undefined : (await this.history({ before: first + 1, limit: 1 }))[0];
+  }
   // Up to that message, or all there is.
   markRead(message?: Message): Promise<void> {
     const seq = message ? (message.number ?? 0) : Math.max(this.state.taken, this.#heard);
@@ -231,11 +245,7 @@ export class Conversation {
     await this.host.refresh();
   }
   isHidden(number: number): boolean {
-    const { hidden } = this.state;
-    for (let i = 0; i < hidden.length; i += 2) {
-      if (number >= (hidden[i] ?? 0) && number <= (hidden[i + 1] ?? 0)) return true;
-    }
-    return false;
+    return hiddenFrom(this.state.hidden, number) !== undefined;
   }
 
   // ---------------------------------------------------------------------------------------------------- who may write
@@ -309,16 +319,13 @@ export class Conversation {
   }
   #keep(seq: number, message: Message): void {
     this.messages.set(seq, message);
-    if (seq > (this.#last?.number ?? 0)) this.#last = message;
-    if (message.isMine && message.state !== 'read' && !message.isRemark) {
-      this.#unticked.add(message);
-      this.#tick(message);
-    }
+    if (seq >= (this.#last?.number ?? 0)) this.#last = message;
+    if (message.isMine && message.state !== 'read' && !message.isRemark) this.receipts.add(message);
     for (const [oldest, old] of this.messages) {
       if (this.messages.size <= messagesMax) break;
       this.messages.delete(oldest);
       this.#remarks.delete(oldest);
-      this.#unticked.delete(old);
+      this.receipts.unread.delete(old);
     }
   }
 
@@ -350,32 +357,7 @@ export class Conversation {
       }
       return;
     }
-    const before = this.marks.get(user) ?? { delivered: 0, read: 0 };
-    this.marks.set(user, { delivered: Math.max(before.delivered, deliveredSeq), read: Math.max(before.read, readSeq) });
-    this.tick();
-  }
-  onCounts(number: number, delivered: number, read: number, of: number): void {
-    for (const message of this.#unticked) {
-      if ((message.number ?? Infinity) <= number) this.#reach(message, delivered, read, of);
-    }
-  }
-  protected tick(): void {
-    for (const message of this.#unticked) this.#tick(message);
-  }
-  #tick(message: Message): void {
-    const { number } = message;
-    if (number === undefined) return;
-    const others = this.othersAt(number);
-    const marks = others.map((user) => this.marks.get(user));
-    const delivered = marks.filter((mark) => (mark?.delivered ?? 0) >= number).length;
-    const read = marks.filter((mark) => (mark?.read ?? 0) >= number).length;
-    this.#reach(message, delivered, read, others.length);
-  }
-  #reach(message: Message, delivered: number, read: number, of: number): void {
-    if (delivered === 0) return;
-    const state: MessageState = read >= of ? 'read' : delivered >= of ? 'delivered' : 'accepted';
-    if (message.reach(state, { delivered, read, of })) this.host.ticked(message);
-    if (state === 'read') this.#unticked.delete(message);
+    this.receipts.onMarks(user, deliveredSeq, readSeq);
   }
 
   // The listeners of that event are at work; false: it was heard before.

@@ -1,7 +1,7 @@
 // The client core in WebAssembly: web/core/wasm.cc. It knows no network, disk or clock; transport.ts has them.
 import { create, fromBinary, toBinary, type MessageInitShape } from '@bufbuild/protobuf';
 
-import { ChasquiError, errorOf } from './error.js';
+import { asError, ChasquiError, errorOf } from './error.js';
 import { CallSchema, OpenSchema, OutputsSchema, QuestionSchema, type Outputs } from './gen/web/core/web_pb.js';
 
 interface Exports {
@@ -55,6 +55,15 @@ function wasi(
   };
 }
 
+// Throws INVALID_ARGUMENT if a value does not fit its field. The core has then not run, and remains usable.
+function encodeCall(what: Call, monoNs: bigint, wallMs: bigint): Uint8Array {
+  try {
+    return toBinary(CallSchema, create(CallSchema, { monoNs, wallMs, what }));
+  } catch (error) {
+    throw new ChasquiError('INVALID_ARGUMENT', `invalid argument: ${asError(error).message}`);
+  }
+}
+
 export class Core {
   readonly #wasm: Exports;
 
@@ -97,7 +106,7 @@ export class Core {
       throw status ? errorOf(status) : new ChasquiError('INTERNAL', 'cannot initialize the client core');
     }
     const call = (what: Call, monoNs: bigint, wallMs: bigint): Outputs => {
-      this.#give(toBinary(CallSchema, create(CallSchema, { monoNs, wallMs, what })));
+      this.#give(encodeCall(what, monoNs, wallMs));
       this.#wasm.chasqui_call(client);
       return fromBinary(OutputsSchema, this.#take());
     };

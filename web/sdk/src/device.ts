@@ -1,23 +1,34 @@
 // Over 400 lines because all that can be asked of a device has its place here.
 //
 // An account's device at work, for whoever holds its store: client core, transport, names and files in one place.
-import { alone, idBytes, isGroup, toHex } from './bytes.js';
-import { pictureId, shownBy } from './contents.js';
+import { idBytes, isGroup, toHex } from './bytes.js';
+import { pictureId } from './contents.js';
 import type { Core } from './core.js';
-import { asError, ChasquiError } from './error.js';
-import { GoAway_Reason, type Event, type GroupDescription } from './gen/proto/client_pb.js';
+import { asError, ChasquiError, closedError } from './error.js';
+import type { GroupDescription } from './gen/proto/client_pb.js';
 import type { Happening, NamesAsked } from './gen/web/core/web_pb.js';
+import { Incoming } from './incoming.js';
 import { linkOfDevice, secretBytes } from './login.js';
 import { Names } from './names.js';
-import type { Found, KeptEvents, News, Operations, Overview, OwnDevice, Place, Shown } from './news.js';
-import { bodyOf, newsOf, stateOf } from './news_of.js';
+import type {
+  EndCause,
+  Erasure,
+  Found,
+  KeptEvents,
+  News,
+  Operations,
+  Overview,
+  OwnDevice,
+  Place,
+  Shown,
+} from './news.js';
+import { bodyOf, endOf, newsOf } from './news_of.js';
 import { Outgoing } from './outgoing.js';
 import type { Holder, Login, Platform, Store } from './platform.js';
 import { search } from './search.js';
 import { expectResponse, type RequestBody, type ResponseBody } from './requests.js';
 import { Backoff } from './retry.js';
 import { parseServers, post } from './servers.js';
-import { ShownMarks } from './shown.js';
 import { Transport } from './transport.js';
 import { linkTo } from './uploads.js';
 
@@ -38,9 +49,9 @@ export class Device implements Operations, Holder {
   #hearers: ((news: News) => void)[] = [];
   #offline: (() => void)[] = []; // waiting for the connection
   readonly #groups = new Map<string, Promise<GroupDescription>>(); // as of this connection
-  readonly #unshown = new Map<string, number>(); // the last event of others that the application has not been shown
-  readonly #shown: ShownMarks;
-  readonly #own = new Map<string, number>(); // the last one of this device: that the application has
+  readonly #incoming: Incoming;
+  #endCause: EndCause = 'other';
+  #logouts: (() => void)[] = []; // waiting for the device to end
 
   private constructor(core: Core, platform: Platform, store: Store, login: Login) {
     this.#core = core;
@@ -54,14 +65,11 @@ export class Device implements Operations, Holder {
       diagnosed: () => {
         this.#tellConnection(this.#isOnline, this.#isSynced);
       },
-      failed: (why) => {
-        this.#end(why);
+      failed: (why, cause) => {
+        this.#end(why, cause);
       },
     });
-    this.#shown = new ShownMarks(store.archive, (conversation, seq) => {
-      const value = { conversation: idBytes(conversation), seq: BigInt(seq) };
-      this.#transport.tell({ case: 'markShown', value });
-    });
+    this.#incoming = new Incoming(store, this.#transport, () => this.#login, this.#tell.bind(this));
     this.#names = new Names(core, store, { ask: (what) => this.#transport.ask(what), online: () => this.#online() });
     this.#outgoing = new Outgoing({
       core,
@@ -81,13 +89,12 @@ export class Device implements Operations, Holder {
     await device.#names.load();
     device.#names.remember(BigInt(login.user), login.handle);
     await device.#outgoing.load();
-    for (const { conversation, event } of device.#notShown()) store.archive?.add(conversation, event);
-    for (const { conversation, event } of await device.notShown()) device.#unshown.set(conversation, Number(event.seq));
+    await device.#incoming.load();
     device.#transport.start();
     return device;
   }
 
-  ask(name: string, args: unknown): Promise<unknown> {
+  async ask(name: string, args: unknown): Promise<unknown> {
     const operations = this as unknown as Record<string, ((args: unknown) => Promise<unknown>) | undefined>;
     return operations[name]?.call(this, args) ?? Promise.reject(new ChasquiError('UNIMPLEMENTED', name));
   }
@@ -96,10 +103,11 @@ export class Device implements Operations, Holder {
   }
   async close(): Promise<void> {
     this.#hearers = [];
-    this.#end(new ChasquiError('FAILED_PRECONDITION', 'this account is closed: call Account.open() to reopen it'));
+    this.#end(closedError(), 'other');
     await this.#outgoing.close();
-    await this.#shown.settled();
+    await this.#incoming.settled();
     await this.#transport.stop();
+    await this.#incoming.settled(); // The last journal write may have released more events.
     await this.#names.save();
     await this.#store.close();
   }
@@ -107,15 +115,19 @@ export class Device implements Operations, Holder {
   #tell(news: News): void {
     for (const hear of this.#hearers) hear(news);
   }
-  #end(why: ChasquiError): void {
+  #end(why: ChasquiError, cause: EndCause): void {
     if (this.#ended) return;
     this.#ended = why;
-    this.#tell({ kind: 'ended', code: why.code, reason: why.message });
-    for (const go of this.#offline.splice(0)) go(); // to hear that it is over
+    this.#endCause = cause;
+    this.#isOnline = this.#isSynced = false;
+    this.#outgoing.stopUploads();
+    this.#transport.rejectRequests(why);
+    this.#tell({ kind: 'ended', code: why.code, reason: why.message, cause });
+    for (const wake of [...this.#offline.splice(0), ...this.#logouts.splice(0)]) wake();
   }
-  #online(): Promise<void> {
-    if (this.#ended) return Promise.reject(this.#ended);
-    return this.#isOnline ? Promise.resolve() : new Promise((resolve) => this.#offline.push(resolve));
+  async #online(): Promise<void> {
+    if (!this.#ended && !this.#isOnline) await new Promise<void>((resolve) => this.#offline.push(resolve));
+    if (this.#ended) throw this.#ended;
   }
   #tellConnection(isOnline: boolean, isSynced: boolean): void {
     this.#isOnline = isOnline;
@@ -143,7 +155,9 @@ export class Device implements Operations, Holder {
         return;
       case 'received': {
         const { event } = body.value;
-        if (event) this.#onEvent(toHex(body.value.conversation), event);
+        const conversation = toHex(body.value.conversation);
+        if (event?.body.case === 'change') this.#groups.delete(conversation);
+        if (event) this.#incoming.add(conversation, event);
         return;
       }
       case 'sendAccepted': {
@@ -156,18 +170,13 @@ export class Device implements Operations, Holder {
       case 'sendRefused':
         this.#outgoing.refused(body.value, happening.status);
         return;
-      case 'ended': {
-        const isReplaced = body.value.reason === GoAway_Reason.SESSION_REPLACED;
-        const why = isReplaced
-          ? 'another client connected as this device with a copy of its store: use only one copy'
-          : body.value.message || 'this device has been logged out: log in again';
-        this.#end(new ChasquiError(isReplaced ? 'FAILED_PRECONDITION' : 'UNAUTHENTICATED', why));
+      case 'ended':
+        this.#end(...endOf(body.value));
         return;
-      }
       case 'deviceChanged': {
         this.#login = { ...this.#login, device: body.value.device, secret: toHex(body.value.secret) };
         this.#store.saveLogin(this.#login).catch((error: unknown) => {
-          this.#end(asError(error));
+          this.#transport.fail(asError(error), 'storage');
         });
         return;
       }
@@ -179,42 +188,11 @@ export class Device implements Operations, Holder {
         return;
       default: {
         const news = newsOf(body);
-        if (news?.kind === 'marks') this.#keepMarks(news);
+        if (news?.kind === 'marks') this.#incoming.saveMarks(news);
+        if (news?.kind === 'hidden') this.#incoming.eraseHidden(news.conversation);
         if (news) this.#tell(news);
-        if (news?.kind === 'hidden') void this.#keepHidden(news.conversation);
       }
     }
-  }
-
-  #keepMarks({ conversation, user, deliveredSeq, readSeq }: Extract<News, { kind: 'marks' }>): void {
-    const others = this.#store.archive?.conversation(conversation)?.marks?.filter((mark) => mark.user !== user) ?? [];
-    this.#store.archive?.keep(conversation, { marks: [...others, { user, deliveredSeq, readSeq }] });
-  }
-  async #keepHidden(id: string): Promise<void> {
-    const state = (await this.overview()).conversations.find(({ conversation }) => conversation === id);
-    if (state) this.#store.archive?.hide(id, state.hidden);
-  }
-
-  #onEvent(conversation: string, event: Event): void {
-    if (event.body.case === 'payload') event.body.value = alone(event.body.value);
-    this.#store.archive?.add(conversation, event);
-    if (event.body.case === 'change') {
-      this.#groups.delete(conversation);
-      this.#store.archive?.keep(conversation, shownBy(event.body.value));
-    }
-    const seq = Number(event.seq);
-    if (event.sender !== BigInt(this.#login.user) || event.device !== this.#login.device) {
-      this.#unshown.set(conversation, seq);
-      this.#tell({ kind: 'event', conversation, event });
-      return;
-    }
-    if (event.expiresMs !== 0n) this.#tell({ kind: 'expires', conversation, seq, timeMs: Number(event.expiresMs) });
-    this.#own.set(conversation, seq);
-    if (!this.#unshown.has(conversation)) this.#markShown(conversation, seq);
-  }
-  #markShown(conversation: string, seq: number): void {
-    if (seq >= (this.#own.get(conversation) ?? 0)) this.#own.delete(conversation);
-    this.#shown.mark(conversation, seq);
   }
 
   // What was sent names people: who are they?
@@ -233,12 +211,10 @@ export class Device implements Operations, Holder {
 
   // ------------------------------------------------------------------------------------------------------- operations
 
-  overview(): Promise<Overview> {
-    const { conversations } = this.#transport.call({ case: 'state', value: {} });
+  async overview(): Promise<Overview> {
+    const lastVisible = await this.#incoming.readLastVisible();
     const { user, device, handle, servers } = this.#login;
-    const { archive } = this.#store;
-    const state = conversations.map((one) => stateOf(one, archive?.conversation(toHex(one.conversation))));
-    return Promise.resolve({
+    return {
       user,
       device,
       handle,
@@ -247,31 +223,32 @@ export class Device implements Operations, Holder {
       isSynced: this.#isSynced,
       trouble: this.#ended?.message ?? this.#transport.trouble,
       isWebSocketBlocked: this.#transport.isWebSocketBlocked,
-      conversations: state,
+      name: this.#names.shown(BigInt(user)),
+      ended: this.#ended && { code: this.#ended.code, reason: this.#ended.message, cause: this.#endCause },
+      conversations: this.#incoming.states(lastVisible),
       sending: this.#outgoing.all,
-    });
+    };
   }
 
   send(message: Parameters<Operations['send']>[0]): Promise<Place> {
-    return this.#outgoing.send(message);
+    return this.#ended ? Promise.reject(this.#ended) : this.#outgoing.send(message);
   }
   giveUp(place: Place): Promise<boolean> {
     return Promise.resolve(this.#outgoing.giveUp(place));
   }
   shown({ conversation, seq }: { conversation: string; seq: number }): Promise<void> {
-    const isAll = seq >= (this.#unshown.get(conversation) ?? 0);
-    if (isAll) this.#unshown.delete(conversation);
-    this.#markShown(conversation, isAll ? Math.max(seq, this.#own.get(conversation) ?? 0) : seq);
+    this.#incoming.markHandled(conversation, seq);
     return Promise.resolve();
   }
-  #notShown(): { conversation: string; event: Event }[] {
-    const { notShown } = this.#transport.call({ case: 'notShown', value: {} });
-    return notShown.flatMap(({ conversation, event }) => (event ? [{ conversation: toHex(conversation), event }] : []));
-  }
   notShown(): ReturnType<Operations['notShown']> {
-    const { user, device } = this.#login;
-    const isOwn = (event: Event): boolean => event.sender === BigInt(user) && event.device === device;
-    return Promise.resolve(this.#notShown().filter(({ event }) => !isOwn(event)));
+    return Promise.resolve(this.#incoming.unhandled());
+  }
+  pendingErasures(): Promise<Erasure[]> {
+    return this.#store.archive?.pendingErasures() ?? Promise.resolve([]);
+  }
+  confirmErasure(erasure: Erasure): Promise<void> {
+    this.#store.archive?.confirmErasure(erasure);
+    return Promise.resolve();
   }
   markRead({ conversation, seq }: { conversation: string; seq: number }): Promise<void> {
     this.#transport.call({ case: 'markRead', value: { conversation: idBytes(conversation), seq: BigInt(seq) } });
@@ -283,7 +260,8 @@ export class Device implements Operations, Holder {
     for (let waitMs = 25; ; waitMs *= 2) {
       try {
         this.#transport.call({ case: 'hide', value });
-        this.#store.archive?.hide(conversation, [first, last]);
+        this.#incoming.eraseHidden(conversation);
+        this.#tell({ kind: 'hidden', conversation });
         return await this.#transport.persisted();
       } catch (error) {
         if (asError(error).code !== 'OUT_OF_RANGE' || waitMs > hideWaitMs) throw error;
@@ -333,7 +311,7 @@ export class Device implements Operations, Holder {
     if (!described) {
       described = this.#asked({ case: 'describeGroup', value: idBytes(group) }).then((answer) => {
         const { value } = bodyOf(answer, 'group');
-        this.#store.archive?.keep(group, { title: value.title, picture: pictureId(value.picture) });
+        this.#incoming.saveGroup(group, { title: value.title, picture: pictureId(value.picture) });
         return value;
       });
       described.catch(() => this.#groups.delete(group));
@@ -349,7 +327,7 @@ export class Device implements Operations, Holder {
       try {
         return await this.#transport.ask(what);
       } catch (error) {
-        if (this.#ended) throw error;
+        if (this.#ended) throw this.#ended;
         await backoff.wait(error);
       }
     }
@@ -418,7 +396,6 @@ export class Device implements Operations, Holder {
   }
   async takeNewSecret(name: string): Promise<void> {
     await this.#online();
-    if (this.#ended) throw this.#ended;
     // A server of an older version does not know of names that change.
     await this.nameDevice({ number: this.#login.device, name }).catch(() => undefined);
     this.#transport.call({ case: 'takeNewSecret', value: {} });
@@ -444,12 +421,10 @@ export class Device implements Operations, Holder {
   }
   // Resolves once the server has said so: the device is out for good.
   async logOut(): Promise<void> {
-    const ended = new Promise<void>((resolve) => {
-      this.#hearers.push((news) => {
-        if (news.kind === 'ended') resolve();
-      });
-    });
-    this.#transport.call({ case: 'logOut', value: {} });
-    await ended;
+    if (!this.#ended) {
+      this.#transport.call({ case: 'logOut', value: {} });
+      await new Promise<void>((resolve) => this.#logouts.push(resolve));
+    }
+    if (this.#ended && this.#ended.code !== 'UNAUTHENTICATED') throw this.#ended;
   }
 }

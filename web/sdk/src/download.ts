@@ -27,7 +27,9 @@ export async function* download(link: () => Promise<string>, sizeBytes?: number)
 async function* readFrom(url: string, offset: number): AsyncGenerator<Uint8Array> {
   const stop = new AbortController();
   try {
-    const response = await receive(fetch(url, { headers: { Range: `bytes=${String(offset)}-` }, signal: stop.signal }));
+    const headers = { Range: `bytes=${String(offset)}-` };
+    // A copy in the browser's HTTP cache could not be erased when the message is deleted.
+    const response = await receive(fetch(url, { headers, cache: 'no-store', signal: stop.signal }));
     if (!response.ok || !response.body) throw await receive(problemOf(response));
     const reader = response.body.getReader();
     let skipBytes = response.status === 206 ? 0 : offset; // A caching proxy may ignore Range.

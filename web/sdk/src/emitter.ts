@@ -25,6 +25,10 @@ export class Emitter<Events extends object> {
     });
   }
 
+  protected hasListener(name: keyof Events): boolean {
+    return Boolean(this.#listeners.get(name)?.size);
+  }
+
   // Resolves once all that the listeners returned has ended. What one of them throws is its own: an unhandled
   // rejection.
   protected emit<Name extends keyof Events>(name: Name, value: Events[Name]): Promise<void> {

@@ -43,7 +43,17 @@ export function codeName(code: number): ErrorCode {
 
 export function asError(thrown: unknown): ChasquiError {
   if (thrown instanceof ChasquiError) return thrown;
+  const { name, code } = (thrown ?? {}) as { name?: unknown; code?: unknown };
+  if (name === 'QuotaExceededError' || code === 'ENOSPC' || code === 'EDQUOT')
+    return new ChasquiError(
+      'RESOURCE_EXHAUSTED',
+      'the storage of this device is full: free some space and try again',
+    ).during('storage');
   return new ChasquiError('INTERNAL', thrown instanceof Error ? thrown.message : String(thrown));
+}
+
+export function closedError(): ChasquiError {
+  return new ChasquiError('FAILED_PRECONDITION', 'this account is closed: call Account.open() to reopen it');
 }
 
 // Answers of HTTP: problem+json, or a proxy's page.

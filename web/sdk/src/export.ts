@@ -1,15 +1,15 @@
 // All that the server holds of an account, as JSON lines (docs/reference/sdk.md, "Exporting account data").
 import { fromBinary } from '@bufbuild/protobuf';
 
-import { isRemark } from './archive.js';
 import type { Conversation } from './conversation.js';
 import type { ConversationHost } from './conversation_host.js';
 import { asError } from './error.js';
 import { PayloadSchema } from './gen/proto/client_pb.js';
 import { Group } from './group.js';
 import { askPage, peopleIn } from './history.js';
-import { Message, Remarks } from './message.js';
+import { Message } from './message.js';
 import type { Person } from './person.js';
+import { isRemark, Remarks } from './remarks.js';
 
 // The part of an account that an export reads. The results are serialized as they are.
 interface ExportSource extends ConversationHost {

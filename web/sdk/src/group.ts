@@ -89,6 +89,17 @@ export class Group extends Conversation {
     return this.#described?.title ?? this.state.title ?? '';
   }
 
+  // False if the user is only invited, has left or was removed, or if the group was dissolved. A former member receives
+  // nothing after the change that ended the membership, so the last event decides.
+  get isMember(): boolean {
+    if (this.isInvitation) return false;
+    const last = this.lastIncludingHidden;
+    if (last?.payload.content.case !== 'change') return true;
+    const { what } = last.payload.content.value;
+    if (what.case === 'remove') return what.value.user !== this.host.userId;
+    return what.case !== 'deleteGroup' && !(what.case === 'leave' && last.isMine);
+  }
+
   // Changes with its picture; "": there is none; undefined: not known here yet, and info() asks.
   get pictureId(): string | undefined {
     return this.#described ? pictureId(this.#described.picture) : this.state.picture;
@@ -221,7 +232,7 @@ export class Group extends Conversation {
     if (!this.#describing)
       this.describe().then(
         () => {
-          this.tick();
+          this.receipts.updateAll();
         },
         () => undefined,
       );

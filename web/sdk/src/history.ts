@@ -3,6 +3,7 @@ import { peopleOf } from './contents.js';
 import type { ConversationHost } from './conversation_host.js';
 import type { Event } from './gen/proto/client_pb.js';
 import type { Message } from './message.js';
+import { isRemark } from './remarks.js';
 
 export interface HistoryOptions {
   before?: Message | number;
@@ -55,4 +56,20 @@ export async function askPage(
   const { events, head } = await account.ask('history', asked);
   const next = events.at(isUpwards ? -1 : 0)?.seq ?? (isUpwards ? head : 1n);
   return { events, next: Number(next), isLast: isUpwards ? next >= head : next <= 1n, isKept: false };
+}
+
+// Returns the numbers of the last `count` messages from other users, the newest first. Like the unread count, this
+// includes deleted and hidden messages.
+export async function findUnread(account: ConversationHost, conversation: string, count: number): Promise<number[]> {
+  const numbers: number[] = [];
+  for (let at: number | undefined; numbers.length < count;) {
+    const page = await readPage(account, conversation, false, at, pageEvents);
+    for (const event of page.events.reverse()) {
+      const isMessage = !event.withheld && event.body.case !== 'change' && !isRemark(event);
+      if (isMessage && event.sender !== account.userId) numbers.push(Number(event.seq));
+    }
+    if (page.isLast) break;
+    at = page.next;
+  }
+  return numbers.slice(0, count);
 }

@@ -3,7 +3,7 @@
 //
 // What append() reported as done is read back by every later open. A torn end, as a crash in the middle of an append
 // leaves it, is cut off.
-import { open, readFile, rename, type FileHandle } from 'node:fs/promises';
+import { open, readFile, rename, rm, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 import { ChasquiError } from './error.js';
@@ -58,7 +58,7 @@ export async function writeDurably(path: string, ...parts: Uint8Array[]): Promis
   const next = `${path}.new`;
   const file = await open(next, 'w', 0o600);
   try {
-    await file.writev(parts);
+    await file.writeFile(Buffer.concat(parts)); // writev() would succeed after a partial write to a full disk.
     await file.sync();
   } finally {
     await file.close();
@@ -130,6 +130,7 @@ export class JournalFile {
     await this.#file.close();
     this.#file = file;
     this.#sizeBytes = bytes.length;
+    await rm(`${this.#path}.torn`, { force: true }); // It may contain messages that have been deleted since.
   }
 
   close(): Promise<void> {

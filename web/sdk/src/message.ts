@@ -2,14 +2,15 @@
 import { create, fromBinary } from '@bufbuild/protobuf';
 
 import type { FileToSend } from './attach.js';
-import { contentOf, type Content } from './contents.js';
+import { contentOf, searchTextOf, type Content } from './contents.js';
 import { Emitter } from './emitter.js';
 import { ChasquiError } from './error.js';
 import { About_Kind, AboutSchema, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
 import type { Sent } from './news.js';
 import type { Parents } from './parents.js';
 import type { Person } from './person.js';
-import type { FileLinks } from './shared_file.js';
+import { applyEdit, Remarks } from './remarks.js';
+import type { FileLinks, SharedFile } from './shared_file.js';
 
 // sending: written down here. accepted ✓: on the servers' disks for good. delivered ✓✓: on a device of everybody else.
 // read: seen by them. failed: it is not sent, and never will be; `reason` says why. A message of somebody else is
@@ -43,33 +44,6 @@ export interface Reach {
 }
 
 const order: MessageState[] = ['sending', 'accepted', 'delivered', 'read'];
-
-// What later events say of one message; of each sender the last one counts, in whatever order they are heard.
-export class Remarks {
-  edit: { seq: number; payload: Payload } | undefined;
-  erasedBy = 0;
-  readonly #reactions = new Map<bigint, { seq: number; text: string }>();
-  readonly #votes = new Map<bigint, { seq: number; options: number[] }>();
-
-  take(seq: number, sender: bigint, payload: Payload | undefined, kind: About_Kind): void {
-    const isLast = (of: Map<bigint, { seq: number }>): boolean => seq > (of.get(sender)?.seq ?? 0);
-    if (kind === About_Kind.DELETION) this.erasedBy = seq;
-    if (!payload) return;
-    if (kind === About_Kind.EDIT && seq > (this.edit?.seq ?? 0)) this.edit = { seq, payload };
-    if (kind === About_Kind.REACTION && isLast(this.#reactions)) {
-      this.#reactions.set(sender, { seq, text: payload.content.case === 'text' ? payload.content.value : '' });
-    }
-    if (kind === About_Kind.VOTE && isLast(this.#votes)) this.#votes.set(sender, { seq, options: payload.votes });
-  }
-  get reactions(): [bigint, string][] {
-    return [...this.#reactions].flatMap(([user, { text }]) => (text === '' ? [] : [[user, text] as [bigint, string]]));
-  }
-  get votes(): [bigint, number[]][] {
-    return [...this.#votes].flatMap(([user, { options }]) =>
-      options.length === 0 ? [] : [[user, options] as [bigint, number[]]],
-    );
-  }
-}
 
 export class Message extends Emitter<{ change: Message; progress: { doneBytes: number; ofBytes: number } }> {
   readonly conversation: Conversation;
@@ -112,7 +86,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   }
   // With its last edit.
   get payloadNow(): Payload {
-    return this.#remarks.edit?.payload ?? this.#payload;
+    return applyEdit(this.#payload, this.#remarks.edit?.payload);
   }
   // An edit, a reaction, a change of a group, ...: it stands by no place of its own.
   get isRemark(): boolean {
@@ -148,10 +122,11 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   // As it is sent: with its files, and whom it names.
   adopt(payload: Uint8Array): void {
     this.#payload = fromBinary(PayloadSchema, payload);
-    this.changed();
   }
-  // What was sent in this life does not know yet by what its files are found.
-  complete({ body }: Event): void {
+  // Takes what a later copy of the message's event adds: its erasure, or the hashes of its files.
+  complete({ body, erasedBy, expired }: Event): void {
+    this.#isErased ||= erasedBy !== 0n;
+    this.#hasExpired ||= expired;
     if (this.#payload.content.case !== 'files' || body.case !== 'payload') return;
     if (this.#payload.content.value.attachments.some(({ hash }) => hash.length === 0))
       this.#payload = fromBinary(PayloadSchema, body.value);
@@ -187,6 +162,10 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     void this.emit('progress', { doneBytes, ofBytes });
   }
 
+  // Unique across conversations, and the same on every device. Undefined until the message is accepted.
+  get id(): string | undefined {
+    return this.#number === undefined ? undefined : `${this.conversation.id}:${String(this.#number)}`;
+  }
   // Its place in the conversation, from 1 on; undefined until it is accepted.
   get number(): number | undefined {
     return this.#number;
@@ -222,6 +201,15 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   get text(): string {
     const { content } = this;
     return content.kind === 'text' || content.kind === 'files' ? content.text : '';
+  }
+  // The attachments, or an empty array.
+  get files(): SharedFile[] {
+    const { content } = this;
+    return content.kind === 'files' ? content.files : [];
+  }
+  // The text that Account.search() matches, which includes file names and poll options.
+  get searchText(): string {
+    return ['deleted', 'expired'].includes(this.content.kind) ? '' : searchTextOf(this.payloadNow);
   }
   get isEdited(): boolean {
     return this.#remarks.edit !== undefined;
@@ -273,8 +261,10 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     return this.#host.send(text, { ...options, replyTo: this });
   }
   // The following resolve once the server has taken them, and reject if it does not.
-  edit(text: string): Promise<void> {
-    return this.#say(About_Kind.EDIT, { content: { case: 'text', value: text } });
+  async edit(text: string): Promise<void> {
+    if (this.#number === undefined) await this.until('accepted'); // The edit repeats the hashes of the attachments.
+    const edit = create(PayloadSchema, { content: { case: 'text', value: text } });
+    await this.#say(About_Kind.EDIT, { content: applyEdit(this.payloadNow, edit).content });
   }
   // For everyone.
   delete(): Promise<void> {
@@ -320,7 +310,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     return this.#number;
   }
   async #say(kind: About_Kind, said: Partial<Pick<Payload, 'content' | 'votes'>> = {}): Promise<void> {
-    await this.until('accepted');
+    if (this.#number === undefined) await this.until('accepted');
     const about = create(AboutSchema, { kind, seq: BigInt(this.#placed()) });
     await this.#host.say(create(PayloadSchema, { ...said, about }));
   }

@@ -23,11 +23,30 @@ export interface Sent extends Place {
   payload: Uint8Array;
 }
 
+// Why an account stopped working on this device. Only 'revoked' justifies erasing its data.
+//   revoked         The cluster logged the device out.
+//   unknown-device  The server has no record of the device, for example after a restore.
+//   replaced        Another client connected with a copy of the store.
+//   storage         The store cannot be written.
+export type EndCause = 'revoked' | 'unknown-device' | 'replaced' | 'storage' | 'other';
+export interface Ended {
+  reason: string;
+  code: ErrorCode;
+  cause: EndCause;
+}
+
+// A message whose content was removed from the archive.
+export interface Erasure {
+  conversation: string;
+  seq: number;
+  fileIds: string[];
+}
+
 export type News =
   | { kind: 'connection'; isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean }
   | { kind: 'event'; conversation: string; event: Event }
   | ({ kind: 'sent' } & Sent)
-  | ({ kind: 'accepted'; seq: number; timeMs: number } & Place)
+  | ({ kind: 'accepted'; seq: number; timeMs: number; payload?: Uint8Array } & Place) // with the hashes of its files
   | ({ kind: 'refused'; code: ErrorCode; reason: string } & Place)
   | { kind: 'expires'; conversation: string; seq: number; timeMs: number } // what this device has sent
   | { kind: 'marks'; conversation: string; user: bigint; deliveredSeq: number; readSeq: number }
@@ -39,7 +58,8 @@ export type News =
   | { kind: 'hidden'; conversation: string }
   | ({ kind: 'progress'; place: number; doneBytes: number; ofBytes: number } & Place)
   | { kind: 'moved' } // another tab holds the account from now on: look at its overview
-  | { kind: 'ended'; code: ErrorCode; reason: string };
+  | { kind: 'erased'; erasures: Erasure[] }
+  | ({ kind: 'ended' } & Ended);
 
 // What a page keeps of a conversation beside its messages (archive.ts).
 export interface KeptConversation {
@@ -47,6 +67,7 @@ export interface KeptConversation {
   lastSeq?: number;
   last?: Uint8Array[]; // the last message, and its last edit
   lastExpires?: number; // ms
+  hidden?: number[]; // as in ConversationState
   title?: string; // of a group
   picture?: string; // likewise: its hash; "": none
   marks?: { user: bigint; deliveredSeq: number; readSeq: number }[];
@@ -94,6 +115,8 @@ export interface Overview {
   isSynced: boolean;
   trouble: string;
   isWebSocketBlocked?: boolean; // absent if the tab that holds the store runs an older version
+  name?: string; // the user's display name
+  ended?: Ended | undefined;
   conversations: ConversationState[];
   sending: Sent[]; // without an answer, also from earlier lives
 }
@@ -146,6 +169,8 @@ export interface Operations {
   giveUp(message: Place): Promise<boolean>;
   shown(upTo: { conversation: string; seq: number }): Promise<void>;
   notShown(): Promise<{ conversation: string; event: Event }[]>;
+  pendingErasures(): Promise<Erasure[]>;
+  confirmErasure(erasure: Erasure): Promise<void>;
   markRead(upTo: { conversation: string; seq: number }): Promise<void>;
   hide(stretch: { conversation: string; first: number; last: number }): Promise<void>;
   type(where: { conversation: string; isOver: boolean }): Promise<void>;

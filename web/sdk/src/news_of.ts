@@ -3,9 +3,9 @@ import { fromBinary } from '@bufbuild/protobuf';
 
 import { toHex } from './bytes.js';
 import { ChasquiError } from './error.js';
-import { EventSchema } from './gen/proto/client_pb.js';
-import type { Conversation, Happening } from './gen/web/core/web_pb.js';
-import type { ConversationState, KeptConversation, News } from './news.js';
+import { EventSchema, GoAway_Reason } from './gen/proto/client_pb.js';
+import type { Conversation, Ended as CoreEnded, Happening } from './gen/web/core/web_pb.js';
+import type { ConversationState, EndCause, KeptConversation, News } from './news.js';
 
 export function newsOf(body: Happening['body']): News | undefined {
   switch (body.case) {
@@ -39,6 +39,16 @@ export function newsOf(body: Happening['body']): News | undefined {
     default:
       return undefined;
   }
+}
+
+export function endOf({ reason, message, isUnknownDevice }: CoreEnded): [ChasquiError, EndCause] {
+  if (reason === GoAway_Reason.SESSION_REPLACED) {
+    const why = 'another client connected as this device with a copy of its store: use only one copy';
+    return [new ChasquiError('FAILED_PRECONDITION', why), 'replaced'];
+  }
+  const error = new ChasquiError('UNAUTHENTICATED', message || 'this device has been logged out: log in again');
+  if (reason !== GoAway_Reason.REVOKED) return [error, 'other'];
+  return [error, isUnknownDevice ? 'unknown-device' : 'revoked'];
 }
 
 // An answer, which is of that kind.

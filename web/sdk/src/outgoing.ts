@@ -82,9 +82,12 @@ export class Outgoing {
   get all(): Sent[] {
     return [...this.#sending.values()];
   }
-  async close(): Promise<void> {
+  stopUploads(): void {
     this.#closing.abort();
     for (const { stop } of this.#bringing.values()) stop.abort();
+  }
+  async close(): Promise<void> {
+    this.stopUploads();
     await Promise.allSettled([...this.#bringing.values()].map(({ done }) => done));
     await this.#turn.catch(() => undefined);
   }
@@ -102,9 +105,16 @@ export class Outgoing {
     if (before) return before;
     const said = fromBinary(PayloadSchema, payload);
     if (handles.length > 0) said.mentions = await this.#mentioned(handles);
-    const references = original ? copiesOf(said, original) : files.length > 0 ? await this.#attach(said, files) : [];
-    const value = { conversation: idBytes(conversation), payload: said, references };
-    const { number } = this.#owner.transport.call({ case: 'send', value });
+    const references = original ? copiesOf(said, original) : [];
+    let number: bigint;
+    try {
+      if (files.length > 0) await this.#attach(said, files, references);
+      const value = { conversation: idBytes(conversation), payload: said, references };
+      ({ number } = this.#owner.transport.call({ case: 'send', value }));
+    } catch (error) {
+      await this.#deleteFiles(references);
+      throw error;
+    }
     const place = { conversation, outboxSeq: Number(number) };
     const sent = { ...place, key, payload: toBinary(PayloadSchema, said) };
     this.#sending.set(keyOf(place), { ...sent, references });
@@ -130,20 +140,24 @@ export class Outgoing {
     );
     return [...new Set((await Promise.all(users)).filter((user) => user !== undefined))];
   }
-  async #attach(payload: Payload, files: Attached[]): Promise<string[]> {
+  // Adds each file to `references` as soon as it is stored, so that the caller can delete it after a failure.
+  async #attach(payload: Payload, files: Attached[], references: string[]): Promise<void> {
     const { store } = this.#owner;
-    const kept = await Promise.all(
-      files.map(async ({ file, ...details }) => {
-        const reference = await store.keepFile(file);
-        const source = await store.openFile(reference);
-        await source.close();
-        return { reference, attachment: create(AttachmentSchema, { ...details, sizeBytes: BigInt(source.sizeBytes) }) };
-      }),
-    );
+    const attachments: Attachment[] = [];
+    for (const { file, ...details } of files) {
+      const reference = await store.keepFile(file);
+      references.push(reference);
+      const source = await store.openFile(reference);
+      await source.close();
+      attachments.push(create(AttachmentSchema, { ...details, sizeBytes: BigInt(source.sizeBytes) }));
+    }
     const caption = payload.content.case === 'text' ? payload.content.value : '';
-    const attachments = kept.map(({ attachment }) => attachment);
     payload.content = { case: 'files', value: create(FilesSchema, { attachments, caption }) };
-    return kept.map(({ reference }) => reference);
+  }
+  // A file that cannot be deleted now is deleted by load() in the next run.
+  async #deleteFiles(references: string[]): Promise<void> {
+    if (references.length === 0) return;
+    await this.#owner.store.forgetFiles((reference) => !references.includes(reference)).catch(() => undefined);
   }
 
   giveUp(place: Place): boolean {
@@ -158,7 +172,8 @@ export class Outgoing {
   // Returns what it said, if that is known.
   accepted(place: Place, seq: number, timeMs: number): Payload | undefined {
     const payload = this.#forget(place);
-    this.#owner.tell({ kind: 'accepted', ...place, seq, timeMs });
+    const uploaded = payload?.content.case === 'files' ? { payload: toBinary(PayloadSchema, payload) } : {};
+    this.#owner.tell({ kind: 'accepted', ...place, seq, timeMs, ...uploaded });
     return payload;
   }
   refused({ conversation, outboxSeq }: SentBytes, status: { code: Code; message: string } | undefined): void {
@@ -171,12 +186,7 @@ export class Outgoing {
   #forget(place: Place): Payload | undefined {
     const sent = this.#sending.get(keyOf(place));
     this.#sending.delete(keyOf(place));
-    if (sent && sent.references.length > 0) {
-      const needed = this.#references();
-      const done = new Set(sent.references);
-      const isNeeded = (reference: string): boolean => needed.has(reference) || !done.has(reference);
-      void this.#owner.store.forgetFiles(isNeeded).catch(() => undefined);
-    }
+    if (sent) void this.#deleteFiles(sent.references);
     return sent && fromBinary(PayloadSchema, sent.payload);
   }
   #references(): Set<string> {
@@ -186,14 +196,18 @@ export class Outgoing {
   // ------------------------------------------------------------------------------------------------------------- files
 
   bring(file: FileWanted): void {
+    if (this.#closing.signal.aborted) return;
     const place = { conversation: toHex(file.conversation), outboxSeq: Number(file.outboxSeq) };
     const stop = new AbortController();
-    const done = this.#bring(file, place, stop.signal).finally(() => this.#bringing.delete(keyOf(place)));
+    const done = this.#bring(file, place, stop.signal).finally(() => {
+      if (this.#bringing.get(keyOf(place))?.stop === stop) this.#bringing.delete(keyOf(place));
+    });
     this.#bringing.set(keyOf(place), { stop, done });
   }
   async #bring(file: FileWanted, place: Place, signal: AbortSignal): Promise<void> {
     const { transport, tell } = this.#owner;
     const end = (answer: { attachment?: Attachment; status?: { code: Code; message: string } }): void => {
+      if (answer.attachment) this.#recordUpload(place, file.place, answer.attachment);
       if (!signal.aborted) transport.tell({ case: 'fileBrought', value: { file, ...answer } });
     };
     const progress = (doneBytes: number, ofBytes: number): void => {
@@ -211,6 +225,13 @@ export class Outgoing {
       const { code, message } = asError(thrown);
       end({ status: { code: Code[code], message } });
     }
+  }
+  #recordUpload(place: Place, index: number, attachment: Attachment): void {
+    const sent = this.#sending.get(keyOf(place));
+    if (!sent) return;
+    const payload = fromBinary(PayloadSchema, sent.payload);
+    if (payload.content.case === 'files') payload.content.value.attachments[index] = attachment;
+    sent.payload = toBinary(PayloadSchema, payload);
   }
   async #upload(
     { reference, conversation }: FileWanted,

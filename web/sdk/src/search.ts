@@ -2,34 +2,28 @@
 // and letter case.
 import { fromBinary } from '@bufbuild/protobuf';
 
-import { isRemark, type Archive } from './archive.js';
-import { folded } from './folded.js';
+import type { Archive } from './archive.js';
+import { searchTextOf } from './contents.js';
+import { folded, searchTerms } from './folded.js';
 import { About_Kind, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
 import type { Found, Operations } from './news.js';
+import { applyEdit, isRemark } from './remarks.js';
 
-function textOf({ content }: Payload): string {
-  switch (content.case) {
-    case 'text':
-      return content.value;
-    case 'files':
-      return [content.value.caption, ...content.value.attachments.map(({ name }) => name)].join('\n');
-    case 'poll':
-      return [content.value.question, ...content.value.options].join('\n');
-    case 'location':
-    case 'contact':
-      return content.value.name;
-    default:
-      return '';
-  }
+function payloadOf(event: Event | undefined): Payload | undefined {
+  return event?.body.case === 'payload' ? fromBinary(PayloadSchema, event.body.value) : undefined;
+}
+function timeOf(found: Found | undefined): bigint {
+  return found?.events[0]?.timeMs ?? 0n;
 }
 
+// Returns the newest `limit` matches of all conversations, the newest first.
 export async function search(
   archive: Archive,
   { words, conversation, limit }: Parameters<Operations['search']>[0],
 ): Promise<Found[]> {
-  const wanted = folded(words).split(/\s+/).filter(Boolean);
+  const wanted = searchTerms(words);
   const found: Found[] = [];
-  if (wanted.length === 0) return found;
+  if (wanted.length === 0 || limit === 0) return found;
   await archive.read(conversation, (where, events) => {
     const edits = new Map<number, Event>();
     for (const event of events) {
@@ -38,15 +32,18 @@ export async function search(
       if ((edits.get(seq)?.seq ?? 0n) < event.seq) edits.set(seq, event);
     }
     for (const event of events.reverse()) {
+      if (isRemark(event)) continue;
+      if (found.length >= limit && event.timeMs <= timeOf(found.at(-1))) return false;
+      const payload = payloadOf(event);
+      if (!payload || (event.expiresMs !== 0n && event.expiresMs <= Date.now())) continue;
       const edit = edits.get(Number(event.seq));
-      const { body } = edit ?? event;
-      if (isRemark(event) || body.case !== 'payload') continue;
-      const text = folded(textOf(fromBinary(PayloadSchema, body.value)));
-      if (wanted.every((word) => text.includes(word)))
-        found.push({ conversation: where, events: edit ? [event, edit] : [event] });
-      if (found.length >= limit) return false;
+      const text = folded(searchTextOf(applyEdit(payload, payloadOf(edit))));
+      if (!wanted.every((word) => text.includes(word))) continue;
+      const index = found.findLastIndex((other) => timeOf(other) >= event.timeMs) + 1;
+      found.splice(index, 0, { conversation: where, events: edit ? [event, edit] : [event] });
+      if (found.length > limit) found.pop();
     }
     return true;
   });
-  return found.sort((a, b) => Number((b.events[0]?.timeMs ?? 0n) - (a.events[0]?.timeMs ?? 0n)));
+  return found;
 }

@@ -40,8 +40,11 @@ export class SharedFile {
     return toHex(this.#hash);
   }
   // For <img> and <video>. It lasts ten minutes: while a film plays, ask for the next one.
-  url(): Promise<string> {
-    return new Backoff(transferRetryMs).run(() => this.#links.link(this.#hash));
+  // With `downloadName`, a browser that opens the URL saves the file under that name.
+  async url({ downloadName }: { downloadName?: string } = {}): Promise<string> {
+    const url = await new Backoff(transferRetryMs).run(() => this.#links.link(this.#hash));
+    // encodeURIComponent() throws on a lone surrogate.
+    return downloadName ? `${url}&name=${encodeURIComponent(downloadName.replace(/\p{Cs}/gu, '_'))}` : url;
   }
 
   // In parts, as they come. A line that breaks costs nothing: it goes on where it stood. DATA_LOSS, at the end: other

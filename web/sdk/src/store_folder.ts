@@ -1,6 +1,7 @@
 // A store in Node: a folder of its own, readable by its owner alone.
 import { randomUUID } from 'node:crypto';
-import { mkdir, open, readdir, readFile, rm, stat, unlink, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { mkdir, open, readdir, readFile, rm, rmdir, stat, unlink, writeFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 
 import { ChasquiError } from './error.js';
@@ -10,6 +11,7 @@ import type { FileSource, Login, Store } from './platform.js';
 
 const kept = 'kept:'; // a copy in the store; else it is the path of somebody's own file, with its size and time
 const encoder = new TextEncoder();
+const copyName = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 function isMissing(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'ENOENT';
@@ -20,6 +22,13 @@ async function readText(path: string): Promise<string | undefined> {
     if (isMissing(error)) return undefined;
     throw error;
   });
+}
+
+// Deletes only the copies that keepFile() made, because the application may have its own files in the same folder.
+async function deleteCopies(folder: string, isNeeded: (reference: string) => boolean): Promise<void> {
+  for (const name of await readdir(folder)) {
+    if (copyName.test(name) && !isNeeded(kept + name)) await rm(join(folder, name), { force: true });
+  }
 }
 
 export class StoreFolder implements Store {
@@ -89,6 +98,9 @@ export class StoreFolder implements Store {
     try {
       await writeFile(target, file.stream());
       await target.sync();
+    } catch (error) {
+      await unlink(join(this.#folder, 'files', reference));
+      throw error;
     } finally {
       await target.close();
     }
@@ -119,11 +131,8 @@ export class StoreFolder implements Store {
     };
   }
 
-  async forgetFiles(isNeeded: (reference: string) => boolean): Promise<void> {
-    const folder = join(this.#folder, 'files');
-    for (const name of await readdir(folder)) {
-      if (!isNeeded(kept + name)) await unlink(join(folder, name));
-    }
+  forgetFiles(isNeeded: (reference: string) => boolean): Promise<void> {
+    return deleteCopies(join(this.#folder, 'files'), isNeeded);
   }
 
   async close(): Promise<void> {
@@ -134,19 +143,28 @@ export class StoreFolder implements Store {
   // What a store has, and nothing else that may lie there.
   static async forget(name: string): Promise<void> {
     const folder = resolve(name);
+    if (!existsSync(folder)) return;
     const release = await lockFolder(folder);
-    // The login first: without it the rest means nothing.
-    for (const file of [
-      'login.json',
-      'pending.json',
-      'journal',
-      'journal.torn',
-      'names.json',
-      'uploads.json',
-      'files',
-    ]) {
-      await rm(join(folder, file), { recursive: true, force: true });
+    try {
+      // The login first: without it the rest means nothing.
+      for (const file of [
+        'login.json',
+        'pending.json',
+        'journal',
+        'journal.torn',
+        'names.json',
+        'uploads.json',
+        'group_titles.json',
+      ]) {
+        await rm(join(folder, file), { force: true });
+        await rm(join(folder, `${file}.new`), { force: true }); // left by a crash in writeDurably()
+      }
+      const files = join(folder, 'files');
+      if (!existsSync(files)) return;
+      await deleteCopies(files, () => false);
+      if ((await readdir(files)).length === 0) await rmdir(files);
+    } finally {
+      await release();
     }
-    await release();
   }
 }

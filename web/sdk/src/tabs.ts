@@ -3,7 +3,7 @@
 // A lock of the browser says who holds it. A holder that does not answer for seconds, since the browser has frozen it,
 // is robbed of it; what it still wants to write is refused (store_browser.ts). What a tab has asked and heard no answer
 // to, it asks the next holder again; a message has a key, so that it is not sent twice.
-import { asError, ChasquiError, type ErrorCode } from './error.js';
+import { asError, ChasquiError, closedError, type ErrorCode } from './error.js';
 import type { News } from './news.js';
 import type { Holder, Store } from './platform.js';
 
@@ -24,6 +24,11 @@ interface Asked {
   reject: (why: ChasquiError) => void;
 }
 
+// A displaced tab may fail a write before it learns that it has lost the lock. That does not end the account.
+function isDisplacement(news: News): boolean {
+  return news.kind === 'ended' && news.code === 'ABORTED';
+}
+
 export class Tab implements Holder {
   readonly #name: string;
   readonly #open: () => Promise<Store>;
@@ -38,6 +43,7 @@ export class Tab implements Holder {
   #queue: AbortController | undefined; // we wait for the lock
   #silence: ReturnType<typeof setTimeout> | undefined;
   #isClosed = false;
+  #isClosing = false;
   #isFollowed = false; // another tab has asked: to tell all of them costs more than all else
 
   private constructor(name: string, open: () => Promise<Store>, hold: (store: Store) => Promise<Holder>) {
@@ -87,6 +93,7 @@ export class Tab implements Holder {
         });
         this.#holder = holder;
         holder.listen((news) => {
+          if (isDisplacement(news as News)) return;
           this.#tell(news as News);
           if (this.#isFollowed) this.#post({ kind: 'news', news: news as News });
         });
@@ -123,8 +130,11 @@ export class Tab implements Holder {
         this.#askAgain();
       },
       (error: unknown) => {
-        const { code, message } = asError(error);
-        if (!this.#isClosed && options.signal?.aborted !== true) this.#tell({ kind: 'ended', code, reason: message });
+        const { code, message, act } = asError(error);
+        if (!this.#isClosed && options.signal?.aborted !== true) {
+          this.#tell({ kind: 'ended', code, reason: message, cause: act === 'storage' ? 'storage' : 'other' });
+          this.#rejectAll(asError(error));
+        }
       },
     );
   }
@@ -137,7 +147,14 @@ export class Tab implements Holder {
   }
 
   ask(name: string, args: unknown): Promise<unknown> {
-    if (this.#holder) return this.#holder.ask(name, args);
+    if (this.#isClosed) return Promise.reject(closedError());
+    const holder = this.#holder;
+    if (holder) {
+      return holder.ask(name, args).catch((error: unknown) => {
+        if (this.#holder === holder) throw error;
+        return this.ask(name, args); // This tab was displaced meanwhile.
+      });
+    }
     return new Promise((resolve, reject) => {
       const id = ++this.#lastId;
       this.#asked.set(id, { name, args, resolve, reject });
@@ -168,6 +185,8 @@ export class Tab implements Holder {
     this.#hearers.push(hear);
   }
   #tell(news: News): void {
+    // The store of a revoked device is about to be deleted, and a takeover would create it again.
+    if (news.kind === 'ended' && news.cause === 'revoked') this.#queue?.abort();
     for (const hear of this.#hearers) hear(news);
   }
   #post(said: Said): void {
@@ -203,6 +222,7 @@ export class Tab implements Holder {
     try {
       this.#post({ kind: 'answer', tab, id, value: await holder.ask(name, args) });
     } catch (thrown) {
+      if (this.#isClosing || this.#holder !== holder) return; // The caller repeats its request to the next holder.
       const { code, message } = asError(thrown);
       this.#post({ kind: 'answer', tab, id, error: { code, message } });
     }
@@ -211,6 +231,7 @@ export class Tab implements Holder {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     const holder = this.#holder;
+    this.#isClosing = true;
     this.#hearers = [];
     this.#queue?.abort();
     clearTimeout(this.#silence);
@@ -218,7 +239,10 @@ export class Tab implements Holder {
     this.#isClosed = true;
     this.#letGo();
     this.#channel.close();
-    for (const { reject } of this.#asked.values()) reject(new ChasquiError('UNAVAILABLE', 'the account was closed'));
+    this.#rejectAll(closedError());
+  }
+  #rejectAll(why: ChasquiError): void {
+    for (const { reject } of this.#asked.values()) reject(why);
     this.#asked.clear();
   }
 }

@@ -6,8 +6,9 @@
 // another.
 import { Clock } from './clock.js';
 import type { Call, Core, CoreClient } from './core.js';
-import { asError, ChasquiError, errorOf } from './error.js';
+import { asError, ChasquiError, closedError, errorOf } from './error.js';
 import type { Happening, Outputs } from './gen/web/core/web_pb.js';
+import type { EndCause } from './news.js';
 import type { Login, Platform, Said, Socket, SocketListener, Store } from './platform.js';
 import { fromHex } from './bytes.js';
 import { Servers, socketUrl } from './servers.js';
@@ -30,7 +31,7 @@ export interface Hooks {
   // Called when a failed connection attempt changes `isWebSocketBlocked`.
   diagnosed?(): void;
   // It cannot go on: the journal cannot be written, or the core has failed.
-  failed(why: ChasquiError): void;
+  failed(why: ChasquiError, cause: EndCause): void;
 }
 
 export class Transport {
@@ -51,9 +52,13 @@ export class Transport {
   #toPersist: Uint8Array[] = [];
   #toRemember: Said[] = [];
   #persisted = 0n;
+  #queued = 0n; // records that the core has produced, including the persisted ones
+  #waiters: { count: bigint; resolve: () => void; reject: (why: ChasquiError) => void }[] = [];
+  #failure: ChasquiError | undefined;
   #writing: Promise<void> | undefined;
   #shortBytes = 0;
   #isOutdated = false; // the journal holds what was erased
+  #hasCompactionFailed = false; // It is retried after the next append.
 
   #probe: Socket | undefined;
   #probeOther = 0;
@@ -103,16 +108,16 @@ export class Transport {
 
   // Throws what the core says against it.
   call(what: Call): Outputs {
-    if (this.#isOver)
-      throw new ChasquiError('FAILED_PRECONDITION', `this account is closed${this.#trouble && `: ${this.#trouble}`}`);
+    if (this.#isOver) throw this.#failure ?? closedError();
     const { monoNs, wallMs } = this.#clock.now();
     let out: Outputs;
     try {
       out = this.#client.call(what, monoNs, wallMs);
     } catch (error) {
+      if (error instanceof ChasquiError) throw error; // The call could not be encoded.
       // An assertion: the module cannot be used any more. The journal opens the next one.
       const why = new ChasquiError('INTERNAL', `the client core has failed: ${asError(error).message}`);
-      this.#fail(why);
+      this.fail(why, 'other');
       throw why;
     }
     this.#carryOut(out);
@@ -133,8 +138,19 @@ export class Transport {
     this.#toRemember.push(said);
   }
   // Resolves once all that was handed out is on disk.
-  async persisted(): Promise<void> {
-    while (this.#writing) await this.#writing;
+  persisted(): Promise<void> {
+    if (this.#persisted === this.#queued) return Promise.resolve();
+    if (this.#isOver) return Promise.reject(this.#failure ?? closedError());
+    return new Promise((resolve, reject) => this.#waiters.push({ count: this.#queued, resolve, reject }));
+  }
+  // Schedules a rewrite of the journal, which drops the content of handled events.
+  compact(): void {
+    this.#isOutdated = true;
+    if (!this.#isOver) this.#writing ??= this.#write();
+  }
+  rejectRequests(why: ChasquiError): void {
+    for (const { reject } of this.#asked.values()) reject(why);
+    this.#asked.clear();
   }
 
   #carryOut(out: Outputs): void {
@@ -153,6 +169,7 @@ export class Transport {
     }
     if (out.persist.length > 0) {
       this.#toPersist.push(...out.persist);
+      this.#queued += BigInt(out.persist.length);
       this.#writing ??= this.#write();
     }
     this.#arm(out.nextDeadlineNs);
@@ -173,8 +190,7 @@ export class Transport {
       if (happening.status) asked.reject(errorOf(happening.status));
       else asked.resolve(happening);
     } else if (happening.body.case === 'journalOutdated') {
-      this.#isOutdated = true;
-      this.#writing ??= this.#write();
+      this.compact();
     } else {
       this.#hooks.hear(happening);
     }
@@ -217,7 +233,7 @@ export class Transport {
     try {
       return this.call(what);
     } catch {
-      return undefined; // the core has said so to #fail()
+      return undefined; // the core has said so to fail()
     }
   }
 
@@ -280,45 +296,48 @@ export class Transport {
         this.#toRemember = [];
         await this.#store.append(records, said);
         this.#persisted += BigInt(records.length);
+        while (this.#waiters[0] && this.#waiters[0].count <= this.#persisted) this.#waiters.shift()?.resolve();
         this.tell({ case: 'persisted', value: this.#persisted });
         await this.#compactIfQuiet();
       }
       await this.#compactIfQuiet();
     } catch (error) {
-      this.#fail(asError(error));
+      this.fail(asError(error), 'storage');
     } finally {
       this.#writing = undefined;
+      if (this.#isOver) for (const { reject } of this.#waiters.splice(0)) reject(this.#failure ?? closedError());
     }
-    if (this.#toPersist.length > 0 && !this.#isOver) this.#writing = this.#write();
+    if ((this.#toPersist.length > 0 || this.#isOutdated) && !this.#isOver) this.#writing = this.#write();
   }
 
   // The core says its whole state at once; what it says after that is appended behind.
   async #compactIfQuiet(): Promise<void> {
     const isLong = this.#store.sizeBytes > longBytes && this.#store.sizeBytes > 4 * this.#shortBytes;
-    if (this.#toPersist.length > 0 || this.#isOver || !(isLong || this.#isOutdated)) return;
+    if (this.#toPersist.length > 0 || this.#isOver || !(isLong || this.#isOutdated || this.#hasCompactionFailed))
+      return;
     const { journal } = this.call({ case: 'compacted', value: {} });
-    this.#isOutdated = false;
+    this.#isOutdated = this.#hasCompactionFailed = false;
     try {
       await this.#store.replace(journal);
     } catch (error) {
       if (asError(error).code === 'ABORTED') throw error; // it is not ours any more
-      this.#isOutdated = true; // a full disk refuses the copy, not the journal: it goes on as it is, and is tried again
+      this.#hasCompactionFailed = true; // A full disk may reject the copy but still accept appends.
     }
     this.#shortBytes = this.#store.sizeBytes;
   }
 
-  #fail(why: ChasquiError): void {
+  fail(why: ChasquiError, cause: EndCause): void {
     if (this.#isOver) return;
+    this.#failure = why;
     this.#trouble = why.message;
     this.#end();
-    this.#hooks.failed(why);
+    this.#hooks.failed(why, cause);
   }
   #end(): void {
     this.#isOver = true;
     this.#upgradeCheck.reset();
     clearTimeout(this.#timer);
     this.#hangUp();
-    for (const { reject } of this.#asked.values()) reject(new ChasquiError('UNAVAILABLE', 'the account was closed'));
-    this.#asked.clear();
+    this.rejectRequests(this.#failure ?? closedError());
   }
 }

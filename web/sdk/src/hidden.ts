@@ -1,0 +1,6 @@
+// Messages that were deleted "for me" are listed as ranges of message numbers: first, last, first, last, ...
+
+// Returns the first number of the range that contains `seq`, or undefined if that message is not hidden.
+export function hiddenFrom(ranges: number[], seq: number): number | undefined {
+  return ranges.find((first, i) => i % 2 === 0 && first <= seq && seq <= (ranges[i + 1] ?? 0));
+}

@@ -1,0 +1,50 @@
+// Advances the user's own messages in one conversation to `delivered` and `read` as receipts arrive.
+import type { Message, MessageState } from './message.js';
+
+export class ReceiptTracker {
+  readonly unread = new Set<Message>(); // own messages that some recipient has not read
+  readonly #marks = new Map<bigint, { delivered: number; read: number }>(); // by recipient
+  readonly #recipientsAt: (number: number) => bigint[];
+  readonly #onChange: (message: Message) => void;
+
+  constructor(recipientsAt: (number: number) => bigint[], onChange: (message: Message) => void) {
+    this.#recipientsAt = recipientsAt;
+    this.#onChange = onChange;
+  }
+
+  add(message: Message): void {
+    this.unread.add(message);
+    this.#update(message);
+  }
+  onMarks(user: bigint, deliveredSeq: number, readSeq: number): void {
+    const before = this.#marks.get(user) ?? { delivered: 0, read: 0 };
+    this.#marks.set(user, {
+      delivered: Math.max(before.delivered, deliveredSeq),
+      read: Math.max(before.read, readSeq),
+    });
+    this.updateAll();
+  }
+  onCounts(number: number, delivered: number, read: number, of: number): void {
+    for (const message of this.unread) {
+      if ((message.number ?? Infinity) <= number) this.#reach(message, delivered, read, of);
+    }
+  }
+  updateAll(): void {
+    for (const message of this.unread) this.#update(message);
+  }
+  #update(message: Message): void {
+    const { number } = message;
+    if (number === undefined) return;
+    const others = this.#recipientsAt(number);
+    const marks = others.map((user) => this.#marks.get(user));
+    const delivered = marks.filter((mark) => (mark?.delivered ?? 0) >= number).length;
+    const read = marks.filter((mark) => (mark?.read ?? 0) >= number).length;
+    this.#reach(message, delivered, read, others.length);
+  }
+  #reach(message: Message, delivered: number, read: number, of: number): void {
+    if (delivered === 0) return;
+    const state: MessageState = read >= of ? 'read' : delivered >= of ? 'delivered' : 'accepted';
+    if (message.reach(state, { delivered, read, of })) this.#onChange(message);
+    if (state === 'read') this.unread.delete(message);
+  }
+}
