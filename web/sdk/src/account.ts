@@ -4,22 +4,29 @@
 import { create } from '@bufbuild/protobuf';
 
 import { platform } from '#platform';
-import { directId, isGroup, otherOf, toHex } from './bytes.js';
+import { accountEvents, connectionOf, type AccountEvents } from './account_events.js';
+import { directId, isGroup, otherOf } from './bytes.js';
+import { guard } from './checks.js';
 import { Conversation } from './conversation.js';
-import { peopleOf } from './contents.js';
+import type { Draft } from './conversation_host.js';
 import { Core } from './core.js';
 import { Device } from './device.js';
 import { Emitter } from './emitter.js';
-import { asError, ChasquiError } from './error.js';
-import { exportLines } from './export.js';
-import { About_Kind, Audience, CreateGroupSchema, Gate, type Event } from './gen/proto/client_pb.js';
+import { asError, ChasquiError, closedError, listenerError } from './error.js';
+import { exportLines, type ExportOptions } from './export.js';
+import { CreateGroupSchema, Gate } from './gen/proto/client_pb.js';
 import { Group, parseLink, permissionsMessage, type Permissions } from './group.js';
-import { logIn, logInByLink, type LoginOptions, type RegisterOptions } from './login.js';
+import { Inbox, type InboxEvent } from './inbox.js';
+import { InterruptedError, Lifetime } from './lifetime.js';
+import { logIn, logInByLink, type LinkedOptions, type LoginOptions, type RegisterOptions } from './login.js';
 import type { Message } from './message.js';
-import type { ConversationState, Ended, Erasure, News, Operations, Overview, OwnDevice, Place } from './news.js';
+import type { ConversationState, Ended, Erasure, News, Operations, Overview, OwnDevice } from './news.js';
+import { Outbox } from './outbox.js';
 import type { Person } from './person.js';
 import type { Holder, Store } from './platform.js';
+import { setPrivacy, type PrivacySettings } from './privacy.js';
 import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './requests.js';
+import { accountMethods, accountStatics } from './signatures.js';
 import { within } from './within.js';
 
 declare module './parents.js' {
@@ -28,54 +35,14 @@ declare module './parents.js' {
   }
 }
 
-export interface AccountEvents {
-  message: Message; // somebody has written; told again in the next life if the program ends before its listeners have
-  sent: Message; // this user has, from another device or tab
-  receipt: Message; // one's own message has got further: see its state
-  update: Message; // it was edited, deleted, reacted to or voted on
-  group: { group: Group; by: Person; what: string; change: Message | undefined }; // e.g. "add", "leave", "edit"
-  request: Conversation; // of somebody new, or an invitation to a group
-  unread: Conversation;
-  presence: { person: Person; isOnline: boolean; lastSeen?: Date };
-  typing: { conversation: Conversation; person: Person; isOver: boolean };
-  connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
-  // In a browser, a stored message was deleted, hidden or expired. `fileIds` are the IDs of its attachments.
-  erased: { conversation: Conversation; number: number; fileIds: string[] };
-  ended: Ended; // The account no longer works on this device.
-}
-
-export type Privacy = 'everyone' | 'contacts' | 'nobody';
-export interface PrivacySettings {
-  presence: Privacy; // who sees whether one is online
-  adds: Privacy; // who may make one a member of a group
-  profile: Privacy; // who sees one's name and picture
-  readReceipts: boolean;
-}
-
-export interface LinkedOptions {
-  link: string;
-  store: string;
-  deviceName?: string;
-}
 export interface SearchOptions {
   conversation?: Conversation;
   limit?: number;
 }
 
-const audiences: Record<Privacy, Audience> = {
-  everyone: Audience.EVERYONE,
-  contacts: Audience.CONTACTS,
-  nobody: Audience.NOBODY,
-};
 const watchedMax = 64;
 const nameMs = 2_000;
-
-function audienceName(audience: Audience): Privacy {
-  return audience === Audience.NOBODY ? 'nobody' : audience === Audience.CONTACTS ? 'contacts' : 'everyone';
-}
-function keyOf({ conversation, outboxSeq }: Place): string {
-  return `${conversation}/${String(outboxSeq)}`;
-}
+const flushMs = 5_000;
 
 export class Account extends Emitter<AccountEvents> {
   readonly me: Person;
@@ -85,16 +52,22 @@ export class Account extends Emitter<AccountEvents> {
   readonly #holder: Holder;
   readonly #people = new Map<bigint, { id: string; handle: string; name: string }>();
   readonly #conversations = new Map<string, Conversation>();
-  readonly #written = new Map<string, Message>(); // by key, until the holder has them
-  readonly #sending = new Map<string, Message>(); // until they are answered
+  readonly lifetime = new Lifetime(); // internal
+  readonly #outbox: Outbox = new Outbox(this, (message, why) => this.#onFailed(message, why));
+  readonly #inbox: Inbox = new Inbox(this, {
+    has: (name, options) => this.hasListener(name, options),
+    emit: (name, message) => this.#emitFor(name, message),
+    repliesStored: () => this.#outbox.stored(),
+  });
   #connection: AccountEvents['connection'];
   #watched: bigint[] = [];
   #refreshing = Promise.resolve();
-  #early: Extract<News, { kind: 'event' }>[] | undefined; // while what was missed is still asked for
-  #isListening = false;
+  #ended: Ended | undefined;
+  #isEndObserved = false; // by a listener, or by the call that causes it
+  #closing: Promise<void> | undefined;
 
   private constructor(store: string, core: Core, holder: Holder, overview: Overview) {
-    super();
+    super(accountEvents);
     this.#store = store;
     this.core = core;
     this.#holder = holder;
@@ -114,12 +87,13 @@ export class Account extends Emitter<AccountEvents> {
     return Account.#open(options.store, (store) => logIn('login', options, store));
   }
   // By what linkDevice() gave on another device, which must still show it. Without a password.
-  static async loginByLink({ link, store, deviceName }: LinkedOptions): Promise<Account> {
-    const account = await Account.#open(store, (kept) => logInByLink(link, kept));
+  static async loginByLink({ link, store, deviceName, skipHistory }: LinkedOptions): Promise<Account> {
+    const account = await Account.#open(store, (kept) => logInByLink(link, kept, skipHistory));
     try {
       await account.ask('takeNewSecret', deviceName ?? platform.name);
       return account;
     } catch {
+      account.#isEndObserved = true;
       await account.close();
       await platform.forget(store);
       throw new ChasquiError(
@@ -158,12 +132,14 @@ export class Account extends Emitter<AccountEvents> {
       return Device.open(await Core.load(await module), platform, store, login);
     };
     const holder = await platform.join(name, hold, prepare !== undefined);
-    const core = await module
-      .then((loaded) => Core.load(loaded))
-      .catch(async (error: unknown) => {
-        await holder.close();
-        throw error;
-      });
+    try {
+      return await Account.#start(name, await Core.load(await module), holder);
+    } catch (error) {
+      await holder.close();
+      throw error;
+    }
+  }
+  static async #start(name: string, core: Core, holder: Holder): Promise<Account> {
     // What is told while the overview is on its way is told again to whom it made.
     const early: News[] = [];
     let hear = (news: News): void => {
@@ -172,15 +148,25 @@ export class Account extends Emitter<AccountEvents> {
     holder.listen((news) => {
       hear(news as News);
     });
-    const account = new Account(name, core, holder, (await holder.ask('overview', undefined)) as Overview);
+    const backlog = await (holder.ask('notShown', undefined) as ReturnType<Operations['notShown']>);
+    const overview = (await holder.ask('overview', undefined)) as Overview;
+    const account = new Account(name, core, holder, overview);
+    for (const { conversation, event } of backlog)
+      account.#inbox.add(account.#conversation(conversation), event, { isBacklog: true });
     hear = (news) => {
       account.#hear(news);
     };
     early.forEach(hear);
+    if (overview.ended) account.#onEnded(overview.ended);
     await account.#learnNames();
+    void account.#startInbox(overview.skipsHistory);
     return account;
   }
 
+  // The value of the `ended` event, once that has happened.
+  get ended(): Ended | undefined {
+    return this.#ended;
+  }
   get isOnline(): boolean {
     return this.#connection.isOnline;
   }
@@ -213,7 +199,7 @@ export class Account extends Emitter<AccountEvents> {
   }
   // What was written and not answered yet, in earlier lives and other tabs too.
   get sending(): Message[] {
-    return [...this.#sending.values()].filter((message) => !message.isRemark);
+    return this.#outbox.messages.filter((message) => !message.isRemark);
   }
 
   async createGroup({
@@ -234,7 +220,7 @@ export class Account extends Emitter<AccountEvents> {
       title,
       description,
       members: users,
-      permissions: permissionsMessage({ ...usual, ...permissions }),
+      permissions: permissionsMessage(usual, permissions),
     });
     await group.change({ case: 'create', value });
     await group.describe();
@@ -256,19 +242,8 @@ export class Account extends Emitter<AccountEvents> {
     await this.ask('watch', this.#watched);
   }
   // What is not said stays as it is; returns how it is now.
-  async setPrivacy({ presence, adds, profile, readReceipts }: Partial<PrivacySettings> = {}): Promise<PrivacySettings> {
-    const set = await this.ask('setPrivacy', {
-      ...(presence === undefined ? {} : { presence: audiences[presence] }),
-      ...(adds === undefined ? {} : { adds: audiences[adds] }),
-      ...(profile === undefined ? {} : { profile: audiences[profile] }),
-      ...(readReceipts === undefined ? {} : { readReceipts }),
-    });
-    return {
-      presence: audienceName(set.presence),
-      adds: audienceName(set.adds),
-      profile: audienceName(set.profile),
-      readReceipts: set.readReceipts,
-    };
+  setPrivacy(settings: Partial<PrivacySettings> = {}): Promise<PrivacySettings> {
+    return setPrivacy(this, settings);
   }
   // What somebody shows of themselves now; nothing tells of a change. The picture is a JPEG, PNG or WebP; empty: none.
   async profile(who: Person): Promise<{ name: string; picture: Uint8Array }> {
@@ -312,9 +287,9 @@ export class Account extends Emitter<AccountEvents> {
   changePassword(password: string, newPassword: string, { endsOthers = false } = {}): Promise<void> {
     return this.ask('changePassword', { password, newPassword, endsOthers });
   }
-  // All that the server holds of this account but the bytes of files, as JSON lines. It waits for a connection.
-  export(): AsyncGenerator<string> {
-    return exportLines(this);
+  // All that the server holds of this account, as JSON lines. It waits for a connection.
+  export(options: ExportOptions = {}): AsyncGenerator<string> {
+    return exportLines(this, options);
   }
   // Leaves all groups and ends the account, for good: nobody can have its handle again. What was said stays with those
   // it was said to; what is kept here is deleted.
@@ -323,8 +298,9 @@ export class Account extends Emitter<AccountEvents> {
     const groups = this.conversations.filter((one): one is Group => one instanceof Group && !one.isInvitation);
     // Whoever was removed has left.
     await Promise.all(groups.map((group) => group.leave().catch(() => undefined)));
+    this.#isEndObserved = true;
     await this.ask('deleteAccount', { password, isTrial: false });
-    await this.close();
+    await this.close({ timeoutMs: 0 });
     await platform.forget(this.#store);
   }
 
@@ -339,32 +315,53 @@ export class Account extends Emitter<AccountEvents> {
     return messages.filter((message) => message && !message.conversation.isHidden(message.number ?? 0)) as Message[];
   }
 
-  // What is not sent yet is sent in the next life.
-  close(): Promise<void> {
-    return this.#holder.close();
+  // Waits up to `timeoutMs` for the server to accept the queued messages. The rest are sent after the next open().
+  close(options?: { timeoutMs?: number }): Promise<void> {
+    return (this.#closing ??= this.#close(options?.timeoutMs ?? flushMs));
+  }
+  async #close(timeoutMs: number): Promise<void> {
+    this.#inbox.stop();
+    await new Promise((resolve) => setTimeout(resolve)); // The listener that led to this call may still be returning.
+    await this.#outbox.flush(timeoutMs);
+    await this.#inbox.acknowledge();
+    const { length } = this.#outbox.messages;
+    if (length > 0 && timeoutMs > 0 && !this.#isEndObserved) {
+      const fix = this.#ended?.reason ?? 'open the account again to send them';
+      this.report(
+        new ChasquiError('DEADLINE_EXCEEDED', `closed with unsent messages (${String(length)}): ${fix}`).during(
+          'close',
+        ),
+      );
+    }
+    this.#stop(closedError());
+    await this.#holder.close();
   }
   // This device is out for good, and its store is deleted.
   async logOut(): Promise<void> {
+    await this.#outbox.flush(flushMs);
+    this.#isEndObserved = true;
     await this.ask('logOut');
     await this.close();
     await platform.forget(this.#store);
   }
 
-  // `message` begins with what was not told in an earlier life.
-  override on<Name extends keyof AccountEvents>(
-    name: Name,
-    listener: (value: AccountEvents[Name]) => unknown,
-  ): () => void {
-    const stop = super.on(name, listener);
-    if (name === 'message' && !this.#isListening) {
-      this.#isListening = true;
-      void this.#catchUp();
-    }
-    if (name === 'erased')
-      this.ask('pendingErasures')
-        .then((all) => this.#onErased(all))
-        .catch(() => undefined);
-    return stop;
+  toJSON(): object {
+    const { me, isOnline, isSynced, ended } = this;
+    return { me, isOnline, isSynced, ended };
+  }
+
+  // close() does not emit `ended`, and must not reject the wait for it: applications leave that promise pending.
+  protected lifetimeOf(name: keyof AccountEvents): Lifetime | undefined {
+    return name === 'ended' ? undefined : this.lifetime;
+  }
+  protected onListenerError(error: unknown, name: keyof AccountEvents): void {
+    if (name === 'error') console.error('chasqui:', listenerError(error, name));
+    else if (!(error instanceof InterruptedError && this.lifetime.isOver)) this.report(listenerError(error, name));
+  }
+  protected override onListenerAdded(name: keyof AccountEvents): void {
+    this.#inbox.onListenerAdded();
+    if (name === 'ended') queueMicrotask(() => this.#emitEnded());
+    if (name === 'erased') this.#inBackground(this.ask('pendingErasures').then((all) => this.#onErased(all)));
   }
 
   // ------------------------------------------------------------------------ internal: for conversations and messages
@@ -401,17 +398,12 @@ export class Account extends Emitter<AccountEvents> {
   users(handles: string[]): Promise<bigint[]> {
     return Promise.all(handles.map((handle) => this.user(handle)));
   }
-  write(
-    message: Message,
-    sent: Pick<Parameters<Operations['send']>[0], 'payload' | 'handles' | 'files' | 'original'>,
-  ): void {
-    const key = toHex(this.random(16));
-    this.#written.set(key, message);
-    this.ask('send', { ...sent, conversation: message.conversation.id, key }).catch((error: unknown) => {
-      this.#written.delete(key);
-      message.fail(asError(error));
-      if (!message.isRemark) this.ticked(message);
-    });
+  write(message: Message, draft: Draft): void {
+    this.#outbox.write(message, draft);
+  }
+  report(error: ChasquiError): void {
+    if (this.hasListener('error')) void this.emit('error', error);
+    else console.error('chasqui:', error);
   }
   ticked(message: Message): void {
     void this.emit('receipt', message);
@@ -447,10 +439,7 @@ export class Account extends Emitter<AccountEvents> {
       conversation.update(state);
       for (const number of visible) if (conversation.isHidden(number)) this.#tellUpdate(conversation, number);
     }
-    for (const sent of sending) {
-      if (!this.#sending.has(keyOf(sent)))
-        this.#sending.set(keyOf(sent), this.#conversation(sent.conversation).left(sent));
-    }
+    for (const sent of sending) this.#outbox.onQueued(this.#conversation(sent.conversation), sent);
   }
   // Of those with whom there is a conversation.
   async #learnNames(): Promise<void> {
@@ -469,33 +458,30 @@ export class Account extends Emitter<AccountEvents> {
         return;
       }
       case 'event':
-        this.#onEvent(news);
+        this.#conversation(news.conversation).update({ taken: Number(news.event.seq) });
+        this.#inbox.add(this.#conversation(news.conversation), news.event);
         return;
       case 'sent': {
-        const message = this.#written.get(news.key) ?? this.#conversation(news.conversation).left(news);
-        message.outboxSeq = news.outboxSeq;
-        message.adopt(news.payload);
-        message.changed();
-        this.#sending.set(keyOf(news), message);
-        if (!this.#written.delete(news.key) && !message.isRemark) void this.emit('sent', message);
+        const message = this.#outbox.onQueued(this.#conversation(news.conversation), news);
+        if (message && !message.isRemark) void this.emit('sent', message);
         return;
       }
       case 'accepted': {
-        const message = this.#answered(news);
+        const message = this.#outbox.remove(news);
         if (!message) return;
         const { conversation } = message;
         const { about, content } = message.payload;
         if (news.payload) message.adopt(news.payload);
         conversation.accepted(message, news.seq, news.timeMs);
+        if (conversation instanceof Group) conversation.applyChange(message);
         if (!message.isRemark) this.ticked(message);
-        else if (content.case === 'change') this.#tellChange(conversation, this.me, message);
+        else if (content.case === 'change') void this.#emitFor('group', message);
         else this.#tellUpdate(conversation, Number(about?.seq ?? 0n));
         return;
       }
       case 'refused': {
-        const message = this.#answered(news);
-        message?.fail(new ChasquiError(news.code, news.reason));
-        if (message && !message.isRemark) this.ticked(message);
+        const message = this.#outbox.remove(news);
+        if (message) this.#onFailed(message, new ChasquiError(news.code, news.reason));
         return;
       }
       case 'expires':
@@ -539,16 +525,16 @@ export class Account extends Emitter<AccountEvents> {
         this.#refreshing = this.refresh().catch(() => undefined);
         return;
       case 'progress':
-        this.#sending.get(keyOf(news))?.progress(news.doneBytes, news.ofBytes);
+        this.#outbox.get(news)?.progress(news.doneBytes, news.ofBytes);
         return;
       case 'moved':
-        void this.#onMoved();
+        this.#inBackground(this.#onMoved());
         return;
       case 'ended':
-        void this.emit('ended', { reason: news.reason, code: news.code, cause: news.cause });
+        this.#onEnded(news);
         return;
       case 'erased':
-        void this.#onErased(news.erasures).catch(() => undefined);
+        this.#inBackground(this.#onErased(news.erasures));
         return;
     }
   }
@@ -567,76 +553,64 @@ export class Account extends Emitter<AccountEvents> {
     await this.learn([user]);
     return this.person(user);
   }
-  #answered(place: Place): Message | undefined {
-    const message = this.#sending.get(keyOf(place));
-    this.#sending.delete(keyOf(place));
-    return message;
-  }
-  // What the tab before us had an answer to and could not tell any more: the journal says that it is not under way.
+  // Another tab now holds the device, so its in-memory state has to be rebuilt.
   async #onMoved(): Promise<void> {
-    const overview = await this.ask('overview');
-    this.#connection = connectionOf(overview);
-    void this.emit('connection', this.#connection);
-    const still = new Set(overview.sending.map(keyOf));
-    for (const [key, message] of this.#sending) {
-      if (still.has(key)) continue;
-      this.#sending.delete(key);
-      message.reach('accepted');
-    }
-    this.#take(overview);
+    const [backlog, overview] = [this.ask('notShown'), this.ask('overview')];
+    this.#inBackground(backlog.then((all) => all.forEach((one) => this.#hear({ kind: 'event', ...one }))));
+    const state = await overview;
+    this.#hear({ kind: 'connection', ...connectionOf(state) });
+    this.#outbox.onMoved(state.sending);
+    this.#take(state);
+    if (this.#watched.length > 0) await this.ask('watch', this.#watched);
+  }
+  async #startInbox(skipsHistory = false): Promise<void> {
+    const loginTimeMs = skipsHistory ? this.ask('loginTimeMs') : Promise.resolve(0);
+    this.#inBackground(loginTimeMs);
+    this.#inbox.start(await loginTimeMs.catch(() => 0));
+  }
+
+  // -------------------------------------------------------------------------------------------------------- failures
+
+  #inBackground(task: Promise<unknown>): void {
+    task.catch((error: unknown) => {
+      if (!this.lifetime.isOver) this.report(asError(error));
+    });
+  }
+  #onFailed(message: Message, why: ChasquiError): void {
+    const isObserved = message.isObserved || (this.hasListener('receipt') && !this.hasListener('error'));
+    message.fail(why);
+    if (!message.isRemark) this.ticked(message);
+    if (!isObserved && why.code !== 'CANCELLED') this.report(why);
+  }
+  // `cause` is missing if the tab that holds the store runs an older version.
+  #onEnded({ reason, code, cause = 'other' }: Ended): void {
+    if (this.lifetime.isOver) return;
+    const why = new ChasquiError(code, reason).during('session');
+    this.#ended = { reason, code, cause };
+    this.#stop(why);
+    this.#emitEnded();
+    setTimeout(() => {
+      if (!this.#isEndObserved) this.report(why);
+    });
+  }
+  #emitEnded(): void {
+    if (!this.#ended || !this.hasListener('ended')) return;
+    this.#isEndObserved = true;
+    this.emitFinal('ended', this.#ended);
+  }
+  #stop(why: ChasquiError): void {
+    this.#connection = { isOnline: false, isSynced: false, trouble: why.message };
+    this.#inbox.stop();
+    this.lifetime.end(why);
   }
 
   // ---------------------------------------------------------------------------------------------------------- events
 
-  async #catchUp(): Promise<void> {
-    this.#early = [];
-    const missed = await this.ask('notShown').catch(() => []);
-    const early = this.#early;
-    this.#early = undefined;
-    for (const { conversation, event } of missed) this.#onEvent({ kind: 'event', conversation, event });
-    for (const news of early) this.#onEvent(news);
-  }
-
-  #onEvent(news: Extract<News, { kind: 'event' }>): void {
-    const conversation = this.#conversation(news.conversation);
-    const seq = Number(news.event.seq);
-    conversation.update({ taken: seq });
-    if (this.#early) {
-      this.#early.push(news);
-      return;
-    }
-    // A message waits for somebody who listens; what is said about one does not.
-    const { about, body } = news.event;
-    const isRemark =
-      body.case === 'change' || (about && about.kind !== About_Kind.NOTHING && about.kind !== About_Kind.REPLY);
-    const isListening = this.#isListening;
-    if (isListening ? !conversation.begin(seq) : !isRemark) return;
-    conversation.turn = conversation.turn.then(async () => {
-      await this.learn([news.event.sender]);
-      if (!isListening) return this.#tellEvent(conversation, news.event);
-      // Not waited for: one message that takes long holds up no other.
-      void this.#tellEvent(conversation, news.event).finally(() => {
-        void this.ask('shown', { conversation: conversation.id, seq: conversation.end(seq) }).catch(() => undefined);
-      });
-    });
-  }
-
-  async #tellEvent(conversation: Conversation, event: Event): Promise<void> {
-    if (event.body.case === 'change') {
-      await this.learn(peopleOf(event.body.value));
-      this.#tellChange(conversation, this.person(event.sender), conversation.take(event));
-      return;
-    }
-    const message = conversation.take(event);
-    if (message) return this.emit(message.isMine ? 'sent' : 'message', message);
-    if (event.about && event.about.kind !== About_Kind.NOTHING) this.#tellUpdate(conversation, Number(event.about.seq));
-  }
-  #tellChange(conversation: Conversation, by: Person, change: Message | undefined): void {
-    if (!(conversation instanceof Group)) return;
-    const content = change?.content;
-    const now = content?.kind === 'change' ? content : undefined;
-    conversation.forget(now);
-    void this.emit('group', { group: conversation, by, what: now?.what ?? 'unknown', change });
+  #emitFor(name: InboxEvent, message: Message): Promise<void> {
+    if (name !== 'group') return this.emit(name, message);
+    const { conversation, from, content } = message;
+    const what = content.kind === 'change' ? content.what : 'unknown';
+    return this.emit(name, { group: conversation as Group, by: from, what, change: message });
   }
   #tellUpdate(conversation: Conversation, number: number): void {
     const message = conversation.messages.get(number);
@@ -646,7 +620,5 @@ export class Account extends Emitter<AccountEvents> {
   }
 }
 
-function connectionOf(state: AccountEvents['connection']): AccountEvents['connection'] {
-  const { isOnline, isSynced, trouble, isWebSocketBlocked = false } = state;
-  return { isOnline, isSynced, trouble, isWebSocketBlocked };
-}
+guard(Account.prototype, accountMethods);
+guard(Account, accountStatics);

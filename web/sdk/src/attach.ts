@@ -50,14 +50,15 @@ export function attach(given: FileToSend): Attached {
         ? data.name
         : '';
   const name = details.name ?? (own || 'file');
-  const guess = types[name.slice(name.lastIndexOf('.') + 1).toLowerCase()] ?? 'application/octet-stream';
+  const extension = name.slice(name.lastIndexOf('.') + 1).toLowerCase();
+  const guess = (Object.hasOwn(types, extension) && types[extension]) || 'application/octet-stream';
   return {
-    file: data instanceof Uint8Array ? new Blob([data as Uint8Array<ArrayBuffer>]) : data,
+    file: ArrayBuffer.isView(data) ? new Blob([data as Uint8Array<ArrayBuffer>]) : data,
     name,
     type: details.type ?? ((data instanceof Blob && data.type) || guess),
-    width: details.width ?? 0,
-    height: details.height ?? 0,
-    durationMs: details.durationMs ?? 0,
+    width: Math.round(details.width ?? 0),
+    height: Math.round(details.height ?? 0),
+    durationMs: Math.round(details.durationMs ?? 0),
     preview: details.preview ?? new Uint8Array(),
   };
 }

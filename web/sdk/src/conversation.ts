@@ -1,22 +1,24 @@
 // A conversation with somebody, or a group (group.ts).
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import { attach, type FileToSend } from './attach.js';
+import { attach } from './attach.js';
 import { isGroup, otherOf } from './bytes.js';
+import { guard } from './checks.js';
 import { contactContent, placeContent, pollContent, timerContent } from './contents.js';
 import type { Contact, PayloadContent, Place, Poll } from './contents.js';
-import type { ConversationHost } from './conversation_host.js';
+import type { ConversationHost, Draft } from './conversation_host.js';
 import { ChasquiError } from './error.js';
 import { About_Kind, AboutSchema, Gate, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
 import { hiddenFrom } from './hidden.js';
-import { findUnread, numberOf, peopleIn, readPage, type HistoryOptions } from './history.js';
+import { findUnread, numberIn, peopleIn, readPage, type HistoryOptions } from './history.js';
 import { Message, type SendOptions } from './message.js';
-import type { ConversationState, Original, Sent } from './news.js';
+import type { ConversationState, Sent } from './news.js';
 import type { Parents } from './parents.js';
 import type { Person } from './person.js';
 import { ReceiptTracker } from './receipt_tracker.js';
 import { Remarks } from './remarks.js';
 import type { FileLinks } from './shared_file.js';
+import { conversationMethods } from './signatures.js';
 
 declare module './parents.js' {
   interface Parents {
@@ -35,12 +37,9 @@ export class Conversation {
     (number) => this.othersAt(number),
     (message) => this.host.ticked(message),
   );
-  turn: Promise<void> = Promise.resolve(); // events are taken one after the other
   protected state: ConversationState;
   readonly #remarks = new Map<number, Remarks>();
-  readonly #showing = new Set<number>(); // messages whose listeners are still at work
   #otherId: bigint | undefined; // once it was asked for, which is often
-  #heard = 0;
   #last: Message | undefined; // that has a number
   #lastSent: Message | undefined;
 
@@ -97,13 +96,21 @@ export class Conversation {
   get isInvitation(): boolean {
     return this.state.isInvitation;
   }
+  toJSON(): object {
+    const { id, name, isGroup, other, unread, isRequest, isBlocked, isInvitation } = this;
+    return { id, name, isGroup, other, unread, isRequest, isBlocked, isInvitation };
+  }
+  /** @internal */
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    return this.toJSON();
+  }
 
   // ---------------------------------------------------------------------------------------------------------- writing
 
   // The message is there at once, `sending`, and is sent even if the server is away or the program ends.
   send(text: string, options: SendOptions = {}): Message {
     const { replyTo, mentions = [], files = [] } = options;
-    const seq = typeof replyTo === 'number' ? replyTo : replyTo?.number;
+    const seq = numberIn(this.id, replyTo);
     if (replyTo !== undefined && seq === undefined) {
       throw new ChasquiError(
         'FAILED_PRECONDITION',
@@ -114,11 +121,9 @@ export class Conversation {
       content: { case: 'text', value: text },
       ...(seq === undefined ? {} : { about: create(AboutSchema, { kind: About_Kind.REPLY, seq: BigInt(seq) }) }),
     });
-    return this.#send(
-      payload,
-      mentions.map((who) => (typeof who === 'string' ? who : who.handle)),
-      files,
-    );
+    const handles = mentions.map((who) => (typeof who === 'string' ? who : who.handle));
+    const attached = files.map(attach);
+    return this.#send(payload, { handles, prepareFiles: () => attached });
   }
   sendLocation(location: Place): Message {
     return this.#sendContent(placeContent(location));
@@ -141,36 +146,38 @@ export class Conversation {
       throw new ChasquiError('FAILED_PRECONDITION', 'cannot forward an unsent, deleted, expired or system message');
     const payload = create(PayloadSchema, { content, forwards: message.payload.forwards + 1 });
     const original = { conversation: message.conversation.id, seq: number };
-    return this.#send(payload, [], [], content.case === 'files' ? original : undefined);
+    return this.#send(payload, content.case === 'files' ? { original } : {});
   }
   // What is sent from now on disappears, for everyone, so long after; 0: it stays.
   setTimer(seconds: number): Message {
     return this.#sendContent(timerContent(seconds));
   }
   #sendContent(content: PayloadContent): Message {
-    return this.#send(create(PayloadSchema, { content }), [], []);
+    return this.#send(create(PayloadSchema, { content }));
   }
-  #send(payload: Payload, handles: string[], files: FileToSend[], original?: Original): Message {
+  #send(payload: Payload, extras: Partial<Draft> = {}): Message {
     const message = Message.sending(this, this.host.me, payload);
     if (!message.isRemark) this.#lastSent = message;
     this.host.write(message, {
       payload: toBinary(PayloadSchema, payload),
-      handles,
-      files: files.map(attach),
-      original,
+      handles: [],
+      prepareFiles: () => [],
+      ...extras,
     });
     return message;
   }
   // Internal: what is no message of its own. Resolves once it is accepted.
   async say(payload: Payload): Promise<Message> {
-    return this.#send(payload, [], []).until('accepted');
+    return this.#send(payload).until('accepted');
   }
 
   typing(isOver = false): Promise<void> {
     return this.host.ask('type', { conversation: this.id, isOver });
   }
-  cancel(message: Message): Promise<boolean> {
-    if (message.outboxSeq === undefined) return Promise.resolve(false);
+  async cancel(message: Message): Promise<boolean> {
+    if (numberIn(this.id, message) !== undefined) return false;
+    if (message.outboxSeq === undefined) await Promise.allSettled([message.storing]);
+    if (message.outboxSeq === undefined) return false;
     return this.host.ask('giveUp', { conversation: this.id, outboxSeq: message.outboxSeq });
   }
 
@@ -181,7 +188,7 @@ export class Conversation {
   // everything that was loaded since: page backwards from the end, and they are whole.
   async history({ before, after, limit = 50, changes = false }: HistoryOptions = {}): Promise<Message[]> {
     const isUpwards = after !== undefined;
-    let at = isUpwards ? numberOf(after) : numberOf(before);
+    let at = numberIn(this.id, isUpwards ? after : before);
     const found: Message[] = [];
     while (found.length < limit) {
       const page = await readPage(this.host, this.id, isUpwards, at, limit);
@@ -236,7 +243,7 @@ export class Conversation {
   }
   // Up to that message, or all there is.
   markRead(message?: Message): Promise<void> {
-    const seq = message ? (message.number ?? 0) : Math.max(this.state.taken, this.#heard);
+    const seq = message ? (numberIn(this.id, message) ?? 0) : this.state.taken;
     return this.host.ask('markRead', { conversation: this.id, seq });
   }
   // From oneself alone, on all devices.
@@ -359,18 +366,6 @@ export class Conversation {
     }
     this.receipts.onMarks(user, deliveredSeq, readSeq);
   }
-
-  // The listeners of that event are at work; false: it was heard before.
-  begin(seq: number): boolean {
-    if (seq <= this.#heard) return false;
-    this.#heard = seq;
-    this.#showing.add(seq);
-    return true;
-  }
-  // They have ended: what lies before the first one still at work need not be told again in another life.
-  end(seq: number): number {
-    this.#showing.delete(seq);
-    const [first] = this.#showing; // they begin in their order
-    return first === undefined ? this.#heard : first - 1;
-  }
 }
+
+guard(Conversation.prototype, conversationMethods);

@@ -1,21 +1,30 @@
 // The services that a conversation needs from its account. Account implements them.
 import type { Core } from './core.js';
+import type { ChasquiError } from './error.js';
+import type { Lifetime } from './lifetime.js';
 import type { Message } from './message.js';
-import type { Operations } from './news.js';
+import type { Attached, Operations } from './news.js';
 import type { Person } from './person.js';
+
+export interface Draft extends Omit<Parameters<Operations['send']>[0], 'conversation' | 'key' | 'files'> {
+  prepareFiles: () => Attached[] | Promise<Attached[]>;
+}
 
 export interface ConversationHost {
   readonly me: Person;
   readonly userId: bigint;
   readonly core: Core;
   readonly isOnline: boolean;
+  readonly lifetime: Lifetime;
 
   // Runs an operation on the device, which may be in another tab.
   ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]>;
   // Queues `message` for sending. A failure is reported through the message's state.
-  write(message: Message, sent: Omit<Parameters<Operations['send']>[0], 'conversation' | 'key'>): void;
+  write(message: Message, draft: Draft): void;
   // Emits the `receipt` event for `message`.
   ticked(message: Message): void;
+  // Emits the `error` event, or logs the error if that event has no listener.
+  report(error: ChasquiError): void;
   // Reloads the state of all conversations from the device.
   refresh(): Promise<void>;
   random(bytes: number): Uint8Array;

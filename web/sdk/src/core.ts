@@ -71,6 +71,7 @@ export class Core {
     this.#wasm = wasm;
   }
 
+  /** @internal */
   static async load(module: WebAssembly.Module): Promise<Core> {
     const own: { memory?: WebAssembly.Memory } = {};
     const known = wasi(

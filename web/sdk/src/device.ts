@@ -43,6 +43,7 @@ export class Device implements Operations, Holder {
   readonly #names: Names;
   readonly #outgoing: Outgoing;
   #login: Login;
+  #savingLogin = Promise.resolve();
   #isOnline = false;
   #isSynced = false;
   #ended: ChasquiError | undefined;
@@ -108,6 +109,7 @@ export class Device implements Operations, Holder {
     await this.#incoming.settled();
     await this.#transport.stop();
     await this.#incoming.settled(); // The last journal write may have released more events.
+    await this.#savingLogin;
     await this.#names.save();
     await this.#store.close();
   }
@@ -174,8 +176,7 @@ export class Device implements Operations, Holder {
         this.#end(...endOf(body.value));
         return;
       case 'deviceChanged': {
-        this.#login = { ...this.#login, device: body.value.device, secret: toHex(body.value.secret) };
-        this.#store.saveLogin(this.#login).catch((error: unknown) => {
+        this.#saveLogin({ device: body.value.device, secret: toHex(body.value.secret) }).catch((error: unknown) => {
           this.#transport.fail(asError(error), 'storage');
         });
         return;
@@ -224,6 +225,7 @@ export class Device implements Operations, Holder {
       trouble: this.#ended?.message ?? this.#transport.trouble,
       isWebSocketBlocked: this.#transport.isWebSocketBlocked,
       name: this.#names.shown(BigInt(user)),
+      skipsHistory: this.#login.skipsHistory,
       ended: this.#ended && { code: this.#ended.code, reason: this.#ended.message, cause: this.#endCause },
       conversations: this.#incoming.states(lastVisible),
       sending: this.#outgoing.all,
@@ -289,7 +291,7 @@ export class Device implements Operations, Holder {
   }
   kept(stretch: Parameters<Operations['kept']>[0]): Promise<KeptEvents | undefined> {
     const { archive } = this.#store;
-    if (!archive || (this.#isOnline && !this.#isSynced)) return Promise.resolve(undefined);
+    if (!archive || (this.#isOnline && !this.#isSynced && !stretch.isReceived)) return Promise.resolve(undefined);
     return archive.page(stretch);
   }
   search(what: Parameters<Operations['search']>[0]): Promise<Found[]> {
@@ -362,9 +364,8 @@ export class Device implements Operations, Holder {
   async useServers(servers: string[]): Promise<void> {
     const all = parseServers(servers);
     if (all.join() === this.#login.servers.join()) return;
-    this.#login = { ...this.#login, servers: all };
     this.#transport.servers.replace(all);
-    await this.#store.saveLogin(this.#login);
+    await this.#saveLogin({ servers: all });
   }
   async request(body: RequestBody): Promise<ResponseBody> {
     return bodyOf(await this.#asked({ case: 'request', value: { body } }), 'response').value.body;
@@ -380,6 +381,19 @@ export class Device implements Operations, Holder {
       isOnline,
       isThis: device === this.#login.device,
     }));
+  }
+  async loginTimeMs(): Promise<number> {
+    if (this.#login.timeMs !== undefined) return this.#login.timeMs;
+    const timeMs = (await this.devices()).find(({ isThis }) => isThis)?.since.getTime() ?? 0;
+    await this.#saveLogin({ timeMs });
+    return timeMs;
+  }
+  // Writes are serialized, because a folder store uses one temporary file for them.
+  #saveLogin(change: Partial<Login>): Promise<void> {
+    this.#login = { ...this.#login, ...change };
+    const saved = this.#savingLogin.then(() => this.#store.saveLogin(this.#login));
+    this.#savingLogin = saved.catch(() => undefined);
+    return saved;
   }
   async nameDevice({ number, name }: Parameters<Operations['nameDevice']>[0]): Promise<void> {
     await this.request({ case: 'nameDevice', value: { device: number, name } });

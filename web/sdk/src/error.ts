@@ -31,6 +31,9 @@ export class ChasquiError extends Error {
     this.act ||= act;
     return this;
   }
+  toJSON(): object {
+    return { ...this, message: this.message };
+  }
 }
 
 export function errorOf(status: { code: Code; message: string }): ChasquiError {
@@ -50,6 +53,12 @@ export function asError(thrown: unknown): ChasquiError {
       'the storage of this device is full: free some space and try again',
     ).during('storage');
   return new ChasquiError('INTERNAL', thrown instanceof Error ? thrown.message : String(thrown));
+}
+
+export function listenerError(cause: unknown, event: string): ChasquiError {
+  const reason = cause instanceof Error ? cause.message : typeof cause === 'string' ? cause : 'see the cause';
+  const error = new ChasquiError('UNKNOWN', `a "${event}" listener failed: ${reason}`);
+  return Object.assign(error.during('listener'), { cause });
 }
 
 export function closedError(): ChasquiError {

@@ -1,15 +1,24 @@
 // All that the server holds of an account, as JSON lines (docs/reference/sdk.md, "Exporting account data").
 import { fromBinary } from '@bufbuild/protobuf';
 
+import { platform } from '#platform';
 import type { Conversation } from './conversation.js';
 import type { ConversationHost } from './conversation_host.js';
-import { asError } from './error.js';
+import { asError, ChasquiError } from './error.js';
 import { PayloadSchema } from './gen/proto/client_pb.js';
 import { Group } from './group.js';
 import { askPage, peopleIn } from './history.js';
 import { Message } from './message.js';
 import type { Person } from './person.js';
 import { isRemark, Remarks } from './remarks.js';
+
+export interface ExportOptions {
+  // Includes the attachments. Pass a folder (Node.js only), or a function that saves one file under a relative path.
+  files?: string | SaveFile;
+}
+type SaveFile = (path: string, chunks: AsyncIterable<Uint8Array>) => Promise<unknown>;
+
+const fileNameBytesMax = 200;
 
 // The part of an account that an export reads. The results are serialized as they are.
 interface ExportSource extends ConversationHost {
@@ -36,7 +45,8 @@ function closed(thrown: unknown): { error: { code: string; message: string } } {
   return { error: { code, message } };
 }
 
-export async function* exportLines(account: ExportSource): AsyncGenerator<string> {
+export async function* exportLines(account: ExportSource, { files }: ExportOptions): AsyncGenerator<string> {
+  const save = typeof files === 'string' ? saveInto(files) : files;
   yield line({ profile: { ...account.me, ...(await account.profile(account.me)) } });
   yield line({ privacy: await account.setPrivacy() });
   yield line({ devices: await account.devices() });
@@ -47,13 +57,13 @@ export async function* exportLines(account: ExportSource): AsyncGenerator<string
     if (other) await account.learn([BigInt(other.id)]);
     const group = conversation instanceof Group ? await conversation.info().catch(closed) : undefined;
     yield line({ conversation: { id, other, group, isBlocked, isRequest } });
-    yield* await messageLines(account, conversation).catch((error: unknown) => [line(closed(error))]);
+    yield* await messageLines(account, conversation, save).catch((error: unknown) => [line(closed(error))]);
   }
 }
 
 // Read from the end, so that all that was said about a message is known when it comes. Not by history(), which would
 // push what the application shows out of the conversation's memory.
-async function messageLines(account: ExportSource, conversation: Conversation): Promise<string[]> {
+async function messageLines(account: ExportSource, conversation: Conversation, save?: SaveFile): Promise<string[]> {
   const { id } = conversation;
   const lines: string[] = [];
   const remarks = new Map<bigint, Remarks>();
@@ -71,6 +81,7 @@ async function messageLines(account: ExportSource, conversation: Conversation): 
         const said = remarks.get(seq) ?? new Remarks();
         const message = Message.of(conversation, account.person(sender), sender === account.userId, event, said);
         const { number, time, from, content, replyTo, isEdited, reactions, votes } = message;
+        if (save) lines.push(...(await fileLines(message, save)).reverse());
         lines.push(
           line({ message: { conversation: id, number, time, from, ...content, replyTo, isEdited, reactions, votes } }),
         );
@@ -79,4 +90,32 @@ async function messageLines(account: ExportSource, conversation: Conversation): 
     if (page.isLast) return lines.reverse();
     at = page.next;
   }
+}
+
+async function fileLines({ conversation, number, files }: Message, save: SaveFile): Promise<string[]> {
+  const lines: string[] = [];
+  for (const [i, file] of files.entries()) {
+    const source = { conversation: conversation.id, number, name: file.name };
+    const path = `${conversation.id}/${String(number)}-${String(i + 1)}-${safeName(file.name)}`;
+    try {
+      await save(path, file.stream());
+      lines.push(line({ file: { ...source, path } }));
+    } catch (error) {
+      lines.push(line({ error: { ...closed(error).error, ...source } }));
+    }
+  }
+  return lines;
+}
+
+// The sender chooses the name, so it may be too long or contain characters that a file system interprets.
+function safeName(name: string): string {
+  const characters = [...name.replace(/[\p{C}/\\:*?"<>|]/gu, '_')];
+  while (new TextEncoder().encode(characters.join('')).length > fileNameBytesMax) characters.shift();
+  return characters.join('');
+}
+
+function saveInto(folder: string): SaveFile {
+  const write = platform.writeFile?.bind(platform);
+  if (write) return (path, chunks) => write(`${folder}/${path}`, chunks);
+  throw new ChasquiError('INVALID_ARGUMENT', `cannot export to the folder "${folder}" in a browser: pass a function`);
 }

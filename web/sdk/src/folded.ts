@@ -1,4 +1,5 @@
 // Text matching that does not depend on how a word was typed.
+import { string } from './checks.js';
 
 // Letters that Unicode normalization does not decompose, and punctuation that phone keyboards substitute.
 const variants = {
@@ -20,6 +21,7 @@ const replacements = new Map(
 
 // Removes letter case, accents and invisible characters, and replaces typographic quotes and dashes.
 export function folded(text: string): string {
+  string(text, 'folded(): text');
   return text
     .normalize('NFKD')
     .replace(/[\p{M}\p{Cf}]+/gu, '')
@@ -39,6 +41,8 @@ export interface MatchRange {
 
 // Finds each of `words` in `text`, as search compares them. The ranges are sorted and do not touch or overlap.
 export function matchRanges(text: string, words: string): MatchRange[] {
+  string(text, 'matchRanges(): text');
+  string(words, 'matchRanges(): words');
   let plain = '';
   const sources: MatchRange[] = []; // for each code unit of `plain`
   for (const { 0: character, index } of text.matchAll(/.[\p{M}\p{Cf}]*/gsu)) {

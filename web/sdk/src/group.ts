@@ -3,6 +3,7 @@
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 
 import { fromHex, toHex } from './bytes.js';
+import { guard } from './checks.js';
 import { pictureId } from './contents.js';
 import { Conversation } from './conversation.js';
 import { download } from './download.js';
@@ -16,7 +17,9 @@ import {
   type GroupDescription,
   type GroupPermissions,
 } from './gen/proto/client_pb.js';
+import type { Message } from './message.js';
 import type { Person } from './person.js';
+import { groupMethods } from './signatures.js';
 
 export type Role = 'member' | 'admin' | 'owner';
 // The least role that may do it.
@@ -57,12 +60,13 @@ function permissionsOf(may: GroupPermissions | undefined): Permissions {
     historyToNewcomers: may?.historyToNewcomers ?? false,
   };
 }
-export function permissionsMessage(may: Permissions): GroupPermissions {
+// A permission that is missing or undefined in `changes` keeps its value from `base`.
+export function permissionsMessage(base: Permissions, changes: Partial<Permissions>): GroupPermissions {
   return create(GroupPermissionsSchema, {
-    send: roles[may.send],
-    edit: roles[may.edit],
-    add: roles[may.add],
-    historyToNewcomers: may.historyToNewcomers,
+    send: roles[changes.send ?? base.send],
+    edit: roles[changes.edit ?? base.edit],
+    add: roles[changes.add ?? base.add],
+    historyToNewcomers: changes.historyToNewcomers ?? base.historyToNewcomers,
   });
 }
 
@@ -82,6 +86,7 @@ export function parseLink(link: string): { group: string; secret: Uint8Array } {
 }
 
 export class Group extends Conversation {
+  #lastEdit = 0; // the number of the newest change of the title or picture
   #described: GroupDescription | undefined;
   #describing: Promise<GroupDescription> | undefined;
 
@@ -169,11 +174,11 @@ export class Group extends Conversation {
   }
   async setPermissions(what: Partial<Permissions>): Promise<void> {
     const now = permissionsOf((await this.describe()).permissions);
-    await this.change({ case: 'setPermissions', value: permissionsMessage({ ...now, ...what }) });
+    await this.change({ case: 'setPermissions', value: permissionsMessage(now, what) });
   }
   // 0: they may write again.
   async mute(handle: string, seconds: number): Promise<void> {
-    const untilMs = seconds === 0 ? 0n : BigInt(Date.now() + seconds * 1_000);
+    const untilMs = seconds === 0 ? 0n : BigInt(Date.now() + Math.ceil(seconds * 1_000));
     await this.change({ case: 'mute', value: { user: await this.host.user(handle), untilMs } }, seconds);
   }
   // Who waits to be let in.
@@ -184,7 +189,7 @@ export class Group extends Conversation {
   // Who has it may join: account.join(link), or `chasqui group join LINK`.
   async createLink({ asksApproval = false, lastsSeconds = 0, usesMax = 0 }: LinkOptions = {}): Promise<string> {
     const secret = this.host.random(linkSecretBytes);
-    const expiresMs = lastsSeconds === 0 ? 0n : BigInt(Date.now() + lastsSeconds * 1_000);
+    const expiresMs = lastsSeconds === 0 ? 0n : BigInt(Date.now() + Math.ceil(lastsSeconds * 1_000));
     const secretHash = this.host.core.hashOf(secret);
     await this.change({ case: 'createLink', value: { secretHash, asksApproval, expiresMs, usesMax } }, lastsSeconds);
     return `${this.id}.${toHex(secret)}`;
@@ -197,9 +202,14 @@ export class Group extends Conversation {
   async change(what: NonNullable<MessageInitShape<typeof GroupChangeSchema>['what']>, lastsSeconds = 0): Promise<void> {
     const value: GroupChange = create(GroupChangeSchema, { what });
     await this.say(
-      create(PayloadSchema, { content: { case: 'change', value }, lastsMs: BigInt(lastsSeconds * 1_000) }),
+      create(PayloadSchema, { content: { case: 'change', value }, lastsMs: BigInt(Math.ceil(lastsSeconds * 1_000)) }),
     );
     this.forget();
+  }
+  applyChange({ content, number = 0 }: Message): void {
+    if (content.kind !== 'change') return;
+    this.forget(number > this.#lastEdit ? content : {}); // A parked change is applied after later ones.
+    if ('title' in content || 'picture' in content) this.#lastEdit = Math.max(this.#lastEdit, number);
   }
   // It has changed; `now`: how it shows itself.
   forget({ title, picture }: { title?: string; picture?: string } = {}): void {
@@ -242,3 +252,5 @@ export class Group extends Conversation {
       .map(({ user }) => user);
   }
 }
+
+guard(Group.prototype, groupMethods);

@@ -1,6 +1,7 @@
 // Pages of a conversation: from what is kept here, if that is all there is, else from the server.
 import { peopleOf } from './contents.js';
 import type { ConversationHost } from './conversation_host.js';
+import { ChasquiError } from './error.js';
 import type { Event } from './gen/proto/client_pb.js';
 import type { Message } from './message.js';
 import { isRemark } from './remarks.js';
@@ -21,8 +22,14 @@ export interface Page {
   isKept: boolean; // with all that was said about them
 }
 
-export function numberOf(message: Message | number | undefined): number | undefined {
-  return typeof message === 'number' ? message : message?.number;
+// Throws if `message` belongs to another conversation, where its number would identify an unrelated message.
+export function numberIn(conversation: string, message: Message | number | undefined): number | undefined {
+  if (typeof message === 'number') return message;
+  if (!message || message.conversation.id === conversation) return message?.number;
+  throw new ChasquiError(
+    'INVALID_ARGUMENT',
+    `the message belongs to conversation ${message.conversation.id}, not ${conversation}: use message.conversation`,
+  );
 }
 export function peopleIn({ sender, body }: Event): bigint[] {
   return body.case === 'change' ? [sender, ...peopleOf(body.value)] : [sender];
@@ -72,4 +79,31 @@ export async function findUnread(account: ConversationHost, conversation: string
     at = page.next;
   }
   return numbers.slice(0, count);
+}
+
+// Returns the event of message `seq`, and the edits, reactions and votes that it received up to `untilSeq`. Without an
+// archive, this scans the server's history, one page at a time.
+export async function readWithRemarks(
+  account: ConversationHost,
+  conversation: string,
+  seq: number,
+  untilSeq: number,
+): Promise<Event[]> {
+  const isRelevant = (event: Event): boolean => Number(isRemark(event) ? event.about?.seq : event.seq) === seq;
+  const kept = await account.ask('kept', {
+    conversation,
+    before: seq + 1,
+    after: undefined,
+    limit: 1,
+    isReceived: true,
+  });
+  if (kept) return [...kept.remarks, ...kept.messages].filter(isRelevant);
+  const found: Event[] = [];
+  for (let at = seq - 1; at < untilSeq;) {
+    const page = await askPage(account, conversation, true, at);
+    found.push(...page.events.filter((event) => isRelevant(event) && event.seq <= untilSeq));
+    if (page.isLast || Number(found[0]?.seq) !== seq) break;
+    at = page.next;
+  }
+  return found;
 }

@@ -18,7 +18,14 @@ export interface RegisterOptions {
   store: string;
 }
 export interface LoginOptions extends RegisterOptions {
+  skipHistory?: boolean; // Emits no events for the messages that were sent before this login.
   endsDevice?: number; // of the ten that an account may have: logs it out for this one
+}
+export interface LinkedOptions {
+  link: string;
+  store: string;
+  deviceName?: string;
+  skipHistory?: boolean;
 }
 
 interface Pending {
@@ -34,6 +41,7 @@ const unreachableAttemptsMax = 3; // a wrong host name, port or certificate must
 
 const passing = ['UNAVAILABLE', 'ABORTED', 'RESOURCE_EXHAUSTED', 'DEADLINE_EXCEEDED', 'UNKNOWN', 'INTERNAL'];
 
+/** @internal */
 export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, store: Store): Promise<void> {
   const present = await store.login();
   if (present) {
@@ -83,7 +91,14 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
       `unexpected response from ${servers.current}: check that it is a Chasqui server`,
     );
   }
-  await store.saveLogin({ servers: [...servers.all], handle, user, device, secret: toHex(secret) });
+  await store.saveLogin({
+    servers: [...servers.all],
+    handle,
+    user,
+    device,
+    secret: toHex(secret),
+    skipsHistory: options.skipHistory,
+  });
   await store.saveNote('pending', '{}');
 }
 
@@ -97,13 +112,14 @@ export function linkOfDevice(
 }
 
 // `store` is this device from now on. INVALID_ARGUMENT: that is no such link.
-export async function logInByLink(link: string, store: Store): Promise<void> {
+/** @internal */
+export async function logInByLink(link: string, store: Store, skipsHistory?: boolean): Promise<void> {
   const [, server, user = '', device, secret = '', handle = ''] =
     /^(https?:\/\/[^/]+)\/#device=(\d+)\.(\d+)\.([0-9a-f]{64})\.([a-z0-9_.]+)$/.exec(link.trim().toLowerCase()) ?? [];
   if (!server) throw new ChasquiError('INVALID_ARGUMENT', 'invalid device link: create a new one on the other device');
   if (await store.login())
     throw new ChasquiError('ALREADY_EXISTS', 'an account is already logged in to this store: log out first');
-  await store.saveLogin({ servers: parseServers(server), handle, user, device: Number(device), secret });
+  await store.saveLogin({ servers: parseServers(server), handle, user, device: Number(device), secret, skipsHistory });
 }
 
 async function pendingOf(store: Store): Promise<Pending | undefined> {

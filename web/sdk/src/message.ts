@@ -2,15 +2,18 @@
 import { create, fromBinary } from '@bufbuild/protobuf';
 
 import type { FileToSend } from './attach.js';
+import { guard } from './checks.js';
 import { contentOf, searchTextOf, type Content } from './contents.js';
 import { Emitter } from './emitter.js';
-import { ChasquiError } from './error.js';
+import { ChasquiError, listenerError } from './error.js';
 import { About_Kind, AboutSchema, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
+import type { Lifetime } from './lifetime.js';
 import type { Sent } from './news.js';
 import type { Parents } from './parents.js';
 import type { Person } from './person.js';
 import { applyEdit, Remarks } from './remarks.js';
 import type { FileLinks, SharedFile } from './shared_file.js';
+import { messageMethods } from './signatures.js';
 
 // sending: written down here. accepted ✓: on the servers' disks for good. delivered ✓✓: on a device of everybody else.
 // read: seen by them. failed: it is not sent, and never will be; `reason` says why. A message of somebody else is
@@ -27,6 +30,7 @@ type Conversation = Parents['conversation'];
 
 // The services that a message needs from its conversation. Conversation implements them.
 interface MessageHost {
+  readonly account: { readonly lifetime: Lifetime; report(error: ChasquiError): void };
   person(user: bigint): Person;
   links(number: number): FileLinks;
   send(text: string, options: SendOptions): Message;
@@ -60,6 +64,8 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   #hasExpired = false;
   #expires: Date | undefined;
   outboxSeq: number | undefined; // internal
+  storing: Promise<void> | undefined; // internal: settles when a message from this run has been written to the store
+  #isAwaited = false;
 
   private constructor(
     conversation: Conversation,
@@ -68,7 +74,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     payload: Payload,
     state: MessageState,
   ) {
-    super();
+    super(['change', 'progress']);
     this.conversation = conversation;
     this.from = from;
     this.isMine = isMine;
@@ -79,8 +85,18 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   get #host(): MessageHost {
     return this.conversation;
   }
+  protected lifetimeOf(): Lifetime {
+    return this.#host.account.lifetime;
+  }
+  protected onListenerError(error: unknown, name: string): void {
+    this.#host.account.report(listenerError(error, name));
+  }
 
   // Internal, down to progress().
+  // True if the application would notice a failure of this message.
+  get isObserved(): boolean {
+    return this.#isAwaited || this.hasListener('change');
+  }
   get payload(): Payload {
     return this.#payload;
   }
@@ -241,20 +257,32 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     return this.#number !== undefined && kinds.includes(this.content.kind);
   }
 
-  // Resolves once it is that far; rejects if it fails.
-  until(state: 'accepted' | 'delivered' | 'read'): Promise<this> {
-    return new Promise((resolve, reject) => {
-      const look = (): boolean => {
-        if (this.#failure) reject(this.#failure);
-        else if (order.indexOf(this.#state) >= order.indexOf(state)) resolve(this);
-        else return false;
-        return true;
-      };
-      if (look()) return;
-      const stop = this.on('change', () => {
-        if (look()) stop();
-      });
-    });
+  toJSON(): object {
+    const { id, number, time, from, isMine, state, text, content, replyTo, isEdited, reactions, votes, failure } = this;
+    const files = this.files.map(({ id, name, type, sizeBytes }) => ({ id, name, type, sizeBytes }));
+    const envelope = { id, conversation: this.conversation.id, number, time, from, isMine, state };
+    return { ...envelope, ...content, text, files, replyTo, isEdited, reactions, votes, failure };
+  }
+  /** @internal */
+  [Symbol.for('nodejs.util.inspect.custom')](): object {
+    return this.toJSON();
+  }
+
+  // Resolves once the message and its files are in this device's store, so that they survive a crash.
+  async stored(): Promise<void> {
+    this.#isAwaited = true;
+    try {
+      await this.storing;
+    } finally {
+      this.#isAwaited = false;
+    }
+  }
+  // Resolves once the message has reached `state`. Rejects if it fails, or if the account is closed or ends first.
+  async until(state: 'accepted' | 'delivered' | 'read'): Promise<this> {
+    const isSettled = (): boolean => this.#state === 'failed' || order.indexOf(this.#state) >= order.indexOf(state);
+    if (!isSettled()) await this.once('change', isSettled);
+    if (this.#failure) throw this.#failure;
+    return this;
   }
 
   reply(text: string, options: Omit<SendOptions, 'replyTo'> = {}): Message {
@@ -315,3 +343,5 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     await this.#host.say(create(PayloadSchema, { ...said, about }));
   }
 }
+
+guard(Message.prototype, messageMethods);

@@ -78,6 +78,7 @@ export interface Stretch {
   before: number | undefined;
   after: number | undefined;
   limit: number;
+  isReceived?: boolean; // The device has this range, even if it is still syncing.
 }
 export interface KeptEvents {
   messages: Event[]; // and changes of a group, ascending
@@ -116,6 +117,7 @@ export interface Overview {
   trouble: string;
   isWebSocketBlocked?: boolean; // absent if the tab that holds the store runs an older version
   name?: string; // the user's display name
+  skipsHistory?: boolean | undefined;
   ended?: Ended | undefined;
   conversations: ConversationState[];
   sending: Sent[]; // without an answer, also from earlier lives
@@ -169,6 +171,8 @@ export interface Operations {
   giveUp(message: Place): Promise<boolean>;
   shown(upTo: { conversation: string; seq: number }): Promise<void>;
   notShown(): Promise<{ conversation: string; event: Event }[]>;
+  // The server time of this device's login. The first call waits for a connection.
+  loginTimeMs(): Promise<number>;
   pendingErasures(): Promise<Erasure[]>;
   confirmErasure(erasure: Erasure): Promise<void>;
   markRead(upTo: { conversation: string; seq: number }): Promise<void>;

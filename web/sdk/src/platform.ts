@@ -10,6 +10,8 @@ export interface Login {
   user: string; // decimal
   device: number;
   secret: string; // hexadecimal
+  skipsHistory?: boolean; // Events from before the login are not emitted.
+  timeMs?: number; // of the login, by the server's clock
 }
 
 // What was sent under a key, so that a tab which repeats it sends nothing twice.
@@ -88,29 +90,9 @@ export interface Platform {
   connect(url: string, listener: SocketListener): Socket;
   // Opens the store and runs `hold` on it, or joins the tab that holds it already. `isFree`: nobody may hold it.
   join(store: string, hold: (store: Store) => Promise<Holder>, isFree: boolean): Promise<Holder>;
+  // Only Node.js has file paths. writeFile() creates missing folders, and leaves no partial file.
+  readFile?(path: string): Promise<Blob>;
+  writeFile?(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   // Deletes the store.
   forget(store: string): Promise<void>;
-}
-
-let core: string | URL | BufferSource | WebAssembly.Module | undefined;
-
-// For a bundler that does not copy chasqui.wasm beside the code: where it is, or the module itself. Before the first
-// account is opened.
-export function useCore(source: string | URL | BufferSource | WebAssembly.Module): void {
-  core = source;
-}
-
-let compiled: Promise<WebAssembly.Module> | undefined;
-
-export function compileCore(fetchModule: (from: URL) => Promise<WebAssembly.Module>): Promise<WebAssembly.Module> {
-  compiled ??= (async () => {
-    if (core instanceof WebAssembly.Module) return core;
-    if (core instanceof ArrayBuffer || ArrayBuffer.isView(core)) return WebAssembly.compile(core);
-    if (core === undefined) return fetchModule(new URL('./chasqui.wasm', import.meta.url));
-    return fetchModule(new URL(core, typeof location === 'undefined' ? import.meta.url : location.href));
-  })().catch((error: unknown) => {
-    compiled = undefined; // there was no connection: it is asked for again
-    throw error;
-  });
-  return compiled;
 }

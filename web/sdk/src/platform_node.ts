@@ -2,7 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 
-import { compileCore, type Platform, type Socket, type SocketListener } from './platform.js';
+import { compileCore } from './core_module.js';
+import { readBlob, writeNewFile } from './files_node.js';
+import type { Platform, Socket, SocketListener } from './platform.js';
 import { StoreFolder } from './store_folder.js';
 import { openWebSocket } from './websocket.js';
 
@@ -90,5 +92,7 @@ export const platform: Platform = {
       throw error;
     }
   },
+  readFile: readBlob,
+  writeFile: writeNewFile,
   forget: (name) => StoreFolder.forget(name),
 };

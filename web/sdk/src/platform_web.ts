@@ -1,5 +1,6 @@
 // A page: a store is a database of the browser, and its tabs share it.
-import { compileCore, type Platform } from './platform.js';
+import { compileCore } from './core_module.js';
+import type { Platform } from './platform.js';
 import { StoreBrowser } from './store_browser.js';
 import { Tab } from './tabs.js';
 import { openWebSocket } from './websocket.js';

@@ -1,10 +1,12 @@
 // A file of a message: what its sender says of it, and its bytes when somebody wants them.
 import { toHex } from './bytes.js';
+import { guard } from './checks.js';
 import type { Core } from './core.js';
 import { download } from './download.js';
 import { ChasquiError } from './error.js';
 import type { Attachment } from './gen/proto/client_pb.js';
 import { Backoff, transferRetryMs } from './retry.js';
+import { fileMethods } from './signatures.js';
 
 export interface FileLinks {
   // An address at which the file can be had for ten minutes.
@@ -42,7 +44,7 @@ export class SharedFile {
   // For <img> and <video>. It lasts ten minutes: while a film plays, ask for the next one.
   // With `downloadName`, a browser that opens the URL saves the file under that name.
   async url({ downloadName }: { downloadName?: string } = {}): Promise<string> {
-    const url = await new Backoff(transferRetryMs).run(() => this.#links.link(this.#hash));
+    const url = await new Backoff(transferRetryMs).run(() => this.#link());
     // encodeURIComponent() throws on a lone surrogate.
     return downloadName ? `${url}&name=${encodeURIComponent(downloadName.replace(/\p{Cs}/gu, '_'))}` : url;
   }
@@ -54,7 +56,7 @@ export class SharedFile {
     let at = 0;
     let digest: Uint8Array | undefined;
     try {
-      for await (const chunk of download(() => this.#links.link(this.#hash), this.sizeBytes)) {
+      for await (const chunk of download(() => this.#link(), this.sizeBytes)) {
         hash.add(chunk);
         at += chunk.length;
         progress(at, this.sizeBytes);
@@ -77,4 +79,12 @@ export class SharedFile {
     }
     return all;
   }
+
+  #link(): Promise<string> {
+    if (this.#hash.length > 0) return this.#links.link(this.#hash);
+    const message = `${this.name} is not uploaded: await message.until("accepted"), and read message.files again`;
+    return Promise.reject(new ChasquiError('FAILED_PRECONDITION', message));
+  }
 }
+
+guard(SharedFile.prototype, fileMethods);

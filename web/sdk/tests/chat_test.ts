@@ -76,7 +76,7 @@ test('a_program_that_ends_goes_on_where_it_was', limits, async () => {
   await server.kill();
   await offline;
   (await ana.conversation('beto')).send('written before the end');
-  await ana.close();
+  await ana.close({ timeoutMs: 0 });
   ana = await server.open('ana');
   assert.deepEqual(
     ana.sending.map(({ text }) => text),

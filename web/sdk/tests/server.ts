@@ -93,7 +93,7 @@ export class Server {
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#accounts.map((account) => account.close()));
+    await Promise.all(this.#accounts.map((account) => account.close({ timeoutMs: 0 })));
     await this.kill();
     rmSync(this.folder, { recursive: true, force: true });
   }

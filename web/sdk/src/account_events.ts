@@ -1,0 +1,45 @@
+// The events that an Account emits.
+import type { Conversation } from './conversation.js';
+import type { ChasquiError } from './error.js';
+import type { Group } from './group.js';
+import type { Message } from './message.js';
+import type { Ended } from './news.js';
+import type { Person } from './person.js';
+
+export interface AccountEvents {
+  message: Message; // somebody has written; told again in the next life if the program ends before its listeners have
+  sent: Message; // this user has, from another device or tab
+  receipt: Message; // one's own message has got further: see its state
+  update: Message; // it was edited, deleted, reacted to or voted on
+  group: { group: Group; by: Person; what: string; change: Message | undefined }; // e.g. "add", "leave", "edit"
+  request: Conversation; // of somebody new, or an invitation to a group
+  unread: Conversation;
+  presence: { person: Person; isOnline: boolean; lastSeen?: Date };
+  typing: { conversation: Conversation; person: Person; isOver: boolean };
+  connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
+  // In a browser, a stored message was deleted, hidden or expired. `fileIds` are the IDs of its attachments.
+  erased: { conversation: Conversation; number: number; fileIds: string[] };
+  error: ChasquiError; // A listener threw, or something failed that the application does not observe.
+  ended: Ended; // The account no longer works on this device.
+}
+
+export const accountEvents = [
+  'message',
+  'sent',
+  'receipt',
+  'update',
+  'group',
+  'request',
+  'unread',
+  'presence',
+  'typing',
+  'connection',
+  'erased',
+  'error',
+  'ended',
+] as const;
+
+export function connectionOf(state: AccountEvents['connection']): AccountEvents['connection'] {
+  const { isOnline, isSynced, trouble, isWebSocketBlocked = false } = state;
+  return { isOnline, isSynced, trouble, isWebSocketBlocked };
+}

@@ -1,0 +1,177 @@
+// The arguments that each public method accepts. Each class applies its table with guard().
+//
+// These rules cover types, enumerations and numeric ranges. The core and the server enforce the size limits.
+import {
+  array,
+  boolean,
+  callback,
+  either,
+  integer,
+  isObject,
+  nullable,
+  number,
+  object,
+  oneOf,
+  optional,
+  rule,
+  secret,
+  string,
+  typeName,
+  type Check,
+} from './checks.js';
+import { ClientFrameSchema, ServerFrameSchema } from './gen/proto/client_pb.js';
+
+const uint32Max = 2 ** 32 - 1;
+const timerMsMax = 2 ** 31 - 1;
+const isString = (value: unknown): value is string => typeof value === 'string';
+const options = (fields: Record<string, Check>): Check => optional(object({}, fields));
+// For security settings, where an ignored property would leave more allowed than the caller intended.
+const settings = (fields: Record<string, Check>): Check => object({}, fields, { isExact: true });
+const ofType = (expected: string, ...types: string[]): Check =>
+  rule(expected, (value) => types.includes(typeName(value)));
+
+const uint32 = integer(0, uint32Max);
+const measure = number(0, uint32Max); // It is rounded.
+const seq = integer(0, Number.MAX_SAFE_INTEGER);
+const limit = integer(0, Infinity);
+const bytes = ofType('a Uint8Array', 'Uint8Array');
+const path = rule('a name or path', (value) => isString(value) && /^[^\0]+$/.test(value));
+const userId = rule(
+  'a decimal user ID as a string',
+  (value) => isString(value) && /^\d*$/.test(value) && BigInt(value) < 2n ** 64n,
+);
+const message = rule('a Message', (value) => isObject(value) && 'payloadNow' in value);
+const conversation = rule('a Conversation', (value) => isObject(value) && 'history' in value);
+const position = either(isObject, message, seq);
+const handles = { '...handles': array(string) };
+const role = oneOf(['member', 'admin', 'owner']);
+const permissions = settings({ send: role, edit: role, add: role, historyToNewcomers: boolean });
+const privacy = oneOf(['everyone', 'contacts', 'nobody']);
+const servers = either(Array.isArray, array(string), string);
+const frameKinds = ({ fields }: typeof ClientFrameSchema | typeof ServerFrameSchema): Check =>
+  oneOf(fields.filter(({ oneof }) => oneof).map(({ localName }) => localName));
+
+const data = ofType('a path, a Blob or a Uint8Array', 'String', 'Blob', 'File', 'Uint8Array');
+const fileDetails = object(
+  { data },
+  {
+    name: nullable(string),
+    type: nullable(string),
+    width: nullable(measure),
+    height: nullable(measure),
+    durationMs: nullable(measure),
+    preview: nullable(bytes),
+  },
+);
+const send = {
+  text: string,
+  options: options({
+    replyTo: position,
+    mentions: array(either(isObject, object({ handle: string }), string)),
+    files: array(either(isObject, fileDetails, data)),
+    stripMetadata: boolean,
+  }),
+};
+const location = object(
+  { latitude: number(-90, 90), longitude: number(-180, 180) },
+  { accuracyMeters: nullable(measure), name: nullable(string) },
+);
+const device = { deviceName: nullable(string), skipHistory: boolean };
+const login = object(
+  { handle: string, password: secret, store: path },
+  { ...device, server: nullable(servers), endsDevice: uint32 },
+);
+
+export const accountStatics = {
+  async: {
+    register: { options: login },
+    login: { options: login },
+    loginByLink: { options: object({ link: secret, store: path }, device) },
+    open: { options: object({ store: path }) },
+    forget: { options: object({ store: path }) },
+  },
+};
+
+export const accountMethods = {
+  sync: { export: { options: options({ files: either(isString, path, callback) }) } },
+  async: {
+    untilSynced: {},
+    conversation: { who: string },
+    createGroup: { group: object({ title: string }, { description: string, members: array(string), permissions }) },
+    join: { link: secret },
+    watch: handles,
+    setPrivacy: {
+      settings: optional(settings({ presence: privacy, adds: privacy, profile: privacy, readReceipts: boolean })),
+    },
+    profile: { person: object({ id: userId }) },
+    setProfile: { profile: object({}, { name: string, picture: bytes }) },
+    useServers: { servers },
+    request: {
+      body: object({ case: frameKinds(ClientFrameSchema), value: object({}) }),
+      kind: frameKinds(ServerFrameSchema),
+    },
+    nameDevice: { number: uint32, name: string },
+    endDevice: { number: uint32 },
+    changePassword: { password: secret, newPassword: secret, options: optional(settings({ endsOthers: boolean })) },
+    unregister: { password: secret },
+    search: { words: string, options: options({ conversation: nullable(conversation), limit }) },
+    // A bound close() is often a signal handler, so an argument that is not an object is ignored.
+    close: { options: either(isObject, options({ timeoutMs: number(0, timerMsMax) }), () => undefined) },
+  },
+};
+
+export const conversationMethods = {
+  sync: {
+    send,
+    sendLocation: { location },
+    sendContact: { contact: object({}, { name: nullable(string), phone: nullable(string), id: userId }) },
+    sendPoll: { poll: object({ question: string, options: array(string) }, { choicesMax: uint32 }) },
+    forward: { message },
+    setTimer: { seconds: uint32 },
+  },
+  async: {
+    typing: { isOver: optional(boolean) },
+    cancel: { message },
+    history: { options: options({ before: nullable(position), after: position, limit, changes: boolean }) },
+    markRead: { message: optional(message) },
+    hide: { first: seq, last: seq },
+  },
+};
+
+export const groupMethods = {
+  async: {
+    add: handles,
+    remove: { handle: string, options: optional(settings({ ban: boolean })) },
+    liftBan: { handle: string },
+    leave: {},
+    dissolve: {},
+    edit: { changes: object({}, { title: string, description: string, picture: ofType('a Blob', 'Blob', 'File') }) },
+    setRole: { handle: string, role },
+    setPermissions: { permissions },
+    mute: { handle: string, seconds: measure },
+    answer: { handle: string, isAdmitted: boolean },
+    createLink: { options: optional(settings({ asksApproval: boolean, lastsSeconds: measure, usesMax: uint32 })) },
+    revokeLink: { link: secret },
+  },
+};
+
+export const messageMethods = {
+  sync: { reply: send },
+  async: {
+    stored: {},
+    until: { state: oneOf(['accepted', 'delivered', 'read']) },
+    edit: { text: string },
+    delete: {},
+    react: { emoji: string },
+    pin: {},
+    unpin: {},
+    vote: { '...options': array(uint32) },
+    hide: {},
+    receipts: {},
+  },
+};
+
+export const fileMethods = {
+  sync: { stream: { progress: optional(callback) } },
+  async: { url: { options: options({ downloadName: string }) }, bytes: { progress: optional(callback) } },
+};
