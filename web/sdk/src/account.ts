@@ -153,9 +153,7 @@ export class Account extends Emitter<AccountEvents> {
     const account = new Account(name, core, holder, overview);
     for (const { conversation, event } of backlog)
       account.#inbox.add(account.#conversation(conversation), event, { isBacklog: true });
-    hear = (news) => {
-      account.#hear(news);
-    };
+    hear = (news) => account.#hear(news);
     early.forEach(hear);
     if (overview.ended) account.#onEnded(overview.ended);
     await account.#learnNames();
@@ -452,11 +450,10 @@ export class Account extends Emitter<AccountEvents> {
 
   #hear(news: News): void {
     switch (news.kind) {
-      case 'connection': {
+      case 'connection':
         this.#connection = connectionOf(news);
         void this.emit('connection', this.#connection);
         return;
-      }
       case 'event':
         this.#conversation(news.conversation).update({ taken: Number(news.event.seq) });
         this.#inbox.add(this.#conversation(news.conversation), news.event);

@@ -268,17 +268,14 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     return this.toJSON();
   }
 
-  // Resolves once the message and its files are in this device's store, so that they survive a crash.
-  async stored(): Promise<void> {
-    this.#isAwaited = true;
-    try {
-      await this.storing;
-    } finally {
-      this.#isAwaited = false;
-    }
-  }
   // Resolves once the message has reached `state`. Rejects if it fails, or if the account is closed or ends first.
-  async until(state: 'accepted' | 'delivered' | 'read'): Promise<this> {
+  // 'stored' means that the message and its files are in this device's store, so that they survive a crash.
+  async until(state: 'stored' | 'accepted' | 'delivered' | 'read'): Promise<this> {
+    if (state === 'stored') {
+      this.#isAwaited = true;
+      await Promise.resolve(this.storing).finally(() => (this.#isAwaited = false));
+      return this;
+    }
     const isSettled = (): boolean => this.#state === 'failed' || order.indexOf(this.#state) >= order.indexOf(state);
     if (!isSettled()) await this.once('change', isSettled);
     if (this.#failure) throw this.#failure;

@@ -158,8 +158,7 @@ export const groupMethods = {
 export const messageMethods = {
   sync: { reply: send },
   async: {
-    stored: {},
-    until: { state: oneOf(['accepted', 'delivered', 'read']) },
+    until: { state: oneOf(['stored', 'accepted', 'delivered', 'read']) },
     edit: { text: string },
     delete: {},
     react: { emoji: string },
