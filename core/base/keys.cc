@@ -94,6 +94,9 @@ std::string sender(ShardId shard, const ConversationId& conversation, UserId use
 std::string account(ShardId shard, UserId user) {
   return of_user(shard, user, 'h');
 }
+std::string revocations(ShardId shard, UserId user) {
+  return of_user(shard, user, 'r');
+}
 std::string picture(ShardId shard, UserId user) {
   return of_user(shard, user, 'p');
 }
@@ -261,8 +264,8 @@ std::optional<Parsed> parse(std::string_view key) {
       parsed.conversation = *conversation;
       return parsed;
     }
-    if ((part == 'h' || part == 'p') && rest.empty()) {
-      parsed.kind = part == 'h' ? Kind::Account : Kind::Picture;
+    if ((part == 'h' || part == 'p' || part == 'r') && rest.empty()) {
+      parsed.kind = part == 'h' ? Kind::Account : part == 'p' ? Kind::Picture : Kind::Revocations;
       return parsed;
     }
     if (part == 'd' && rest.size() == 4) {

@@ -53,7 +53,8 @@ Made any_key() {
   made.kind = *rc::gen::element(Kind::Header, Kind::Event, Kind::Account, Kind::Device, Kind::Index, Kind::Version,
                                 Kind::Handle, Kind::Feed, Kind::Numbers, Kind::Ingested, Kind::Parked, Kind::Hidden,
                                 Kind::Expiry, Kind::Group, Kind::GroupMarks, Kind::Former, Kind::Sender, Kind::Gate,
-                                Kind::MemberCounts, Kind::Blob, Kind::UnnamedBlob, Kind::Picture, Kind::ClusterMap);
+                                Kind::MemberCounts, Kind::Blob, Kind::UnnamedBlob, Kind::Picture, Kind::ClusterMap,
+                                Kind::Revocations);
   switch (made.kind) {
     case Kind::Header:
       made.conversation = any_conversation();
@@ -67,6 +68,10 @@ Made any_key() {
     case Kind::Account:
       made.user = any_user();
       made.key = account(made.shard, made.user);
+      break;
+    case Kind::Revocations:
+      made.user = any_user();
+      made.key = revocations(made.shard, made.user);
       break;
     case Kind::Picture:
       made.user = any_user();

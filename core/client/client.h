@@ -184,6 +184,8 @@ struct JournalOutdated {};
 struct Ended {  // for good: the owner must not connect again (revoked, replaced, logged out)
   GoAway::Reason reason{};
   std::string message;
+  // With REVOKED: the server has no record of the token, for example after a restore. The owner must keep its data.
+  bool is_unknown_device = false;
 };
 struct DeviceChanged {  // the device got a new id and secret: the owner keeps these credentials from now on
   Credentials credentials;

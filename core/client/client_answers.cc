@@ -355,6 +355,8 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
       if (error.code() == UNAUTHENTICATED) link_.on_refused();
       if (error.code() == UNAUTHENTICATED && !identity_.on_unauthenticated(DeviceId(error.device()))) {
         end(now, GoAway::REVOKED, error.message().substr(0, error_bytes_max), out);
+        std::get<Ended>(out.happenings.back()).is_unknown_device =
+            error.details().reason() != ErrorDetails::DEVICE_REVOKED;
       } else {
         lose(now, advised, !is_retryable(error.code()), true, out);
       }

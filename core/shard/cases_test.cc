@@ -877,6 +877,7 @@ class World {
                             account.picture_hash().empty() ? "" : ", has a picture",
                             account.profile() == 0 ? "" : absl::StrCat(", both for ", account.profile()));
       }
+      case keys::Kind::Revocations: return absl::StrCat("revocations ", bytes.size() / bounds::digest_bytes);
       case keys::Kind::Picture: return absl::StrCat("picture ", bytes);
       case keys::Kind::Device: {
         const auto device = parsed<state::Device>(bytes);

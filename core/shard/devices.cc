@@ -50,6 +50,30 @@ void drop_device(const ShardView& view, UserId user, state::Account& account, De
   effects.consequences.push_back(DeviceGone{user, device});
 }
 
+void revoke_device(const ShardView& view, UserId user, state::Account& account, DeviceId device, Effects& effects) {
+  constexpr std::size_t row_bytes_max = 64 * bounds::digest_bytes;
+  drop_device(view, user, account, device, effects);
+  if (view.level() < levels::revocations) return;
+  const std::string key = keys::revocations(view.shard(), user);
+  // The view does not show what this command has already revoked.
+  auto change = std::ranges::find(effects.changes, key, &Effects::Change::key);
+  if (change == effects.changes.end()) {
+    const std::string* stored = view.revocations(user);
+    effects.put(key, stored != nullptr ? *stored : std::string());
+    change = std::prev(effects.changes.end());
+  }
+  auto& row = std::get<std::string>(change->row.value());
+  row += view.device(user, device)->secret_hash();
+  if (row.size() > row_bytes_max) row.erase(0, row.size() - row_bytes_max);
+}
+
+bool is_revoked(std::string_view row, std::string_view secret_hash) {
+  for (std::size_t offset = 0; offset < row.size(); offset += bounds::digest_bytes) {
+    if (row.substr(offset, bounds::digest_bytes) == secret_hash) return true;
+  }
+  return false;
+}
+
 std::string credential_fault(std::string_view credential) {
   constexpr std::size_t credential_bytes_max = 256;  // argon2id strings of libsodium have at most 128
   if (credential.size() <= credential_bytes_max) return "";

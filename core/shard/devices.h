@@ -28,6 +28,10 @@ DeviceId put_new_device(const ShardView& view, UserId user, state::Account& acco
                         std::string secret_hash, Effects& effects);
 // Takes a device that stands out of `account` (which the caller puts), removes its row and ends its sessions.
 void drop_device(const ShardView& view, UserId user, state::Account& account, DeviceId device, Effects& effects);
+// Like drop_device(), but also records the token as revoked, which makes the client erase its data.
+void revoke_device(const ShardView& view, UserId user, state::Account& account, DeviceId device, Effects& effects);
+// Whether `row`, the value of `U user r`, contains the hash.
+[[nodiscard]] bool is_revoked(std::string_view row, std::string_view secret_hash);
 
 inline constexpr char no_account_changes_yet[] =
     "you cannot rename a device, change a password or delete an account until all nodes of the cluster run this "

@@ -96,6 +96,9 @@ class ShardView {
   [[nodiscard]] const state::Device* device(UserId user, DeviceId device) const {
     return overlay_.find<state::Device>(keys::device(shard(), user, device));
   }
+  [[nodiscard]] const std::string* revocations(UserId user) const {
+    return overlay_.find_bytes(keys::revocations(shard(), user));
+  }
   [[nodiscard]] const state::Index* index_entry(UserId user, const ConversationId& conversation) const {
     return overlay_.find<state::Index>(keys::index(shard(), user, conversation));
   }

@@ -122,6 +122,7 @@ void Theirs::taken(const FrameTaken& fact) {
   if (frame.has_hello()) {
     const std::string secret_hash(view(blake2b_256(frame.hello().secret())));
     proven_.try_emplace({fact.node, fact.session}, model_.accounts().is_secret_of(fact.user, fact.id, secret_hash));
+    asked.secret_hash = secret_hash;
   }
   asked.read_privately = model_.accounts().settings(fact.user).reads_private;
   if (frame.request_id() == 0) return;
@@ -151,6 +152,10 @@ void Theirs::left(Time at, const FrameLeft& fact) {
       reader.asked.kind == ClientFrame::kHello && frame.error().code() == client::UNAUTHENTICATED;
   if (is_turned_away && proven != proven_.end() && proven->second && model_.accounts().stands(fact.user, fact.id)) {
     wrong = "this device is logged in, and has shown its secret";
+  }
+  if (frame.error().details().reason() == client::ErrorDetails::DEVICE_REVOKED &&
+      !model_.accounts().is_revoked(fact.user, reader.asked.secret_hash)) {
+    wrong = "its token was never revoked, so the device must keep its data";
   }
   if (wrong.empty() && frame.has_typing()) wrong = fault_of_writing({fact.node, fact.session}, frame.typing());
   check(wrong.empty(), at, [&] {

@@ -33,8 +33,9 @@ class Theirs : public Invariant {
     AskedAt at;
     bool was_admin = false;
     bool read_privately = false;
-    Seq after;            // of a page of the history
-    bool newest = false;  // likewise: what is below `after`
+    std::string secret_hash;  // of a Hello
+    Seq after;                // of a page of the history
+    bool newest = false;      // likewise: what is below `after`
   };
   struct Reader {  // who hears it, and in answer to what
     UserId user;

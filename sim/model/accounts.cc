@@ -22,6 +22,13 @@ void AccountsModel::add(Account& account, const std::string& name, const std::st
   account.devices[DeviceId(account.devices.size() + 1)] = {secret_hash, false, name, now, to_the_hour(now)};
 }
 
+void AccountsModel::revoke(UserId user, Device& device, std::uint32_t level) {
+  if (std::exchange(device.is_out, true) || level < 9) return;
+  std::string& hashes = revocations_[user];
+  if (hashes.size() == 64 * device.secret_hash.size()) hashes.erase(0, device.secret_hash.size());
+  hashes += device.secret_hash;
+}
+
 // log.proto: "refused if the handle or the id is taken", "idempotent by secret_hash", "RESOURCE_EXHAUSTED at 10
 // devices"; a renewal is "in one step: remove `device`, add another in its place"; "seen, to the hour".
 void AccountsModel::apply(const LoggedAccount& command, LogTime now, std::uint32_t level, std::uint64_t device_limit) {
@@ -39,7 +46,7 @@ void AccountsModel::apply(const LoggedAccount& command, LogTime now, std::uint32
   Account& account = known->second;
   const auto old = account.devices.find(command.device);
   if (command.what == LoggedAccount::What::RemoveDevice) {
-    if (old != account.devices.end()) old->second.is_out = true;
+    if (old != account.devices.end()) revoke(command.user, old->second, level);
     return;
   }
   if (command.what == LoggedAccount::What::TouchDevice) {
@@ -55,11 +62,13 @@ void AccountsModel::apply(const LoggedAccount& command, LogTime now, std::uint32
   }
   if (command.what == LoggedAccount::What::SetCredential) {
     account.credential = command.credential;
-    for (auto& [id, device] : account.devices)
-      device.is_out = device.is_out || (command.device && id != command.device);
+    for (auto& [id, device] : account.devices) {
+      if (command.device && id != command.device) revoke(command.user, device, level);
+    }
     return;
   }
   if (command.what == LoggedAccount::What::Delete) {
+    for (auto& [id, device] : account.devices) revoke(command.user, device, level);
     accounts_.erase(known);  // the handle stays taken
     return;
   }
@@ -72,7 +81,7 @@ void AccountsModel::apply(const LoggedAccount& command, LogTime now, std::uint32
     old->second.is_out = true;
     return add(account, old->second.name, command.secret_hash, now);
   }
-  if (level >= 3 && old != account.devices.end()) old->second.is_out = true;  // AddDevice.ends_device
+  if (level >= 3 && old != account.devices.end()) revoke(command.user, old->second, level);  // AddDevice.ends_device
   const auto standing =
       std::count_if(account.devices.begin(), account.devices.end(), [](const auto& one) { return !one.second.is_out; });
   if (std::cmp_less(standing, device_limit)) add(account, command.name, command.secret_hash, now);

@@ -66,11 +66,18 @@ class AccountsModel {
   [[nodiscard]] const std::map<UserId, Account>& all() const { return accounts_; }
   // Whose each was, and is, if that account still is.
   [[nodiscard]] const std::map<std::string, UserId>& handles() const { return handles_; }
+  // The secret hashes of each user's last 64 revoked devices, concatenated.
+  [[nodiscard]] const std::map<UserId, std::string>& revocations() const { return revocations_; }
+  [[nodiscard]] bool is_revoked(UserId user, std::string_view secret_hash) const {
+    return revocations_.contains(user) && revocations_.at(user).find(secret_hash) != std::string::npos;
+  }
 
  private:
   static void add(Account& account, const std::string& name, const std::string& secret_hash, LogTime now);
+  void revoke(UserId user, Device& device, std::uint32_t level);
 
   std::map<UserId, Account> accounts_;
+  std::map<UserId, std::string> revocations_;
   std::map<std::string, UserId> handles_;
   std::map<std::pair<UserId, UserId>, std::uint32_t> stances_;
 };

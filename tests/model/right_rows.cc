@@ -35,6 +35,7 @@ class Writer {
       row.set_stance(stance);
       put(keys::gate(here, users.first, users.second), row);
     }
+    for (const auto& [user, hashes] : model_.accounts().revocations()) rows_[keys::revocations(here, user)] = hashes;
     write_senders();
     for (const auto& [id, conversation] : model_.conversations()) write_conversation(id, conversation);
     write_blobs();
@@ -272,6 +273,7 @@ std::string known_part(keys::Kind kind, const std::string& bytes) {
         row.clear_scrubbed_ms();
       });
     case keys::Kind::Device:
+    case keys::Kind::Revocations:
     case keys::Kind::Picture:
     case keys::Kind::Index:
     case keys::Kind::Version:

@@ -31,6 +31,7 @@ std::unique_ptr<google::protobuf::Message> message_of(keys::Kind kind) {
     case keys::Kind::Parked: return std::make_unique<state::Parked>();
     case keys::Kind::Hidden: return std::make_unique<state::Hidden>();
     case keys::Kind::Expiry:
+    case keys::Kind::Revocations:
     case keys::Kind::Picture:
     case keys::Kind::UnnamedBlob: return nullptr;
     case keys::Kind::Blob: return std::make_unique<state::Blob>();

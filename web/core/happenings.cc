@@ -101,6 +101,7 @@ struct Tell {
   void operator()(const client::Ended& h) {
     out.mutable_ended()->set_reason(h.reason);
     out.mutable_ended()->set_message(h.message);
+    out.mutable_ended()->set_is_unknown_device(h.is_unknown_device);
   }
   void operator()(const client::DeviceChanged& h) {
     Credentials& to = *out.mutable_device_changed();

@@ -10,6 +10,7 @@
 #include "core/node/accounts/sessions.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/requests/requests.h"
+#include "core/shard/devices.h"
 
 namespace chasqui {
 
@@ -81,10 +82,17 @@ void Sessions::refuse_hello(Now now, const Shard& shard, const RequestPtr& reque
           key && device.ParseFromString(row.value) && equal_in_constant_time(view(digest), device.secret_hash());
       if (is_its && DeviceId(key->number) != request->device) refusal.device = DeviceId(key->number);
     }
+    const bool has_revocations = done.results.size() > 1 && !done.results[1].rows.empty();
+    if (!refusal.device && has_revocations && shard::is_revoked(done.results[1].rows[0].value, view(digest))) {
+      client::ErrorDetails details;
+      details.set_reason(client::ErrorDetails::DEVICE_REVOKED);
+      refusal.details = details.SerializeAsString();
+    }
     node_.respond(then, request->asker, std::move(refusal), more);
   };
-  if (!node_.read({devices_of(shard.id, request->user)}, answer, out)) {
-    node_.refuse(now, request->asker, client::UNAUTHENTICATED, bad_token, out);
+  const RangeRead revocations = RangeRead::row(keys::revocations(shard.id, request->user));
+  if (!node_.read({devices_of(shard.id, request->user), revocations}, answer, out)) {
+    node_.refuse(now, request->asker, client::UNAVAILABLE, too_many_reads, out, 500);
   }
 }
 

@@ -53,7 +53,7 @@ Effects add_device(const ShardView& view, const log::AddDevice& command) {
   const DeviceId ended(view.level() >= levels::blobs ? command.ends_device() : 0);
   Effects effects;
   state::Account account = *stored;
-  if (ended && stands(account, ended)) drop_device(view, user, account, ended, effects);
+  if (ended && stands(account, ended)) revoke_device(view, user, account, ended, effects);
   const int devices_max = static_cast<int>(CHASQUI_FEW(Limits{}.devices_max));
   if (account.devices_size() >= devices_max) return Effects::only(device_limit(view, user, account));
 

@@ -16,7 +16,7 @@ Effects delete_account(const ShardView& view, const log::DeleteAccount& command)
   Effects effects;
   state::Account account = *stored;
   const std::vector<std::uint32_t> devices(account.devices().begin(), account.devices().end());
-  for (const std::uint32_t device : devices) drop_device(view, user, account, DeviceId(device), effects);
+  for (const std::uint32_t device : devices) revoke_device(view, user, account, DeviceId(device), effects);
   if (!account.picture_hash().empty()) effects.remove(keys::picture(view.shard(), user));
   effects.remove(keys::account(view.shard(), user));
   return effects;

@@ -13,7 +13,7 @@ Effects remove_device(const ShardView& view, const log::RemoveDevice& command) {
 
   Effects effects;
   state::Account account = *stored;
-  drop_device(view, user, account, device, effects);
+  revoke_device(view, user, account, device, effects);
   effects.put(keys::account(view.shard(), user), std::move(account));
   return effects;
 }

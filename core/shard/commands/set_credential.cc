@@ -23,7 +23,7 @@ Effects set_credential(const ShardView& view, const log::SetCredential& command)
   const std::vector<std::uint32_t> devices(account.devices().begin(), account.devices().end());
   for (const std::uint32_t device : devices) {
     const bool goes = command.keeps_device() != 0 && device != command.keeps_device();
-    if (goes) drop_device(view, user, account, DeviceId(device), effects);
+    if (goes) revoke_device(view, user, account, DeviceId(device), effects);
   }
   effects.put(keys::account(view.shard(), user), std::move(account));
   return effects;
