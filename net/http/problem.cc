@@ -170,9 +170,9 @@ std::string serialized(const HttpResponse& response, bool keep_alive, bool is_to
   absl::StrAppend(&out, "Date: ", http_date(std::time(nullptr)), "\r\nConnection: ", offers_upgrade ? "upgrade, " : "",
                   stays ? "keep-alive" : "close", "\r\nCache-Control: ", response.caching,
                   "\r\nX-Content-Type-Options: nosniff\r\nReferrer-Policy: no-referrer"
-                  "\r\nCross-Origin-Resource-Policy: same-origin"
-                  "\r\nContent-Security-Policy: ",
-                  response.policy, "\r\n");
+                  "\r\nCross-Origin-Resource-Policy: ",
+                  response.allows_embedding ? "cross-origin" : "same-origin",
+                  "\r\nContent-Security-Policy: ", response.policy, "\r\n");
   for (const auto& [name, value] : response.fields) {
     absl::StrAppend(&out, name, ": ", value, "\r\n");
   }

@@ -21,6 +21,7 @@ struct HttpResponse {
   std::string caching = "no-store";
   std::string policy = "default-src 'none'; frame-ancestors 'none'";  // Content-Security-Policy
   std::string_view lasting_body = {};  // instead of `body`: it lives as long as the program, and is not copied
+  bool allows_embedding = false;       // pages of other origins may use it in <img> and <video>
 };
 
 // Numbers and names of google.rpc.Code, as in proto/client.proto.

@@ -24,6 +24,13 @@ constexpr std::size_t ahead_max = 64;
 constexpr std::uint64_t small_piece_bytes = 64 * 1'024;
 constexpr std::uint64_t file_part_bytes = 4 * 1'024 * 1'024;  // what leaves from its file takes no memory
 
+// Browsers use signed links. A copy in their HTTP cache would outlive the message, and no page could erase it.
+void set_download_policy(const ExchangeRequest& request, HttpResponse& response) {
+  const bool is_link = request.field("authorization").empty();
+  response.allows_embedding = is_link;
+  response.caching = is_link ? "no-store" : "private, max-age=31536000, immutable";
+}
+
 }  // namespace
 
 struct FileRequests::Download {
@@ -98,7 +105,9 @@ void FileRequests::serve(CallId call, const std::shared_ptr<Download>& download)
   const std::string tag = absl::StrCat("\"", absl::BytesToHexString(download->hash), "\"");
   const std::uint64_t size = download->reader->size_bytes();
   if (absl::StrContains(text(request.field("if-none-match")), tag)) {
-    return answer(call, {304, "", "", {{"ETag", tag}}, false, std::nullopt, "private, max-age=31536000, immutable"});
+    HttpResponse response{304, "", "", {{"ETag", tag}}};
+    set_download_policy(request, response);
+    return answer(call, std::move(response));
   }
   const std::string_view if_range = request.field("if-range");
   const auto range = if_range.empty() || if_range == tag ? range_of(request.field("range"), size) : std::nullopt;
@@ -125,12 +134,14 @@ void FileRequests::serve(CallId call, const std::shared_ptr<Download>& download)
         HttpResponse response;
         response.status = is_part ? 206 : 200;
         response.content_type = type.empty() ? "application/octet-stream" : std::string(type);
-        response.caching = "private, max-age=31536000, immutable";
+        set_download_policy(at(call).request, response);
         response.body_bytes = download->end - download->next;
-        response.fields = {{"ETag", tag},
-                           {"Accept-Ranges", "bytes"},
-                           {"Content-Disposition", type.empty() ? "attachment" : "inline"},
-                           {"Content-Security-Policy", "sandbox"}};
+        response.fields = {
+            {"ETag", tag},
+            {"Accept-Ranges", "bytes"},
+            {"Content-Disposition",
+             disposition_of_link(at(call).request.target).value_or(type.empty() ? "attachment" : "inline")},
+            {"Content-Security-Policy", "sandbox"}};
         if (is_part) {
           response.fields.emplace_back("Content-Range",
                                        absl::StrCat("bytes ", download->next, "-", download->end - 1, "/", size));

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,7 @@ namespace {
 constexpr std::string_view by_key = "?by=";
 constexpr std::string_view until_key = "&until=";
 constexpr std::string_view sign_key = "&sign=";
+constexpr std::string_view name_key = "&name=";
 constexpr std::int64_t clocks_differ_s = 60;  // of the cluster's nodes, at most
 
 // What stands between `key` and `next`, or the end.
@@ -38,6 +40,7 @@ std::string make_link(std::string_view path, const DeviceProof& device, std::int
 }
 
 absl::StatusOr<DeviceProof> proof_of_link(std::string_view target, std::int64_t now_s) {
+  target = target.substr(0, target.find(name_key));
   const auto by = value_of(target, by_key, until_key);
   const auto until = value_of(target, until_key, sign_key);
   const auto sign = value_of(target, sign_key, "");
@@ -55,6 +58,25 @@ absl::StatusOr<DeviceProof> proof_of_link(std::string_view target, std::int64_t 
   }
   return DeviceProof{UserId(user), DeviceId(device), absl::HexStringToBytes(*sign),
                      std::string(target.substr(0, target.find(sign_key)))};
+}
+
+std::optional<std::string> disposition_of_link(std::string_view target) {
+  constexpr std::size_t encoded_bytes_max = 1'024;
+  std::optional<std::string> name = value_of(target, name_key, "");
+  if (!name) return std::nullopt;
+  name->resize(std::min(name->size(), name->find('&')));
+  if (name->empty() || name->size() > encoded_bytes_max) return "attachment";
+  // RFC 8187 uses percent-encoding too, so the name is never decoded and cannot alter the header.
+  std::string field = "attachment; filename*=UTF-8''";
+  for (const char letter : *name) {
+    const auto byte = static_cast<unsigned char>(letter);
+    if (absl::ascii_isalnum(byte) || std::string_view("%.-_").find(letter) != std::string_view::npos) {
+      field += letter;
+    } else {
+      absl::StrAppend(&field, "%", absl::Hex(byte, absl::kZeroPad2));
+    }
+  }
+  return field;
 }
 
 }  // namespace chasqui

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -23,5 +24,9 @@ constexpr std::int64_t link_lasts_s = 600;
 // Whoever asks with such a `target`, if the node finds that it is signed rightly. Unauthenticated: it is no link.
 // PermissionDenied: it has ended.
 [[nodiscard]] absl::StatusOr<DeviceProof> proof_of_link(std::string_view target, std::int64_t now_s);
+
+// The Content-Disposition for a link that ends with "&name=" and a percent-encoded file name. The name is not signed,
+// because whoever can request a link could have any name signed.
+[[nodiscard]] std::optional<std::string> disposition_of_link(std::string_view target);
 
 }  // namespace chasqui
