@@ -6,10 +6,11 @@ find_package(Boost 1.81 REQUIRED COMPONENTS json)
 find_package(CLI11 CONFIG)
 find_library(EDIT_LIBRARY edit REQUIRED)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
+pkg_check_modules(SECCOMP REQUIRED IMPORTED_TARGET libseccomp)
 find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
 chasqui_library(chasqui_cli SUBDIRS admin args chat commands device format home ipc media terminal
   DEPS client_transport core_client core_base proto Boost::json PkgConfig::SODIUM PkgConfig::CURL
-  ${EDIT_LIBRARY} ${UTF8PROC_LIBRARY})
+  PkgConfig::SECCOMP ${EDIT_LIBRARY} ${UTF8PROC_LIBRARY})
 target_precompile_headers(chasqui_cli PRIVATE pch.h)
 target_compile_definitions(chasqui_cli PRIVATE CHASQUI_VERSION="${PROJECT_VERSION}")
 chasqui_program(chasqui SOURCES main.cc DEPS chasqui_cli)

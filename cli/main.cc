@@ -1,4 +1,6 @@
 // chasqui: chat from the command line.
+#include <fcntl.h>
+#include <unistd.h>
 #include <clocale>
 #include <csignal>
 #include <cstdio>
@@ -17,6 +19,14 @@ void choose_locale() {
   const char* locale = std::setlocale(LC_ALL, "");
   if (locale == nullptr || std::strcmp(locale, "C") == 0 || std::strcmp(locale, "POSIX") == 0) {
     std::setlocale(LC_CTYPE, "C.UTF-8");
+  }
+}
+
+// A closed standard stream would share its number with the next file opened, such as the journal. Its placeholder is
+// opened in the wrong direction, so using the stream still fails.
+void reserve_standard_streams() {
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    if (::fcntl(stream, F_GETFD) < 0) (void)::open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
   }
 }
 
@@ -79,6 +89,7 @@ int run(int argc, const char* const* argv) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  reserve_standard_streams();
   choose_locale();
   std::signal(SIGPIPE, SIG_IGN);  // a reader that left is seen where we write (outcome.cc)
   try {

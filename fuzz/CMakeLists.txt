@@ -31,7 +31,7 @@ list(TRANSFORM s3_parsers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(s3 SOURCES s3_fuzz.cc ${s3_parsers} DEPS core_base absl::status absl::statusor absl::strings pugixml::pugixml)
 
 set(camera_data cli/media/camera_data.cc cli/media/camera_data_boxes.cc
-  cli/media/camera_data_pictures.cc net/http/file_type.cc)
+  cli/media/camera_data_matroska.cc cli/media/camera_data_pictures.cc net/http/file_type.cc)
 list(TRANSFORM camera_data PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(camera_data SOURCES camera_data_fuzz.cc ${camera_data} DEPS core_base absl::status absl::statusor)
 

@@ -97,7 +97,9 @@ void add_account_commands(CLI::App& grammar, Options& options) {
       ->type_name("FILE");
   password->add_flag("--log-out-others", options.others_out, "Also log out all your other devices");
 
-  add_command(grammar, options, Command::Export, "export", "Export your account's data as one JSON object per line");
+  add_command(grammar, options, Command::Export, "export", "Export your account's data as one JSON object per line")
+      ->add_option("--files", options.out, "Also download all attachments to this directory")
+      ->type_name("DIR");
   add_command(grammar, options, Command::Api, "api", "Send one protocol request and print the response as JSON")
       ->add_option("REQUEST", options.request,
                    R"(A ClientFrame in Protobuf's JSON format, such as '{"ask_devices": {}}')")
@@ -119,10 +121,14 @@ void add_chat_commands(CLI::App& grammar, Options& options, std::vector<std::str
                                "Send a message; exits with 0 once the server acknowledges it");
   send->add_option("WHO", options.who, who_words)->required();
   send->add_option("TEXT", words, "Message text. Omit it or pass - to send each line of stdin as a message");
-  send->add_option("--file", options.files, "Attach a file, with TEXT as the caption. Repeat for up to 10 files")
+  send->add_option("--file", options.files,
+                   "Attach a file, with TEXT as the caption. Repeat for up to 10 files. Pass - to attach stdin")
       ->allow_extra_args(false)
-      ->check(CLI::ExistingFile)
+      ->check([](const std::string& path) { return path == "-" ? std::string() : CLI::ExistingFile(path); })
       ->type_name("FILE");
+  send->add_option("--name", options.piped_name, "File name for an attachment that is read from a pipe")
+      ->needs("--file")
+      ->type_name("NAME");
 
   CLI::App* history =
       add_command(grammar, options, Command::History, "history", "Print a conversation's messages, oldest first");
@@ -191,8 +197,9 @@ std::unique_ptr<CLI::App> make_grammar(Options& options) {
   send->callback([&options, words] {
     options.command = Command::Send;
     const bool is_dash = words->size() == 1 && words->front() == "-";
-    const bool from_stdin = options.files.empty() && (words->empty() || is_dash);
+    const bool from_stdin = is_dash || (options.files.empty() && words->empty());
     if (from_stdin) return;
+    options.words = *words;
     options.text = absl::StrJoin(*words, " ");
   });
 

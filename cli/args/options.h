@@ -129,6 +129,7 @@ struct Options {
   bool is_trial = false;
   std::string out;                 // folder
   std::vector<std::string> files;  // send: that go with it
+  std::string piped_name;          // send: the name of an attachment that is read from a pipe
   GroupOptions group;
   ProfileOptions profile;
   DeviceOptions device;

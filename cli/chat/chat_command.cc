@@ -49,6 +49,7 @@ constexpr std::uint32_t tail_events = 20;
 constexpr auto tail_patience = std::chrono::seconds(3);   // then the chat begins with what the home has
 constexpr auto leave_patience = std::chrono::seconds(2);  // for what was typed last to be accepted
 constexpr std::size_t own_max = 1000;                     // messages whose state is followed
+constexpr std::size_t delayed_lines_max = 100'000;
 
 class Chat {
  public:
@@ -150,7 +151,9 @@ class Chat {
     if (const std::uint64_t unsent = device_.client().unsent(); unsent > 0) {
       screen_.show_status(absl::StrCat(unsent, " earlier messages are still queued"));
     }
-    screen_.listen({[this](std::string line) { on_line(std::move(line)); }, [this] { end(); }, [this] { on_key(); }});
+    screen_.listen({[this](std::string line) { on_line(std::move(line)); },
+                    [this] { pending_edit_.first != 0 ? on_line("/quit") : end(); }, [this] { on_key(); },
+                    [this](const std::string& reason) { reject(reason); }});
     if (is_valid(peer_)) device_.watch({peer_});
     if (!conversation_.is_group()) return;
     ask_of_newest();
@@ -161,12 +164,17 @@ class Chat {
 
   void on_line(std::string line) {
     if (ending_) return;
+    if (pending_edit_.first != 0) {  // later lines keep their order
+      if (delayed_lines_.size() >= delayed_lines_max && line != "/quit")
+        return reject("too many lines are waiting for an edit");
+      return delayed_lines_.push_back(std::move(line));
+    }
     if (!line.empty() && line.back() == '\r') line.pop_back();
     if (line == "/quit") return end();
     if (line.empty()) return;
-    if (!is_utf8(line)) return screen_.show_status("not sent: the message is not UTF-8");
+    if (!is_utf8(line)) return reject("the message is not UTF-8");
     auto said = parse_chat_line(line, last_);
-    if (!said.ok()) return screen_.show_status(absl::StrCat("not sent: ", said.status().message()));
+    if (!said.ok()) return reject(said.status().message());
     if (said->hide != 0) return hide(Seq(said->hide));
     if (said->info != 0) return ask({{"receipts", json::object{{"who", who()}, {"seq", said->info}}}});
     if (said->gate) return set_gate(*said->gate);
@@ -175,18 +183,54 @@ class Chat {
     std::vector<std::string> references;
     if (!said->file.empty()) {
       absl::StatusOr<OfferedFile> file = offer_file(said->file, said->is_unchanged, true);
-      if (!file.ok()) return screen_.show_status(absl::StrCat("not sent: ", said->file, ": ", file.status().message()));
+      if (!file.ok()) return reject(absl::StrCat(said->file, ": ", file.status().message()));
+      if (!file->warning.empty() && is_terminal_)
+        return reject(file->warning + ". Use /file --unchanged to send it anyway");
+      if (!file->warning.empty()) screen_.show_status("warning: " + file->warning);
       references.push_back(std::move(file->reference));
       *said->payload.mutable_files()->add_attachments() = std::move(file->attachment);
       said->payload.mutable_files()->set_caption(said->caption);
     }
-    const std::string words = content_words(said->payload);
-    const client::About about = said->payload.about();
+    if (said->payload.about().kind() == client::About::EDIT) return edit(std::move(said->payload));
+    send(std::move(said->payload), std::move(references));
+  }
+
+  // A script learns from the exit code that a line was not sent.
+  void reject(absl::string_view reason) {
+    screen_.show_status(absl::StrCat("not sent: ", reason));
+    if (!is_terminal_) worst_ = absl::InvalidArgumentError(absl::StrCat("a line was not sent: ", reason));
+  }
+
+  // The edit must repeat the attachments of its target, which is fetched if this chat has not shown it.
+  void edit(client::Payload payload) {
+    const std::uint64_t seq = payload.about().seq();
+    if (const auto target = own_events_.find(seq); target != own_events_.end()) {
+      keep_attachments(target->second, payload);
+      return send(std::move(payload), {});
+    }
+    if (!device_.client().is_connected())
+      return reject(absl::StrCat("#", seq, " is not loaded: edit it when you are online"));
+    const std::uint64_t request = device_.transport().call([&](client::Client& client, Now now, client::Outputs& out) {
+      return client.history(now, conversation_, Seq(seq - 1), 1, false, out);
+    });
+    pending_edit_ = {request, std::move(payload)};
+  }
+
+  void on_edit_target(const client::HistoryDone& done) {
+    client::Payload payload = std::exchange(pending_edit_, {}).second;
+    if (done.page.events_size() == 1) keep_attachments(done.page.events(0), payload);
+    done.status.ok() ? send(std::move(payload), {}) : reject(done.status.message());
+    for (std::string& line : std::exchange(delayed_lines_, {})) on_line(std::move(line));
+  }
+
+  void send(client::Payload payload, std::vector<std::string> references) {
+    const std::string words = content_words(payload);
+    const client::About about = payload.about();
     const auto ticket = device_.transport().call([&](client::Client& client, Now now, client::Outputs& out) {
       client.type(now, conversation_, true, out);
-      return client.send_files(now, conversation_, std::move(said->payload), std::move(references), out);
+      return client.send_files(now, conversation_, std::move(payload), std::move(references), out);
     });
-    if (!ticket.ok()) return screen_.show_status(absl::StrCat("not sent: ", ticket.status().message()));
+    if (!ticket.ok()) return reject(ticket.status().message());
     OwnMessage& message = own_.emplace_back();
     message.key = ++last_key_;
     message.conversation = conversation_;
@@ -301,6 +345,7 @@ class Chat {
     if (const auto* receipts = std::get_if<client::ReceiptsDone>(&happening)) return on_receipts(*receipts);
     if (const auto* history = std::get_if<client::HistoryDone>(&happening)) {
       if (tail_request_ != 0 && history->request == tail_request_) on_tail(*history);
+      if (pending_edit_.first != 0 && history->request == pending_edit_.first) on_edit_target(*history);
     } else if (std::holds_alternative<client::Ended>(happening)) {
       session_.finish(device_.end());
     } else if (std::holds_alternative<client::Disconnected>(happening)) {
@@ -413,6 +458,8 @@ class Chat {
     }
     if (sender == device_.me().user) {
       if (!is_pending_own(event)) show_earlier_own(event);
+      own_events_[event.seq()] = event.blobs().empty() ? client::Event() : event;
+      if (own_events_.size() > own_max) own_events_.erase(own_events_.begin());
     } else {
       name_day(event.time_ms());
       const auto name = names_.find(sender);
@@ -631,6 +678,9 @@ class Chat {
   ChatDays days_{net::now().wall.ms};
   std::uint64_t last_key_ = 0;
   std::deque<OwnMessage> own_;
+  std::map<std::uint64_t, client::Event> own_events_;       // by seq; empty unless the message has attachments
+  std::pair<std::uint64_t, client::Payload> pending_edit_;  // the request for its target, or 0
+  std::vector<std::string> delayed_lines_;
   std::map<OutboxSeq, std::uint64_t> by_ticket_;  // keys of unanswered messages
   std::map<std::uint64_t, std::uint64_t> asked_;  // messages whose receipts are on their way, by the client's number
   std::string upload_trouble_;                    // told last

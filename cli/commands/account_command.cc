@@ -19,10 +19,19 @@ bool is_by_link(const Options& options) {
   return options.command == Command::Login && is_device_link(options.who);
 }
 
+// The journal is kept, so the new device sends the messages that are still queued.
+bool may_log_in_again(const Options& options, const Login& login) {
+  return login.is_unknown_device && options.command == Command::Login &&
+         fold_handle(options.who) == login.credentials.handle;
+}
+
 absl::StatusOr<Login> enter(const Options& options) {
   auto home = open_locked_home(options);
   if (!home.ok()) return home.status();
-  if (const auto login = read_login(*home); login.ok()) {
+  Login previous;
+  if (const auto login = read_login(*home); login.ok() && may_log_in_again(options, *login)) {
+    previous = *login;
+  } else if (login.ok()) {
     return usage_error(absl::StrCat("this device is already logged in as @", login->credentials.handle, " at ",
                                     login->server, ": run `chasqui logout` first, or pass a different --home"));
   } else if (absl::IsDataLoss(login.status())) {
@@ -33,7 +42,7 @@ absl::StatusOr<Login> enter(const Options& options) {
       return usage_error("--revoke cannot be used with a login link: log in with your username and password");
     return keep_device_link(options, *home);
   }
-  auto server = choose_server(options, "", "");
+  auto server = choose_server(options, previous.server, authority_of(*home, previous));
   if (!server.ok()) return server.status();
   const bool is_new = options.command == Command::Register;
   const std::string handle = options.who.starts_with('@') ? options.who.substr(1) : options.who;
@@ -45,6 +54,12 @@ absl::StatusOr<Login> enter(const Options& options) {
   if (!is_new && password->had_mark() && absl::IsUnauthenticated(login.status())) {
     login = call_account(*home, *server, call, handle, password->with_mark(), options.ends_device,
                          seconds(options.timeout_s));
+  }
+  if (login.ok() && previous.is_unknown_device && login->credentials.user != previous.credentials.user) {
+    if (absl::Status status = write_login(*home, previous); !status.ok()) return status;
+    return absl::FailedPreconditionError(
+        absl::StrCat("@", handle, " is now a different account than the one stored in ", home->folder(),
+                     ": pass a different --home, or run `chasqui logout` first"));
   }
   return login;
 }
@@ -71,7 +86,7 @@ absl::Status leave(Session& session, bool force) {
     }
   });
   absl::Status status = session.run();
-  if (ended) return absl::OkStatus();
+  if (ended && (device.is_revoked() || force || device.client().unsent() == 0)) return absl::OkStatus();
   if (device.client().unsent() > 0 && !force) {
     return absl::Status(status.code(), absl::StrCat(device.client().unsent(),
                                                     " messages are not sent yet, so this device stays logged in; ",

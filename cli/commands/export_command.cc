@@ -3,11 +3,14 @@
 #include <boost/json.hpp>
 #include <cstdio>
 #include <deque>
+#include <filesystem>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/commands.h"
+#include "cli/commands/file_command.h"
 #include "cli/format/outcome.h"
 #include "cli/ipc/channel.h"
 #include "cli/ipc/session.h"
@@ -17,9 +20,45 @@ namespace {
 
 namespace json = boost::json;
 
+// Content that the user can no longer read becomes an error line. Any other error fails the export, as in the SDK.
+bool is_inaccessible(const absl::Status& status) {
+  return absl::IsPermissionDenied(status) || absl::IsNotFound(status);
+}
+
+struct ExportedFiles {
+  std::uint64_t seq = 0;  // of the message
+  MessageFiles source;
+};
+
+absl::Status download_files(const Options& options, const std::vector<ExportedFiles>& messages) {
+  const absl::StatusOr<Home> home = Home::open(options.home);
+  if (!home.ok()) return home.status();
+  absl::StatusOr<FileTransfer> transfer = open_transfer(options, *home);
+  if (!transfer.ok()) return transfer.status();
+  for (const auto& [seq, source] : messages) {
+    const std::string directory = absl::StrCat(options.out, "/", source.conversation.hex(), "/", seq);
+    std::error_code error;
+    std::filesystem::create_directories(directory, error);
+    if (error || ::access(directory.c_str(), W_OK) != 0)
+      return usage_error(absl::StrCat("cannot write to ", directory, ": pass another --files"));
+    for (const client::Attachment& file : source.files) {
+      const std::string path = free_path(directory, file.name());
+      const absl::Status status = transfer->download(source.conversation, source.seq, file, path, nullptr);
+      if (!status.ok() && !is_inaccessible(status)) return status;
+      json::object line = status.ok() ? json::object{{"path", path}} : error_reply(0, status).at("error").as_object();
+      line["conversation"] = source.conversation.hex();
+      line["seq"] = seq;
+      line["name"] = file.name();
+      std::printf("%s\n", json::serialize(json::object{{status.ok() ? "file" : "error", line}}).c_str());
+    }
+  }
+  return absl::OkStatus();
+}
+
 class Exporter {
  public:
-  explicit Exporter(Session& session) : session_(session) {}
+  // Attachments are listed in `files` unless it is null.
+  Exporter(Session& session, std::vector<ExportedFiles>* files) : session_(session), files_(files) {}
 
   absl::Status run() {
     for (const char* kind : {"profile", "privacy", "devices"}) asks_.push_back({{kind, json::object()}});
@@ -51,11 +90,12 @@ class Exporter {
   }
 
   void on_reply(const json::object& reply) {
+    if (id_of(reply) == 0) return session_.finish(error_of(reply));
     if (id_of(reply) != id_) return;
     session_.progress();
     // Of a conversation that the user may not read (any more) it says so, and the rest follows.
     if (const absl::Status why = error_of(reply); !why.ok()) {
-      if (exit_code(why) != exit_refused) return session_.finish(why);
+      if (!is_inaccessible(why)) return session_.finish(why);
       put({{"error", *object_at(reply, "error")}});
       return ask_next();
     }
@@ -64,6 +104,7 @@ class Exporter {
     }
     if (const json::object* message = object_at(reply, "message")) {
       ++messages_;
+      if (files_ != nullptr) collect_files(*message);
       return put({{"message", *message}});
     }
     if (const json::value* all = reply.if_contains("conversations"); all != nullptr && all->is_array()) {
@@ -74,6 +115,13 @@ class Exporter {
     ask_next();
   }
 
+  void collect_files(const json::object& message) {
+    if (string_at(message, "about") == "edit") return;  // its message lists the same files
+    MessageFiles source = files_of_message(message);
+    for (client::Attachment& file : source.files) std::string().swap(*file.mutable_preview());
+    if (!source.files.empty()) files_->push_back({number_at(message, "seq"), std::move(source)});
+  }
+
   void put(const json::object& line) {
     std::printf("%s\n", json::serialize(line).c_str());
     if (std::ferror(stdout) != 0)
@@ -81,6 +129,7 @@ class Exporter {
   }
 
   Session& session_;
+  std::vector<ExportedFiles>* files_;
   std::deque<json::object> asks_;
   std::deque<json::object> conversations_;
   std::uint64_t id_ = 0;
@@ -94,16 +143,19 @@ int run_export(const Options& options) {
   absl::Status status = session.status();
   std::uint64_t messages = 0;
   if (status.ok()) {
-    Exporter exporter(**session);
+    std::vector<ExportedFiles> files;
+    Exporter exporter(**session, options.out.empty() ? nullptr : &files);
     status = exporter.run();
     messages = exporter.messages();
+    session->reset();  // other commands can run during the downloads
+    if (status.ok() && !files.empty()) status = download_files(options, files);
   }
   if (status.ok() && std::fflush(stdout) != 0)
     status = absl::DataLossError("stdout cannot be written: the export is incomplete");
   report(status);
   if (status.ok() && !options.json) {
-    std::fprintf(stderr, "Exported %llu messages. To download their attachments, run `chasqui save`.\n",
-                 static_cast<unsigned long long>(messages));
+    std::fprintf(stderr, "Exported %llu messages%s.\n", static_cast<unsigned long long>(messages),
+                 options.out.empty() ? ". To include their attachments, pass --files DIR" : " with their attachments");
   }
   return exit_code(status);
 }

@@ -5,12 +5,14 @@
 #include <unistd.h>
 
 #include <cstdio>
+#include <filesystem>
 #include <string>
 #include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "cli/commands/ask_once.h"
+#include "cli/commands/attachment_input.h"
 #include "cli/commands/commands.h"
 #include "cli/format/content_json.h"
 #include "cli/format/event_text.h"
@@ -41,40 +43,17 @@ absl::StatusOr<ConversationId> ask_place(const Options& options, const std::stri
   return *conversation;
 }
 
-absl::StatusOr<FileTransfer> open_transfer(const Options& options, const Home& home) {
-  const absl::StatusOr<Login> login = read_login(home);
-  if (!login.ok()) return login.status();
-  auto servers = choose_server(options, login->server, authority_of(home, *login));
-  if (!servers.ok()) return servers.status();
-  return FileTransfer(*std::move(servers), login->credentials, seconds(options.timeout_s));
-}
-
-// The files of the message that the options name, and the event that names them: the message itself, or its last edit.
-struct Found {
-  ConversationId conversation;
-  Seq seq;
-  std::vector<client::Attachment> files;
-};
-
-absl::StatusOr<Found> find_files(const Options& options) {
+absl::StatusOr<MessageFiles> find_files(const Options& options) {
   const json::object request{{"who", options.who}, {"after", options.seq - 1}, {"limit", 1}};
   absl::StatusOr<json::object> message = ask_for(options, {{"history", request}}, "message");
   if (!message.ok()) return message.status();
-  // What it says since an edit is named by that.
-  const bool is_edited = message->contains("now");
-  const Seq seq(is_edited ? number_at(*message, "edited_by") : options.seq);
-  const json::object said = corrected(*message);
-  const auto conversation = ConversationId::from_hex(string_at(said, "conversation"));
-  const absl::StatusOr<client::Payload> payload = payload_of(said);
-  if (number_at(said, "seq") != options.seq || !conversation || !payload.ok()) return Found();
-  const auto& files = payload->files().attachments();
-  return Found{*conversation, seq, {files.begin(), files.end()}};
+  return number_at(*message, "seq") == options.seq ? files_of_message(*message) : MessageFiles();
 }
 
 absl::Status save(const Options& options) {
   const absl::StatusOr<Home> home = Home::open(options.home);
   if (!home.ok()) return home.status();
-  const absl::StatusOr<Found> found = find_files(options);
+  const absl::StatusOr<MessageFiles> found = find_files(options);
   if (!found.ok()) return found.status();
   if (found->files.empty()) return absl::NotFoundError(absl::StrCat("message ", options.seq, " has no file attached"));
   absl::StatusOr<FileTransfer> transfer = open_transfer(options, *home);
@@ -97,6 +76,26 @@ absl::Status save(const Options& options) {
 
 }  // namespace
 
+absl::StatusOr<FileTransfer> open_transfer(const Options& options, const Home& home) {
+  const absl::StatusOr<Login> login = read_login(home);
+  if (!login.ok()) return login.status();
+  auto servers = choose_server(options, login->server, authority_of(home, *login));
+  if (!servers.ok()) return servers.status();
+  return FileTransfer(*std::move(servers), login->credentials, seconds(options.timeout_s));
+}
+
+MessageFiles files_of_message(const json::object& message) {
+  // What it says since an edit is named by that.
+  const bool is_edited = message.contains("now");
+  const Seq seq(number_at(message, is_edited ? "edited_by" : "seq"));
+  const json::object said = corrected(message);
+  const auto conversation = ConversationId::from_hex(string_at(said, "conversation"));
+  const absl::StatusOr<client::Payload> payload = payload_of(said);
+  if (!conversation || !payload.ok()) return MessageFiles();
+  const auto& files = payload->files().attachments();
+  return MessageFiles{*conversation, seq, {files.begin(), files.end()}};
+}
+
 std::string free_path(const std::string& folder, const std::string& wanted) {
   std::string name = printable(wanted, " ");
   for (char& letter : name) {
@@ -105,15 +104,19 @@ std::string free_path(const std::string& folder, const std::string& wanted) {
   if (name.empty()) name = "file";
   if (name.front() == '.') name.front() = '_';
   const std::size_t dot = name.find_last_of('.');
-  const std::string stem = name.substr(0, dot);
+  std::string stem = name.substr(0, dot);
   const std::string end = dot == std::string::npos ? "" : name.substr(dot);
+  // Leave room for a counter within the file system's limit of 255 bytes.
+  while (!stem.empty() && (stem.size() + end.size() > 245 || !is_utf8(stem))) stem.pop_back();
   std::string path = folder + "/" + name;
-  for (int i = 2; ::access(path.c_str(), F_OK) == 0; ++i) path = absl::StrCat(folder, "/", stem, " (", i, ")", end);
+  std::error_code ignored;
+  for (int i = 2; std::filesystem::exists(std::filesystem::symlink_status(path, ignored)); ++i)
+    path = absl::StrCat(folder, "/", stem, " (", i, ")", end);
   return path;
 }
 
 absl::Status copy_files(const Options& options) {
-  const absl::StatusOr<Found> found = find_files(options);
+  const absl::StatusOr<MessageFiles> found = find_files(options);
   if (!found.ok()) return found.status();
   if (found->files.empty()) return absl::OkStatus();
   const absl::StatusOr<Home> home = Home::open(options.home);
@@ -138,6 +141,7 @@ absl::StatusOr<json::array> offer_files(const Options& options) {
     if (!offered.ok()) return offered.status();
     const absl::StatusOr<OutgoingFile> outgoing = OutgoingFile::open(path, is_unchanged);
     if (!outgoing.ok()) return outgoing.status();
+    if (absl::Status status = confirm_location_risk(options, *outgoing); !status.ok()) return status;
     if (const absl::Status status = previews.add(*outgoing, offered->attachment); !status.ok() && is_watched) {
       std::fprintf(stderr, "chasqui: %s is sent without a preview: %s\n", printable(path, " ").c_str(),
                    std::string(status.message()).c_str());
@@ -154,6 +158,7 @@ absl::StatusOr<std::string> bring_picture(const Options& options) {
   if (!home.ok()) return home.status();
   const absl::StatusOr<OutgoingFile> outgoing = OutgoingFile::open(options.group.text, options.is_unchanged);
   if (!outgoing.ok()) return outgoing.status();
+  if (absl::Status status = confirm_location_risk(options, *outgoing); !status.ok()) return status;
   const absl::StatusOr<ConversationId> group = ask_place(options, options.group.group);
   if (!group.ok()) return group.status();
   absl::StatusOr<FileTransfer> transfer = open_transfer(options, *home);

@@ -3,9 +3,12 @@
 
 #include <boost/json.hpp>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "cli/args/options.h"
+#include "cli/home/home.h"
+#include "cli/media/file_transfer.h"
 
 namespace chasqui::cli {
 
@@ -23,5 +26,15 @@ namespace chasqui::cli {
 
 // Has the files of the message that the options forward known where it goes.
 [[nodiscard]] absl::Status copy_files(const Options& options);
+
+struct MessageFiles {
+  ConversationId conversation;
+  Seq seq;  // of the event that references the files: the message or its last edit
+  std::vector<client::Attachment> files;
+};
+// `message` is a line of `history --json`.
+[[nodiscard]] MessageFiles files_of_message(const boost::json::object& message);
+
+[[nodiscard]] absl::StatusOr<FileTransfer> open_transfer(const Options& options, const Home& home);
 
 }  // namespace chasqui::cli

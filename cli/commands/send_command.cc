@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
+#include <cstring>
 #include <map>
 #include <memory>
 #include <string>
@@ -18,6 +19,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/commands/attachment_input.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/file_command.h"
 #include "cli/commands/send_pace.h"
@@ -123,6 +125,8 @@ class Sender {
     return exit_code(status);
   }
 
+  [[nodiscard]] bool has_pending_messages() const { return !unanswered_.empty(); }
+
  private:
   struct Answer {
     std::uint64_t line = 0;  // of stdin; 0: an argument
@@ -134,7 +138,8 @@ class Sender {
   void read() {
     std::array<char, 65536> chunk;
     const ssize_t count = ::read(STDIN_FILENO, chunk.data(), chunk.size());
-    if (count < 0 && errno == EINTR) return stdin_->arm();
+    if (count < 0 && (errno == EINTR || errno == EAGAIN)) return stdin_->arm();
+    if (count < 0) refuse(0, usage_error(absl::StrCat("cannot read stdin: ", std::strerror(errno))));
     reads_ = false;
     if (count > 0) {
       lines_.add({chunk.data(), static_cast<std::size_t>(count)});
@@ -301,9 +306,14 @@ class Sender {
 
 }  // namespace
 
-int run_send(const Options& options) {
+int run_send(const Options& arguments) {
+  Options options = arguments;
+  Spool spool;
   absl::StatusOr<json::array> files = json::array();
-  if (!options.files.empty()) files = offer_files(options);
+  if (!options.files.empty()) {
+    const absl::Status status = read_attachment_input(options, spool);
+    files = status.ok() ? offer_files(options) : status;
+  }
   if (options.command == Command::Forward) {
     if (const absl::Status status = copy_files(options); !status.ok()) files = status;
   }
@@ -316,7 +326,10 @@ int run_send(const Options& options) {
     report(session.status());
     return exit_code(session.status());
   }
-  return Sender(**session, options, *std::move(files)).run();
+  Sender sender(**session, options, *std::move(files));
+  const int code = sender.run();
+  if (sender.has_pending_messages()) spool.keep();
+  return code;
 }
 
 }  // namespace chasqui::cli

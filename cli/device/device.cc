@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/format/outcome.h"
+#include "cli/home/spool.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/text.h"
@@ -29,6 +30,12 @@ absl::Status end_status(const client::Ended& ended) {
   if (ended.reason == client::GoAway::SESSION_REPLACED) {
     return absl::FailedPreconditionError(
         "another client connected as this device, using a copy of this client data directory: use only one copy");
+  }
+  if (ended.is_unknown_device) {
+    return absl::UnauthenticatedError(
+        "the server does not know this device, so it is logged out; the server may have been restored or lost its "
+        "disk. "
+        "Your messages are kept: try again later, or run `chasqui login HANDLE`");
   }
   if (ended.reason == client::GoAway::REVOKED) {
     return absl::UnauthenticatedError(absl::StrCat("this device is logged out", message.empty() ? "" : " (", message,
@@ -87,6 +94,8 @@ void Device::stop() {
   uploads_->stop();
   forget_hearers();
   transport_->stop();
+  if (is_revoked_) report(erase_account_data(home_));
+  if (client().unsent() == 0) Spool::clear(home_);
 }
 
 void Device::forget_hearers() {
@@ -149,7 +158,7 @@ void Device::compact_when_quiet() {
   if (std::exchange(compaction_posted_, true)) return;
   boost::asio::post(io_, [this] {
     compaction_posted_ = false;
-    if (!transport_->is_quiet()) return;
+    if (is_revoked_ || !transport_->is_quiet()) return;
     const absl::Status shorter = journal_.rewrite(client().compacted());
     // A full disk refuses the copy, not the journal: it goes on as it is.
     if (!shorter.ok()) return journal_.is_short();
@@ -163,6 +172,7 @@ void Device::compact_when_quiet() {
 
 void Device::hear(client::Happening&& happening) {
   if (std::holds_alternative<client::Connected>(happening)) {
+    set_unknown(false);
     go_online();
   } else if (std::holds_alternative<client::Disconnected>(happening)) {
     synced_ = false;
@@ -185,6 +195,8 @@ void Device::hear(client::Happening&& happening) {
     compact_when_quiet();
   } else if (const auto* ended = std::get_if<client::Ended>(&happening)) {
     end_ = end_status(*ended);
+    is_revoked_ = ended->reason == client::GoAway::REVOKED && !ended->is_unknown_device;
+    if (ended->is_unknown_device) set_unknown(true);
   } else if (const auto* changed = std::get_if<client::DeviceChanged>(&happening)) {
     login_.credentials = changed->credentials;
     if (absl::Status kept = write_login(home_, login_); !kept.ok()) return give_up(kept);
@@ -201,6 +213,10 @@ void Device::hear(client::Happening&& happening) {
     const Hear hearer = it->second;
     hearer(happening);
   }
+}
+
+void Device::set_unknown(bool is_unknown) {
+  if (std::exchange(login_.is_unknown_device, is_unknown) != is_unknown) report(write_login(home_, login_));
 }
 
 void Device::give_up(const absl::Status& why) {

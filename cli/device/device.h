@@ -44,6 +44,7 @@ class Device {
   [[nodiscard]] bool is_synced() const { return synced_; }  // of this connection
   // Why this device cannot go on at all (logged out elsewhere, journal cannot be written); Ok: it can.
   [[nodiscard]] const absl::Status& end() const { return end_; }
+  [[nodiscard]] bool is_revoked() const { return is_revoked_; }
   // Best guess at why nothing works just now, for a message at a time-out.
   [[nodiscard]] std::string trouble() const;
 
@@ -99,6 +100,7 @@ class Device {
   void tell(const UploadProgress& progress);
   void on_file(const client::FileWanted& file, const absl::StatusOr<client::Attachment>& brought);
   void go_online();
+  void set_unknown(bool is_unknown);
   void give_up(const absl::Status& why);
   void look_up_handle(const std::string& handle);
   void look_up_user(UserId user);
@@ -120,6 +122,7 @@ class Device {
   std::unique_ptr<net::Transport> transport_;
   bool compaction_posted_ = false;
   bool is_outdated_ = false;  // the journal holds what was erased
+  bool is_revoked_ = false;
   bool synced_ = false;
   absl::Status end_;
   int last_id_ = 0;

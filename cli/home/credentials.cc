@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/format/json_members.h"
 #include "cli/format/outcome.h"
+#include "cli/home/spool.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/text.h"
@@ -56,6 +57,7 @@ absl::StatusOr<Login> read_login(const Home& home) {
   Login login;
   login.server = string_at(*object, "server");
   login.ca_file = string_at(*object, "ca_file");
+  login.is_unknown_device = flag_at(*object, "unknown_device");
   login.credentials.handle = string_at(*object, "handle");
   login.credentials.secret = from_hex(string_at(*object, "secret"));
   std::uint64_t user = 0;
@@ -77,6 +79,7 @@ absl::Status write_login(const Home& home, const Login& login) {
                       {"device", absl::StrCat(login.credentials.device.value())},
                       {"secret", to_hex(login.credentials.secret)}};
   if (!login.ca_file.empty()) object["ca_file"] = login.ca_file;
+  if (login.is_unknown_device) object["unknown_device"] = true;
   return write_file_durably(home.path("credentials.json"), json::serialize(object) + "\n");
 }
 
@@ -93,13 +96,22 @@ absl::Status keep_authority(const Home& home, const std::string& ca_file, Login&
   return bytes.ok() ? write_file_durably(home.path(authority_copy), *bytes) : bytes.status();
 }
 
+absl::Status erase_account_data(const Home& home) {
+  absl::Status status;
+  for (const char* name : {"journal", "journal.torn", "names.json", "uploads.json"}) {
+    status.Update(remove_file(home.path(name)));
+    status.Update(remove_file(home.path(name) + ".new"));
+  }
+  Spool::clear(home);
+  return status;
+}
+
 absl::Status forget_login(const Home& home) {
   // Credentials first: without them the rest means nothing.
-  for (const char* name :
-       {"credentials.json", "pending.json", "journal", "journal.torn", "names.json", authority_copy}) {
+  for (const char* name : {"credentials.json", "pending.json", authority_copy}) {
     if (absl::Status removed = remove_file(home.path(name)); !removed.ok()) return removed;
   }
-  return absl::OkStatus();
+  return erase_account_data(home);
 }
 
 absl::StatusOr<std::string> pending_secret(const Home& home, const std::string& server, const std::string& handle,

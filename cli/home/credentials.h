@@ -13,7 +13,8 @@ namespace chasqui::cli {
 struct Login {
   std::string server;  // URL at which it was made
   client::Credentials credentials;
-  std::string ca_file;  // absolute path of the authority that it was made with; empty: the system's
+  std::string ca_file;             // absolute path of the authority that it was made with; empty: the system's
+  bool is_unknown_device = false;  // the server did not know the token, so a new login may replace it
 };
 
 // NotFound (as a usage error): nobody is logged in here. DataLoss: the file is damaged.
@@ -25,6 +26,8 @@ struct Login {
 [[nodiscard]] absl::Status keep_authority(const Home& home, const std::string& ca_file, Login& login);
 // Credentials, journal and caches: what belongs to the device that was.
 [[nodiscard]] absl::Status forget_login(const Home& home);
+// Erases messages, names and attachments, but keeps the login so that later commands can report the revocation.
+[[nodiscard]] absl::Status erase_account_data(const Home& home);
 
 // A secret that is about to be told to a server. Repeated for the same server, handle and kind ("accounts", "login"),
 // it is the same secret, so that the server knows the retry by its hash.

@@ -33,4 +33,11 @@ void take_edits(std::vector<client::Event>& events) {
   }
 }
 
+void keep_attachments(const client::Event& target, client::Payload& edit) {
+  client::Payload original;
+  if (!edit.has_text() || !original.ParseFromString(target.payload()) || !original.has_files()) return;
+  original.mutable_files()->set_caption(edit.text());
+  *edit.mutable_files() = std::move(*original.mutable_files());
+}
+
 }  // namespace chasqui::cli

@@ -15,4 +15,7 @@ namespace chasqui::cli {
 // edits stay where they are.
 void take_edits(std::vector<client::Event>& events);
 
+// An edit replaces the whole content. If `target` has attachments, this turns the text of `edit` into their caption.
+void keep_attachments(const client::Event& target, client::Payload& edit);
+
 }  // namespace chasqui::cli

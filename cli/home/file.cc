@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <utility>
 
@@ -86,6 +87,15 @@ absl::Status write_file_durably(const std::string& path, std::string_view bytes)
 absl::Status remove_file(const std::string& path) {
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return errno_status("remove", path);
   return sync_folder_of(path);
+}
+
+absl::Status rename_without_replacing(const std::string& from, const std::string& to) {
+  if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0) return absl::OkStatus();
+  if (errno != EINVAL && errno != ENOSYS) return errno_status("cannot write", to);
+  // Some network file systems lack the flag, so the name is claimed first.
+  const Descriptor claimed(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (!claimed.is_open() || ::rename(from.c_str(), to.c_str()) != 0) return errno_status("cannot write", to);
+  return absl::OkStatus();
 }
 
 }  // namespace chasqui::cli

@@ -31,6 +31,8 @@ class Descriptor {
 [[nodiscard]] absl::StatusOr<std::string> read_file(const std::string& path);
 // Mode 0600: written beside, synced, renamed, and the folder synced.
 [[nodiscard]] absl::Status write_file_durably(const std::string& path, std::string_view bytes);
+// Fails if `to` exists.
+[[nodiscard]] absl::Status rename_without_replacing(const std::string& from, const std::string& to);
 // Gone, or was never there.
 [[nodiscard]] absl::Status remove_file(const std::string& path);
 [[nodiscard]] absl::Status write_all(int fd, std::string_view bytes, const std::string& path);

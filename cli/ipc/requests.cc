@@ -199,6 +199,7 @@ void Requests::find(const std::string& who, Found done) {
 }
 
 void Requests::take(std::uint64_t id, const ConversationId& conversation, client::Payload payload) {
+  if (payload.about().kind() == client::About::EDIT) return edit(id, conversation, payload);
   const std::string card = payload.contact().user() == 0 ? payload.contact().name() : "";
   if (!card.starts_with('@') || !client::may_be_handle(fold_handle(card))) return keep(id, conversation, payload);
   device_.resolve(card, [weak = weak_from_this(), id, conversation, payload](absl::StatusOr<UserId> user) mutable {
@@ -207,6 +208,18 @@ void Requests::take(std::uint64_t id, const ConversationId& conversation, client
     if (user.ok()) payload.mutable_contact()->set_user(user->value());
     self->keep(id, conversation, payload);
   });
+}
+
+void Requests::edit(std::uint64_t id, const ConversationId& conversation, const client::Payload& payload) {
+  ask_event(conversation, Seq(payload.about().seq()),
+            [=, this](const client::HistoryDone& done, const client::Event* target) {
+              if (exit_code(done.status) == exit_unreachable || absl::IsResourceExhausted(done.status)) {
+                return later([=, this] { edit(id, conversation, payload); });
+              }
+              client::Payload complete = payload;
+              if (target != nullptr) keep_attachments(*target, complete);
+              keep(id, conversation, complete);
+            });
 }
 
 void Requests::keep(std::uint64_t id, const ConversationId& conversation, const client::Payload& payload,

@@ -42,6 +42,7 @@ class Requests : public std::enable_shared_from_this<Requests> {
   // `with_files`: those of the request are still to be brought. `is_followed`: who asks wants to hear of uploads.
   void send(std::uint64_t id, const boost::json::object& request, bool with_files, bool is_followed);
   void take(std::uint64_t id, const ConversationId& to, client::Payload payload);
+  void edit(std::uint64_t id, const ConversationId& conversation, const client::Payload& payload);
   // `files`: references of those that are still to be brought.
   void keep(std::uint64_t id, const ConversationId& to, const client::Payload& payload,
             std::vector<std::string> files = {});

@@ -24,8 +24,8 @@ using namespace std::string_view_literals;
 
 constexpr std::uint64_t tables_bytes_max = 256ULL << 20;  // of moov, and of meta: read whole
 
-constexpr std::array kept_boxes{"ftyp"sv, "styp"sv, "mdat"sv, "moof"sv, "mfra"sv, "sidx"sv,
-                                "ssix"sv, "free"sv, "skip"sv, "wide"sv, "pdin"sv, "prft"sv};
+constexpr std::array kept_boxes{"ftyp"sv, "styp"sv, "mdat"sv, "moof"sv, "mfra"sv,
+                                "sidx"sv, "ssix"sv, "wide"sv, "pdin"sv, "prft"sv};
 constexpr std::array kept_tracks{"vide"sv, "soun"sv, "subt"sv, "sbtl"sv, "text"sv,
                                  "clcp"sv, "tmcd"sv, "hint"sv, "auxv"sv, "pict"sv};
 
@@ -96,7 +96,8 @@ class Numbers {
 
 class Cutter {
  public:
-  Cutter(std::uint64_t size_bytes, const ReadAt& read) : size_bytes_(size_bytes), read_(read) {}
+  Cutter(std::uint64_t size_bytes, const ReadAt& read, MediaInfo& info)
+      : size_bytes_(size_bytes), read_(read), info_(info) {}
 
   absl::StatusOr<Cuts> run() {
     bool has_tables = false;
@@ -134,16 +135,43 @@ class Cutter {
   }
 
   void blank(const Box& box) {
-    cuts_.push_back({box.at + 4, 4, "free"});
+    if (box.name != "free") cuts_.push_back({box.at + 4, 4, "free"});
     cuts_.push_back({box.begin(), box.size_bytes - box.head_bytes, {}, true});
   }
 
   // ------------------------------------------------------------------------------------------------------------- films
 
+  // Sets the type and the risk. Returns true if the file has audio and no video.
+  bool inspect_tracks(const Box& movie) {
+    bool has_video = false;
+    bool has_audio = false;
+    bool has_text = false;
+    for (const Box& track : boxes_in(movie)) {
+      if (track.name == "gps ") info_.risk = "it has a dashcam's GPS log";
+      const Box media = box_in(track, "mdia");
+      const std::string_view handler = box_in(media, "hdlr").content.substr(0, 12);
+      has_audio = has_audio || handler.ends_with("soun");
+      has_text = has_text || handler.ends_with("text") || handler.ends_with("sbtl") || handler.ends_with("subt");
+      if (!handler.ends_with("vide") && !handler.ends_with("pict")) continue;
+      has_video = true;
+      const Box tables = box_in(box_in(media, "minf"), "stbl");
+      const std::uint64_t offset =
+          std::max(number_in(box_in(tables, "stco").content, 8, 4), number_in(box_in(tables, "co64").content, 8, 8));
+      const std::string frame = read_(std::min(offset, size_bytes_), 4);
+      if (frame.starts_with("\xff\xd8\xff") || frame == "\x89PNG") info_.risk = still_frame_risk;
+    }
+    if (has_video && has_text) info_.risk = subtitle_risk;
+    if (has_audio && !has_video) info_.type = "audio/mp4";
+    return has_audio && !has_video;
+  }
+
   absl::Status cut_film(const Box& film) {
     const bool is_in_fragments = !box_in(film, "mvex").name.empty();
+    const bool is_audio = inspect_tracks(film);
     for (const Box& box : boxes_in(film)) {
-      if (box.name == "udta" || box.name == "meta" || box.name == "uuid") blank(box);
+      // A song keeps its title and cover unless they come with a location.
+      const bool has_tags = box.name == "udta" || box.name == "meta" || box.name == "uuid" || box.name == "free";
+      if (has_tags && (!is_audio || has_location_tag(box.content))) blank(box);
       if (box.name != "trak") continue;
       const Box media = box_in(box, "mdia");
       const std::string_view kind = box_in(media, "hdlr").content.substr(0, 12);
@@ -282,6 +310,7 @@ class Cutter {
 
   const std::uint64_t size_bytes_;
   const ReadAt& read_;
+  MediaInfo& info_;
   Cuts cuts_;
   Cuts samples_;                                                 // likewise, of places that the file names by number
   std::vector<std::pair<std::uint64_t, std::uint64_t>> places_;  // of mdat: begin, end
@@ -289,8 +318,8 @@ class Cutter {
 
 }  // namespace
 
-absl::StatusOr<Cuts> cut_boxes(std::uint64_t size_bytes, const ReadAt& read) {
-  return Cutter(size_bytes, read).run();
+absl::StatusOr<Cuts> cut_boxes(std::uint64_t size_bytes, const ReadAt& read, MediaInfo& info) {
+  return Cutter(size_bytes, read, info).run();
 }
 
 }  // namespace chasqui::cli

@@ -20,7 +20,14 @@ using Cuts = std::vector<Cut>;
 [[nodiscard]] absl::StatusOr<Cuts> cut_png(std::string_view bytes);
 [[nodiscard]] absl::StatusOr<Cuts> cut_webp(std::string_view bytes);
 // HEIC, AVIF, MP4, MOV: made of boxes.
-[[nodiscard]] absl::StatusOr<Cuts> cut_boxes(std::uint64_t size_bytes, const ReadAt& read);
+[[nodiscard]] absl::StatusOr<Cuts> cut_boxes(std::uint64_t size_bytes, const ReadAt& read, MediaInfo& info);
+// WebM and MKV.
+[[nodiscard]] Cuts cut_matroska(std::uint64_t size_bytes, const ReadAt& read, MediaInfo& info);
+
+// Whether the bytes contain the name of a tag that can hold a location.
+[[nodiscard]] bool has_location_tag(std::string_view bytes);
+inline constexpr std::string_view subtitle_risk = "it has subtitles, in which drones and dashcams record coordinates";
+inline constexpr std::string_view still_frame_risk = "its frames are photos that can have their own metadata";
 
 // The number in `count` bytes, the most significant first; 0 if the bytes end before.
 [[nodiscard]] inline std::uint64_t number_in(std::string_view bytes, std::uint64_t at, std::size_t count) {
@@ -41,7 +48,7 @@ template <std::size_t count>
 
 // Exif data that say nothing but how the picture is turned (1 to 8).
 [[nodiscard]] std::string exif_of(std::uint64_t orientation);
-// 1 if they do not say it.
-[[nodiscard]] std::uint64_t orientation_in(std::string_view exif);
+// Exif data with only the orientation and the Adobe RGB declaration of `exif`; empty if it has neither.
+[[nodiscard]] std::string essential_exif(std::string_view exif);
 
 }  // namespace chasqui::cli

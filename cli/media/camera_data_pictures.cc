@@ -68,9 +68,8 @@ absl::StatusOr<Cuts> cut_jpeg(std::string_view bytes) {
     Cut cut{begin, at - begin};
     if (marker == 0xE1 && said.starts_with(jpeg_exif) && !has_exif) {
       has_exif = true;
-      const std::uint64_t orientation = orientation_in(said.substr(jpeg_exif.size()));
-      const std::string exif = std::string(jpeg_exif) + exif_of(orientation);
-      if (orientation != 1) cut.instead = "\xFF\xE1" + bytes_of(exif.size() + 2, 2) + exif;
+      const std::string exif = std::string(jpeg_exif) + essential_exif(said.substr(jpeg_exif.size()));
+      if (exif != jpeg_exif) cut.instead = "\xFF\xE1" + bytes_of(exif.size() + 2, 2) + exif;
     }
     cuts.push_back(std::move(cut));
   }
@@ -119,8 +118,7 @@ absl::StatusOr<Cuts> cut_png(std::string_view bytes) {
     Cut cut{begin, at - begin};
     if (name == "eXIf" && !has_exif) {
       has_exif = true;
-      const std::uint64_t orientation = orientation_in(said);
-      if (orientation != 1) cut.instead = png_part("eXIf", exif_of(orientation));
+      if (const std::string exif = essential_exif(said); !exif.empty()) cut.instead = png_part("eXIf", exif);
     }
     cuts.push_back(std::move(cut));
   }
@@ -167,9 +165,9 @@ absl::StatusOr<Cuts> cut_webp(std::string_view bytes) {
     Cut cut{begin, at - begin};
     if (name == "EXIF" && !has_exif) {
       if (said.starts_with(jpeg_exif)) said.remove_prefix(jpeg_exif.size());
-      const std::uint64_t orientation = orientation_in(said);
-      has_exif = orientation != 1;
-      if (has_exif) cut.instead = "EXIF" + little(exif_of(orientation).size()) + exif_of(orientation);
+      const std::string exif = essential_exif(said);
+      has_exif = !exif.empty();
+      if (has_exif) cut.instead = "EXIF" + little(exif.size()) + exif;
     }
     cuts.push_back(std::move(cut));
   }

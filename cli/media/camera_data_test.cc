@@ -11,6 +11,7 @@
 
 #include "cli/media/camera_data_kinds.h"
 #include "cli/media/outgoing_file.h"
+#include "net/http/file_type.h"
 
 namespace chasqui::cli {
 namespace camera_data_test {
@@ -65,6 +66,25 @@ TEST(CameraData, leaves_a_jpeg_with_its_pixels_its_colours_and_the_way_it_is_tur
   EXPECT_EQ(sent(jpeg_begin + turned + jpeg_needed + private_parts + jpeg_picture),
             jpeg_begin + segment(0xE1, "Exif\0\0"s + exif_of(6)) + jpeg_needed + jpeg_picture);
   EXPECT_EQ(sent(jpeg_begin + jpeg_needed + jpeg_picture), jpeg_begin + jpeg_needed + jpeg_picture);
+}
+
+TEST(CameraData, keeps_an_adobe_rgb_declaration) {
+  const std::string little_endian = "II*\0\x08\0\0\0"s + "\1\0\x69\x87\4\0\1\0\0\0\x1a\0\0\0\0\0\0\0"s +
+                                    "\1\0\x05\xa0\4\0\1\0\0\0\x2c\0\0\0\0\0\0\0"s +
+                                    "\1\0\1\0\2\0\4\0\0\0R03\0\0\0\0\0Lima"s;
+  const std::string result = sent(jpeg_begin + segment(0xE1, "Exif\0\0"s + little_endian) + jpeg_picture);
+  EXPECT_NE(result.find("R03"), std::string::npos);
+  EXPECT_FALSE(tells(result));
+}
+
+TEST(CameraData, does_not_take_text_for_media) {
+  for (const std::string text :
+       {"Convert WEBP and keep EXIF", "The free version", "ID3 tags have a location", "The ftyp box"}) {
+    EXPECT_EQ(shown_type(text), "") << text;
+    EXPECT_EQ(sent(text), text);
+  }
+  EXPECT_EQ(shown_type("\0\0\0\x18"s + "ftypheix"), "image/heic");
+  EXPECT_EQ(shown_type("\0\0\0\x18"s + "ftypmif1"), "image/heif");
 }
 
 TEST(CameraData, refuses_a_damaged_picture_only_if_it_may_tell) {

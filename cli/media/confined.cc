@@ -1,7 +1,6 @@
 #include "cli/media/confined.h"
 
 #include <fcntl.h>
-#include <linux/audit.h>
 #include <linux/filter.h>
 #include <linux/landlock.h>
 #include <linux/seccomp.h>
@@ -23,56 +22,12 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "cli/media/syscall_filter.h"
 
 namespace chasqui::cli {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-
-// -------------------------------------------------------------------------------------------------- system calls
-
-#if defined(__x86_64__)
-constexpr std::uint32_t own_calls = AUDIT_ARCH_X86_64;
-#elif defined(__aarch64__)
-constexpr std::uint32_t own_calls = AUDIT_ARCH_AARCH64;
-#else
-constexpr std::uint32_t own_calls = 0;  // no program is run
-#endif
-
-// Every way to a network, and to other processes.
-constexpr std::uint32_t refused_calls[] = {
-    __NR_socket, __NR_socketpair, __NR_connect,          __NR_io_uring_setup,    __NR_ptrace,  __NR_kill,  __NR_tkill,
-    __NR_tgkill, __NR_pidfd_open, __NR_process_vm_readv, __NR_process_vm_writev, __NR_unshare, __NR_mount, __NR_keyctl,
-#ifdef __NR_fork
-    __NR_fork,   __NR_vfork,
-#endif
-};
-
-// What each system call meets: the refused ones fail with EPERM. Calls by the numbers of another processor (32 bits,
-// x32) end the program, since they would pass by the others' names. Threads may begin, processes not: none outlives its
-// time.
-std::vector<sock_filter> call_filter() {
-  constexpr std::uint32_t x32_calls = 0x40000000;
-  std::vector<sock_filter> filter{BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, arch)),
-                                  BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, own_calls, 1, 0),
-                                  BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS),
-                                  BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
-                                  BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, x32_calls, 0, 1),
-                                  BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_KILL_PROCESS)};
-  for (const std::uint32_t call : refused_calls) {
-    filter.push_back(BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1));
-    filter.push_back(BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM));
-  }
-  // clone3 hides its flags from us; without it programs use clone, whose first argument they are.
-  filter.insert(
-      filter.end(),
-      {BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_clone3, 0, 1), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
-       BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_clone, 0, 3),
-       BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, args)),
-       BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, CLONE_THREAD, 1, 0), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
-       BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)});
-  return filter;
-}
 
 // --------------------------------------------------------------------------------------------------------- files
 
@@ -180,7 +135,7 @@ std::vector<char*> pointers(std::vector<std::string>& words) {
 absl::StatusOr<std::string> run_confined(const std::vector<std::string>& words, int input, const Confines& confines) {
   std::vector<std::string> all = words;
   all[0] = "/usr/bin/" + words[0];
-  if (own_calls == 0 || ::access(all[0].c_str(), X_OK) != 0) {
+  if (::access(all[0].c_str(), X_OK) != 0) {
     return absl::UnimplementedError(absl::StrCat(words[0], " is not installed"));
   }
   // libvips: no readers of rarer kinds, whose code is less looked at; one thread; nothing goes to a disk.
@@ -188,7 +143,8 @@ absl::StatusOr<std::string> run_confined(const std::vector<std::string>& words, 
                                        "VIPS_DISC_THRESHOLD=4g"};
   const std::vector<char*> argv = pointers(all);
   const std::vector<char*> variables = pointers(environment);
-  std::vector<sock_filter> filter = call_filter();
+  std::vector<sock_filter> filter = decoder_syscall_filter();
+  if (filter.empty()) return absl::UnimplementedError("cannot create the seccomp sandbox for media decoders");
   const Descriptor rules = file_rules(input);
   const Descriptor nothing(::open("/dev/null", O_RDWR | O_CLOEXEC));
   std::array<int, 2> ends{};

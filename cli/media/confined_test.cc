@@ -1,8 +1,10 @@
 #include "cli/media/confined.h"
+#include "absl/strings/str_cat.h"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <filesystem>
 #include <string>
 
 namespace chasqui::cli {
@@ -44,6 +46,21 @@ TEST(Confined, a_program_reaches_no_network_and_no_other_process) {
   EXPECT_EQ(python("import _socket\nf = _socket.socket" + refused).value(), "1\n");
   EXPECT_EQ(python("import os\nf = lambda: os.kill(os.getppid(), 0)" + refused).value(), "1\n");
   EXPECT_EQ(python("import os\nf = os.fork" + refused).value(), "1\n");
+}
+
+TEST(Confined, a_program_cannot_modify_an_existing_file) {
+  const std::string path = absl::StrCat(::testing::TempDir(), "confined-", ::getpid());
+  for (const char* call : {"truncate(p, 0)", "chmod(p, 0o777)", "chown(p, -1, -1)", "utime(p, (0, 0))", "unlink(p)",
+                           "setxattr(p, 'user.a', b'b')", "open(p, os.O_RDONLY | os.O_TRUNC)", "fchmod(0, 0o777)"}) {
+    ASSERT_TRUE(write_file_durably(path, "mine").ok());
+    EXPECT_EQ(
+        python(absl::StrCat("import os\np = '", path, "'\ntry: os.", call, "\nexcept OSError as e: print(e.errno)"))
+            .value(),
+        "1\n")
+        << call;
+    EXPECT_EQ(read_file(path).value_or(""), "mine") << call;
+  }
+  std::filesystem::remove(path);
 }
 
 TEST(Confined, a_program_ends_in_time_and_within_its_memory) {

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <sys/file.h>
 #include <algorithm>
 #include <boost/json.hpp>
 #include <chrono>
@@ -33,7 +34,6 @@
 #include "core/base/bounds.h"
 #include "core/base/text.h"
 #include "net/clock.h"
-#include "net/http/file_type.h"
 
 namespace chasqui::cli {
 namespace {
@@ -292,10 +292,11 @@ absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
     const json::value parsed = json::parse(reply.body, error);
     const json::object problem = !error && parsed.is_object() ? parsed.get_object() : json::object();
     const std::string code = string_at(problem, "code");
-    why = problem.contains("detail")
-              ? string_at(problem, "detail")
-              : absl::StrCat("the server responded with HTTP ", reply.status, ": it may be an older version");
-    is_answer = problem.contains("detail") || reply.status < 500;  // otherwise a proxy cannot reach the server
+    why = problem.contains("detail") ? string_at(problem, "detail")
+                                     : absl::StrCat("the server responded with HTTP ", reply.status,
+                                                    reply.status < 500 ? ": it may be an older version" : "");
+    is_answer = problem.contains("detail") || reply.fields.contains("tus-resumable") ||
+                reply.status < 500;  // otherwise a proxy cannot reach the server
     if (!is_answer)
       why = absl::StrCat("cannot reach ", servers_.current().url(), ": its proxy responded with HTTP ", reply.status);
     const bool may_pass =
@@ -441,9 +442,14 @@ absl::Status FileTransfer::copy(const ConversationId& from, Seq seq, const clien
 
 absl::Status FileTransfer::download(const ConversationId& conversation, Seq seq, const client::Attachment& file,
                                     const std::string& path, const Progress& progress) {
-  const std::string part = path + ".part";
-  const Descriptor target(::open(part.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  // Named after the content, so that a download resumes only its own partial file.
+  const std::string part =
+      absl::StrCat(path.substr(0, path.find_last_of('/') + 1), ".chasqui-", to_hex(file.hash()), ".part");
+  const Descriptor target(::open(part.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!target.is_open()) return errno_status("cannot write", part);
+  if (::flock(target.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    return absl::AlreadyExistsError(absl::StrCat("another process is downloading ", path, ": wait for it to finish"));
+  }
   const std::string from = absl::StrCat("/v1/files/", conversation.hex(), "/", seq.value(), "/", to_hex(file.hash()));
   has_moved();
   for (;;) {
@@ -471,9 +477,7 @@ absl::Status FileTransfer::download(const ConversationId& conversation, Seq seq,
     ::unlink(part.c_str());
     return absl::DataLossError("the download does not match the file's checksum: try again");
   }
-  if (::fsync(target.get()) != 0 || ::rename(part.c_str(), path.c_str()) != 0)
-    return errno_status("cannot write", path);
-  return absl::OkStatus();
+  return ::fsync(target.get()) == 0 ? rename_without_replacing(part, path) : errno_status("cannot write", path);
 }
 
 // --------------------------------------------------------------------------------------------------------------------
@@ -482,9 +486,7 @@ client::Attachment describe_file(const OutgoingFile& file) {
   client::Attachment described;
   described.set_size_bytes(file.size_bytes());
   described.set_name(name_of(file.path()));
-  std::string first(file_type_bytes, '\0');
-  const std::string_view type = shown_type({first.data(), file.read(0, first.data(), first.size()).value_or(0)});
-  described.set_type(type.empty() ? "application/octet-stream" : std::string(type));
+  described.set_type(file.info().type.empty() ? "application/octet-stream" : file.info().type);
   return described;
 }
 

@@ -38,41 +38,45 @@ absl::StatusOr<OutgoingFile> OutgoingFile::open(const std::string& path, bool is
         absl::StrCat(path, S_ISREG(info.st_mode) ? " is empty" : " is not a regular file", ": nothing was sent"));
   }
   const auto size_bytes = static_cast<std::uint64_t>(info.st_size);
-  std::vector<Cut> cuts;
-  if (!is_unchanged) {
-    int failed = 0;
-    const auto read = [&](std::uint64_t at, std::size_t count) {
-      std::string bytes(std::min<std::uint64_t>(count, size_bytes - std::min(at, size_bytes)), '\0');
-      std::size_t have = 0;
-      while (have < bytes.size()) {
-        const ssize_t got = read_at(file.file_.get(), bytes.data() + have, bytes.size() - have, at + have);
-        if (got < 0) failed = errno;
-        if (got <= 0) break;
-        have += static_cast<std::size_t>(got);
-      }
-      bytes.resize(have);
-      return bytes;
-    };
-    auto found = find_camera_data(size_bytes, read);
-    if (failed != 0) {
-      errno = failed;
-      return errno_status("cannot read", path);
+  int failed = 0;
+  const auto read = [&](std::uint64_t at, std::size_t count) {
+    std::string bytes(std::min<std::uint64_t>(count, size_bytes - std::min(at, size_bytes)), '\0');
+    std::size_t have = 0;
+    while (have < bytes.size()) {
+      const ssize_t got = read_at(file.file_.get(), bytes.data() + have, bytes.size() - have, at + have);
+      if (got < 0) failed = errno;
+      if (got <= 0) break;
+      have += static_cast<std::size_t>(got);
     }
-    if (!found.ok()) {
-      return absl::FailedPreconditionError(
-          absl::StrCat(path, " may contain location metadata that cannot be removed: ", found.status().message(),
-                       ". Nothing was sent; pass --unchanged to send the file with its metadata"));
-    }
-    cuts = *std::move(found);
+    bytes.resize(have);
+    return bytes;
+  };
+  auto found = find_camera_data(size_bytes, read, file.info_);
+  if (failed != 0) {
+    errno = failed;
+    return errno_status("cannot read", path);
+  }
+  if (is_unchanged) {
+    found = std::vector<Cut>();
+    file.info_.risk.clear();
+  }
+  if (!found.ok()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(path, " may contain location metadata that cannot be removed: ", found.status().message(),
+                     ". Nothing was sent; pass --unchanged to send the file with its metadata"));
   }
   std::uint64_t at = 0;
-  for (Cut& cut : cuts) {
+  for (Cut& cut : *found) {
     file.add({0, cut.at - at, at});
     file.add({0, cut.is_blank ? cut.size_bytes : cut.instead.size(), 0, std::move(cut.instead), cut.is_blank});
     at = cut.at + cut.size_bytes;
   }
   file.add({0, size_bytes - at, at});
   return file;
+}
+
+std::string OutgoingFile::location_warning() const {
+  return info_.risk.empty() ? "" : absl::StrCat(path_, " may reveal where it was recorded: ", info_.risk);
 }
 
 void OutgoingFile::add(Part part) {

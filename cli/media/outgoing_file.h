@@ -22,6 +22,9 @@ class OutgoingFile {
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] int descriptor() const { return file_.get(); }  // of the file as it is
   [[nodiscard]] std::uint64_t size_bytes() const { return size_bytes_; }
+  [[nodiscard]] const MediaInfo& info() const { return info_; }
+  // The warning to show before the file is sent; empty if there is none.
+  [[nodiscard]] std::string location_warning() const;
   // `count` bytes into `to`, from `at` on; fewer only at the end.
   [[nodiscard]] absl::StatusOr<std::size_t> read(std::uint64_t at, char* to, std::size_t count) const;
 
@@ -38,6 +41,7 @@ class OutgoingFile {
 
   std::string path_;
   Descriptor file_;
+  MediaInfo info_;
   std::uint64_t size_bytes_ = 0;
   std::vector<Part> parts_;  // in order, none empty
 };

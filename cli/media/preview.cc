@@ -110,36 +110,16 @@ absl::Status Previews::add_film(int file, client::Attachment& sent) {
     sent.set_width(width);
     sent.set_height(height);
   }
-  // Not the first picture: that is often black.
-  const std::string place = absl::StrCat(std::min(duration_s / 10, 10.0));
-  const absl::StatusOr<std::string> frame = run_confined({"ffmpeg",
-                                                          "-v",
-                                                          "error",
-                                                          "-threads",
-                                                          "1",
-                                                          "-noaccurate_seek",
-                                                          "-ss",
-                                                          place,
-                                                          "-format_whitelist",
-                                                          kinds,
-                                                          "-protocol_whitelist",
-                                                          "file",
-                                                          "-i",
-                                                          input,
-                                                          "-frames:v",
-                                                          "1",
-                                                          "-an",
-                                                          "-sn",
-                                                          "-vf",
-                                                          "scale=320:320:force_original_aspect_ratio=decrease",
-                                                          "-threads",
-                                                          "1",
-                                                          "-c:v",
-                                                          "png",
-                                                          "-f",
-                                                          "image2pipe",
-                                                          "pipe:1"},
-                                                         file, {time_left(), 2ULL << 30, frame_bytes_max});
+  std::vector<std::string> command{"ffmpeg", "-v", "error", "-threads", "1"};
+  // The first frame of a video is often black. Seeking in an audio file would skip its cover.
+  if (sent.type().starts_with("video/")) {
+    command.insert(command.end(), {"-noaccurate_seek", "-ss", absl::StrCat(std::min(duration_s / 10, 10.0))});
+  }
+  command.insert(command.end(), {"-format_whitelist", kinds, "-protocol_whitelist", "file", "-i", input});
+  command.insert(command.end(),
+                 {"-frames:v", "1", "-an", "-sn", "-vf", "scale=320:320:force_original_aspect_ratio=decrease"});
+  command.insert(command.end(), {"-threads", "1", "-c:v", "png", "-f", "image2pipe", "pipe:1"});
+  const absl::StatusOr<std::string> frame = run_confined(command, file, {time_left(), 2ULL << 30, frame_bytes_max});
   if (!frame.ok()) return frame.status();
   const Descriptor picture_file = file_of(*frame);
   return shrink(picture_file.get(), sent);

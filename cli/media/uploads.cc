@@ -62,7 +62,7 @@ absl::StatusOr<OfferedFile> offer_file(const std::string& path, bool is_unchange
   const std::string escaped = is_utf8(whole) ? absl::Utf8SafeCEscape(whole) : absl::CEscape(whole);
   std::string reference(previews_later ? previewed : "");
   reference += is_unchanged ? as_it_is : cleaned;
-  return OfferedFile{reference + escaped, describe_file(*file)};
+  return OfferedFile{reference + escaped, describe_file(*file), file->location_warning()};
 }
 
 struct Uploads::Running {

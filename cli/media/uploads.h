@@ -24,6 +24,7 @@ namespace chasqui::cli {
 struct OfferedFile {
   std::string reference;          // what uploads.cc says in its head
   client::Attachment attachment;  // without its hash
+  std::string warning;            // about location metadata, or empty
 };
 // Errors as of OutgoingFile::open().
 // `previews_later`: when it is brought, of the one file of its message; else that is up to the caller.

@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 #include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <utility>
 
 #include "cli/format/event_text.h"
@@ -78,7 +79,8 @@ class PlainScreen final : public Screen {
   void read() {
     std::array<char, 65536> chunk;
     const ssize_t count = ::read(STDIN_FILENO, chunk.data(), chunk.size());
-    if (count < 0 && errno == EINTR) return stdin_.arm();
+    if (count < 0 && (errno == EINTR || errno == EAGAIN)) return stdin_.arm();
+    if (count < 0 && input_.error) input_.error(std::string("cannot read stdin: ") + std::strerror(errno));
     if (count <= 0) {
       lines_.end();
       take_lines();

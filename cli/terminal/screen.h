@@ -43,7 +43,8 @@ class Screen {
   struct Input {
     std::function<void(std::string)> line;
     std::function<void()> end;
-    std::function<void()> key;  // something was typed; of a terminal alone
+    std::function<void()> key;                           // something was typed; of a terminal alone
+    std::function<void(const std::string&)> error = {};  // the input cannot be read; `end` follows
   };
 
   virtual ~Screen() = default;
