@@ -108,6 +108,14 @@ program(chasqui ../wasm.cc)
 target_link_options(chasqui PRIVATE -mexec-model=reactor)
 program(trace ../trace.cc)
 
+file(GLOB metadata_files CONFIGURE_DEPENDS ${root}/cli/media/camera_data*.cc)
+list(FILTER metadata_files EXCLUDE REGEX "_test.cc$")
+add_executable(metadata ../metadata.cc ${metadata_files} ${root}/net/http/file_type.cc)
+target_include_directories(metadata PRIVATE ${root})
+target_link_libraries(metadata PRIVATE absl)
+target_link_options(metadata PRIVATE -Wl,--gc-sections -Wl,--strip-all -mexec-model=reactor)
+set_target_properties(metadata PROPERTIES SUFFIX .wasm UNITY_BUILD ON)
+
 # ------------------------------------------------------------------------------------------------ the core's own tests
 
 # Not optimized, so that they compile quickly; the core that they call is the one that is delivered.
