@@ -1,22 +1,30 @@
-// Files of messages as addresses for <img>, <audio> and <video>. Pictures and voice notes are kept, so that they are
-// there offline.
+// Loads and saves the files of messages. Small media files are cached, so that they are available offline.
 import type { Message, SharedFile } from '@chasqui/client';
 
 import { texts } from './i18n.js';
+import { cacheWriter, keyOf, legacyPrefix, readCached } from './media/cache.js';
+import { cleanCacheFor, sweepSoon } from './media/cleanup.js';
+import { attachmentsIn } from './media/kinds.js';
+import { mediaTexts } from './media/texts.js';
 import { tell } from './place.js';
+import { session } from './session.js';
 import { size } from './times.js';
 
-const keptBytesMax = 8_000_000; // of one file; larger ones are asked for each time
-const keptMax = 500;
-const shown = new Map<string, Promise<string>>(); // by the file's id
-const shownMax = 200;
+const cachedBytesMax = 8_000_000; // of one file; larger files are streamed
+const downloads = new Map<string, Promise<Blob>>(); // in flight, by cache key
+
+session.subscribe((now) => {
+  cleanCacheFor(now.state === 'in' ? now.account : undefined);
+});
 
 // What this page is sending is still at hand.
 const own = new WeakMap<Message, (Blob | undefined)[]>();
-const ownUrls = new WeakMap<Blob, string>();
 
 export function rememberOwn(message: Message, files: Blob[]): void {
   own.set(message, files);
+  message.on('change', () => {
+    if (message.number !== undefined && attachmentsIn(message).length === 0) own.delete(message);
+  });
 }
 
 // What goes on to others is shown as it is where it comes from, until it has come there.
@@ -26,62 +34,42 @@ export function rememberOriginal(message: Message, original: Message): void {
   originals.set(message, original);
 }
 
-export async function addressOf(message: Message, place: number): Promise<string> {
-  const original = originals.get(message);
-  if (original && message.number === undefined) return addressOf(original, place);
-  const mine = own.get(message)?.[place];
-  if (mine) {
-    const url = ownUrls.get(mine) ?? URL.createObjectURL(mine);
-    ownUrls.set(mine, url);
-    return url;
-  }
-  const file = await fileOf(message, place);
-  if (file.sizeBytes > keptBytesMax) return file.url();
-  let address = shown.get(file.id);
-  if (!address) {
-    address = load(file);
-    shown.set(file.id, address);
-    address.catch(() => shown.delete(file.id));
-    if (shown.size > shownMax) forgetOldest();
-  }
-  return address;
+function holderOf(message: Message): Message {
+  return message.number === undefined ? (originals.get(message) ?? message) : message;
 }
-function forgetOldest(): void {
-  const [id, address] = [...shown][0] ?? [];
-  if (id === undefined) return;
-  shown.delete(id);
-  address?.then(
-    (url) => {
-      URL.revokeObjectURL(url);
-    },
-    () => undefined,
-  );
+
+// Returns the contents of a small file, or a newly signed link to a large one.
+export async function loadFile(shown: Message, index: number): Promise<Blob | string> {
+  const message = holderOf(shown);
+  const local = own.get(message)?.[index];
+  if (local) return local;
+  const file = await fileOf(message, index);
+  if (file.sizeBytes > cachedBytesMax) return file.url();
+  const key = keyOf({ conversation: message.conversation.id, number: message.number ?? 0, fileId: file.id });
+  const pending = downloads.get(key) ?? readOrDownload(key, file).finally(() => downloads.delete(key));
+  downloads.set(key, pending);
+  return pending;
 }
 
 // Of what another tab has sent, the server knows more than the message here.
-async function fileOf(message: Message, place: number): Promise<SharedFile> {
-  const find = (): SharedFile | undefined => {
-    const { content } = message;
-    return content.kind === 'files' ? content.files[place] : undefined;
-  };
-  if (!find()?.id && message.number !== undefined)
-    await message.conversation.history({ before: message.number + 1, limit: 1 });
+async function fileOf(message: Message, index: number): Promise<SharedFile> {
+  if (message.number === undefined) throw new Error(mediaTexts().notUploaded);
+  const find = (): SharedFile | undefined => attachmentsIn(message)[index]?.file;
+  if (!find()?.id) await message.conversation.history({ before: message.number + 1, limit: 1 });
   const file = find();
-  if (!file?.id) throw new Error('This file has not been uploaded yet.');
+  if (!file?.id) throw new Error(mediaTexts().unavailable);
   return file;
 }
 
-async function load(file: SharedFile): Promise<string> {
-  const key = `/pictures/${file.id}`;
-  const cache = await caches.open('pictures');
-  let blob = await (await cache.match(key))?.blob();
-  if (!blob) {
-    blob = new Blob([(await file.bytes()) as Uint8Array<ArrayBuffer>], { type: file.type });
-    await cache.put(key, new Response(blob)).catch(() => undefined); // no room: it is asked for again
-    const keys = await cache.keys();
-    await Promise.all(keys.slice(0, Math.max(0, keys.length - keptMax)).map((old) => cache.delete(old)));
-  }
-  return URL.createObjectURL(blob);
+async function readOrDownload(key: string, file: SharedFile): Promise<Blob> {
+  const write = cacheWriter();
+  // The migration writes the new key before it erases the old one, so this order cannot miss both.
+  const cached = (await readCached(legacyPrefix + file.id)) ?? (await readCached(key));
+  if (cached) return cached;
+  const data = new Blob([(await file.bytes()) as Uint8Array<ArrayBuffer>], { type: file.type });
+  if (session.peek().state === 'in') await write(key, data);
+  sweepSoon(); // The message may have been deleted meanwhile, or may expire soon.
+  return data;
 }
 
 // Browsers do not reliably resume their own downloads, so the page fetches a file itself unless it is very large.
@@ -90,16 +78,20 @@ const bufferKeptMs = 60_000; // for the browser to start saving it
 const progressIntervalMs = 1_000;
 const saving = new Set<string>(); // IDs of the files that are being fetched
 
-export async function save(message: Message, place: number, name: string): Promise<void> {
-  const isLocal = message.number === undefined || own.get(message)?.[place] !== undefined;
-  const file = isLocal ? undefined : await fileOf(message, place);
-  if (!file || file.sizeBytes <= keptBytesMax || file.sizeBytes > bufferedBytesMax) {
-    download(await addressOf(message, place), name);
-    return;
+export async function save(shown: Message, index: number, name: string): Promise<void> {
+  const message = holderOf(shown);
+  const file = own.get(message)?.[index] ? undefined : await fileOf(message, index);
+  if (!file || file.sizeBytes <= cachedBytesMax) {
+    saveAs(await loadFile(message, index), name);
+  } else if (file.sizeBytes > bufferedBytesMax) {
+    saveAs(await file.url({ downloadName: name }), name); // Browsers ignore `download` on a link to another node.
+  } else if (!saving.has(file.id)) {
+    saving.add(file.id);
+    saveAs(await fetchWithProgress(file).finally(() => saving.delete(file.id)), name);
   }
-  if (saving.has(file.id)) return;
-  saving.add(file.id);
-  const url = URL.createObjectURL(await fetchWithProgress(file).finally(() => saving.delete(file.id)));
+}
+function saveAs(source: Blob | string, name: string): void {
+  const url = typeof source === 'string' ? source : URL.createObjectURL(source);
   download(url, name);
   setTimeout(() => {
     URL.revokeObjectURL(url);

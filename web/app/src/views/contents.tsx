@@ -1,15 +1,16 @@
 // What a message says, by its kind.
-import type { Content, Message, SharedFile } from '@chasqui/client';
+import type { Content, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
-import { reloadOnError } from '../media_retry.js';
-import { addressOf, save } from '../pictures.js';
+import { AudioPlayer } from '../media/audio_player.js';
+import { FileCard } from '../media/file_card.js';
+import { attachmentsIn, kindOf, type Attachment } from '../media/kinds.js';
+import { Photo } from '../media/photo.js';
+import { VideoPlayer } from '../media/video_player.js';
 import { plainText } from '../plain_text.js';
-import { attempt, sheet, showPerson } from '../place.js';
-import { connection } from '../session.js';
-import { duration, size } from '../times.js';
+import { attempt, showPerson } from '../place.js';
 import { dropShown } from '../timeline.js';
 import { watch } from '../watch.js';
 import { Icon, IconButton } from './icon.js';
@@ -46,11 +47,11 @@ export function ContentOf({ message }: { message: Message }): JSX.Element {
           <Icon name="user" />
           <span>
             <bdi>{content.name || t.contact}</bdi>
-            {content.phone && <a href={`tel:${content.phone.replace(/[^\d+]/g, '')}`}>{content.phone}</a>}
+            {content.phone && <a dir="ltr" href={`tel:${content.phone.replace(/[^\d+]/g, '')}`}>{content.phone}</a>}
             {id !== undefined && (
               <button
                 type="button"
-                class="mention"
+                class="card-action"
                 onClick={() => {
                   const { account } = message.conversation;
                   const person = account.person(BigInt(id));
@@ -80,12 +81,15 @@ function Files({ message, content }: { message: Message; content: Extract<Conten
     [message],
   );
   const t = texts.value;
+  const attachments = attachmentsIn(message);
+  const photos = attachments.filter(({ file }) => kindOf(file) === 'image');
+  const album = photos.length > 1 ? photos : [];
+  const view = (attachment: Attachment): JSX.Element => <AttachmentView key={attachment.index} {...attachment} />;
   return (
     <>
-      <div class={`files files-${String(Math.min(content.files.length, 4))}`}>
-        {content.files.map((file, place) => (
-          <FileView key={place} message={message} place={place} file={file} />
-        ))}
+      <div class="files">
+        {album.length > 0 && <div class="album">{album.map(view)}</div>}
+        {attachments.filter((attachment) => !album.includes(attachment)).map(view)}
       </div>
       {message.state === 'sending' && (
         <div class="sending">
@@ -108,143 +112,9 @@ function Files({ message, content }: { message: Message; content: Extract<Conten
   );
 }
 
-function useAddress(message: Message, place: number, isWanted: boolean): string | undefined {
-  const [address, setAddress] = useState<string>();
-  // A download that has run out of retries starts again after the next reconnect.
-  const [retries, setRetries] = useState(0);
-  const hasFailed = useRef(false);
-  const { isOnline } = connection.value;
-  useEffect(() => {
-    if (!isOnline || !hasFailed.current) return;
-    hasFailed.current = false;
-    setRetries(retries + 1);
-  }, [isOnline]);
-  useEffect(() => {
-    let isHere = true;
-    if (isWanted)
-      addressOf(message, place).then(
-        (found) => {
-          if (isHere) setAddress(found);
-        },
-        () => {
-          if (isHere) hasFailed.current = true; // its preview stays
-        },
-      );
-    return () => {
-      isHere = false;
-    };
-  }, [message, place, isWanted, message.number, retries]);
-  return address;
-}
+const views = { image: Photo, audio: AudioPlayer, video: VideoPlayer, file: FileCard };
 
-interface FileProps {
-  message: Message;
-  place: number;
-  file: SharedFile;
-}
-
-function FileView(props: FileProps): JSX.Element {
-  const { message, place, file } = props;
-  if (/^image\/(jpeg|png|gif|webp|avif)$/.test(file.type)) return <Picture {...props} />;
-  if (file.type.startsWith('audio/')) return <Sound {...props} />;
-  if (/^video\/(mp4|webm)$/.test(file.type)) return <Film {...props} />;
-  return (
-    <button
-      type="button"
-      class="card-line"
-      onClick={() => {
-        attempt(save(message, place, file.name));
-      }}
-    >
-      <Icon name="file" />
-      <span>
-        <bdi>{file.name}</bdi>
-        <small>{size(file.sizeBytes)}</small>
-      </span>
-    </button>
-  );
-}
-
-function Picture({ message, place, file }: FileProps): JSX.Element {
-  const address = useAddress(message, place, true);
-  const preview = useMemo(
-    () => (file.preview.length === 0 ? '' : URL.createObjectURL(new Blob([file.preview as Uint8Array<ArrayBuffer>]))),
-    [message],
-  );
-  useEffect(
-    () => () => {
-      URL.revokeObjectURL(preview);
-    },
-    [preview],
-  );
-  const { width = 4, height = 3 } = file.width && file.height ? file : {};
-  return (
-    <button
-      type="button"
-      class="picture"
-      style={{ aspectRatio: `${String(width)} / ${String(height)}`, '--wide': String(width / height) }}
-      aria-label={`${texts.value.picture}: ${file.name}`}
-      onClick={() => {
-        sheet.value = { kind: 'picture', message, place };
-      }}
-    >
-      {(address ?? preview) && (
-        <img
-          src={address ?? preview}
-          alt=""
-          onError={reloadOnError(message, place)}
-          class={address ? '' : 'is-preview'}
-        />
-      )}
-    </button>
-  );
-}
-
-function Sound({ message, place, file }: FileProps): JSX.Element {
-  const t = texts.value;
-  const address = useAddress(message, place, true);
-  return (
-    <figure class="sound">
-      <audio
-        controls
-        preload="metadata"
-        src={address}
-        onError={reloadOnError(message, place)}
-        aria-label={t.voiceNote}
-      />
-      {file.durationMs > 0 && <figcaption>{duration(file.durationMs)}</figcaption>}
-    </figure>
-  );
-}
-
-function Film({ message, place, file }: FileProps): JSX.Element {
-  const [isWanted, setWanted] = useState(false);
-  const address = useAddress(message, place, isWanted);
-  if (address)
-    return (
-      <video
-        class="film"
-        controls
-        autoplay
-        src={address}
-        onError={reloadOnError(message, place)}
-        aria-label={file.name}
-      />
-    );
-  return (
-    <button
-      type="button"
-      class="card-line"
-      aria-busy={isWanted}
-      onClick={() => {
-        setWanted(true);
-      }}
-    >
-      <Icon name="play" />
-      <span>
-        <bdi>{file.name}</bdi>
-        <small>{size(file.sizeBytes)}</small>
-      </span>
-    </button>
-  );
+function AttachmentView(attachment: Attachment): JSX.Element {
+  const View = views[kindOf(attachment.file)];
+  return <View {...attachment} />;
 }

@@ -34,7 +34,7 @@ export function Poll({ message, poll }: { message: Message; poll: PollContent })
             />
             <span dir="auto">{option}</span>
             <span class="count">{names.length}</span>
-            <meter min={0} max={Math.max(1, votes.length)} value={names.length} aria-hidden="true" />
+            <span class="share" style={{ '--share': String(names.length / Math.max(1, votes.length)) }} />
           </label>
         );
       })}

@@ -1,36 +1,144 @@
-// A picture, as large as the window.
+// The full-screen photo viewer. It steps through all photos of the conversation.
 import type { Message } from '@chasqui/client';
+import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
-import { reloadOnError } from '../media_retry.js';
+import { MediaButton, Problem } from '../media/controls.js';
+import { neighbourOf, photosIn, type Position } from '../media/gallery.js';
+import type { Direction } from '../media/history.js';
+import { useThumbnail } from '../media/hooks.js';
+import type { Attachment } from '../media/kinds.js';
+import { useSource } from '../media/source.js';
+import { mediaTexts } from '../media/texts.js';
+import { scaleMax, Zoom } from '../media/zoom.js';
 import { nameOf } from '../people.js';
-import { addressOf, save } from '../pictures.js';
+import { save } from '../pictures.js';
 import { attempt } from '../place.js';
 import { fullTime } from '../times.js';
-import { Dialog } from './dialog.js';
+import { useMessage } from '../watch.js';
+import { closeSheet, Dialog } from './dialog.js';
 
-export function Viewer({ message, place }: { message: Message; place: number }): JSX.Element {
-  const t = texts.value;
-  const [address, setAddress] = useState<string>();
-  const { content } = message;
-  const name = content.kind === 'files' ? (content.files[place]?.name ?? '') : '';
+const zoomStep = 1.5;
+const panStepPx = 80;
+const zoomKeys: Record<string, number> = { '+': zoomStep, '=': zoomStep, '-': 1 / zoomStep, '0': 1 / scaleMax };
+const arrowKeys: Record<string, [x: Direction | 0, y: Direction | 0]> = {
+  ArrowLeft: [-1, 0],
+  ArrowRight: [1, 0],
+  ArrowUp: [0, -1],
+  ArrowDown: [0, 1],
+};
+
+export function Viewer(first: { message: Message; place: number }): JSX.Element | null {
+  const t = mediaTexts();
+  const position = useSignal<Position>({ message: first.message, index: first.place });
+  const { message, index } = position.value;
+  useMessage(message);
+  const step = (direction: Direction): void => {
+    const from = position.peek();
+    attempt(
+      neighbourOf(from, direction).then((found) => {
+        if (!found || position.peek() !== from) return;
+        zoom.reset();
+        position.value = found;
+      }),
+    );
+  };
+  const stepToSide = (side: Direction): void => {
+    step(texts.peek().direction === 'rtl' ? (-side as Direction) : side);
+  };
+  const zoom = useMemo(() => new Zoom(stepToSide), []);
+  useKeys(zoom, stepToSide);
+  const hasPrevious = useHasNeighbour(position.value, -1);
+  const hasNext = useHasNeighbour(position.value, 1);
+  const photos = photosIn(message);
+  const photo = photos.find((one) => one.index === index);
   useEffect(() => {
-    attempt(addressOf(message, place).then(setAddress));
-  }, [message, place]);
+    if (!photo) closeSheet(); // It was deleted or has expired.
+  }, [photo === undefined]);
+  if (!photo) return null;
+
+  const { scale } = zoom.view.value;
+  const sender = message.isMine ? texts.value.you : nameOf(message.from);
   return (
-    <Dialog title={`${message.isMine ? t.you : nameOf(message.from)}, ${fullTime(message.time)}`} kind="viewer">
-      {address && <img src={address} alt={name} onError={reloadOnError(message, place)} />}
-      <button
-        type="button"
-        class="button"
-        onClick={() => {
-          attempt(save(message, place, name));
-        }}
-      >
-        {t.saveFile}
-      </button>
+    <Dialog title={`${sender}, ${fullTime(message.time)}`} kind="lightbox">
+      <Stage photo={photo} zoom={zoom} />
+      <MediaButton icon="previous" label={t.previous} isDisabled={!hasPrevious} onClick={() => step(-1)} />
+      <MediaButton icon="next" label={t.next} isDisabled={!hasNext} onClick={() => step(1)} />
+      <div class="lightbox-bar">
+        <p aria-live="polite">
+          {photos.length > 1 && <small>{t.positionOf(String(photos.indexOf(photo) + 1), String(photos.length))}</small>}
+          <bdi>{message.text || photo.file.name}</bdi>
+        </p>
+        <MediaButton icon="zoom-out" label={t.zoomOut} isDisabled={scale === 1} onClick={() => zoom.transform(1 / zoomStep)} />
+        <MediaButton icon="zoom-in" label={t.zoomIn} isDisabled={scale === scaleMax} onClick={() => zoom.transform(zoomStep)} />
+        <MediaButton icon="download" label={texts.value.saveFile} onClick={() => attempt(save(message, index, photo.file.name))} />
+      </div>
     </Dialog>
   );
+}
+
+function Stage({ photo, zoom }: { photo: Attachment; zoom: Zoom }): JSX.Element {
+  const source = useSource(photo);
+  const thumbnail = useThumbnail(photo);
+  const problem = source.problem.value;
+  const loaded = problem ? undefined : source.loaded.value;
+  const { scale, x, y } = zoom.view.value;
+  const style = { transform: `translate(${String(x)}px, ${String(y)}px) scale(${String(scale)})` };
+  return (
+    <div ref={zoom.stage} class={`lightbox-stage ${scale > 1 ? 'is-zoomed' : ''}`} {...zoom.handlers}>
+      {loaded ? (
+        <img key={loaded.version} src={loaded.url} alt={photo.file.name} style={style} draggable={false} onError={source.onError} />
+      ) : (
+        thumbnail && <img src={thumbnail} alt="" class="is-preview" style={style} draggable={false} />
+      )}
+      {!loaded && !problem && <span class="media-spinner" />}
+      <Problem source={source} />
+    </div>
+  );
+}
+
+function useHasNeighbour(position: Position, direction: Direction): boolean {
+  const [hasNeighbour, setHasNeighbour] = useState(true);
+  useEffect(() => {
+    let isCurrent = true;
+    neighbourOf(position, direction).then(
+      (found) => {
+        if (isCurrent) setHasNeighbour(found !== undefined);
+      },
+      () => undefined, // Pressing the button reports the error.
+    );
+    return () => {
+      isCurrent = false;
+    };
+  }, [position]);
+  useEffect(() => {
+    const { conversation } = position.message;
+    return conversation.account.on('message', (message) => {
+      if (direction > 0 && message.conversation === conversation && photosIn(message).length > 0) setHasNeighbour(true);
+    });
+  }, []);
+  return hasNeighbour;
+}
+
+// The arrow keys pan a zoomed photo, and otherwise step to its neighbours.
+function useKeys(zoom: Zoom, stepToSide: (side: Direction) => void): void {
+  useLayoutEffect(() => {
+    const onKeyDown = (event: KeyboardEvent): void => {
+      const factor = zoomKeys[event.key];
+      const [x, y] = arrowKeys[event.key] ?? [0, 0];
+      if (event.altKey || event.ctrlKey || event.metaKey || !(factor || x || y)) return;
+      event.preventDefault();
+      if (factor) zoom.transform(factor);
+      else if (zoom.view.peek().scale > 1) zoom.transform(1, { x: x * panStepPx, y: y * panStepPx }, { x: 0, y: 0 });
+      else if (x !== 0) stepToSide(x);
+    };
+    const listening = new AbortController();
+    addEventListener('keydown', onKeyDown, { signal: listening.signal });
+    addEventListener('resize', () => zoom.transform(1), { signal: listening.signal });
+    return () => {
+      listening.abort();
+    };
+  }, [zoom]);
 }

@@ -1,0 +1,49 @@
+// Controls that the players and the photo viewer share.
+import type { JSX } from 'preact';
+
+import type { Source } from './source.js';
+import { mediaTexts } from './texts.js';
+
+const lens = 'M11 4a7 7 0 1 0 0 14a7 7 0 1 0 0-14M16 16l5 5M8 11h6';
+const paths = {
+  play: 'M8 5l11 7-11 7z',
+  pause: 'M7 5h2v14H7zM15 5h2v14h-2z',
+  previous: 'M15 5l-7 7 7 7',
+  next: 'M9 5l7 7-7 7',
+  'zoom-in': `${lens}M11 8v6`,
+  'zoom-out': lens,
+  download: 'M12 4v11M7 11l5 5 5-5M5 20h14',
+};
+
+export function MediaIcon({ name }: { name: keyof typeof paths }): JSX.Element {
+  return (
+    <svg class={`icon ${name === 'previous' || name === 'next' ? 'turning' : ''}`} viewBox="0 0 24 24" aria-hidden="true">
+      <path d={paths[name]} />
+    </svg>
+  );
+}
+
+interface ButtonProps {
+  icon: keyof typeof paths;
+  label: string;
+  onClick: () => void;
+  isDisabled?: boolean; // The button keeps the keyboard focus, so `onClick` must be harmless in this state.
+}
+
+export function MediaButton({ icon, label, onClick, isDisabled }: ButtonProps): JSX.Element {
+  return (
+    <button type="button" class={`media-button is-${icon}`} aria-label={label} title={label} aria-disabled={isDisabled} onClick={onClick}>
+      <MediaIcon name={icon} />
+    </button>
+  );
+}
+
+export function Problem({ source }: { source: Source }): JSX.Element | null {
+  const problem = source.problem.value;
+  if (problem !== 'failed') return problem ? <p class="media-problem">{mediaTexts()[problem]}</p> : null;
+  return (
+    <button type="button" class="media-problem" onClick={source.retry}>
+      {mediaTexts().retry}
+    </button>
+  );
+}
