@@ -32,7 +32,9 @@ class Cleaner {
 
   constructor(account: Account) {
     this.#account = account;
-    this.#subscriptions = (['connection', 'update', 'group'] as const).map((event) => account.on(event, sweepSoon));
+    this.#subscriptions = (['connection', 'erased', 'update', 'group'] as const).map((event) =>
+      account.on(event, sweepSoon),
+    );
     this.schedule(Date.now());
   }
 

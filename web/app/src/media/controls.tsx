@@ -17,7 +17,11 @@ const paths = {
 
 export function MediaIcon({ name }: { name: keyof typeof paths }): JSX.Element {
   return (
-    <svg class={`icon ${name === 'previous' || name === 'next' ? 'turning' : ''}`} viewBox="0 0 24 24" aria-hidden="true">
+    <svg
+      class={`icon ${name === 'previous' || name === 'next' ? 'turning' : ''}`}
+      viewBox="0 0 24 24"
+      aria-hidden="true"
+    >
       <path d={paths[name]} />
     </svg>
   );
@@ -32,7 +36,14 @@ interface ButtonProps {
 
 export function MediaButton({ icon, label, onClick, isDisabled }: ButtonProps): JSX.Element {
   return (
-    <button type="button" class={`media-button is-${icon}`} aria-label={label} title={label} aria-disabled={isDisabled} onClick={onClick}>
+    <button
+      type="button"
+      class={`media-button is-${icon}`}
+      aria-label={label}
+      title={label}
+      aria-disabled={isDisabled}
+      onClick={onClick}
+    >
       <MediaIcon name={icon} />
     </button>
   );

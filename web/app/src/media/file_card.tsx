@@ -8,7 +8,12 @@ import { MediaIcon } from './controls.js';
 import type { Attachment } from './kinds.js';
 import { mediaTexts } from './texts.js';
 
-export function FileCard({ message, index, file, isUnsupported }: Attachment & { isUnsupported?: boolean }): JSX.Element {
+export function FileCard({
+  message,
+  index,
+  file,
+  isUnsupported,
+}: Attachment & { isUnsupported?: boolean }): JSX.Element {
   return (
     <button
       type="button"

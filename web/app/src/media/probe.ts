@@ -32,7 +32,12 @@ export async function probe<Result>(
   read: (player: HTMLVideoElement) => Result | Promise<Result>,
 ): Promise<Result | undefined> {
   const src = URL.createObjectURL(data);
-  const player = Object.assign(document.createElement('video'), { muted: true, playsInline: true, preload: 'auto', src });
+  const player = Object.assign(document.createElement('video'), {
+    muted: true,
+    playsInline: true,
+    preload: 'auto',
+    src,
+  });
   try {
     await nextEvent(player, 'onloadedmetadata');
     // A recording may have no duration in its header. Seeking past the end makes the browser measure it.

@@ -58,11 +58,13 @@ export function VideoPlayer(attachment: Attachment): JSX.Element {
         >
           {thumbnail && <img src={thumbnail} alt="" />}
           <MediaIcon name="play" />
-          <small>
-            {durationMs > 0 && `${duration(durationMs)} · `}
-            <bdi>{size(file.sizeBytes)}</bdi>
-          </small>
         </button>
+      )}
+      {!isStarted && (
+        <small class="video-details">
+          {durationMs > 0 && `${duration(durationMs)} · `}
+          <bdi>{size(file.sizeBytes)}</bdi>
+        </small>
       )}
       {isStarted && !source.loaded.value && !source.problem.value && <span class="media-spinner" />}
       <Problem source={source} />

@@ -47,7 +47,11 @@ export function ContentOf({ message }: { message: Message }): JSX.Element {
           <Icon name="user" />
           <span>
             <bdi>{content.name || t.contact}</bdi>
-            {content.phone && <a dir="ltr" href={`tel:${content.phone.replace(/[^\d+]/g, '')}`}>{content.phone}</a>}
+            {content.phone && (
+              <a dir="ltr" href={`tel:${content.phone.replace(/[^\d+]/g, '')}`}>
+                {content.phone}
+              </a>
+            )}
             {id !== undefined && (
               <button
                 type="button"

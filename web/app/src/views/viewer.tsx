@@ -71,9 +71,23 @@ export function Viewer(first: { message: Message; place: number }): JSX.Element 
           {photos.length > 1 && <small>{t.positionOf(String(photos.indexOf(photo) + 1), String(photos.length))}</small>}
           <bdi>{message.text || photo.file.name}</bdi>
         </p>
-        <MediaButton icon="zoom-out" label={t.zoomOut} isDisabled={scale === 1} onClick={() => zoom.transform(1 / zoomStep)} />
-        <MediaButton icon="zoom-in" label={t.zoomIn} isDisabled={scale === scaleMax} onClick={() => zoom.transform(zoomStep)} />
-        <MediaButton icon="download" label={texts.value.saveFile} onClick={() => attempt(save(message, index, photo.file.name))} />
+        <MediaButton
+          icon="zoom-out"
+          label={t.zoomOut}
+          isDisabled={scale === 1}
+          onClick={() => zoom.transform(1 / zoomStep)}
+        />
+        <MediaButton
+          icon="zoom-in"
+          label={t.zoomIn}
+          isDisabled={scale === scaleMax}
+          onClick={() => zoom.transform(zoomStep)}
+        />
+        <MediaButton
+          icon="download"
+          label={texts.value.saveFile}
+          onClick={() => attempt(save(message, index, photo.file.name))}
+        />
       </div>
     </Dialog>
   );
@@ -89,7 +103,14 @@ function Stage({ photo, zoom }: { photo: Attachment; zoom: Zoom }): JSX.Element 
   return (
     <div ref={zoom.stage} class={`lightbox-stage ${scale > 1 ? 'is-zoomed' : ''}`} {...zoom.handlers}>
       {loaded ? (
-        <img key={loaded.version} src={loaded.url} alt={photo.file.name} style={style} draggable={false} onError={source.onError} />
+        <img
+          key={loaded.version}
+          src={loaded.url}
+          alt={photo.file.name}
+          style={style}
+          draggable={false}
+          onError={source.onError}
+        />
       ) : (
         thumbnail && <img src={thumbnail} alt="" class="is-preview" style={style} draggable={false} />
       )}
