@@ -19,6 +19,7 @@ import { ReceiptTracker } from './receipt_tracker.js';
 import { Remarks } from './remarks.js';
 import type { FileLinks } from './shared_file.js';
 import { conversationMethods } from './signatures.js';
+import { stripFiles } from './strip_files.js';
 
 declare module './parents.js' {
   interface Parents {
@@ -109,7 +110,7 @@ export class Conversation {
 
   // The message is there at once, `sending`, and is sent even if the server is away or the program ends.
   send(text: string, options: SendOptions = {}): Message {
-    const { replyTo, mentions = [], files = [] } = options;
+    const { replyTo, mentions = [], files = [], stripMetadata = false } = options;
     const seq = numberIn(this.id, replyTo);
     if (replyTo !== undefined && seq === undefined) {
       throw new ChasquiError(
@@ -123,7 +124,7 @@ export class Conversation {
     });
     const handles = mentions.map((who) => (typeof who === 'string' ? who : who.handle));
     const attached = files.map(attach);
-    return this.#send(payload, { handles, prepareFiles: () => attached });
+    return this.#send(payload, { handles, prepareFiles: () => (stripMetadata ? stripFiles(attached) : attached) });
   }
   sendLocation(location: Place): Message {
     return this.#sendContent(placeContent(location));

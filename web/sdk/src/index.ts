@@ -12,8 +12,10 @@ export { Group, type GroupInfo, type LinkOptions, type Permissions, type Role } 
 export type { HistoryOptions } from './history.js';
 export type { LoginOptions, RegisterOptions } from './login.js';
 export { Message, type MessageState, type Reach, type SendOptions } from './message.js';
+export type { StrippedFile } from './metadata.js';
 export type { EndCause, OwnDevice } from './news.js';
 export type { Person } from './person.js';
 export type { Privacy, PrivacySettings } from './privacy.js';
 export type { RequestBody, ResponseKind, ResponseOf } from './requests.js';
 export { SharedFile } from './shared_file.js';
+export { stripMetadata } from './strip_files.js';

@@ -24,6 +24,7 @@ export interface SendOptions {
   replyTo?: Message | number;
   mentions?: (string | Person)[]; // beside those whom the text names by @handle
   files?: FileToSend[]; // 1 to 10
+  stripMetadata?: boolean; // Removes location metadata. The message fails if a file cannot be cleaned.
 }
 
 type Conversation = Parents['conversation'];

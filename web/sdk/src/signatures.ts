@@ -35,6 +35,7 @@ const measure = number(0, uint32Max); // It is rounded.
 const seq = integer(0, Number.MAX_SAFE_INTEGER);
 const limit = integer(0, Infinity);
 const bytes = ofType('a Uint8Array', 'Uint8Array');
+export const blob = ofType('a Blob', 'Blob', 'File');
 const path = rule('a name or path', (value) => isString(value) && /^[^\0]+$/.test(value));
 const userId = rule(
   'a decimal user ID as a string',
@@ -145,7 +146,7 @@ export const groupMethods = {
     liftBan: { handle: string },
     leave: {},
     dissolve: {},
-    edit: { changes: object({}, { title: string, description: string, picture: ofType('a Blob', 'Blob', 'File') }) },
+    edit: { changes: object({}, { title: string, description: string, picture: blob }) },
     setRole: { handle: string, role },
     setPermissions: { permissions },
     mute: { handle: string, seconds: measure },
