@@ -82,8 +82,11 @@ function stem(key: string): string {
 // looks like a misspelling of a missing one.
 export function object(required: Signature, optionals: Signature = {}, { isExact = false } = {}): Check {
   const known = Object.keys({ ...required, ...optionals });
+  // A built-in object such as GeolocationCoordinates qualifies through its required properties.
+  const fits = (value: unknown): boolean =>
+    isObject(value) || Object.keys(required).some((key) => key in Object(value));
   return (value, path) => {
-    rule('an object', isObject)(value, path);
+    rule('an object', fits)(value, path);
     const fields = value as Record<string, unknown>;
     for (const key of Object.keys(fields).filter((key) => !known.includes(key))) {
       const meant = known.filter((name) => isExact || (stem(name) === stem(key) && !(name in fields)));

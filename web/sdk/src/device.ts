@@ -358,7 +358,7 @@ export class Device implements Operations, Holder {
     return { handle, name, picture };
   }
   async setProfile(set: Parameters<Operations['setProfile']>[0]): Promise<void> {
-    const { name } = bodyOf(await this.#asked({ case: 'setProfile', value: set }), 'profileSet').value;
+    const { name } = expectResponse(await this.request({ case: 'setProfile', value: set }), 'profileSet');
     this.#names.remember(BigInt(this.#login.user), this.#login.handle, name);
   }
   async useServers(servers: string[]): Promise<void> {

@@ -4,7 +4,7 @@
 import type { Archive } from './archive.js';
 import { alone, idBytes, toHex } from './bytes.js';
 import { shownBy } from './contents.js';
-import type { Event } from './gen/proto/client_pb.js';
+import { About_Kind, type Event } from './gen/proto/client_pb.js';
 import { GroupTitles } from './group_titles.js';
 import { hiddenFrom } from './hidden.js';
 import type { ConversationState, News } from './news.js';
@@ -20,10 +20,11 @@ export class Incoming {
   readonly #tell: (news: News) => void;
   readonly #shown: ShownMarks;
   readonly #titles: GroupTitles;
+  readonly #hidden = new Map<string, number[]>(); // by conversation
   // Each of these maps a conversation to a sequence number.
   readonly #lastUnhandled = new Map<string, number>(); // of other devices
   readonly #lastOwn = new Map<string, number>(); // of this device, whose events need no handling
-  readonly #compactAt = new Map<string, number>(); // the last hidden message that the journal may still contain
+  readonly #compactAt = new Map<string, number>(); // the last hidden content that the journal may still contain
 
   constructor(store: Store, transport: Transport, login: () => Login, tell: (news: News) => void) {
     this.#archive = store.archive;
@@ -47,7 +48,7 @@ export class Incoming {
     if (!this.#archive) await this.#titles.load();
     this.eraseHidden();
     for (const { conversation, event } of this.#journaled()) {
-      this.#archive?.add(conversation, event);
+      this.#store(conversation, event);
       (this.#isOwn(event) ? this.#lastOwn : this.#lastUnhandled).set(conversation, Number(event.seq));
     }
     for (const [conversation, seq] of this.#lastOwn) {
@@ -62,7 +63,7 @@ export class Incoming {
 
   add(conversation: string, event: Event): void {
     if (event.body.case === 'payload') event.body.value = alone(event.body.value);
-    this.#archive?.add(conversation, event);
+    this.#store(conversation, event);
     if (event.body.case === 'change') this.saveGroup(conversation, shownBy(event.body.value));
     const seq = Number(event.seq);
     if (!this.#isOwn(event)) {
@@ -73,6 +74,15 @@ export class Incoming {
     if (event.expiresMs !== 0n) this.#tell({ kind: 'expires', conversation, seq, timeMs: Number(event.expiresMs) });
     this.#lastOwn.set(conversation, seq);
     if (!this.#lastUnhandled.has(conversation)) this.markHandled(conversation, seq);
+  }
+  #store(conversation: string, event: Event): void {
+    this.#archive?.add(conversation, event);
+    const hidden = this.#hidden.get(conversation) ?? [];
+    if (event.about?.kind === About_Kind.EDIT && hiddenFrom(hidden, Number(event.about.seq)) !== undefined)
+      this.#compactAfter(conversation, Number(event.seq));
+  }
+  #compactAfter(conversation: string, seq: number): void {
+    this.#compactAt.set(conversation, Math.max(seq, this.#compactAt.get(conversation) ?? 0));
   }
   saveGroup(group: string, details: { title?: string; picture?: string }): void {
     if (this.#archive) this.#archive.keep(group, details);
@@ -109,7 +119,8 @@ export class Incoming {
       const id = toHex(conversation);
       if (only !== undefined && id !== only) continue;
       this.#archive?.hide(id, hidden.map(Number));
-      this.#compactAt.set(id, Number(hidden.at(-1)));
+      this.#hidden.set(id, hidden.map(Number));
+      this.#compactAfter(id, Number(hidden.at(-1)));
       this.#transport.compact();
     }
   }
