@@ -25,6 +25,7 @@ const imports = {
 const head = `<!doctype html><script type="importmap">${JSON.stringify({ imports })}</script><body>`;
 const pages: Record<string, string> = {
   '/': `${head}<script type="module" src="/sdk/dist/tests/browser_page.js"></script>`,
+  '/storage.html': `${head}<script type="module" src="/sdk/dist/tests/storage_page.js"></script>`,
   '/tab.html': `${head}<script>window.sdk = import('@chasqui/client');</script>`,
 };
 
@@ -80,7 +81,12 @@ function tryRead(path: string): Buffer | undefined {
   }
 }
 
-test('tabs_of_a_browser_share_an_account', { timeout: 120_000 }, async () => {
+test('tabs_of_a_browser_share_an_account', { timeout: 120_000 }, () => runPage('/'));
+test('a_browser_store_survives_faults_and_erases_deleted_content', { timeout: 120_000 }, () =>
+  runPage('/storage.html'),
+);
+
+async function runPage(path: string): Promise<void> {
   const server = new Server();
   const folder = mkdtempSync(join(tmpdir(), 'chasqui-chromium-'));
   let pageServer: WebServer | undefined;
@@ -90,7 +96,7 @@ test('tabs_of_a_browser_share_an_account', { timeout: 120_000 }, async () => {
       pages.listen(0, '127.0.0.1', () => {
         const origin = `http://127.0.0.1:${String((pages.address() as AddressInfo).port)}`;
         server.start([origin]).then(() => {
-          browse(origin, folder, reject);
+          browse(origin + path, folder, reject);
         }, reject);
       });
     });
@@ -101,9 +107,9 @@ test('tabs_of_a_browser_share_an_account', { timeout: 120_000 }, async () => {
     pageServer?.closeAllConnections();
     pageServer?.close();
     await server.stop();
-    rmSync(folder, { recursive: true, force: true });
+    rmSync(folder, { recursive: true, force: true, maxRetries: 10 });
   }
-});
+}
 
 let browser: ReturnType<typeof spawn> | undefined;
 
