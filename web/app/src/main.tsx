@@ -2,12 +2,14 @@
 import { render } from 'preact';
 
 import { speak } from './i18n.js';
+import { ignoreInputMethodKeys } from './input_method.js';
 import { openSession } from './session.js';
 import { applyTheme } from './theme.js';
 import { App } from './views/app.js';
 import './style/all.css';
 
 applyTheme();
+ignoreInputMethodKeys();
 void speak().then(() => {
   openSession();
   render(<App />, document.body);

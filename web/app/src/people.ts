@@ -1,6 +1,6 @@
 // How people and conversations are called. Anybody may take any name, so the handle stands beside it wherever there is
 // room (views/avatar.tsx, Name).
-import type { Conversation, Person } from '@chasqui/client';
+import type { Conversation, Group, Person } from '@chasqui/client';
 
 import { texts } from './i18n.js';
 
@@ -18,4 +18,7 @@ export function titleOf(conversation: Conversation): string {
   const { other } = conversation;
   if (!other) return conversation.name || texts.value.group;
   return isOwnNotes(conversation) ? texts.value.notesToSelf : nameOf(other);
+}
+export function hasLeft(conversation: Conversation): boolean {
+  return conversation.isGroup && !(conversation as Group).isMember;
 }

@@ -3,6 +3,7 @@
 import type { Conversation, Message } from '@chasqui/client';
 import { signal } from '@preact/signals';
 
+import { followHistory, pushLayer, setAddress } from './layers.js';
 import { isOwnNotes } from './people.js';
 import { reasonOf } from './reason.js';
 import { account } from './session.js';
@@ -49,16 +50,15 @@ export function attempt(action: Promise<unknown>, done = ''): void {
   );
 }
 
+let removeChatLayer: (() => void) | undefined;
+
+// Opens the conversation, at message `at` if that is given. Without a conversation, closes the open one.
 export function show(conversation: Conversation | undefined, at?: number): void {
-  const isFirst = open.value === undefined;
-  if (conversation) {
-    const { other } = conversation;
-    const address = other && !isOwnNotes(conversation) ? `#@${other.handle}` : '#';
-    history[isFirst ? 'pushState' : 'replaceState']({ conversation: conversation.id }, '', address);
-    open.value = { conversation, ...(at === undefined ? {} : { at }) };
-  } else if (!isFirst) {
-    history.back();
-  }
+  removeChatLayer?.();
+  removeChatLayer = conversation && pushLayer(() => show(undefined));
+  const handle = conversation && !isOwnNotes(conversation) ? conversation.other?.handle : undefined;
+  setAddress({ url: handle ? `/#@${handle}` : '/', ...(conversation ? { conversation: conversation.id } : {}) });
+  open.value = conversation && { conversation, ...(at === undefined ? {} : { at }) };
   sheet.value = undefined;
 }
 
@@ -81,32 +81,24 @@ export function groupLink(link: string): string {
   return `${location.origin}/#join=${link}`;
 }
 
-async function follow(): Promise<void> {
-  const { conversation } = (history.state ?? {}) as { conversation?: string };
-  const address = location.hash ? parseAddress(decodeURIComponent(location.hash)) : undefined;
-  if (conversation) {
-    open.value = { conversation: await account().conversation(conversation) };
-  } else if (address && 'join' in address) {
-    history.replaceState(null, '', '#'); // it opens a door: not to be left lying about
-    sheet.value = { kind: 'join', link: address.join };
-  } else if (address && address.handle !== account().me.handle) {
-    history.replaceState(null, '', '#');
-    await showPerson(address.handle);
-  } else {
-    open.value = undefined;
-  }
+async function follow(conversation: string | undefined, hash: string): Promise<void> {
+  const [, id = conversation, number] = /^#chat=([0-9a-f]{32})\/(\d{1,15})$/.exec(hash) ?? [];
+  const address = parseAddress(decodeURIComponent(hash));
+  if (id) show(await account().conversation(id), Number(number) || undefined);
+  else if (address && 'join' in address) sheet.value = { kind: 'join', link: address.join };
+  // Not awaited, because looking up a new username waits for a connection.
+  else if (address && address.handle !== account().me.handle) attempt(showPerson(address.handle));
 }
 export function followAddress(): () => void {
-  const go = (): void => {
-    follow().catch((error: unknown) => {
-      tell(reasonOf(error));
-    });
-  };
-  go();
-  window.addEventListener('popstate', go);
+  const onNotificationClick = ({ data }: MessageEvent<{ hash: string }>): void => attempt(follow(undefined, data.hash));
+  navigator.serviceWorker?.addEventListener('message', onNotificationClick);
+  const stop = followHistory((conversation, hash) =>
+    follow(conversation, hash).catch((error: unknown) => tell(reasonOf(error))),
+  );
   return () => {
-    window.removeEventListener('popstate', go);
-    open.value = undefined;
-    sheet.value = undefined;
+    navigator.serviceWorker?.removeEventListener('message', onNotificationClick);
+    stop();
+    show(undefined);
+    tell('');
   };
 }

@@ -2,6 +2,7 @@
 import type { Content, Message } from '@chasqui/client';
 
 import type { Texts } from './i18n.js';
+import { isVoiceNote } from './media/kinds.js';
 import { nameOf } from './people.js';
 
 function filesText({ text, files }: Extract<Content, { kind: 'files' }>, t: Texts): string {
@@ -9,7 +10,7 @@ function filesText({ text, files }: Extract<Content, { kind: 'files' }>, t: Text
   if (text) return text;
   if (files.length > 1) return t.files(files.length);
   if (first?.type.startsWith('image/')) return t.picture;
-  if (first?.type.startsWith('audio/')) return t.voiceNote;
+  if (first && isVoiceNote(first)) return t.voiceNote;
   if (first?.type.startsWith('video/')) return t.film;
   return first?.name ?? t.file;
 }
@@ -31,6 +32,7 @@ export function changeText(message: Message, t: Texts): string {
 
 export function plainText(message: Message, t: Texts): string {
   const { content } = message;
+  if (message.conversation.isHidden(message.number ?? -1)) return t.wasDeleted;
   switch (content.kind) {
     case 'text':
       return content.text;

@@ -1,23 +1,44 @@
 // Who is logged in here, and what of it the views watch.
-import type { Account, Conversation, Message } from '@chasqui/client';
+//
+// Only erase() deletes an account's data, and only after an explicit revocation by the server or a confirmed action of
+// the user. Every other failure locks the page, keeps the data and retries.
+import type { Account, AccountEvents, Conversation, Message } from '@chasqui/client';
 import { signal } from '@preact/signals';
 
 import { loadClient } from './client.js';
 import { texts } from './i18n.js';
-import { notify } from './notifications.js';
+import { eraseLocalData } from './local_data.js';
 import { isRefusal, reasonOf, refusalText } from './reason.js';
 
-export type Session = { state: 'opening' } | { state: 'out'; reason: string } | { state: 'in'; account: Account };
+export type LockCause = Exclude<AccountEvents['ended']['cause'], 'revoked'>;
+export type Session =
+  | { state: 'opening' }
+  | { state: 'out'; reason: string }
+  | { state: 'locked'; cause: LockCause; detail: string }
+  | { state: 'in'; account: Account };
 
 export const session = signal<Session>({ state: 'opening' });
 export const connection = signal({ isOnline: false, isSynced: false, isWebSocketBlocked: false });
 // Raised when something has changed that the list of conversations shows.
 export const listVersion = signal(0);
+// True if the browser has declined to exempt this site's storage from eviction.
+export const isStorageEvictable = signal(false);
 
 const store = 'me';
-const memory = 'chasqui was here';
+const loginKey = 'chasqui was here'; // its value changes with each login
+const userKey = 'chasqui user'; // the ID of the user who owns the drafts and caches
+const lockedKey = 'chasqui locked'; // set while the server does not know this device
+const erasingKey = 'chasqui erasing'; // set while erase() runs, so that a reload finishes it
+const retryMsMin = 1_000;
+const retryMsMax = 30_000;
+
 let isRaising = false;
-let remains: (() => Promise<void>) | undefined; // of an account that was ended elsewhere: in the way of the next one
+let current: { account: Account; stops: (() => void)[] } | undefined; // also behind the lock screen, during a retry
+let loginId: string | null = null; // the value of loginKey when this page opened the store
+let deviceLink: string | undefined; // used as soon as the store is empty
+let retryMs = retryMsMin;
+let retryTimer: ReturnType<typeof setTimeout> | undefined;
+let transitions: Promise<unknown> = Promise.resolve();
 
 export function raiseList(): void {
   if (isRaising) return;
@@ -36,36 +57,106 @@ export function account(): Account {
 
 // Somebody has logged in with this browser.
 export function wasHere(): boolean {
-  return localStorage.getItem(memory) !== null;
+  return localStorage.getItem(loginKey) !== null;
 }
 
-function enter(opened: Account): void {
+// Opening, closing and erasing run one at a time.
+function inTurn(transition: () => Promise<void>): Promise<void> {
+  const done = transitions.then(transition);
+  transitions = done.catch(() => undefined);
+  return done;
+}
+
+// A full localStorage must not prevent locking, erasing or logging in.
+function remember(key: string, value = 'yes'): void {
+  try {
+    localStorage.setItem(key, value);
+  } catch (error) {
+    console.warn(`cannot store "${key}"`, error);
+  }
+}
+
+async function enter(opened: Account): Promise<void> {
+  const recovered = opened.sending;
+  const stops: (() => void)[] = [];
+  current = { account: opened, stops };
+  if (!wasHere()) remember(loginKey);
+  loginId = localStorage.getItem(loginKey);
+  if ((localStorage.getItem(userKey) ?? opened.me.id) !== opened.me.id) await eraseLocalData();
+  remember(userKey, opened.me.id);
+  const { startBackground } = await import('./background.js');
+
+  const unlock = (): void => {
+    localStorage.removeItem(lockedKey);
+    session.value = { state: 'in', account: opened };
+    stops.push(startBackground(opened, recovered));
+    for (const event of ['message', 'sent', 'receipt', 'update', 'erased', 'group', 'request', 'unread'] as const)
+      stops.push(opened.on(event, raiseList));
+    void opened.profile(opened.me).then(raiseList, () => undefined);
+    void navigator.storage?.persist?.().then(
+      (isGranted) => (isStorageEvictable.value = !isGranted),
+      () => undefined,
+    );
+  };
   let knowsServers = false;
   const update = (): void => {
     const { isOnline, isSynced, isWebSocketBlocked } = opened;
     connection.value = { isOnline, isSynced, isWebSocketBlocked };
+    if (isOnline) deviceLink = undefined; // whoever is logged in stays
+    if (session.value.state !== 'in') {
+      if (isOnline || localStorage.getItem(lockedKey) === null) unlock();
+      else session.value = { state: 'locked', cause: 'unknown-device', detail: '' };
+    }
+    raiseList();
     if (knowsServers) return;
     knowsServers = true;
     learnServers(opened).catch(() => (knowsServers = false)); // retried when the connection next changes
   };
   update();
-  opened.on('connection', () => {
-    update();
-    raiseList();
+  stops.push(opened.on('connection', update), opened.on('ended', onEnded));
+}
+
+function onEnded({ cause, code, reason }: AccountEvents['ended']): void {
+  if (cause === 'revoked') void erase(refusalText({ act: 'session', code, message: reason }));
+  else lock(cause, cause === 'storage' || cause === 'other' ? reason : '');
+}
+
+function stopListening(): void {
+  clearTimeout(retryTimer);
+  for (const stop of current?.stops.splice(0) ?? []) stop();
+  connection.value = { isOnline: false, isSynced: false, isWebSocketBlocked: false };
+}
+async function close(): Promise<void> {
+  const closing = current?.account;
+  current = undefined;
+  await closing?.close({ timeoutMs: 0 }).catch(() => undefined); // a broken store fails to close, too
+}
+
+function lock(cause: LockCause, detail: string): void {
+  if (cause === 'unknown-device') remember(lockedKey);
+  session.value = { state: 'locked', cause, detail };
+  stopListening();
+  void inTurn(close);
+  if (cause === 'replaced') return; // two copies that both retry would disconnect each other forever
+  retryTimer = setTimeout(() => void retrySession(), retryMs);
+  retryMs = Math.min(retryMs * 2, retryMsMax);
+}
+
+export function retrySession(): Promise<void> {
+  return inTurn(async () => {
+    if (session.value.state === 'locked') await open();
   });
-  opened.on('ended', ({ reason, code }) => {
-    if (session.value.state !== 'in') return;
-    session.value = { state: 'out', reason: refusalText({ act: 'session', code, message: reason }) };
-    remains = () => opened.close();
-  });
-  for (const event of ['sent', 'receipt', 'update', 'group', 'request', 'unread'] as const) opened.on(event, raiseList);
-  opened.on('message', (message) => {
-    raiseList();
-    notify(message);
-  });
-  session.value = { state: 'in', account: opened };
-  void opened.profile(opened.me).then(raiseList, () => undefined);
-  void navigator.storage?.persist?.();
+}
+
+// Deletes the account's data from this browser, and then shows the login form with `reason`.
+export function erase(reason = ''): Promise<void> {
+  const erased = loginId;
+  // A suspended tab may learn of a revocation after somebody has logged in again in another tab.
+  const isSameLogin = (): boolean => localStorage.getItem(loginKey) === erased;
+  if (isSameLogin()) remember(erasingKey);
+  session.value = { state: 'opening' };
+  stopListening();
+  return inTurn(() => open(reason, isSameLogin));
 }
 
 // Where the page can go on when its own server is gone.
@@ -74,70 +165,67 @@ async function learnServers(opened: Account): Promise<void> {
   if (answer.servers.length > 0) await opened.useServers([...new Set([location.origin, ...answer.servers])]);
 }
 
-let opening: Promise<void> | undefined;
 let hasLooked = false; // whether an account is here
 
 // Who is new can begin to type meanwhile.
 export function openSession(): void {
   const isPossible = isSecureContext;
   if (!isPossible || !wasHere()) session.value = { state: 'out', reason: isPossible ? '' : texts.value.needsHttps };
-  if (isPossible) opening = open();
+  if (isPossible && location.hash.startsWith('#device=')) {
+    deviceLink = location.href;
+    history.replaceState(null, '', '/'); // the link contains a secret
+  }
+  if (isPossible) void inTurn(open);
   // A link that is pasted into the address of this very page does not load it.
   addEventListener('hashchange', () => {
     if (location.hash.startsWith('#device=')) location.reload();
   });
 }
 
-async function open(): Promise<void> {
-  // From another device of theirs, by a code that it shows. It stays in no history.
-  const link = location.hash.startsWith('#device=') ? location.href : undefined;
-  if (link) history.replaceState(null, '', '/');
+async function open(reason = '', mustErase = (): boolean => false): Promise<void> {
+  if (session.value.state === 'in') session.value = { state: 'opening' };
+  stopListening();
+  await close();
+  loginId = localStorage.getItem(loginKey);
   try {
     const { Account } = await loadClient();
-    const found = Account.open({ store });
+    await navigator.locks.request(erasingKey, async () => {
+      if (!mustErase() && localStorage.getItem(erasingKey) === null) return;
+      await Promise.all([eraseLocalData(), Account.forget({ store })]);
+      for (const key of [userKey, lockedKey, erasingKey]) localStorage.removeItem(key);
+      remember(loginKey, crypto.randomUUID());
+    });
+    const found = Account.open({ store }).catch((error: unknown) => {
+      if (!isRefusal(error) || error.code !== 'NOT_FOUND') throw error;
+      return undefined;
+    });
     found.catch(() => undefined); // heard below
     await Account.load(); // without a connection nobody knows yet whether an account is here
     hasLooked = true;
-    enter(
-      await found.catch((error: unknown) => {
-        const isNobody = isRefusal(error) && error.code === 'NOT_FOUND';
-        if (!link || !isNobody) throw error; // whoever is logged in stays
-        return Account.loginByLink({ link, store, deviceName: deviceName() });
-      }),
-    );
-    localStorage.setItem(memory, 'yes');
-    if (link)
-      void found.then(
-        (kept) => linkIfEnded(kept, link),
-        () => undefined,
-      );
+    const opened = await found;
+    if (opened) await enter(opened);
+    else if (deviceLink) await logInByLink(deviceLink);
+    else if (session.value.state !== 'out') session.value = { state: 'out', reason };
   } catch (error) {
-    const isNobody = isRefusal(error) && error.code === 'NOT_FOUND';
-    if (hasLooked && !isNobody) remains = () => Promise.resolve();
-    if (!isNobody || session.value.state === 'opening')
-      session.value = { state: 'out', reason: isNobody ? '' : reasonOf(error) };
+    if (hasLooked || wasHere())
+      lock(hasLooked && !current ? 'storage' : 'other', error instanceof Error ? error.message : String(error));
+    else session.value = { state: 'out', reason: reasonOf(error) };
   }
   dispatchEvent(new Event('usable')); // to boot.js
 }
 
-// What is kept here may have been logged out from elsewhere, which only the server can say.
-async function linkIfEnded(kept: Account, link: string): Promise<void> {
-  if (!(await Promise.race([kept.once('ended'), kept.untilSynced()]))) return;
-  try {
-    await clearRemains();
-    const { Account } = await loadClient();
-    enter(await Account.loginByLink({ link, store, deviceName: deviceName() }));
-  } catch (error) {
-    session.value = { state: 'out', reason: reasonOf(error) };
-  }
+async function enterNewLogin(opened: Account): Promise<void> {
+  remember(loginKey, crypto.randomUUID());
+  localStorage.removeItem(lockedKey);
+  await enter(opened).catch((error: unknown) => lock('other', reasonOf(error)));
 }
 
-async function clearRemains(): Promise<void> {
-  if (!remains) return;
-  await remains();
-  await (await loadClient()).Account.forget({ store });
-  await forgetTraces();
-  remains = undefined;
+async function logInByLink(link: string): Promise<void> {
+  deviceLink = undefined;
+  const { Account } = await loadClient();
+  await Account.loginByLink({ link, store, deviceName: deviceName() }).then(enterNewLogin, (error: unknown) => {
+    session.value = { state: 'out', reason: reasonOf(error) };
+  });
 }
 
 export interface Credentials {
@@ -146,34 +234,36 @@ export interface Credentials {
   endsDevice?: number;
 }
 
-export async function logIn(kind: 'register' | 'login', credentials: Credentials): Promise<void> {
-  await opening;
-  if (!hasLooked) await open();
-  if (session.value.state === 'in') return; // somebody was logged in after all
-  const { Account } = await loadClient();
-  await clearRemains();
-  enter(await Account[kind]({ ...credentials, store, deviceName: deviceName() }));
-  localStorage.setItem(memory, 'yes');
+export function logIn(kind: 'register' | 'login', credentials: Credentials): Promise<void> {
+  return inTurn(async () => {
+    if (!hasLooked || localStorage.getItem(loginKey) !== loginId) await open();
+    if (session.value.state !== 'out') return; // somebody was logged in after all
+    const { Account } = await loadClient();
+    await enterNewLogin(await Account[kind]({ ...credentials, store, deviceName: deviceName() }));
+  });
+}
+
+// Runs `end`, which revokes this device, and erases the data. If the server refuses, nothing changes.
+async function leave(end: (leaving: Account) => Promise<void>): Promise<void> {
+  const leaving = account();
+  leaving.off('ended', onEnded);
+  try {
+    await end(leaving);
+  } catch (error) {
+    current?.stops.push(leaving.on('ended', onEnded));
+    throw error;
+  }
+  await erase();
 }
 
 export async function logOut(): Promise<void> {
   if (!connection.value.isOnline) throw new Error(texts.value.stillLoggedIn);
-  const leaving = account();
-  session.value = { state: 'out', reason: '' };
-  await leaving.logOut();
-  await forgetTraces();
+  await leave((leaving) => leaving.logOut());
 }
 
 // With a wrong password nothing has changed.
-export async function unregister(password: string): Promise<void> {
-  await account().unregister(password);
-  session.value = { state: 'out', reason: '' };
-  await forgetTraces();
-}
-
-async function forgetTraces(): Promise<void> {
-  for (const key of Object.keys(localStorage)) if (key.startsWith('draft ')) localStorage.removeItem(key);
-  await caches.delete('pictures');
+export function unregister(password: string): Promise<void> {
+  return leave((leaving) => leaving.unregister(password));
 }
 
 // As the owner of an account finds it among their devices.
@@ -185,17 +275,6 @@ function deviceName(): string {
   const system = first('Android', 'iPhone', 'iPad', 'Windows', 'Mac OS', 'Linux');
   const names: Record<string, string> = { Edg: 'Edge', OPR: 'Opera' };
   return [names[browser] ?? browser, system].filter(Boolean).join(', ');
-}
-
-// What the list shows, the latest first. Those of people who are not known yet are asked for apart.
-export function conversations(of: 'known' | 'requests'): Conversation[] {
-  const isAsked = (one: Conversation): boolean => one.isRequest || one.isInvitation;
-  return account()
-    .conversations.filter((one) => (of === 'requests') === isAsked(one) && !one.isBlocked)
-    .filter((one) => one.last !== undefined || one.isGroup || one.isRequest)
-    .map((one) => ({ one, time: one.last?.time.getTime() ?? 0 }))
-    .sort((a, b) => b.time - a.time)
-    .map(({ one }) => one);
 }
 
 export function unsent(conversation: Conversation): Message[] {

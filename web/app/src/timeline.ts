@@ -1,17 +1,17 @@
 // The messages of an open conversation that are shown: a stretch without gaps that moves with the reader, so that a
 // conversation of 100,000 messages is as quick as one of 100.
 import type { Account, Conversation, Message } from '@chasqui/client';
-import { signal } from '@preact/signals';
+import { batch, signal } from '@preact/signals';
 
+import { ReadPosition } from './read_position.js';
 import { unsent } from './session.js';
 
 const pageMessages = 40;
 const shownMax = 160;
 const writingMs = 7_000; // from the last word of it
-const unreadShownMax = 120; // of those that one comes back to
 
 function place(message: Message): number {
-  return message.number ?? Infinity;
+  return message.number ?? Number.MAX_SAFE_INTEGER;
 }
 
 let shown: Timeline | undefined;
@@ -27,25 +27,33 @@ export function dropShown(message: Message): void {
   shown?.remove(message);
 }
 
+// Where the view scrolls. Each request is a new object, so the same message can be requested twice.
+export type Target = { kind: 'end' } | { kind: 'unread' | 'message'; number: number };
+
 export class Timeline {
   readonly conversation: Conversation;
+  readonly read: ReadPosition;
   readonly messages = signal<Message[]>([]);
   readonly isLoading = signal(true);
   readonly hasNewer = signal(false); // the last messages are not among those shown
-  readonly sentHere = signal(0); // counts; who writes is taken to the end
-  firstUnread = 0; // the number of that message, as of opening; 0: all was read
+  readonly target = signal<Target>({ kind: 'end' });
+  isAtEnd = true; // the view follows new messages
   #hasOlder = true;
-  #isPaging = false;
+  #arrived: Message[] | undefined = []; // the messages that arrive during a load; undefined between loads
   readonly #stops: (() => void)[];
 
   constructor(conversation: Conversation) {
     this.conversation = conversation;
+    this.read = new ReadPosition(conversation);
     shown = this; // eslint-disable-line @typescript-eslint/no-this-alias -- the page shows one
     if (toShow?.conversation === conversation) this.add(toShow);
     toShow = undefined;
     const { account } = conversation;
     const add = (message: Message): void => {
       if (message.conversation === conversation) this.add(message);
+    };
+    const refresh = (changed: { conversation: Conversation }): void => {
+      if (changed.conversation === conversation) this.#show(this.messages.value);
     };
     this.#stops = [
       account.on('message', add),
@@ -54,96 +62,134 @@ export class Timeline {
         if (change) add(change);
       }),
       account.on('receipt', (message) => {
-        if (message.conversation === conversation) this.#sort();
+        if (message.state === 'accepted' && this.#arrived) add(message);
+        refresh(message);
+        // The row now has a number and the server's time.
+        if (message.state === 'accepted' && message.conversation === conversation)
+          this.messages.value = [...this.messages.value];
       }),
+      account.on('erased', refresh),
     ];
   }
   close(): void {
+    if (shown === this) shown = undefined;
     for (const stop of this.#stops) stop();
   }
 
-  // At the end, or around the message of that number.
-  async start(at?: number): Promise<void> {
-    const { conversation } = this;
+  // Goes to a message, to the first unread one, or to the end. Supersedes a load that is in flight.
+  goTo(where: number | 'unread' | 'end'): Promise<void> {
+    const { conversation, read } = this;
     this.isLoading.value = true;
-    const unread = Math.min(conversation.unread, unreadShownMax);
-    const found = await conversation.history(
-      at === undefined
-        ? { limit: Math.max(pageMessages, unread + 10), changes: true }
-        : { before: at + pageMessages / 2, limit: pageMessages, changes: true },
-    );
-    const others = found.filter(({ isMine, content }) => !isMine && content.kind !== 'change');
-    this.firstUnread = at === undefined && unread > 0 ? (others.at(-unread)?.number ?? 0) : 0;
-    const last = found.at(-1)?.number ?? 0;
-    this.hasNewer.value = at !== undefined && last < (conversation.last?.number ?? 0);
-    this.#hasOlder = (found[0]?.number ?? 1) > 1;
-    const since = this.messages.value.filter((message) => place(message) > last); // they came meanwhile
-    const own = this.hasNewer.value ? [] : unsent(conversation);
-    this.messages.value = [...new Set([...found, ...(at === undefined ? since : []), ...own])];
-    this.isLoading.value = false;
+    return this.#load(async () => {
+      const lastBefore = conversation.last?.number ?? 0;
+      const unread = (await conversation.firstUnread())?.number;
+      const number = where === 'end' ? undefined : where === 'unread' ? unread : where;
+      const page = { limit: pageMessages, changes: true };
+      const [older, newer = []] = await Promise.all([
+        conversation.history(number ? { ...page, before: number, limit: pageMessages / 2 } : page),
+        number ? conversation.history({ ...page, after: number - 1 }) : undefined,
+      ]);
+      return () => {
+        const found = [...older, ...newer];
+        this.hasNewer.value = newer.length === pageMessages;
+        this.#hasOlder = (found[0]?.number ?? 1) > 1;
+        this.#show([...found, ...this.#unsent()]);
+        // Messages that arrived during this load are not read, even though firstUnread() did not see them.
+        const readUpTo = conversation.unread === 0 ? (found.at(-1)?.number ?? 0) : lastBefore;
+        read.start(unread, readUpTo, typeof where === 'number');
+        this.isAtEnd = !number;
+        if (where === 'end') read.skip(found);
+        this.target.value = number ? { kind: where === 'unread' ? 'unread' : 'message', number } : { kind: 'end' };
+      };
+    });
   }
 
   async older(): Promise<void> {
     const [first] = this.messages.value;
-    if (!this.#hasOlder || !first?.number) return;
-    await this.#page(async () => {
+    if (this.#arrived || !this.#hasOlder || !first?.number) return;
+    await this.#load(async () => {
       const found = await this.conversation.history({ before: first, limit: pageMessages, changes: true });
-      this.#hasOlder = found.length > 0 && (found[0]?.number ?? 1) > 1;
-      const all = [...found, ...this.messages.value];
-      if (all.length > shownMax) this.hasNewer.value = true;
-      this.messages.value = all.slice(0, shownMax);
+      return () => {
+        this.#hasOlder = (found[0]?.number ?? 1) > 1;
+        this.#show([...found, ...this.messages.value]);
+        this.#dropNewest();
+      };
     });
   }
   async newer(): Promise<void> {
-    const last = this.messages.value.at(-1);
-    if (!this.hasNewer.value || !last?.number) return;
-    await this.#page(async () => {
+    const last = this.messages.value.findLast(({ number }) => number !== undefined);
+    if (this.#arrived || !this.hasNewer.value || !last) return;
+    await this.#load(async () => {
       const found = await this.conversation.history({ after: last, limit: pageMessages, changes: true });
-      this.hasNewer.value = found.length === pageMessages;
-      const own = this.hasNewer.value ? [] : unsent(this.conversation);
-      const all = [...new Set([...this.messages.value, ...found, ...own])];
-      if (all.length > shownMax) this.#hasOlder = true;
-      this.messages.value = all.slice(-shownMax);
+      return () => {
+        this.hasNewer.value = found.length === pageMessages;
+        this.#show([...this.messages.value, ...found, ...this.#unsent()]);
+        this.#dropOldest();
+      };
     });
   }
-  async #page(load: () => Promise<void>): Promise<void> {
-    if (this.#isPaging || this.isLoading.value) return;
-    this.#isPaging = true;
+  // `fetch` returns the function that applies its result. That function is not called if a later load has begun.
+  async #load(fetch: () => Promise<() => void>): Promise<void> {
+    const arrived = [...(this.#arrived ?? [])];
+    this.#arrived = arrived;
+    let apply: (() => void) | undefined;
     try {
-      await load();
+      apply = await fetch();
     } finally {
-      this.#isPaging = false;
+      if (this.#arrived === arrived)
+        batch(() => {
+          this.#arrived = undefined;
+          apply?.();
+          this.isLoading.value = false;
+          for (const message of arrived) if (message.state !== 'failed') this.add(message);
+        });
     }
+  }
+  #unsent(): Message[] {
+    return this.hasNewer.value ? [] : unsent(this.conversation);
   }
 
+  // Sending takes the user to the end.
   addSent(message: Message): void {
-    const isAway = this.hasNewer.value;
-    if (isAway) {
-      this.hasNewer.value = false;
-      this.messages.value = [];
+    if (this.hasNewer.value || this.isLoading.value) {
+      this.goTo('end').catch(() => undefined); // the message is sent even if the history fails to load
+    } else {
+      this.read.skip(this.messages.value);
+      this.target.value = { kind: 'end' };
     }
     this.add(message);
-    this.sentHere.value++;
-    if (isAway) void this.start();
   }
   add(message: Message): void {
+    this.#arrived?.push(message);
     const { value } = this.messages;
     const first = value.find(({ number }) => number !== undefined); // what is still being sent has no place yet
     // An answer to one's own message may come before what was said earlier.
     const isAbove = this.#hasOlder && first !== undefined && place(message) < place(first);
     if (this.hasNewer.value || value.includes(message) || isAbove) return;
-    this.messages.value = [...value, message];
-    this.#sort();
+    this.#show([...value, message]);
+    if (value.length < 2 * shownMax) return;
+    if (this.isAtEnd && !this.read.firstUnseen(value.slice(0, 1 - shownMax))) this.#dropOldest();
+    else this.#dropNewest(2 * shownMax);
   }
   remove(message: Message): void {
-    this.messages.value = this.messages.value.filter((one) => one !== message);
+    this.#show(this.messages.value.filter((one) => one !== message));
   }
-  // A message has its place once the server has taken it.
-  #sort(): void {
+
+  #dropOldest(): void {
+    if (this.messages.value.length > shownMax) this.#hasOlder = true;
+    this.#show(this.messages.value.slice(-shownMax));
+  }
+  #dropNewest(kept = shownMax): void {
+    if (this.messages.value.length > kept) this.hasNewer.value = true;
+    this.#show(this.messages.value.slice(0, kept));
+  }
+  // Shows each message once, in the server's order, without the hidden ones. Unsent messages come last.
+  #show(messages: Message[]): void {
+    const next = [...new Map(messages.map((message) => [message.number ?? message, message])).values()]
+      .filter((message) => !this.conversation.isHidden(message.number ?? -1))
+      .sort((a, b) => place(a) - place(b));
     const { value } = this.messages;
-    const isSorted = value.every((message, i) => i === 0 || place(value[i - 1] as Message) <= place(message));
-    if (!isSorted)
-      this.messages.value = [...value].sort((a, b) => (place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : 0));
+    if (next.length !== value.length || next.some((message, i) => message !== value[i])) this.messages.value = next;
   }
 }
 

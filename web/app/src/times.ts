@@ -1,4 +1,6 @@
 // Times as people say them.
+import { signal } from '@preact/signals';
+
 import { region, texts } from './i18n.js';
 
 const dayMs = 86_400_000;
@@ -6,6 +8,20 @@ const dayMs = 86_400_000;
 function dayOf(time: Date): number {
   return new Date(time.getFullYear(), time.getMonth(), time.getDate()).getTime();
 }
+
+// Timers stop while a laptop sleeps, so the date is polled instead of waiting for midnight.
+const dayCheckMs = 15_000;
+const checkedDay = signal(dayOf(new Date()));
+const checkDay = (): void => void (checkedDay.value = dayOf(new Date()));
+setInterval(checkDay, dayCheckMs);
+document.addEventListener('visibilitychange', checkDay);
+
+// Also renders the calling view again when the date changes.
+function today(): number {
+  void checkedDay.value;
+  return dayOf(new Date());
+}
+
 // Browsers take long to make one, and each message shows three.
 const formats = new Map<string, Intl.DateTimeFormat>();
 function format(time: Date, how: Intl.DateTimeFormatOptions): string {
@@ -23,7 +39,7 @@ export function clock(time: Date): string {
 }
 // A heading between messages.
 export function dayName(time: Date): string {
-  const days = Math.round((dayOf(new Date()) - dayOf(time)) / dayMs);
+  const days = Math.round((today() - dayOf(time)) / dayMs);
   if (days === 0) return texts.value.today;
   if (days === 1) return texts.value.yesterday;
   if (days > 1 && days < 7) return format(time, { weekday: 'long' });
@@ -32,7 +48,7 @@ export function dayName(time: Date): string {
 }
 // In a list: as short as it is clear.
 export function shortTime(time: Date): string {
-  const days = Math.round((dayOf(new Date()) - dayOf(time)) / dayMs);
+  const days = Math.round((today() - dayOf(time)) / dayMs);
   if (days === 0) return clock(time);
   if (days === 1) return texts.value.yesterday;
   if (days < 7) return format(time, { weekday: 'short' });

@@ -1,10 +1,11 @@
 // Messages and people of the SDK change in place. A view that shows one says so here, and is drawn anew when it has
 // changed: what reads a signal is otherwise drawn only for new properties.
-import type { Message } from '@chasqui/client';
+import type { Conversation, Message } from '@chasqui/client';
 import { signal, type Signal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
 
-import { listVersion } from './session.js';
+import { findMessage } from './message_lookup.js';
+import { connection, listVersion } from './session.js';
 
 const waitMsMax = 3_600_000; // a timer cannot wait for months
 const versions = new WeakMap<Message, Signal<number>>();
@@ -33,6 +34,19 @@ export function useMessage(message: Message | undefined): void {
       clearTimeout(timer);
     };
   }, [message, endMs]);
+}
+// Loads and watches the message with that number. Returns undefined while it loads, and null if it is unavailable.
+export function useMessageAt(conversation: Conversation, number: number): Message | null | undefined {
+  const [loaded, setLoaded] = useState<{ number: number; message: Message | null }>();
+  const message = conversation.messages.get(number) ?? (loaded?.number === number ? loaded.message : undefined);
+  useMessage(message ?? undefined);
+  useEffect(() => {
+    if (message) return;
+    void findMessage(conversation, number)
+      .catch(() => undefined)
+      .then((found) => setLoaded({ number, message: found ?? null }));
+  }, [conversation, number, !message, !message && connection.value.isSynced]);
+  return message;
 }
 export function watchNames(): void {
   void listVersion.value;

@@ -19,6 +19,7 @@ interface Clicked extends Waiting {
 }
 interface Page {
   focus(): Promise<unknown>;
+  postMessage(message: unknown): void;
 }
 interface Worker extends EventTarget {
   skipWaiting(): Promise<void>;
@@ -71,7 +72,9 @@ worker.addEventListener('notificationclick', (event) => {
   notification.close();
   const focus = async (): Promise<unknown> => {
     const [page] = await worker.clients.matchAll();
-    return page ? page.focus() : worker.clients.openWindow('/');
+    const hash = `#chat=${notification.tag}/${String(Number(notification.data))}`; // place.ts opens it
+    page?.postMessage({ hash });
+    return page ? page.focus() : worker.clients.openWindow(`/${hash}`);
   };
   (event as Clicked).waitUntil(focus());
 });

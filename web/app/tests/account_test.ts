@@ -74,6 +74,7 @@ test('another_device_comes_by_a_code_and_a_lost_one_is_logged_out', limits, asyn
     .nth(1)
     .getByRole('button', { name: /^Log out/ })
     .click();
+  await ana.confirm('Log out');
   await second.page.getByLabel('Username', { exact: true }).waitFor();
   await devices.nth(1).waitFor({ state: 'detached' });
   await second.page.goto(link); // pasted into the page that is open
@@ -155,7 +156,7 @@ test('who_seems_logged_out_is_and_leaves_nothing_to_the_next_one', limits, async
   await server.kill();
   await page.getByText('messages will be sent later').waitFor();
   await dora.click('Log out');
-  await dora.click('Log out');
+  await dora.confirm('Log out');
   await dora.isTold('You are still logged in');
   await server.start();
   await first.endDevice((await first.devices()).at(-1)?.number ?? 0);

@@ -77,6 +77,8 @@ test('a_poll_is_voted_on_and_pinned_and_a_place_is_sent', async () => {
   await page.getByRole('button', { name: /^Pinned: .*When/ }).waitFor();
   await ana.click('Attach');
   await ana.click('Location');
+  await page.getByText('beto will see your position: -12.04640, -77.04280').waitFor();
+  await ana.confirm('Send location');
   const { content } = await hears('place');
   assert.equal(content.kind === 'place' && content.latitude, -12.0464);
 });
@@ -317,8 +319,11 @@ test('somebody_is_blocked_and_unblocked', async () => {
   const row = page.getByRole('navigation').getByRole('button', { name: /^beto/ });
   await page.locator('.chat .head').click();
   await ana.click('Block');
+  await ana.confirm('Block');
   await row.waitFor({ state: 'detached' });
-  await ana.click('Unblock');
+  await ana.click('Settings');
+  await page.getByRole('list', { name: 'Blocked people' }).getByRole('button', { name: 'Unblock' }).click();
+  await ana.click('Close');
   await ana.click('Accept');
   withAna.send('friends again');
   await row.filter({ hasText: 'friends again' }).waitFor();

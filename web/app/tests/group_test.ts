@@ -53,6 +53,7 @@ test('a_groups_picture_is_seen_in_the_list_and_in_the_chat', async () => {
 
   await ana.page.locator('.chat .head').click();
   await ana.page.getByRole('button', { name: 'Remove photo' }).click();
+  await ana.confirm('Remove photo');
   await ana.page.locator('.about-head .avatar img').waitFor({ state: 'detached' });
   await ana.page.keyboard.press('Escape');
   await inList.waitFor({ state: 'detached' });
@@ -70,12 +71,14 @@ test('a_picture_goes_on_to_another_conversation', async () => {
     .getByRole('dialog')
     .getByRole('button', { name: /Sunday football/ })
     .click();
+  await ana.confirm('Forward');
   await ana.page.locator('.bubble', { hasText: 'the sea' }).nth(1).waitFor();
 
   await beto.page.getByRole('button', { name: /Sunday football/ }).click();
   await beto.page.locator('.bubble', { hasText: 'the sea' }).nth(1).waitFor();
   await beto.choose('the sea', 'Forward');
   await beto.page.getByRole('dialog').getByRole('button', { name: /María/ }).click();
+  await beto.confirm('Forward');
   const conversation = await marilu.conversation('beto');
   const got = await marilu.once(
     'message',

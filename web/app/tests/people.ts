@@ -144,6 +144,10 @@ export class Visitor {
     await this.page.locator('.bubble', { hasText: text }).last().click({ button: 'right' });
     await this.page.getByRole('dialog').getByRole('button', { name: action, exact: true }).click();
   }
+  // Presses a button of the open confirmation.
+  confirm(name: string): Promise<void> {
+    return this.page.locator('.confirmation').getByRole('button', { name, exact: true }).click();
+  }
   async seesTick(text: string, state: string): Promise<void> {
     await this.page.locator('.bubble', { hasText: text }).locator(`.tick.is-${state}`).waitFor();
   }

@@ -48,9 +48,14 @@ test('a_refused_message_and_a_refused_act_say_why', async () => {
   await ana.page.getByRole('button', { name: /Avisos/ }).click();
   await ana.choose('nada nuevo', 'Fijar');
   await says('Solo los administradores pueden fijar mensajes en este grupo.');
+  await ana.page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
+  await ana.page.context().setOffline(true);
+  await ana.page.reload();
   await group.mute('ana', 3_600);
   await ana.page.getByRole('textbox', { name: 'Mensaje' }).fill('¿por qué?');
   await ana.page.keyboard.press('Enter');
+  await ana.page.context().setOffline(false);
+  await says('Un administrador te ha silenciado hasta');
   await says('No puedes enviar mensajes: ya no eres miembro, te han silenciado');
 });
 

@@ -216,6 +216,73 @@ export const en = {
   logOutMeans:
     'Logging out deletes your data from this browser. Your messages stay on the server and sync when you log in.',
 
+  draftNotSaved: 'Your browser can’t save this draft. Keep this page open until you have sent it.',
+  attachmentLost: (name: string): string => `${name} is no longer stored in this browser. Attach it again.`,
+  finishEditFirst: 'Save or cancel your edit first.',
+  discard: 'Discard',
+  dismiss: 'Dismiss',
+  stopRecording: 'Stop recording',
+  unsentMessages: 'Unsent messages',
+  notSent: 'Not sent',
+  editWaiting: 'This edit has not been sent yet.',
+  deletionWaiting: 'The message will be deleted when you are back online.',
+  moveToDraft: 'Move to draft',
+  sendLocation: 'Send location',
+  sendAnyway: 'Send anyway',
+  locationWarning: 'May reveal your location',
+  mayRevealLocation: (names: string): string => `${names} may contain location data that can’t be removed.`,
+  messageUnavailable: 'This message is not available.',
+  disappearingMessage: 'New disappearing message',
+  toFirstUnread: 'Jump to first unread',
+  notMember: 'You are no longer a member of this group.',
+  mutedUntil: (time: string): string => `An admin has muted you until ${time}.`,
+  onlyRoleSends: {
+    admin: 'Only admins can send messages.',
+    owner: 'Only the owner can send messages.',
+  },
+  inviteLink: 'Invite link',
+  copyByHand: 'Your browser blocked copying. Select the link and copy it.',
+  blockedPeople: 'Blocked people',
+  installToNotify: 'To get notifications, install Chasqui. On an iPhone or iPad, tap Share, then Add to Home Screen.',
+  storageEvictable:
+    'Your browser may delete your login and drafts if you rarely visit. Install Chasqui as an app to keep them.',
+
+  confirm: {
+    discardEdit: 'Your changes to the message will be lost.',
+    discardUnsent: 'This message has not been sent and will be lost.',
+    deleteForMe: 'The message will be deleted from all your devices. Others can still see it.',
+    deleteForAll: 'The message will be deleted for everyone in this chat. This cannot be undone.',
+    forward: (name: string): string => `The message will be sent to ${name}.`,
+    location: (position: string, name: string): string => `${name} will see your position: ${position}.`,
+    block: (name: string): string => `You will no longer receive messages from ${name}.`,
+    leave: (title: string): string => `You will need a new invitation to rejoin ${title}.`,
+    removeMember: (name: string): string => `${name} will no longer receive this group’s messages.`,
+    mute: (name: string): string => `${name} will be unable to send messages here for one day.`,
+    makeOwner: (name: string): string => `${name} will own the group. You cannot take it back.`,
+    removePicture: 'The group photo will be removed for all members.',
+    endDevice: (name: string): string => `${name} will be logged out and will lose its unsent messages.`,
+    unsentIsLost: 'Your drafts and unsent messages will be lost.',
+  },
+
+  locked: {
+    title: 'Can’t open your chats',
+    causes: {
+      'unknown-device':
+        'The server doesn’t recognize this browser, perhaps after a restore. ' +
+        'If this continues, ask your administrator.',
+      replaced: 'Your session was opened from a copy of this browser’s data.',
+      storage: 'Browser storage is full or unavailable. Free up some space or restart the browser.',
+      other: 'Something went wrong. Check your connection.',
+    },
+    dataIsKept: 'Your messages and drafts have not been deleted.',
+    retry: 'Try again',
+    logInAgain: 'Log in again…',
+    eraseWarning:
+      'Logging in again deletes your data from this browser. ' +
+      'Drafts and messages that the server doesn’t have will be lost.',
+    erase: 'Delete data and log in',
+  },
+
   // What was tried (ChasquiError.act), and the code of the refusal.
   refusals: {
     any: {
@@ -242,7 +309,6 @@ export const en = {
     addDevice: { RESOURCE_EXHAUSTED: 'You have reached the device limit. Log out another device first.' },
     session: {
       UNAUTHENTICATED: 'This browser has been logged out. Log in again.',
-      FAILED_PRECONDITION: 'Your session was opened from a copy of this browser’s data. Log in again.',
     },
     send: {
       PERMISSION_DENIED:

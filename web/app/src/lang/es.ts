@@ -226,6 +226,77 @@ export const es: Texts = {
   logOutMeans:
     'Se eliminarán tus datos de este navegador. Tus mensajes seguirán en el servidor y volverán al iniciar sesión.',
 
+  draftNotSaved: 'El navegador no puede guardar este borrador. Mantén la página abierta hasta enviarlo.',
+  attachmentLost: (name) => `${name} ya no está en este navegador. Vuelve a adjuntarlo.`,
+  finishEditFirst: 'Primero guarda o cancela la edición.',
+  discard: 'Descartar',
+  dismiss: 'Ocultar',
+  stopRecording: 'Detener la grabación',
+  unsentMessages: 'Mensajes sin enviar',
+  notSent: 'No enviado',
+  editWaiting: 'Esta edición aún no se ha enviado.',
+  deletionWaiting: 'El mensaje se eliminará cuando vuelvas a tener conexión.',
+  moveToDraft: 'Mover al borrador',
+  sendLocation: 'Enviar ubicación',
+  sendAnyway: 'Enviar de todos modos',
+  locationWarning: 'Puede revelar tu ubicación',
+  mayRevealLocation: (names) => `Puede haber datos de ubicación que no se pueden quitar en ${names}.`,
+  messageUnavailable: 'Este mensaje no está disponible.',
+  disappearingMessage: 'Nuevo mensaje temporal',
+  toFirstUnread: 'Ir al primero sin leer',
+  notMember: 'Ya no eres miembro de este grupo.',
+  mutedUntil: (time) => `Un administrador te ha silenciado hasta el ${time}.`,
+  onlyRoleSends: {
+    admin: 'Solo los administradores pueden enviar mensajes.',
+    owner: 'Solo el propietario puede enviar mensajes.',
+  },
+  inviteLink: 'Enlace de invitación',
+  copyByHand: 'El navegador no permitió copiar. Selecciona el enlace y cópialo.',
+  blockedPeople: 'Personas bloqueadas',
+  installToNotify:
+    'Para recibir notificaciones, instala Chasqui. ' +
+    'En un iPhone o iPad, toca Compartir y luego Añadir a pantalla de inicio.',
+  storageEvictable:
+    'El navegador puede borrar tu sesión y tus borradores si entras poco. ' +
+    'Instala Chasqui como aplicación para conservarlos.',
+
+  confirm: {
+    discardEdit: 'Se perderán los cambios del mensaje.',
+    discardUnsent: 'Este mensaje no se ha enviado y se perderá.',
+    deleteForMe: 'El mensaje se eliminará de todos tus dispositivos. Los demás seguirán viéndolo.',
+    deleteForAll: 'El mensaje se eliminará para todos en este chat. No se puede deshacer.',
+    forward: (name) => `El mensaje se enviará a ${name}.`,
+    location: (position, name) => `${name} verá tu posición: ${position}.`,
+    block: (name) => `Ya no recibirás mensajes de ${name}.`,
+    leave: (title) => `Necesitarás otra invitación para volver a ${title}.`,
+    removeMember: (name) => `${name} dejará de recibir los mensajes del grupo.`,
+    mute: (name) => `${name} no podrá enviar mensajes aquí durante un día.`,
+    makeOwner: (name) => `El grupo pasará a ser de ${name}. No podrás recuperarlo.`,
+    removePicture: 'La foto del grupo se quitará para todos.',
+    endDevice: (name) => `Se cerrará la sesión de ${name} y se perderán sus mensajes sin enviar.`,
+    unsentIsLost: 'Se perderán tus borradores y mensajes sin enviar.',
+  },
+
+  locked: {
+    title: 'No se pueden abrir tus chats',
+    causes: {
+      'unknown-device':
+        'El servidor no reconoce este navegador, quizá tras una restauración. ' +
+        'Si continúa, consulta a tu administrador.',
+      replaced: 'Tu sesión se abrió desde una copia de los datos de este navegador.',
+      storage:
+        'El almacenamiento del navegador está lleno o no está disponible. Libera espacio o reinicia el navegador.',
+      other: 'Algo salió mal. Comprueba tu conexión.',
+    },
+    dataIsKept: 'Tus mensajes y borradores no se han borrado.',
+    retry: 'Reintentar',
+    logInAgain: 'Volver a iniciar sesión…',
+    eraseWarning:
+      'Volver a iniciar sesión borra tus datos de este navegador. ' +
+      'Se perderán los borradores y los mensajes que el servidor no tenga.',
+    erase: 'Borrar datos e iniciar sesión',
+  },
+
   refusals: {
     any: {
       UNAVAILABLE: 'No se puede conectar con el servidor. Inténtalo de nuevo en un momento.',
@@ -252,8 +323,6 @@ export const es: Texts = {
     addDevice: { RESOURCE_EXHAUSTED: 'Has alcanzado el límite de dispositivos. Cierra sesión en uno primero.' },
     session: {
       UNAUTHENTICATED: 'Se ha cerrado tu sesión en este navegador. Vuelve a iniciar sesión.',
-      FAILED_PRECONDITION:
-        'Tu sesión se abrió desde una copia de los datos de este navegador. Vuelve a iniciar sesión.',
     },
     send: {
       PERMISSION_DENIED:

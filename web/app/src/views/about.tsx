@@ -3,11 +3,13 @@ import type { Conversation, Group } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
-import { isOwnNotes, shownHandle, titleOf } from '../people.js';
+import { hasLeft, isOwnNotes, shownHandle, titleOf } from '../people.js';
 import { attempt, personLink } from '../place.js';
 import { connection, raiseList } from '../session.js';
 import { showSent } from '../timeline.js';
+import { watchNames } from '../watch.js';
 import { AboutGroup } from './about_group.js';
 import { Avatar } from './avatar.js';
 import { closeSheet, Dialog } from './dialog.js';
@@ -19,6 +21,7 @@ const timers = [0, 3_600, day, 7 * day, 90 * day];
 export function About({ conversation }: { conversation: Conversation }): JSX.Element {
   const t = texts.value;
   const { other } = conversation;
+  watchNames();
   return (
     <Dialog title={other ? t.aboutPerson : t.aboutGroup}>
       <div class="about-head">
@@ -39,8 +42,14 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
           </button>
         )}
       </div>
-      <Disappearing conversation={conversation} />
-      {other ? <Blocking conversation={conversation} /> : <AboutGroup group={conversation as Group} />}
+      {hasLeft(conversation) ? (
+        <p>{t.notMember}</p>
+      ) : (
+        <>
+          <Disappearing conversation={conversation} />
+          {other ? <Blocking conversation={conversation} /> : <AboutGroup group={conversation as Group} />}
+        </>
+      )}
     </Dialog>
   );
 }
@@ -82,14 +91,17 @@ function Disappearing({ conversation }: { conversation: Conversation }): JSX.Ele
 function Blocking({ conversation }: { conversation: Conversation }): JSX.Element | null {
   const t = texts.value;
   if (isOwnNotes(conversation)) return null;
-  const change = conversation.isBlocked ? (): Promise<void> => conversation.unblock() : () => conversation.block();
+  const apply = (change: Promise<void>): void => {
+    attempt(change.then(raiseList));
+    closeSheet();
+  };
   return (
     <button
       type="button"
       class={`button ${conversation.isBlocked ? '' : 'grave'}`}
       onClick={() => {
-        attempt(change().then(raiseList));
-        closeSheet();
+        if (conversation.isBlocked) apply(conversation.unblock());
+        else ifConfirmed(t.block, t.confirm.block(titleOf(conversation)), () => apply(conversation.block()));
       }}
     >
       <Icon name="block" /> {conversation.isBlocked ? t.unblock : t.block}

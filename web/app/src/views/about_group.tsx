@@ -3,11 +3,12 @@ import type { Group, GroupInfo, Person, Role } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useState } from 'preact/hooks';
 
+import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
+import { nameOf } from '../people.js';
 import { attempt, groupLink, show, showPerson, tell } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { Face, Name } from './avatar.js';
-import { closeSheet } from './dialog.js';
 import { Icon, IconButton } from './icon.js';
 import { allHandles, nobody, PeopleField } from './people_field.js';
 import { PicturePicker } from './picture_picker.js';
@@ -21,6 +22,7 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
   const [added, setAdded] = useState(nobody);
   const [asksApproval, setAsksApproval] = useState(false);
   const [trouble, setTrouble] = useState('');
+  const [link, setLink] = useState('');
   const look = useCallback(async () => {
     setInfo(await group.info());
   }, [group]);
@@ -33,7 +35,7 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
   useEffect(() => {
     act(Promise.resolve());
     return group.account.on('group', ({ group: changed }) => {
-      if (changed === group) attempt(look());
+      if (changed === group && group.isMember) attempt(look());
     });
   }, [group]);
   if (!info) return <p aria-busy={!trouble}>{trouble || '…'}</p>;
@@ -44,8 +46,19 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
     setAdded(nobody);
   };
   const copyLink = async (): Promise<void> => {
-    await navigator.clipboard.writeText(groupLink(await group.createLink({ asksApproval })));
-    tell(t.copied);
+    const created = group.createLink({ asksApproval }).then(groupLink);
+    // Safari allows a clipboard write only during the click, so the write starts now and receives its text later.
+    const copy = async (): Promise<void> => {
+      if (typeof ClipboardItem === 'undefined') return navigator.clipboard.writeText(await created);
+      const text = created.then((url) => new Blob([url], { type: 'text/plain' }));
+      return navigator.clipboard.write([new ClipboardItem({ 'text/plain': text })]);
+    };
+    const copied = copy().then(
+      () => t.copied,
+      () => t.copyByHand,
+    );
+    setLink(await created);
+    tell(await copied);
   };
   return (
     <>
@@ -65,7 +78,7 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
                 type="button"
                 class="button"
                 onClick={() => {
-                  act(group.edit({ picture: new Blob() }));
+                  ifConfirmed(t.removePicture, t.confirm.removePicture, () => act(group.edit({ picture: new Blob() })));
                 }}
               >
                 <Icon name="trash" /> {t.removePicture}
@@ -110,8 +123,18 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
                 onChange={(event) => {
                   const { value } = event.currentTarget;
                   event.currentTarget.value = '';
-                  if (value === 'remove') act(group.remove(person.handle));
-                  else if (value === 'mute') act(group.mute(person.handle, 86_400));
+                  if (value === 'remove')
+                    ifConfirmed(t.removeFromGroup, t.confirm.removeMember(nameOf(person)), () =>
+                      act(group.remove(person.handle)),
+                    );
+                  else if (value === 'owner')
+                    ifConfirmed(t.makeOwner, t.confirm.makeOwner(nameOf(person)), () =>
+                      act(group.setRole(person.handle, 'owner')),
+                    );
+                  else if (value === 'mute')
+                    ifConfirmed(t.muteForDay, t.confirm.mute(nameOf(person)), () =>
+                      act(group.mute(person.handle, 86_400)),
+                    );
                   else if (value) act(group.setRole(person.handle, value as Role));
                 }}
               >
@@ -156,6 +179,15 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
           {t.asksApproval}
         </label>
       )}
+      {link && (
+        <input
+          readOnly
+          dir="ltr"
+          aria-label={t.inviteLink}
+          value={link}
+          onFocus={(event) => event.currentTarget.select()}
+        />
+      )}
       <p class="buttons">
         {rank[own] >= rank.admin && (
           <button
@@ -172,9 +204,10 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
           type="button"
           class="button grave"
           onClick={() => {
-            attempt(group.leave());
-            closeSheet();
-            show(undefined);
+            ifConfirmed(t.leaveGroup, t.confirm.leave(info.title), () => {
+              attempt(group.leave());
+              show(undefined);
+            });
           }}
         >
           <Icon name="logout" /> {t.leaveGroup}

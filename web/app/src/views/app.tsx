@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 
 import { session, wasHere } from '../session.js';
 import { later } from './later.js';
+import { Locked } from './locked.js';
 import { Welcome } from './welcome.js';
 
 const opening = <main class="opening" aria-busy="true" />;
@@ -13,5 +14,6 @@ else addEventListener('usable', chats.load, { once: true });
 export function App(): JSX.Element {
   const { value } = session;
   if (value.state === 'out') return <Welcome reason={value.reason} />;
+  if (value.state === 'locked') return <Locked cause={value.cause} detail={value.detail} />;
   return value.state === 'opening' ? opening : <chats.View />;
 }

@@ -1,18 +1,17 @@
 // One message.
 import type { Message } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
 
+import { beginReply } from '../composer/draft.js';
 import { texts } from '../i18n.js';
 import { nameOf } from '../people.js';
-import { attempt, sheet, show } from '../place.js';
+import { attempt, sheet, show, tell } from '../place.js';
 import { changeText, plainText } from '../plain_text.js';
 import { reasonOf } from '../reason.js';
 import { clock, fullTime } from '../times.js';
 import { showSent, type Timeline } from '../timeline.js';
-import { useMessage, watch } from '../watch.js';
+import { useMessage, useMessageAt, watch } from '../watch.js';
 import { Face, Name } from './avatar.js';
-import { replyingTo } from './composer.js';
 import { ContentOf } from './contents.js';
 import { Icon, IconButton } from './icon.js';
 import { Tick } from './tick.js';
@@ -96,7 +95,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
             tabIndex={-1}
             label={t.reply}
             onClick={() => {
-              replyingTo.value = message;
+              beginReply(message);
             }}
           />
           <IconButton
@@ -116,24 +115,20 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
 function Quote({ message, number }: { message: Message; number: number }): JSX.Element {
   const t = texts.value;
   const { conversation } = message;
-  const [quoted, setQuoted] = useState(() => conversation.messages.get(number));
-  useMessage(quoted);
-  useEffect(() => {
-    if (quoted) return;
-    void conversation.history({ before: number + 1, limit: 1 }).then(([found]) => {
-      if (found?.number === number) setQuoted(found);
-    });
-  }, [conversation, number, quoted]);
+  const quoted = useMessageAt(conversation, number);
+  const isHidden = conversation.isHidden(number);
+  const placeholder = isHidden ? t.wasDeleted : quoted === null ? t.messageUnavailable : '';
   return (
     <button
       type="button"
       class="quote"
       onClick={() => {
-        show(conversation, number);
+        if (isHidden || quoted === null) tell(t.messageUnavailable);
+        else show(conversation, number);
       }}
     >
       <bdi class="name">{quoted ? (quoted.isMine ? t.you : nameOf(quoted.from)) : '…'}</bdi>
-      <span dir="auto">{quoted ? plainText(quoted, t).slice(0, 200) : ''}</span>
+      <span dir="auto">{quoted ? plainText(quoted, t).slice(0, 200) : placeholder}</span>
     </button>
   );
 }

@@ -1,10 +1,12 @@
 // The open conversation: who it is with, what was said, and where one writes.
 import type { Conversation, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
+import { confirm } from '../confirm.js';
 import { refreshFace } from '../faces.js';
 import { texts } from '../i18n.js';
+import { isErased } from '../message_lookup.js';
 import { isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
 import { attempt, pinned, sheet, show, type Open } from '../place.js';
 import { plainText } from '../plain_text.js';
@@ -16,25 +18,30 @@ import { Avatar } from './avatar.js';
 import { Composer } from './composer.js';
 import { IconButton, Icon } from './icon.js';
 import { Messages } from './messages.js';
+import { ReadOnly, useRestriction } from './read_only.js';
+import { Unsent } from './unsent.js';
 
-export function Chat({ conversation, at }: Open): JSX.Element {
+export function Chat({ request }: { request: Open }): JSX.Element {
+  const { conversation, at } = request;
   const timeline = useMemo(() => new Timeline(conversation), [conversation]);
-  useEffect(() => {
-    attempt(timeline.start(at));
-    return () => {
-      timeline.close();
-    };
-  }, [timeline, at]);
+  useLayoutEffect(() => () => timeline.close(), [timeline]);
+  useLayoutEffect(() => {
+    if (at !== undefined || timeline.isLoading.peek()) attempt(timeline.goTo(at ?? 'unread'));
+  }, [timeline, request]);
+  const restriction = useRestriction(conversation);
   void listVersion.value;
   return (
     <section class="chat" aria-label={titleOf(conversation)}>
       <h1 class="unseen">{titleOf(conversation)}</h1>
       <Head conversation={conversation} />
       <Pins conversation={conversation} />
-      <Messages timeline={timeline} {...(at === undefined ? {} : { at })} />
+      <Messages timeline={timeline} />
       <Spoken conversation={conversation} />
+      <Unsent conversation={conversation} />
       {conversation.isRequest || conversation.isBlocked ? (
         <Decision conversation={conversation} />
+      ) : restriction ? (
+        <ReadOnly conversation={conversation} reason={restriction} />
       ) : (
         <Composer key={conversation.id} conversation={conversation} timeline={timeline} />
       )}
@@ -120,7 +127,7 @@ function Pins({ conversation }: { conversation: Conversation }): JSX.Element | n
     const look = (): void => {
       conversation.standing().then(
         (standing) => {
-          if (isHere) pinned.value = standing.pinned;
+          if (isHere) pinned.value = standing.pinned.filter((message) => !isErased(message));
         },
         () => undefined,
       );
@@ -179,7 +186,12 @@ function Decision({ conversation }: { conversation: Conversation }): JSX.Element
   const choices: [string, () => Promise<void>][] = conversation.isBlocked
     ? [[t.unblock, () => conversation.unblock()]]
     : [
-        [t.block, () => conversation.block()],
+        [
+          t.block,
+          async () => {
+            if (await confirm({ action: t.block, text: t.confirm.block(name) })) await conversation.block();
+          },
+        ],
         [t.accept, () => conversation.accept()],
       ];
   return (

@@ -1,11 +1,13 @@
 // The conversations beside the one that is open, and what lies over them.
 import type { JSX } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
 
+import { question } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { followAddress, open, sheet } from '../place.js';
 import { connection, listVersion, session } from '../session.js';
 import { Chat } from './chat.js';
+import { Confirmation } from './confirmation.js';
 import { Icon } from './icon.js';
 import { later } from './later.js';
 import { Notice } from './notice.js';
@@ -15,7 +17,8 @@ const sheets = later(async () => (await import('./sheets.js')).SheetOf);
 
 export function Chats(): JSX.Element {
   const t = texts.value;
-  useEffect(followAddress, []);
+  useLayoutEffect(followAddress, []);
+  useLayoutEffect(() => () => question.peek()?.answer(false), []);
   useEffect(sheets.load, []);
   useTitle();
   const { value } = open;
@@ -29,7 +32,7 @@ export function Chats(): JSX.Element {
       <Sidebar />
       <main class="open">
         {value ? (
-          <Chat key={`${value.conversation.id} ${String(value.at ?? '')}`} {...value} />
+          <Chat key={value.conversation.id} request={value} />
         ) : (
           <div class="hint">
             <Icon name="send" />
@@ -38,6 +41,7 @@ export function Chats(): JSX.Element {
         )}
       </main>
       {sheet.value ? <sheets.View value={sheet.value} /> : <Notice />}
+      <Confirmation />
     </div>
   );
 }
@@ -47,7 +51,8 @@ function useTitle(): void {
   const { value } = session;
   const all = value.state === 'in' ? value.account.conversations : [];
   const unread = all.filter((one) => one.unread > 0 && !one.isBlocked).length;
-  useEffect(() => {
+  useLayoutEffect(() => {
     document.title = unread > 0 ? `(${String(unread)}) Chasqui` : 'Chasqui';
+    return () => void (document.title = 'Chasqui');
   }, [unread]);
 }

@@ -4,6 +4,7 @@ import type { ComponentChildren, CSSProperties, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
+import { useLayer } from '../layers.js';
 import { sheet } from '../place.js';
 import { IconButton } from './icon.js';
 import { Notice } from './notice.js';
@@ -17,9 +18,12 @@ interface Props {
   kind?: string;
   children: ComponentChildren;
   style?: CSSProperties;
+  close?: () => void; // closes the sheet by default
+  describedBy?: string;
 }
 
-export function Dialog({ title, kind = '', children, style }: Props): JSX.Element {
+export function Dialog({ title, kind = '', children, style, close = closeSheet, describedBy }: Props): JSX.Element {
+  useLayer(true, close);
   const frame = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
     const dialog = frame.current;
@@ -33,19 +37,20 @@ export function Dialog({ title, kind = '', children, style }: Props): JSX.Elemen
       ref={frame}
       class={`dialog ${kind}`}
       aria-label={title}
+      aria-describedby={describedBy}
       style={style ?? {}}
       onClose={({ currentTarget }) => {
-        if (currentTarget.isConnected) closeSheet(); // else another one has taken its place
+        if (currentTarget.isConnected) close(); // else another one has taken its place
       }}
       onClick={(event) => {
-        if (event.target === frame.current) closeSheet();
+        if (event.target === frame.current) close();
       }}
     >
       <div class="dialog-body">
         {!kind.startsWith('menu') && (
           <header class="dialog-head">
             <h2>{title}</h2>
-            <IconButton icon="close" label={texts.value.close} onClick={closeSheet} />
+            <IconButton icon="close" label={texts.value.close} onClick={close} />
           </header>
         )}
         {children}

@@ -4,11 +4,13 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
 import { isCalled } from '../called.js';
+import { conversations } from '../chat_list.js';
+import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
-import { titleOf } from '../people.js';
+import { isErased } from '../message_lookup.js';
+import { hasLeft, titleOf } from '../people.js';
 import { rememberOriginal } from '../pictures.js';
-import { show } from '../place.js';
-import { conversations } from '../session.js';
+import { show, tell } from '../place.js';
 import { showSent } from '../timeline.js';
 import { Avatar } from './avatar.js';
 import { Dialog } from './dialog.js';
@@ -17,7 +19,9 @@ import { Rows } from './rows.js';
 export function Forward({ message }: { message: Message }): JSX.Element {
   const t = texts.value;
   const [words, setWords] = useState('');
-  const found = conversations('known').filter(isCalled(words));
+  const found = conversations('known')
+    .filter(isCalled(words))
+    .filter((one) => !hasLeft(one));
   return (
     <Dialog title={t.forwardTo}>
       <input
@@ -41,10 +45,13 @@ export function Forward({ message }: { message: Message }): JSX.Element {
             class="row"
             tabIndex={tabIndex}
             onClick={() => {
-              const sent = one.forward(message);
-              rememberOriginal(sent, message);
-              showSent(sent);
-              show(one);
+              ifConfirmed(t.forward, t.confirm.forward(titleOf(one)), () => {
+                if (isErased(message)) return tell(t.messageUnavailable);
+                const sent = one.forward(message);
+                rememberOriginal(sent, message);
+                showSent(sent);
+                show(one);
+              });
             }}
           >
             <Avatar conversation={one} size="small" />

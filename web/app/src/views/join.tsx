@@ -28,10 +28,10 @@ export function Join({ link }: { link: string }): JSX.Element {
         {trouble}
       </p>
       <p class="buttons">
-        <button type="button" class="button" onClick={closeSheet}>
+        <button type="button" class="button" autofocus onClick={closeSheet}>
           {t.notNow}
         </button>
-        <button type="button" class="button main" disabled={isBusy} autofocus onClick={() => void join()}>
+        <button type="button" class="button main" disabled={isBusy} onClick={() => void join()}>
           {t.join}
         </button>
       </p>

@@ -2,21 +2,29 @@
 import type { Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 
+import { beginEdit, beginReply, isEditable } from '../composer/draft.js';
+import { ifConfirmed } from '../confirm.js';
 import { texts, type Texts } from '../i18n.js';
-import { attempt, pinned, sheet, type Sheet } from '../place.js';
+import { isErased } from '../message_lookup.js';
+import { hasLeft } from '../people.js';
+import { attempt, pinned, sheet, tell, type Sheet } from '../place.js';
 import { dropShown } from '../timeline.js';
 import { save } from '../pictures.js';
-import { editing, replyingTo } from './composer.js';
+import { useMessage } from '../watch.js';
 import { closeSheet, Dialog } from './dialog.js';
 import { Icon, type IconName } from './icon.js';
 
 const signs = ['👍', '❤️', '😂', '😮', '😢', '🙏', '🎉', '👀'];
-const editableMs = 15 * 60_000;
 
 interface Action {
   icon: IconName;
   label: string;
   run: () => void;
+}
+
+// Replies, reactions, edits and pins need an accepted message in a conversation that the user still belongs to.
+function acceptsActions(message: Message): boolean {
+  return message.number !== undefined && !isErased(message) && !hasLeft(message.conversation);
 }
 
 function actionsOf(message: Message, t: Texts): Action[] {
@@ -26,9 +34,9 @@ function actionsOf(message: Message, t: Texts): Action[] {
     sheet.value = value;
   };
   const isText = content.kind === 'text' || (content.kind === 'files' && content.text !== '');
-  const isYoung = Date.now() - message.time.getTime() < editableMs;
+  const isActive = acceptsActions(message);
   const all: [boolean, Action][] = [
-    [true, { icon: 'reply', label: t.reply, run: () => (replyingTo.value = message) }],
+    [isActive, { icon: 'reply', label: t.reply, run: () => beginReply(message) }],
     [
       isText,
       {
@@ -39,10 +47,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
         },
       },
     ],
-    [
-      isMine && content.kind === 'text' && isYoung,
-      { icon: 'edit', label: t.edit, run: () => (editing.value = message) },
-    ],
+    [isActive && isEditable(message), { icon: 'edit', label: t.edit, run: () => beginEdit(message) }],
     [message.isForwardable, { icon: 'forward', label: t.forward, run: show({ kind: 'forward', message }) }],
     [
       content.kind === 'files',
@@ -58,7 +63,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
       },
     ],
     [
-      true,
+      isActive,
       {
         icon: 'pin',
         label: isPinned ? t.unpin : t.pin,
@@ -67,28 +72,32 @@ function actionsOf(message: Message, t: Texts): Action[] {
         },
       },
     ],
-    [isMine, { icon: 'info', label: t.messageInfo, run: show({ kind: 'messageInfo', message }) }],
     [
-      true,
+      isMine && number !== undefined,
+      { icon: 'info', label: t.messageInfo, run: show({ kind: 'messageInfo', message }) },
+    ],
+    [
+      number !== undefined,
       {
         icon: 'trash',
         label: t.deleteForMe,
         run: () => {
-          attempt(
-            message.hide().then(() => {
-              dropShown(message);
-            }),
+          ifConfirmed(t.deleteForMe, t.confirm.deleteForMe, () =>
+            attempt(message.hide().then(() => dropShown(message))),
           );
         },
       },
     ],
     [
-      isMine,
+      isMine && isActive,
       {
         icon: 'trash',
         label: t.deleteForAll,
         run: () => {
-          attempt(message.delete());
+          ifConfirmed(t.deleteForAll, t.confirm.deleteForAll, () => {
+            attempt(message.delete());
+            if (!message.conversation.account.isOnline) tell(t.deletionWaiting);
+          });
         },
       },
     ],
@@ -98,6 +107,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
 
 export function MessageMenu({ message, at }: { message: Message; at: DOMRect }): JSX.Element {
   const t = texts.value;
+  useMessage(message);
   const own = message.reactions.find(({ from }) => from === message.conversation.account.me)?.text;
   const below = at.bottom < innerHeight / 2;
   const style = {
@@ -113,6 +123,7 @@ export function MessageMenu({ message, at }: { message: Message; at: DOMRect }):
             key={sign}
             type="button"
             aria-pressed={sign === own}
+            disabled={!acceptsActions(message)}
             onClick={() => {
               attempt(message.react(sign === own ? '' : sign));
               closeSheet();

@@ -4,7 +4,10 @@ import type { Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
+import { question } from '../confirm.js';
 import { texts } from '../i18n.js';
+import { attempt, sheet } from '../place.js';
+import { connection, listVersion } from '../session.js';
 import { dayName, isSameDay } from '../times.js';
 import type { Timeline } from '../timeline.js';
 import { Bubble } from './bubble.js';
@@ -12,6 +15,7 @@ import { IconButton } from './icon.js';
 
 const nearPx = 900; // so far before an end is reached, more is loaded
 const endPx = 60;
+const clippedPx = 16; // a message counts as seen even if this much of its bottom edge is cut off
 const soughtMs = 2_500; // that a message which was looked for stands out
 const togetherMs = 300_000;
 
@@ -28,15 +32,23 @@ function belongTogether(a: Message | undefined, b: Message): boolean {
   return b.time.getTime() - a.time.getTime() < togetherMs && isSameDay(a.time, b.time);
 }
 
-export function Messages({ timeline, at }: { timeline: Timeline; at?: number }): JSX.Element {
+function isUserLooking(): boolean {
+  return document.hasFocus() && !document.hidden && !sheet.peek() && !question.peek();
+}
+
+export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
   const t = texts.value;
   const frame = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
-  const isAtEnd = useRef(at === undefined);
   const settledTop = useRef(Infinity); // where the page itself has scrolled to
   const held = useRef<{ row: Element; top: number } | undefined>(undefined);
   const [showsEnd, setShowsEnd] = useState(false);
+  const { read, conversation } = timeline;
   const messages = timeline.messages.value;
+  const rendered = useRef(messages); // one for each row of the list
+  rendered.current = messages;
+  const rowOf = (message: Message | undefined): Element | undefined =>
+    message && list.current?.children[rendered.current.indexOf(message)];
 
   // What is at the top of the frame, and where.
   const hold = useCallback((): void => {
@@ -44,79 +56,99 @@ export function Messages({ timeline, at }: { timeline: Timeline; at?: number }):
     const row = [...(list.current?.children ?? [])].find((one) => one.getBoundingClientRect().bottom > top);
     held.current = row && { row, top: row.getBoundingClientRect().top };
   }, []);
+  const markRead = useCallback((): void => {
+    if (!frame.current || timeline.isLoading.peek() || !isUserLooking()) return;
+    const { top, bottom } = frame.current.getBoundingClientRect();
+    const visible = rendered.current.filter((_, i) => {
+      const end = list.current?.children[i]?.getBoundingClientRect().bottom ?? Infinity;
+      return end > top && end <= bottom + clippedPx;
+    });
+    const isEnd = !timeline.hasNewer.peek() && visible.at(-1) === rendered.current.at(-1);
+    read.see(visible, isEnd).catch(() => undefined); // repeated on the next scroll, message or reconnect
+  }, [timeline]);
+
   const settle = useCallback((): void => {
     const box = frame.current;
     if (!box) return;
-    if (isAtEnd.current) box.scrollTop = box.scrollHeight;
-    else if (held.current?.row.isConnected)
+    const unseen = timeline.isLoading.peek() ? undefined : read.firstUnseen(rendered.current);
+    if (timeline.isAtEnd) {
+      box.scrollTop = box.scrollHeight;
+      // Following new messages stops before an unseen one would leave the screen.
+      const abovePx = box.getBoundingClientRect().top - (rowOf(unseen)?.getBoundingClientRect().top ?? Infinity);
+      if (abovePx > 0) {
+        box.scrollTop -= abovePx;
+        timeline.isAtEnd = false;
+      }
+      if (unseen?.number && (abovePx > 0 || !isUserLooking())) read.divider.value = unseen.number;
+    } else if (held.current?.row.isConnected) {
       box.scrollTop += held.current.row.getBoundingClientRect().top - held.current.top;
+    }
     settledTop.current = box.scrollTop;
+    if (unseen && !timeline.isAtEnd) setShowsEnd(true);
     hold();
-  }, [hold]);
-
-  // Read is what has been in sight of somebody who looks.
-  const markRead = useCallback((): void => {
-    const box = frame.current;
-    if (!box || !document.hasFocus() || timeline.conversation.unread === 0 || timeline.conversation.isRequest) return;
-    if (isAtEnd.current) return void timeline.conversation.markRead();
-    const end = box.getBoundingClientRect().bottom;
-    const rows = [...(list.current?.children ?? [])];
-    const seen = rows.findLast((row) => row.getBoundingClientRect().bottom <= end + endPx);
-    const number = Number((seen as HTMLElement | undefined)?.dataset['number'] ?? 0);
-    const message = timeline.messages.value.find((one) => one.number === number);
-    if (message) void message.markRead();
-  }, [timeline]);
+  }, [timeline, hold]);
 
   const onScroll = useCallback((): void => {
     const box = frame.current;
     if (!box) return;
     const below = box.scrollHeight - box.scrollTop - box.clientHeight;
     // The page's own scrolling is told a frame later, when a picture may have come: nobody has left the end then.
-    const stays = isAtEnd.current && box.scrollTop >= settledTop.current;
-    isAtEnd.current = (stays || below < endPx) && !timeline.hasNewer.value;
-    setShowsEnd(below > box.clientHeight || timeline.hasNewer.value);
+    const stays = timeline.isAtEnd && box.scrollTop >= settledTop.current;
+    timeline.isAtEnd = (stays || below < endPx) && !timeline.hasNewer.value;
+    setShowsEnd(below > (read.firstUnseen(rendered.current) ? endPx : box.clientHeight) || timeline.hasNewer.value);
     hold();
     markRead();
-    if (box.scrollTop < nearPx) void timeline.older();
-    if (below < nearPx) void timeline.newer();
+    if (box.scrollTop < nearPx) attempt(timeline.older());
+    if (below < nearPx) attempt(timeline.newer());
   }, [timeline, hold, markRead]);
 
-  const sentHere = timeline.sentHere.value;
+  const target = timeline.target.value;
   useLayoutEffect(() => {
-    if (sentHere > 0) isAtEnd.current = true;
-  }, [sentHere]);
-  useLayoutEffect(settle, [messages, settle]);
-  useEffect(markRead, [messages, markRead]);
+    const row = target.kind === 'end' ? undefined : rowOf(messages.find(({ number = 0 }) => number >= target.number));
+    timeline.isAtEnd = !row;
+    if (!row) return undefined;
+    row.scrollIntoView({ block: target.kind === 'unread' ? 'start' : 'center' });
+    onScroll();
+    if (target.kind === 'unread') return undefined;
+    const unmark = (): void => row.classList.remove('is-sought');
+    row.classList.add('is-sought');
+    const timer = setTimeout(unmark, soughtMs);
+    return () => {
+      clearTimeout(timer);
+      unmark();
+    };
+  }, [target]);
+  useLayoutEffect(settle, [messages, target, settle]);
+  useEffect(markRead, [messages, target, markRead]);
   useEffect(() => {
-    const watcher = new ResizeObserver(settle);
+    const watcher = new ResizeObserver(() => {
+      settle();
+      markRead();
+    });
     if (list.current) watcher.observe(list.current);
     if (frame.current) watcher.observe(frame.current);
     window.addEventListener('focus', markRead);
-    const stop = timeline.conversation.account.on('unread', markRead);
+    document.addEventListener('visibilitychange', markRead);
+    // Deferred, so that a burst of messages is rendered first and measured once.
+    let request = 0;
+    const markSoon = (): void => {
+      cancelAnimationFrame(request);
+      request = requestAnimationFrame(markRead);
+    };
+    const stops = [
+      ...[sheet, question, connection, listVersion].map((changing) => changing.subscribe(markSoon)),
+      conversation.account.on('unread', (changed) => {
+        if (changed === conversation && changed.unread === 0) read.skip(rendered.current); // read on any device
+      }),
+    ];
     return () => {
       watcher.disconnect();
-      stop();
+      cancelAnimationFrame(request);
+      for (const stop of stops) stop();
       window.removeEventListener('focus', markRead);
+      document.removeEventListener('visibilitychange', markRead);
     };
   }, [timeline, settle, markRead]);
-  // Where one begins to read: the message that was asked for, or the first that is new.
-  useLayoutEffect(() => {
-    if (timeline.isLoading.value || sentHere > 0) return undefined;
-    const number = at ?? timeline.firstUnread;
-    const row = number ? list.current?.querySelector(`[data-number="${String(number)}"]`) : undefined;
-    if (!row) return undefined;
-    isAtEnd.current = false;
-    row.scrollIntoView({ block: at === undefined ? 'start' : 'center' });
-    onScroll();
-    if (at === undefined) return undefined;
-    row.classList.add('is-sought');
-    const timer = setTimeout(() => {
-      row.classList.remove('is-sought');
-    }, soughtMs);
-    return () => {
-      clearTimeout(timer);
-    };
-  }, [timeline, timeline.isLoading.value, at, onScroll]);
 
   // The arrow keys go from message to message.
   const onKeyDown = (event: KeyboardEvent): void => {
@@ -137,7 +169,7 @@ export function Messages({ timeline, at }: { timeline: Timeline; at?: number }):
           {messages.map((message, i) => {
             const before = messages[i - 1];
             const isNewDay = !before || !isSameDay(before.time, message.time);
-            const isFirstUnread = message.number !== undefined && message.number === timeline.firstUnread;
+            const isFirstUnread = message.number !== undefined && message.number === read.divider.value;
             return (
               <li key={keyOf(message)} data-number={message.number}>
                 {isNewDay && <h2 class="day">{dayName(message.time)}</h2>}
@@ -154,15 +186,18 @@ export function Messages({ timeline, at }: { timeline: Timeline; at?: number }):
         </ol>
         {!timeline.isLoading.value && messages.length === 0 && <p class="nothing">{t.nothingYet}</p>}
       </div>
+      {read.bypassed.value !== undefined && (
+        <button type="button" class="button to-unread" onClick={() => attempt(timeline.goTo('unread'))}>
+          {t.toFirstUnread}
+        </button>
+      )}
       {showsEnd && (
         <IconButton
           icon="down"
           class="to-end"
           label={t.toNewest}
           onClick={() => {
-            isAtEnd.current = true;
-            if (timeline.hasNewer.value) void timeline.start();
-            else settle();
+            attempt(timeline.goTo('end'));
           }}
         />
       )}

@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { encode } from 'uqr';
 
+import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { download } from '../pictures.js';
 import { attempt, tell } from '../place.js';
@@ -76,7 +77,9 @@ function Devices(): JSX.Element {
                   icon="logout"
                   label={t.endNamedDevice(device.name)}
                   onClick={() => {
-                    attempt(list(account().endDevice(device.number)), t.deviceEnded);
+                    ifConfirmed(t.endDevice, t.confirm.endDevice(device.name), () =>
+                      attempt(list(account().endDevice(device.number)), t.deviceEnded),
+                    );
                   }}
                 />
               )}

@@ -3,11 +3,12 @@ import { folded } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
+import { conversations } from '../chat_list.js';
 import { texts } from '../i18n.js';
 import { isOwnNotes, nameOf } from '../people.js';
 import { parseAddress } from '../place.js';
 import { reasonOf } from '../reason.js';
-import { account, conversations } from '../session.js';
+import { account } from '../session.js';
 import { Face, Name } from './avatar.js';
 import { IconButton } from './icon.js';
 

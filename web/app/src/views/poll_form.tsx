@@ -1,24 +1,28 @@
 // Makes a poll.
 import type { Conversation } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 
+import { updateDraft, watchDraft } from '../composer/draft.js';
+import { submit } from '../composer/outbox.js';
 import { texts } from '../i18n.js';
-import { showSent } from '../timeline.js';
 import { closeSheet, Dialog } from './dialog.js';
 
 const optionsMax = 12;
 
 export function PollForm({ conversation }: { conversation: Conversation }): JSX.Element {
   const t = texts.value;
-  const [question, setQuestion] = useState('');
-  const [options, setOptions] = useState(['', '']);
-  const [isOne, setOne] = useState(true);
+  const poll = watchDraft(conversation).poll ?? { question: '', options: ['', ''], isSingleChoice: true };
+  const { question, options, isSingleChoice: isOne } = poll;
+  const update = (change: Partial<typeof poll>): void => {
+    const next = { ...poll, ...change };
+    const isEmpty = next.isSingleChoice && !next.question && !next.options.some(Boolean);
+    updateDraft(conversation, { poll: isEmpty ? undefined : next });
+  };
   const given = options.map((option) => option.trim()).filter(Boolean);
   const change = (i: number, value: string): void => {
     const all = options.map((option, at) => (at === i ? value : option));
     if (all.at(-1) !== '' && all.length < optionsMax) all.push('');
-    setOptions(all);
+    update({ options: all });
   };
   return (
     <Dialog title={t.poll}>
@@ -27,7 +31,8 @@ export function PollForm({ conversation }: { conversation: Conversation }): JSX.
         onSubmit={(event) => {
           event.preventDefault();
           const choicesMax = isOne ? 1 : given.length;
-          showSent(conversation.sendPoll({ question: question.trim(), options: given, choicesMax }));
+          submit(conversation, { poll: { question: question.trim(), options: given, choicesMax } });
+          updateDraft(conversation, { poll: undefined });
           closeSheet();
         }}
       >
@@ -40,7 +45,7 @@ export function PollForm({ conversation }: { conversation: Conversation }): JSX.
             maxLength={120}
             value={question}
             onInput={(event) => {
-              setQuestion(event.currentTarget.value);
+              update({ question: event.currentTarget.value });
             }}
           />
         </label>
@@ -63,7 +68,7 @@ export function PollForm({ conversation }: { conversation: Conversation }): JSX.
             type="checkbox"
             checked={!isOne}
             onChange={() => {
-              setOne(!isOne);
+              update({ isSingleChoice: !isOne });
             }}
           />
           {t.severalAnswers}

@@ -1,81 +1,44 @@
-// Records a voice note, until it is sent or dropped.
-import type { FileDetails } from '@chasqui/client';
+// The composer's controls for a voice message, while it is being recorded and afterwards.
+import type { Conversation } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
 
+import { watchDraft } from '../composer/draft.js';
+import type { DraftFile } from '../composer/files.js';
+import { discardRecording, recording, stopRecording } from '../composer/recording.js';
+import { sendRecording } from '../composer/send.js';
+import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
-import { tell } from '../place.js';
+import { attempt } from '../place.js';
 import { duration } from '../times.js';
+import { useDraftFile } from './attachments.js';
 import { IconButton } from './icon.js';
 
-const types = ['audio/webm;codecs=opus', 'audio/mp4', 'audio/ogg;codecs=opus'];
-const longestMs = 15 * 60_000;
-
-export type Voice = FileDetails & { data: Blob };
-
-export function Recorder({ done }: { done: (voice?: Voice) => void }): JSX.Element {
+export function Recorder({ conversation }: { conversation: Conversation }): JSX.Element {
   const t = texts.value;
-  const recorder = useRef<MediaRecorder | undefined>(undefined);
-  const began = useRef(0);
-  const isWanted = useRef(false);
-  const [passedMs, setPassed] = useState(0);
-
-  useEffect(() => {
-    let isHere = true;
-    const parts: Blob[] = [];
-    const begin = async (): Promise<void> => {
-      const stream = await navigator.mediaDevices.getUserMedia({ audio: true });
-      const release = (): void => {
-        for (const track of stream.getTracks()) track.stop();
-      };
-      if (!isHere) return release();
-      const type = types.find((one) => MediaRecorder.isTypeSupported(one)) ?? '';
-      const made = new MediaRecorder(stream, type ? { mimeType: type } : {});
-      made.ondataavailable = ({ data }) => parts.push(data);
-      made.onstop = () => {
-        release();
-        if (!isHere) return;
-        const plainType = made.mimeType.split(';')[0] ?? '';
-        const data = new Blob(parts, { type: plainType });
-        const name = `${t.voiceNote}.${plainType.split('/')[1] ?? 'audio'}`;
-        done(
-          isWanted.current && data.size > 0
-            ? { data, name, type: plainType, durationMs: Math.min(Date.now() - began.current, longestMs) }
-            : undefined,
-        );
-      };
-      recorder.current = made;
-      began.current = Date.now();
-      made.start();
-    };
-    begin().catch(() => {
-      tell(t.noMicrophone);
-      done();
-    });
-    const timer = setInterval(() => {
-      const passed = began.current === 0 ? 0 : Date.now() - began.current;
-      setPassed(Math.min(passed, longestMs));
-      if (passed > longestMs && recorder.current?.state === 'recording') recorder.current.pause();
-    }, 250);
-    return () => {
-      isHere = false;
-      clearInterval(timer);
-      if (recorder.current?.state !== 'inactive') recorder.current?.stop();
-    };
-  }, []);
-
-  const end = (wanted: boolean) => () => {
-    isWanted.current = wanted;
-    if (recorder.current && recorder.current.state !== 'inactive') recorder.current.stop();
-    else done();
+  const { voice } = watchDraft(conversation);
+  const cancel = (): void => {
+    if (voice?.durationMs) ifConfirmed(t.discard, t.confirm.discardUnsent, () => discardRecording(conversation));
+    else discardRecording(conversation);
   };
   return (
     <div class="recorder">
-      <IconButton icon="trash" label={t.cancel} onClick={end(false)} />
-      <p role="timer">
-        <span class="recording" aria-hidden="true" /> {t.recording} {duration(passedMs)}
-      </p>
-      <IconButton icon="send" class="send" label={t.send} onClick={end(true)} />
+      <IconButton icon="trash" label={t.cancel} onClick={cancel} />
+      {voice && recording.value?.conversation !== conversation ? (
+        <Playback voice={voice} />
+      ) : (
+        <>
+          <p role="timer">
+            <span class="recording" aria-hidden="true" /> {t.recording} {duration(voice?.durationMs ?? 0)}
+          </p>
+          <IconButton icon="pause" label={t.stopRecording} onClick={() => attempt(stopRecording())} />
+        </>
+      )}
+      <IconButton icon="send" class="send" label={t.send} onClick={() => attempt(sendRecording(conversation))} />
     </div>
   );
+}
+
+function Playback({ voice }: { voice: DraftFile }): JSX.Element {
+  const { url, warning } = useDraftFile(voice);
+  return warning ? <p class="trouble">{warning}</p> : <audio controls src={url} aria-label={texts.value.voiceNote} />;
 }

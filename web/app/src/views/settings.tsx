@@ -3,14 +3,17 @@ import type { Privacy, PrivacySettings } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { drafts } from '../composer/draft.js';
+import { allEntries } from '../composer/outbox.js';
+import { ifConfirmed } from '../confirm.js';
 import { showFace } from '../faces.js';
 import { language, languages, speak, texts } from '../i18n.js';
-import { notifies, setNotifies } from '../notifications.js';
+import { canNotify, notifies, setNotifies } from '../notifications.js';
 import { attempt, personLink, show } from '../place.js';
-import { account, logOut, raiseList } from '../session.js';
+import { account, isStorageEvictable, logOut, raiseList } from '../session.js';
 import { applyTheme, theme, themes, type Theme } from '../theme.js';
 import { watchNames } from '../watch.js';
-import { Face } from './avatar.js';
+import { Face, Name } from './avatar.js';
 import { Dialog } from './dialog.js';
 import { Icon } from './icon.js';
 import { OwnAccount } from './own_account.js';
@@ -20,7 +23,12 @@ const audiences: Privacy[] = ['everyone', 'contacts', 'nobody'];
 
 export function Settings(): JSX.Element {
   const t = texts.value;
-  const [asksToLeave, setAsksToLeave] = useState(false);
+  const confirmLogOut = (): void => {
+    const hasUnsent = drafts.all.peek().size + allEntries().length + account().sending.length > 0;
+    ifConfirmed(t.logOut, hasUnsent ? `${t.logOutMeans} ${t.confirm.unsentIsLost}` : t.logOutMeans, () =>
+      attempt(logOut()),
+    );
+  };
   const { me } = account();
   return (
     <Dialog title={t.settings}>
@@ -61,54 +69,53 @@ export function Settings(): JSX.Element {
         }}
       />
       <Choice label={t.language} value={language.value} options={languages} choose={(one) => void speak(one)} />
-      <label class="setting">
-        <span>{t.notifications}</span>
-        <input
-          type="checkbox"
-          checked={notifies.value}
-          onChange={(event) => {
-            attempt(setNotifies(event.currentTarget.checked));
-          }}
-        />
-      </label>
-      <PrivacyChoices />
-      <OwnAccount />
-      {asksToLeave ? (
-        <div class="card">
-          <p>{t.logOutMeans}</p>
-          <p class="buttons">
-            <button
-              type="button"
-              class="button"
-              onClick={() => {
-                setAsksToLeave(false);
-              }}
-            >
-              {t.cancel}
-            </button>
-            <button
-              type="button"
-              class="button grave"
-              onClick={() => {
-                attempt(logOut());
-              }}
-            >
-              {t.logOut}
-            </button>
-          </p>
-        </div>
+      {canNotify ? (
+        <label class="setting">
+          <span>{t.notifications}</span>
+          <input
+            type="checkbox"
+            checked={notifies.value}
+            onChange={(event) => {
+              const box = event.currentTarget;
+              attempt(setNotifies(box.checked).finally(() => (box.checked = notifies.value)));
+            }}
+          />
+        </label>
       ) : (
-        <button
-          type="button"
-          class="button grave"
-          onClick={() => {
-            setAsksToLeave(true);
-          }}
-        >
-          <Icon name="logout" /> {t.logOut}
-        </button>
+        <p>{t.installToNotify}</p>
       )}
+      {isStorageEvictable.value && <small>{t.storageEvictable}</small>}
+      <PrivacyChoices />
+      <Blocked />
+      <OwnAccount />
+      <button type="button" class="button grave" onClick={confirmLogOut}>
+        <Icon name="logout" /> {t.logOut}
+      </button>
     </Dialog>
+  );
+}
+
+function Blocked(): JSX.Element | null {
+  const t = texts.value;
+  watchNames();
+  const blocked = account().conversations.filter(({ isBlocked }) => isBlocked);
+  if (blocked.length === 0) return null;
+  return (
+    <>
+      <h3 id="blocked">{t.blockedPeople}</h3>
+      <ul class="people" aria-labelledby="blocked">
+        {blocked.map((one) => (
+          <li key={one.id}>
+            <button type="button" class="row" onClick={() => show(one)}>
+              {one.other && <Name person={one.other} />}
+            </button>
+            <button type="button" class="button" onClick={() => attempt(one.unblock().then(raiseList))}>
+              {t.unblock}
+            </button>
+          </li>
+        ))}
+      </ul>
+    </>
   );
 }
 

@@ -1,21 +1,27 @@
 // The conversations, and the one field by which people, groups and words are found.
-import type { Conversation, Group, Message } from '@chasqui/client';
+import type { Conversation, Group } from '@chasqui/client';
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect } from 'preact/hooks';
 
-import { draftOf } from '../drafts.js';
 import { isCalled } from '../called.js';
+import { conversations } from '../chat_list.js';
+import { draftOf, draftSummary } from '../composer/draft.js';
+import { watchPending } from '../composer/outbox.js';
 import { texts } from '../i18n.js';
+import { useLayer } from '../layers.js';
 import { nameOf, titleOf } from '../people.js';
 import { attempt, open, parseAddress, sheet, show, showPerson } from '../place.js';
 import { plainText } from '../plain_text.js';
-import { account, connection, conversations, listVersion } from '../session.js';
+import { searchWords, useSearch } from '../search.js';
+import { account, connection, listVersion } from '../session.js';
 import { shortTime } from '../times.js';
 import { useMessage, watchNames } from '../watch.js';
 import { Avatar, Face } from './avatar.js';
+import { excerpt } from './highlight.js';
 import { Icon, IconButton } from './icon.js';
 import { Rows } from './rows.js';
+import { StorageHint } from './storage_hint.js';
 import { Tick } from './tick.js';
 
 const rowRem = 4.5;
@@ -23,10 +29,14 @@ const view = signal<'known' | 'requests'>('known');
 
 export function Sidebar(): JSX.Element {
   const t = texts.value;
-  const [words, setWords] = useState('');
+  const words = searchWords.value;
+  const setWords = (typed: string): void => void (searchWords.value = typed);
+  useLayoutEffect(() => () => setWords(''), []);
+  useLayer(words !== '', () => setWords(''));
   void listVersion.value;
   const requests = conversations('requests');
   if (requests.length === 0 && view.value === 'requests') view.value = 'known';
+  useLayer(view.value === 'requests', () => (view.value = 'known'));
   const shown = view.value === 'requests' ? requests : conversations('known');
   return (
     <nav class="sidebar" aria-label={t.conversations}>
@@ -68,7 +78,9 @@ export function Sidebar(): JSX.Element {
           }}
           onKeyDown={(event) => {
             if (event.key === 'Escape') setWords('');
-            if (event.key === 'Enter' && !event.isComposing && goTo(words)) setWords('');
+            if (event.key !== 'Enter') return;
+            event.preventDefault(); // otherwise this key also presses a button of the dialog that it opens
+            if (goTo(words)) setWords('');
           }}
         />
       </div>
@@ -107,6 +119,7 @@ export function Sidebar(): JSX.Element {
           )}
         </>
       )}
+      <StorageHint />
     </nav>
   );
 }
@@ -148,7 +161,9 @@ function Row({ conversation, tabIndex }: { conversation: Conversation; tabIndex:
   const { last, unread, unreadMentions } = conversation;
   useMessage(last);
   const isOpen = open.value?.conversation === conversation;
-  const draft = isOpen ? '' : draftOf(conversation);
+  const draft = isOpen ? '' : draftSummary(draftOf(conversation), t).slice(0, 200);
+  const hasFailed = watchPending(conversation).some(({ failure }) => failure !== undefined);
+  const placeholder = conversation.isInvitation ? t.invitation : '';
   const isFromOther = last && !last.isMine && conversation.isGroup && last.content.kind !== 'change';
   // A group that this device was never told the title or the picture of.
   useEffect(() => {
@@ -158,6 +173,10 @@ function Row({ conversation, tabIndex }: { conversation: Conversation; tabIndex:
         () => listVersion.value++,
         () => undefined,
       );
+    // After a reload, the SDK has not loaded the name of somebody for whom there is only a draft.
+    const { other } = conversation;
+    if (other?.handle.startsWith('#'))
+      void conversation.account.learn([BigInt(other.id)]).then(() => listVersion.value++);
   }, [conversation]);
   return (
     <button
@@ -182,9 +201,10 @@ function Row({ conversation, tabIndex }: { conversation: Conversation; tabIndex:
           <span class="row-last">
             {draft ? <em>{t.draft}: </em> : last?.isMine && last.content.kind !== 'change' && <Tick message={last} />}
             <bdi>
-              {draft || (last ? `${isFromOther ? `${nameOf(last.from)}: ` : ''}${plainText(last, t)}` : t.invitation)}
+              {draft || (last ? `${isFromOther ? `${nameOf(last.from)}: ` : ''}${plainText(last, t)}` : placeholder)}
             </bdi>
           </span>
+          {hasFailed && <small class="trouble">{t.notSent}</small>}
           {unreadMentions > 0 && (
             <span class="badge" title={t.mentioned}>
               <span aria-hidden="true">@</span>
@@ -206,21 +226,7 @@ function Row({ conversation, tabIndex }: { conversation: Conversation; tabIndex:
 // People and groups by their names, whoever has that very handle, and messages with these words.
 function Found({ words, done }: { words: string; done: () => void }): JSX.Element {
   const t = texts.value;
-  const [messages, setMessages] = useState<Message[]>([]);
-  useEffect(() => {
-    let isWanted = true;
-    const timer = setTimeout(() => {
-      void account()
-        .search(words)
-        .then((found) => {
-          if (isWanted) setMessages(found);
-        });
-    }, 200);
-    return () => {
-      isWanted = false;
-      clearTimeout(timer);
-    };
-  }, [words]);
+  const messages = useSearch(words);
   const known = conversations('known').filter(isCalled(words));
   const address = parseAddress(words);
   const isKnown = address && 'handle' in address && known.some((one) => one.other?.handle === address.handle);
@@ -245,8 +251,8 @@ function Found({ words, done }: { words: string; done: () => void }): JSX.Elemen
       {known.slice(0, 20).map((one) => (
         <Row key={one.id} conversation={one} tabIndex={0} />
       ))}
-      {messages.length > 0 && <h2>{t.messages}</h2>}
-      {messages.map((message) => (
+      {messages && messages.length > 0 && <h2>{t.messages}</h2>}
+      {messages?.map((message) => (
         <button
           key={`${message.conversation.id}/${String(message.number)}`}
           type="button"
@@ -264,12 +270,12 @@ function Found({ words, done }: { words: string; done: () => void }): JSX.Elemen
               <time dateTime={message.time.toISOString()}>{shortTime(message.time)}</time>
             </span>
             <span class="row-last" dir="auto">
-              {plainText(message, t)}
+              {excerpt(message.searchText, words)}
             </span>
           </span>
         </button>
       ))}
-      {!address && known.length === 0 && messages.length === 0 && <p class="nothing">{t.nothingFound}</p>}
+      {!address && known.length === 0 && messages?.length === 0 && <p class="nothing">{t.nothingFound}</p>}
     </div>
   );
 }

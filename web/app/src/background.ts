@@ -1,0 +1,61 @@
+// The work that runs while an account is open, whichever view is shown: sending, notifying and erasing.
+import type { Account, Conversation, Message } from '@chasqui/client';
+
+import { drafts, eraseFromDraft, filesOf, migrateDrafts } from './composer/draft.js';
+import { deleteOrphans } from './composer/files.js';
+import { allEntries, removeEditsOf, startOutbox } from './composer/outbox.js';
+import { isErasedAt } from './message_lookup.js';
+import { closeNotification, notifiedMessages, notify, updateNotification } from './notifications.js';
+import { pinned, sheet } from './place.js';
+
+// Removes the page's copies of a deleted, hidden or expired message. The SDK erases its database, and media/ its cache.
+function eraseCopies(conversation: Conversation, number: number): void {
+  const isSame = (message: Message): boolean => message.conversation === conversation && message.number === number;
+  eraseFromDraft(conversation, number);
+  removeEditsOf(conversation, number);
+  closeNotification(conversation, number);
+  conversation.messages.get(number)?.changed();
+  pinned.value = pinned.value.filter((message) => !isSame(message));
+  if (sheet.value && 'message' in sheet.value && isSame(sheet.value.message)) sheet.value = undefined;
+}
+
+// Covers the messages that were erased before this page began to listen.
+async function eraseStaleCopies(account: Account): Promise<void> {
+  const references = [
+    ...[...drafts.all.peek()].flatMap(([conversation, { replyTo, edit }]) =>
+      [replyTo, edit?.number].map((number) => ({ conversation, number })),
+    ),
+    ...allEntries().map(({ conversation, editOf }) => ({ conversation, number: editOf })),
+    ...(await notifiedMessages().catch(() => [])),
+  ];
+  await Promise.allSettled(
+    references.map(async ({ conversation: id, number }) => {
+      const conversation = await account.conversation(id);
+      if (number && (await isErasedAt(conversation, number))) eraseCopies(conversation, number);
+    }),
+  );
+}
+
+// Returns the function that stops the work. `recovered` is `account.sending` as of opening.
+export function startBackground(account: Account, recovered: Message[]): () => void {
+  migrateDrafts();
+  // The SDK does not know a conversation that has only a draft until it is asked for it.
+  const introduce = (id: string): void => void account.conversation(id).catch(() => undefined);
+  for (const { conversation } of allEntries()) introduce(conversation);
+  const stops = [
+    drafts.all.subscribe((all) => [...all.keys()].forEach(introduce)),
+    startOutbox(account, recovered),
+    deleteOrphans(() => [
+      ...[...drafts.all.peek().values()].flatMap(filesOf),
+      ...allEntries().flatMap(({ files }) => files),
+    ]),
+    account.on('erased', ({ conversation, number }) => eraseCopies(conversation, number)),
+    account.on('message', notify),
+    account.on('update', updateNotification),
+    account.on('unread', (conversation) => {
+      if (conversation.unread === 0) closeNotification(conversation);
+    }),
+  ];
+  void eraseStaleCopies(account);
+  return () => stops.forEach((stop) => stop());
+}

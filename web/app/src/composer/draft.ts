@@ -1,0 +1,115 @@
+// The composer's whole state, one record per conversation, and its transitions. Views hold no copy of it.
+import type { Conversation, Message } from '@chasqui/client';
+
+import { ifConfirmed } from '../confirm.js';
+import { texts, type Texts } from '../i18n.js';
+import { draftPrefix, releasedDraftPrefix, storedKeys } from '../local_data.js';
+import { tell } from '../place.js';
+import { raiseList } from '../session.js';
+import { deleteFiles, newFile, storeChunk, type DraftFile } from './files.js';
+import { Records } from './records.js';
+
+export interface Draft {
+  text: string; // includes the mentions, as @username
+  files: DraftFile[];
+  replyTo?: number | undefined;
+  voice?: DraftFile | undefined;
+  poll?: { question: string; options: string[]; isSingleChoice: boolean } | undefined;
+  // While this is set, the field shows the edit. The new message above is untouched and returns afterwards.
+  edit?: { number: number; text: string; isChanged: boolean } | undefined;
+  updatedMs: number;
+}
+
+export const filesMax = 10;
+const empty: Draft = { text: '', files: [], updatedMs: 0 };
+
+export const drafts = new Records<Draft>(draftPrefix);
+drafts.all.subscribe(raiseList);
+
+export function migrateDrafts(): void {
+  for (const key of storedKeys(releasedDraftPrefix)) {
+    const id = key.slice(releasedDraftPrefix.length);
+    // Both formats exist if a tab with the released version stayed open.
+    const draft = drafts.get(id) ?? empty;
+    const text = [...new Set([draft.text, localStorage.getItem(key)])].filter(Boolean).join('\n');
+    if (drafts.set(id, { ...draft, text })) localStorage.removeItem(key);
+  }
+}
+
+export function draftOf(conversation: Conversation): Draft {
+  return drafts.get(conversation.id) ?? empty;
+}
+// Also renders the calling view again when the draft changes.
+export function watchDraft(conversation: Conversation): Draft {
+  return drafts.all.value.get(conversation.id) ?? empty;
+}
+export function filesOf({ files, voice }: Draft): DraftFile[] {
+  return voice ? [...files, voice] : files;
+}
+// One line for the chat list; empty if there is no draft.
+export function draftSummary({ text, files, replyTo, voice, poll, edit }: Draft, t: Texts): string {
+  if (edit) return edit.text.trim() || t.editing;
+  if (voice) return t.voiceNote;
+  return text.trim() || files.map(({ name }) => name).join(', ') || (poll ? t.poll : replyTo ? t.reply : '');
+}
+
+export function updateDraft(conversation: Conversation, change: Partial<Draft>): void {
+  const draft = { ...draftOf(conversation), ...change, updatedMs: Date.now() };
+  const isEmpty = !draft.text && filesOf(draft).length === 0 && !draft.replyTo && !draft.poll && !draft.edit;
+  drafts.set(conversation.id, isEmpty ? undefined : draft);
+}
+export function discardDraft(conversation: Conversation): void {
+  deleteFiles(filesOf(draftOf(conversation)));
+  drafts.set(conversation.id, undefined);
+}
+
+export function setText(conversation: Conversation, text: string): void {
+  const { edit } = draftOf(conversation);
+  updateDraft(conversation, edit ? { edit: { ...edit, text, isChanged: true } } : { text });
+}
+
+export function attachFiles(conversation: Conversation, added: File[]): void {
+  const { files, edit } = draftOf(conversation);
+  if (edit) return tell(texts.value.finishEditFirst);
+  if (files.length + added.length > filesMax) tell(texts.value.filesMost(filesMax));
+  const stored = added.slice(0, filesMax - files.length).map((data) => {
+    const file = newFile(data.name, data.type);
+    storeChunk(file, [data]);
+    return file;
+  });
+  updateDraft(conversation, { files: [...files, ...stored] });
+}
+export function removeFile(conversation: Conversation, file: DraftFile): void {
+  updateDraft(conversation, { files: draftOf(conversation).files.filter(({ id }) => id !== file.id) });
+  deleteFiles([file]);
+}
+
+// Ends the current edit, if any, and applies `change`. Asks first if that discards typed text.
+function leaveEdit(conversation: Conversation, change: Partial<Draft>): void {
+  const apply = (): void => updateDraft(conversation, { edit: undefined, ...change });
+  if (draftOf(conversation).edit?.isChanged) ifConfirmed(texts.value.discard, texts.value.confirm.discardEdit, apply);
+  else apply();
+}
+export function beginReply({ conversation, number }: Message): void {
+  leaveEdit(conversation, { replyTo: number });
+}
+export function beginEdit({ conversation, number, text }: Message): void {
+  if (number !== undefined) leaveEdit(conversation, { edit: { number, text, isChanged: false } });
+}
+// Cancels the edit or, if there is none, the reply.
+export function cancelTarget(conversation: Conversation): void {
+  leaveEdit(conversation, draftOf(conversation).edit ? {} : { replyTo: undefined });
+}
+
+// A reply to an erased message keeps its text. An edit is a copy of the message, so it is erased too.
+export function eraseFromDraft(conversation: Conversation, number: number): void {
+  const { replyTo, edit } = draftOf(conversation);
+  if (replyTo === number) updateDraft(conversation, { replyTo: undefined });
+  if (edit?.number === number) updateDraft(conversation, { edit: undefined });
+}
+
+const editableMs = 15 * 60_000;
+
+export function isEditable({ isMine, number, text, time }: Message): boolean {
+  return isMine && number !== undefined && text !== '' && Date.now() - time.getTime() < editableMs;
+}

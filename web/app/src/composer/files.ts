@@ -1,0 +1,72 @@
+// The bytes of unsent attachments and recordings, in Cache Storage.
+//
+// A file is a sequence of chunks, so that a recording is saved while it grows. An attachment has one chunk.
+// A Web Lock per file orders its writes, reads and deletion across tabs.
+import { texts } from '../i18n.js';
+import { draftFilesCache, onErase } from '../local_data.js';
+import { tell } from '../place.js';
+import { unsaved } from './records.js';
+
+export interface DraftFile {
+  id: string; // starts with the creation time in ms
+  name: string;
+  type: string;
+  durationMs?: number; // only of a recording
+}
+
+const orphanAgeMsMin = 60_000; // a younger file may belong to a draft that another tab is about to store
+
+const loaded = new Map<string, File>(); // by ID, until the file is deleted
+onErase(() => loaded.clear());
+
+const pathOf = (id: string): string => `/drafts/${id}`;
+
+export function newFile(name: string, type: string): DraftFile {
+  return { id: `${String(Date.now())}-${crypto.randomUUID()}`, name, type };
+}
+
+// Stores the last of `chunks`. The caller has stored the earlier ones.
+export function storeChunk({ id, name, type }: DraftFile, chunks: Blob[]): void {
+  const key = `${pathOf(id)}?${String(chunks.length)}`;
+  const chunk = chunks.at(-1);
+  loaded.set(id, new File(chunks, name, { type }));
+  unsaved.add(key);
+  const write = async (): Promise<void> => {
+    if (loaded.has(id)) await (await caches.open(draftFilesCache)).put(key, new Response(chunk));
+    unsaved.delete(key);
+  };
+  navigator.locks.request(pathOf(id), write).catch(() => tell(texts.value.draftNotSaved));
+}
+
+// Rejects if the browser no longer has the file.
+export async function readFile({ id, name, type }: DraftFile): Promise<File> {
+  const known = loaded.get(id);
+  if (known) return known;
+  const read = async (): Promise<readonly Response[]> =>
+    (await caches.open(draftFilesCache)).matchAll(pathOf(id), { ignoreSearch: true });
+  const chunks = await navigator.locks.request(pathOf(id), read); // waits if another tab is still writing
+  if (chunks.length === 0) throw new Error(texts.value.attachmentLost(name));
+  return new File(await Promise.all(chunks.map((chunk) => chunk.blob())), name, { type });
+}
+
+export function deleteFiles(files: { id: string }[]): void {
+  for (const { id } of files) {
+    loaded.delete(id);
+    for (const key of unsaved) if (key.startsWith(pathOf(id))) unsaved.delete(key);
+    navigator.locks
+      .request(pathOf(id), async () => (await caches.open(draftFilesCache)).delete(pathOf(id), { ignoreSearch: true }))
+      .catch(() => undefined); // deleteOrphans() tries again
+  }
+}
+
+// Finishes the deletions that a closed page left undone. Checks once more when young files are old enough.
+export function deleteOrphans(usedFiles: () => DraftFile[]): () => void {
+  const sweep = async (): Promise<void> => {
+    const keys = await (await caches.open(draftFilesCache)).keys();
+    const ids = new Set(keys.map(({ url }) => new URL(url).pathname.slice(pathOf('').length)));
+    for (const { id } of usedFiles()) ids.delete(id);
+    deleteFiles([...ids].filter((id) => Date.now() - parseInt(id) >= orphanAgeMsMin).map((id) => ({ id })));
+  };
+  const timers = [0, orphanAgeMsMin].map((delayMs) => setTimeout(() => void sweep().catch(() => undefined), delayMs));
+  return () => timers.forEach(clearTimeout);
+}

@@ -1,0 +1,216 @@
+// Keeps everything that the user has submitted until the server accepts it.
+//
+// The SDK stores a message only after its files are prepared, and forgets a message that the server rejects. An entry
+// here covers both gaps. The entries of a conversation reach the SDK in the order of submission.
+//
+// An entry belongs to the page that created it, which holds a Web Lock named after `owner`. When that page closes,
+// exactly one other page obtains the lock and continues with its entries.
+import type { Account, Conversation, Message, Place, Poll } from '@chasqui/client';
+import { signal } from '@preact/signals';
+
+import { confirm } from '../confirm.js';
+import { texts } from '../i18n.js';
+import { outboxPrefix } from '../local_data.js';
+import { findMessage, isErased, isErasedAt } from '../message_lookup.js';
+import { rememberOwn } from '../pictures.js';
+import { attachmentsOf, prepare } from '../prepare_files.js';
+import { reasonOf } from '../reason.js';
+import { raiseList } from '../session.js';
+import { dropShown, showSent } from '../timeline.js';
+import { deleteFiles, readFile, type DraftFile } from './files.js';
+import { Records } from './records.js';
+
+export interface Submission {
+  text: string;
+  files: DraftFile[];
+  replyTo?: number | undefined;
+  editOf?: number;
+  poll?: Poll;
+  place?: Place;
+}
+export interface Entry extends Submission {
+  id: string;
+  conversation: string;
+  owner: string;
+  timeMs: number; // increases with each entry of an owner
+  outboxSeq?: number | undefined; // identifies the message in the SDK
+  isStored?: boolean; // the SDK has it on disk
+  failure?: string | undefined;
+}
+
+const entries = new Records<Entry>(outboxPrefix);
+entries.all.subscribe(raiseList);
+const inTimeline = signal<readonly string[]>([]); // IDs of the entries that this page has passed to the SDK
+
+export function allEntries(): Entry[] {
+  return [...entries.all.peek().values()].sort((a, b) => a.timeMs - b.timeMs);
+}
+// Returns the entries that are not visible as messages, and renders the calling view again when they change.
+export function watchPending({ id: wanted }: Conversation): Entry[] {
+  void entries.all.value;
+  return allEntries().filter(
+    ({ id, conversation, failure, outboxSeq }) =>
+      conversation === wanted && (failure !== undefined || (outboxSeq === undefined && !inTimeline.value.includes(id))),
+  );
+}
+export function removeEntry({ id, files }: Entry, { keepsFiles = false } = {}): void {
+  if (!entries.get(id)) return;
+  entries.set(id, undefined);
+  if (!keepsFiles) deleteFiles(files);
+}
+export function removeEditsOf(conversation: Conversation, number: number): void {
+  for (const entry of allEntries())
+    if (entry.conversation === conversation.id && entry.editOf === number) removeEntry(entry);
+}
+
+class Outbox {
+  readonly #account: Account;
+  readonly #owner = crypto.randomUUID();
+  readonly #stop = new AbortController();
+  readonly #queues = new WeakMap<Conversation, Promise<void>>();
+  #lastMs = 0;
+
+  // `recovered` holds the SDK's unsent messages as of opening. The server may have responded to them since.
+  constructor(account: Account, recovered: Message[]) {
+    this.#account = account;
+    const { signal } = this.#stop;
+    const stopped = new Promise((resolve) => signal.addEventListener('abort', resolve));
+    const owners = new Set<string>();
+    const claim = (owner: string): void => {
+      if (owners.has(owner)) return;
+      owners.add(owner);
+      const hold = async (): Promise<void> => {
+        if (owner !== this.#owner) await this.#resume(owner, [...recovered, ...account.sending]);
+        await stopped;
+      };
+      navigator.locks.request(outboxPrefix + owner, { signal }, hold).catch(() => owners.delete(owner));
+    };
+    claim(this.#owner);
+    void stopped.then(entries.all.subscribe(() => allEntries().forEach(({ owner }) => claim(owner))));
+  }
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  add(conversation: Conversation, submission: Submission): void {
+    if (submission.editOf) removeEditsOf(conversation, submission.editOf);
+    this.#lastMs = Math.max(Date.now(), this.#lastMs + 1);
+    const entry: Entry = {
+      ...submission,
+      id: crypto.randomUUID(),
+      conversation: conversation.id,
+      owner: this.#owner,
+      timeMs: this.#lastMs,
+      outboxSeq: undefined,
+      isStored: false,
+      failure: undefined,
+    };
+    entries.set(entry.id, entry);
+    this.#enqueue(conversation, entry);
+  }
+
+  async #resume(owner: string, sending: Message[]): Promise<void> {
+    for (const entry of allEntries()) {
+      if (entry.owner !== owner || entry.failure !== undefined) continue;
+      const conversation = await this.#account.conversation(entry.conversation);
+      const message = sending.find((one) => one.conversation === conversation && one.outboxSeq === entry.outboxSeq);
+      if (message && entry.outboxSeq !== undefined) void this.#track(entry, message);
+      else if (entry.isStored) removeEntry(entry);
+      else this.#enqueue(conversation, entry);
+    }
+  }
+
+  #isActive({ id }: Entry): boolean {
+    return !this.#stop.signal.aborted && entries.get(id) !== undefined;
+  }
+  #update(entry: Entry, change: Partial<Entry>): void {
+    if (this.#isActive(entry)) entries.set(entry.id, { ...entry, ...entries.get(entry.id), ...change });
+  }
+  async #fail(entry: Entry, error: unknown): Promise<void> {
+    // The end of a session rejects every promise, but the SDK keeps its messages. Let that end stop this outbox first.
+    await new Promise((resolve) => setTimeout(resolve));
+    this.#update(entry, { failure: reasonOf(error) });
+  }
+
+  #enqueue(conversation: Conversation, entry: Entry): void {
+    const fail = (error: unknown): Promise<void> => this.#fail(entry, error);
+    if (entry.editOf) return void this.#edit(conversation, entry.editOf, entry).catch(fail);
+    if (entry.outboxSeq !== undefined) this.#update(entry, { outboxSeq: undefined });
+    const previous = this.#queues.get(conversation) ?? Promise.resolve();
+    this.#queues.set(conversation, previous.then(() => this.#send(conversation, entry)).catch(fail));
+  }
+
+  // An edit waits here for a connection, because the SDK does not list its unsent edits after a reload.
+  async #edit(conversation: Conversation, number: number, entry: Entry): Promise<void> {
+    await this.#account.untilSynced();
+    const message = await findMessage(conversation, number);
+    if (!this.#isActive(entry)) return;
+    if (!message) throw new Error(texts.value.messageUnavailable);
+    if (!isErased(message)) await message.edit(entry.text);
+    removeEntry(entry);
+  }
+
+  async #send(conversation: Conversation, entry: Entry): Promise<void> {
+    const { text, replyTo, poll, place } = entry;
+    const files = entry.files.length > 0 ? await prepareFiles(entry.files) : [];
+    const reply = replyTo && !(await isErasedAt(conversation, replyTo)) ? { replyTo } : {};
+    if (!this.#isActive(entry)) return;
+    let message: Message;
+    if (poll) message = conversation.sendPoll(poll);
+    else if (place) message = conversation.sendLocation(place);
+    else message = conversation.send(text, { ...reply, ...(files.length > 0 ? { files } : {}) });
+    rememberOwn(
+      message,
+      files.map(({ data }) => data),
+    );
+    showSent(message);
+    void this.#track(entry, message);
+  }
+
+  async #track(entry: Entry, message: Message): Promise<void> {
+    inTimeline.value = [...inTimeline.peek(), entry.id];
+    // The SDK numbers a message before it writes it, so a reload in between can tell whether the write happened.
+    const stopWatching = message.on('change', () => this.#update(entry, { outboxSeq: message.outboxSeq }));
+    try {
+      await message.until('stored');
+      this.#update(entry, { outboxSeq: message.outboxSeq, isStored: true });
+      await message.until('accepted');
+      removeEntry(entry);
+    } catch (error) {
+      dropShown(message);
+      if (message.failure?.code === 'CANCELLED') removeEntry(entry);
+      else await this.#fail(entry, error);
+    } finally {
+      stopWatching();
+      inTimeline.value = inTimeline.peek().filter((id) => id !== entry.id);
+    }
+  }
+}
+
+// Rejects if a file is lost, or if it may reveal a location and the user declines to send it.
+async function prepareFiles(files: DraftFile[]): Promise<ReturnType<typeof attachmentsOf>> {
+  const t = texts.value;
+  const prepared = await Promise.all(
+    files.map(async (file) => {
+      const { name, type, durationMs } = file;
+      const data = await readFile(file);
+      return durationMs === undefined ? prepare(data) : { data, name, type, durationMs, mayRevealLocation: false };
+    }),
+  );
+  const names = files.filter((_, i) => prepared[i]?.mayRevealLocation).map(({ name }) => name);
+  const text = t.mayRevealLocation(names.join(', '));
+  if (names.length > 0 && !(await confirm({ action: t.sendAnyway, text }))) throw new Error(text);
+  return attachmentsOf(prepared);
+}
+
+let outbox: Outbox | undefined;
+
+export function startOutbox(account: Account, recovered: Message[]): () => void {
+  const started = new Outbox(account, recovered);
+  outbox = started;
+  return () => started.stop();
+}
+export function submit(conversation: Conversation, submission: Partial<Submission>): void {
+  if (!outbox) throw new Error('cannot send a message before startOutbox() has run');
+  outbox.add(conversation, { text: '', files: [], ...submission });
+}

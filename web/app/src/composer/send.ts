@@ -1,0 +1,49 @@
+// Moves content between a draft and the outbox. The destination is written first, so nothing is ever in neither.
+import type { Conversation } from '@chasqui/client';
+
+import { texts } from '../i18n.js';
+import { partsOf } from '../parts.js';
+import { tell } from '../place.js';
+import { draftOf, filesMax, updateDraft } from './draft.js';
+import { removeEntry, submit, type Entry } from './outbox.js';
+import { stopRecording } from './recording.js';
+
+export function sendDraft(conversation: Conversation): void {
+  const { text, files, replyTo, edit } = draftOf(conversation);
+  if (edit) {
+    const isCaption = conversation.messages.get(edit.number)?.content.kind === 'files';
+    if (edit.isChanged && (isCaption || edit.text.trim()))
+      submit(conversation, { editOf: edit.number, text: edit.text.trim() });
+    return updateDraft(conversation, { edit: undefined });
+  }
+  const parts = partsOf(text.trim());
+  if (parts.length === 0 && files.length === 0) return;
+  if (files.length > 0 && parts.length !== 1) parts.unshift(''); // a caption must fit into one message
+  parts.forEach((part, i) => submit(conversation, i === 0 ? { text: part, files, replyTo } : { text: part }));
+  updateDraft(conversation, { text: '', files: [], replyTo: undefined });
+  conversation.typing(true).catch(() => undefined);
+}
+
+export async function sendRecording(conversation: Conversation): Promise<void> {
+  await stopRecording();
+  const { voice, replyTo } = draftOf(conversation);
+  if (!voice) return;
+  submit(conversation, { files: [voice], replyTo });
+  updateDraft(conversation, { voice: undefined, replyTo: undefined });
+}
+
+export function retry(conversation: Conversation, entry: Entry): void {
+  submit(conversation, entry);
+  removeEntry(entry, { keepsFiles: true });
+}
+
+// Appends an unsent message to the draft.
+export function returnToDraft(conversation: Conversation, entry: Entry): void {
+  const draft = draftOf(conversation);
+  const files = [...draft.files, ...entry.files];
+  if (draft.edit) return tell(texts.value.finishEditFirst);
+  if (files.length > filesMax) return tell(texts.value.filesMost(filesMax));
+  const text = [draft.text, entry.text].filter(Boolean).join('\n');
+  updateDraft(conversation, { text, files, replyTo: draft.replyTo ?? entry.replyTo });
+  removeEntry(entry, { keepsFiles: true });
+}

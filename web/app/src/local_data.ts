@@ -1,0 +1,38 @@
+// Everything that the page stores about an account outside the SDK's database, and the one function that erases it.
+import { eraseAllMedia } from './media/cache.js';
+
+export const draftPrefix = 'composer ';
+export const releasedDraftPrefix = 'draft '; // released versions stored only the text
+export const outboxPrefix = 'outbox ';
+export const draftFilesCache = 'draft files';
+
+const memoryErasers: (() => void)[] = [];
+
+// Registers a module's function that drops its in-memory copy of the data.
+export function onErase(erase: () => void): void {
+  memoryErasers.push(erase);
+}
+
+export function storedKeys(prefix: string): string[] {
+  return Object.keys(localStorage).filter((key) => key.startsWith(prefix));
+}
+
+export async function shownNotifications(): Promise<Notification[]> {
+  const registration = await navigator.serviceWorker?.getRegistration();
+  return (await registration?.getNotifications?.()) ?? [];
+}
+
+async function eraseDraftFiles(): Promise<void> {
+  if (!(await caches.has(draftFilesCache))) return;
+  // A deleted cache stays on disk while any tab refers to it, so it is emptied first.
+  const cache = await caches.open(draftFilesCache);
+  await Promise.all((await cache.keys()).map((key) => cache.delete(key)));
+  await caches.delete(draftFilesCache);
+}
+
+export async function eraseLocalData(): Promise<void> {
+  for (const erase of memoryErasers) erase();
+  for (const key of [draftPrefix, releasedDraftPrefix, outboxPrefix].flatMap(storedKeys)) localStorage.removeItem(key);
+  await Promise.all([eraseDraftFiles(), eraseAllMedia()]);
+  for (const notification of await shownNotifications().catch(() => [])) notification.close();
+}

@@ -1,0 +1,188 @@
+// The composer's attachments: the tray, the Attach menu, and dropped files.
+import type { Conversation } from '@chasqui/client';
+import type { JSX } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+
+import { removeFile } from '../composer/draft.js';
+import { readFile, type DraftFile } from '../composer/files.js';
+import { submit } from '../composer/outbox.js';
+import { ifConfirmed } from '../confirm.js';
+import { texts } from '../i18n.js';
+import { useLayer } from '../layers.js';
+import { titleOf } from '../people.js';
+import { sheet, tell } from '../place.js';
+import { prepare } from '../prepare_files.js';
+import { reasonOf } from '../reason.js';
+import { Icon, IconButton } from './icon.js';
+
+const locationWaitMsMax = 30_000;
+
+// Returns an object URL for the file, and a warning if the file is lost or may reveal a location.
+export function useDraftFile(file: DraftFile): { url: string | undefined; warning: string } {
+  const [url, setUrl] = useState<string>();
+  const [warning, setWarning] = useState('');
+  useEffect(() => {
+    const data = readFile(file);
+    const created = data.then((blob) => URL.createObjectURL(blob));
+    const show = async (): Promise<void> => {
+      setUrl(await created);
+      const isRevealing = file.durationMs === undefined && (await prepare(await data)).mayRevealLocation;
+      setWarning(isRevealing ? texts.value.locationWarning : '');
+    };
+    show().catch((error: unknown) => setWarning(reasonOf(error)));
+    return () =>
+      void created.then(
+        (old) => URL.revokeObjectURL(old),
+        () => undefined,
+      );
+  }, [file.id, file.durationMs]);
+  return { url, warning };
+}
+
+export function Tray({ conversation, files }: { conversation: Conversation; files: DraftFile[] }): JSX.Element {
+  return (
+    <ul class="tray" aria-label={texts.value.filesToSend}>
+      {files.map((file) => (
+        <Attachment key={file.id} file={file} remove={() => removeFile(conversation, file)} />
+      ))}
+    </ul>
+  );
+}
+
+function Attachment({ file, remove }: { file: DraftFile; remove: () => void }): JSX.Element {
+  const { url, warning } = useDraftFile(file);
+  return (
+    <li>
+      {url && /^image\/(jpeg|png|gif|webp|avif)$/.test(file.type) ? <img src={url} alt="" /> : <Icon name="file" />}
+      <span class="row-text">
+        <bdi>{file.name}</bdi>
+        {warning && (
+          <small class="trouble" role="alert">
+            {warning}
+          </small>
+        )}
+      </span>
+      <IconButton icon="close" label={`${texts.value.remove}: ${file.name}`} onClick={remove} />
+    </li>
+  );
+}
+
+// What a message can be beside text.
+export function Add({
+  conversation,
+  take,
+}: {
+  conversation: Conversation;
+  take: (files: Iterable<File>) => void;
+}): JSX.Element {
+  const t = texts.value;
+  const [isOpen, setOpen] = useState(false);
+  useLayer(isOpen, () => setOpen(false));
+  const picker = useRef<HTMLInputElement>(null);
+  const frame = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (!isOpen) return undefined;
+    const close = (event: Event): void => {
+      if (event instanceof KeyboardEvent ? event.key === 'Escape' : !frame.current?.contains(event.target as Node))
+        setOpen(false);
+    };
+    document.addEventListener('pointerdown', close);
+    document.addEventListener('keydown', close);
+    return () => {
+      document.removeEventListener('pointerdown', close);
+      document.removeEventListener('keydown', close);
+    };
+  }, [isOpen]);
+  const choose = (action: () => void) => () => {
+    setOpen(false);
+    action();
+  };
+  const sendPlace = (): void => {
+    navigator.geolocation.getCurrentPosition(
+      ({ coords: { latitude, longitude, accuracy } }) => {
+        const place = { latitude, longitude, accuracyMeters: Math.round(accuracy) };
+        const position = `${latitude.toFixed(5)}, ${longitude.toFixed(5)} (±${String(place.accuracyMeters)} m)`;
+        ifConfirmed(t.sendLocation, t.confirm.location(position, titleOf(conversation)), () =>
+          submit(conversation, { place }),
+        );
+      },
+      () => {
+        tell(t.noPlace);
+      },
+      { timeout: locationWaitMsMax },
+    );
+  };
+  return (
+    <div class="add" ref={frame}>
+      <input
+        ref={picker}
+        type="file"
+        multiple
+        hidden
+        onChange={(event) => {
+          take(event.currentTarget.files ?? []);
+          event.currentTarget.value = '';
+        }}
+      />
+      <button
+        type="button"
+        class="icon-button"
+        aria-label={t.add}
+        title={t.add}
+        aria-expanded={isOpen}
+        onClick={() => {
+          setOpen(!isOpen);
+        }}
+      >
+        <Icon name="plus" />
+      </button>
+      {isOpen && (
+        <ul class="add-menu">
+          <li>
+            <button type="button" onClick={choose(() => picker.current?.click())}>
+              <Icon name="file" /> {t.pictureOrFile}
+            </button>
+          </li>
+          <li>
+            <button
+              type="button"
+              onClick={choose(() => {
+                sheet.value = { kind: 'poll', conversation };
+              })}
+            >
+              <Icon name="poll" /> {t.poll}
+            </button>
+          </li>
+          <li>
+            <button type="button" onClick={choose(sendPlace)}>
+              <Icon name="place" /> {t.myPlace}
+            </button>
+          </li>
+        </ul>
+      )}
+    </div>
+  );
+}
+
+// Files may be dropped anywhere on the page while a conversation is open.
+export function useDrops(take: (files: File[]) => void): void {
+  const taking = useRef(take);
+  taking.current = take;
+  useEffect(() => {
+    const over = (event: DragEvent): void => {
+      if (event.dataTransfer?.types.includes('Files')) event.preventDefault();
+    };
+    const drop = (event: DragEvent): void => {
+      const files = [...(event.dataTransfer?.files ?? [])];
+      if (files.length === 0) return;
+      event.preventDefault();
+      taking.current(files);
+    };
+    document.addEventListener('dragover', over);
+    document.addEventListener('drop', drop);
+    return () => {
+      document.removeEventListener('dragover', over);
+      document.removeEventListener('drop', drop);
+    };
+  }, []);
+}

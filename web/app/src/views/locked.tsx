@@ -1,0 +1,37 @@
+// Replaces the chats while the account cannot be opened. The data stays unless the user confirms its deletion.
+//
+// The confirmation is inline, because this view must also work when no further code can be loaded.
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+
+import { texts } from '../i18n.js';
+import { erase, retrySession, type LockCause } from '../session.js';
+
+export function Locked({ cause, detail }: { cause: LockCause; detail: string }): JSX.Element {
+  const { locked: t, cancel } = texts.value;
+  const [isConfirming, setConfirming] = useState(false);
+  // A browser does not load a module again after a failure, unless the page is reloaded.
+  const retry = (): void => (cause === 'other' ? location.reload() : void retrySession());
+  return (
+    <main class="welcome">
+      <div class="card">
+        <img src="/icon.svg" alt="" width="56" height="56" />
+        <h1>{t.title}</h1>
+        <p role="alert">{isConfirming ? t.eraseWarning : `${t.causes[cause]} ${t.dataIsKept}`}</p>
+        {detail && <small dir="auto">{detail}</small>}
+        {isConfirming ? (
+          <button key="erase" type="button" class="button grave" onClick={() => void erase()}>
+            {t.erase}
+          </button>
+        ) : (
+          <button key="retry" type="button" class="button main" onClick={retry}>
+            {t.retry}
+          </button>
+        )}
+        <button type="button" class="button plain" onClick={() => setConfirming(!isConfirming)}>
+          {isConfirming ? cancel : t.logInAgain}
+        </button>
+      </div>
+    </main>
+  );
+}
