@@ -1,0 +1,131 @@
+// The model of the random-action test: what Ana must see, what Beto must receive, and what the browser may store.
+//
+// Every text and file consists of unique tokens such as "tk12x", so one pattern finds content wherever it is.
+import type { Conversation, Message } from '@chasqui/client';
+
+export const tokenPattern = 'tk\\d+x';
+
+export interface Item {
+  text: string;
+  files: string[]; // each file has a token as its name and in its content
+  isMine: boolean;
+  state: 'visible' | 'deleted' | 'expired' | 'timer';
+  isHidden?: boolean;
+  isUnread?: boolean;
+  isBusy?: boolean; // an offline action refers to it, so a second action would race with the first
+  replyTo?: Item | undefined;
+  tokens: string[]; // of every version
+  sentMs: number;
+  remote?: Message; // Beto's copy
+}
+
+export interface Draft {
+  text: string;
+  files: string[];
+  replyTo?: Item | undefined;
+  edit?: { item: Item; text: string } | undefined;
+}
+
+export class Chat {
+  readonly items: Item[] = [];
+  readonly queued: Item[] = []; // sent while offline
+  draft: Draft = { text: '', files: [] };
+
+  constructor(
+    readonly title: string,
+    readonly remote: Conversation,
+  ) {}
+
+  get listed(): Item[] {
+    return [...this.items, ...this.queued].filter(({ isHidden }) => !isHidden);
+  }
+  get bubbles(): Item[] {
+    return this.listed.filter(({ state }) => state !== 'timer');
+  }
+  get unread(): Item[] {
+    return this.items.filter(({ isUnread }) => isUnread);
+  }
+  // The second line of the chat's row ends with this.
+  preview(isOpen: boolean): string {
+    const { text, files, replyTo, edit } = this.draft;
+    const draft = edit?.text ?? (text || files.join(', ') || (replyTo ? 'Reply' : ''));
+    const last = this.listed.at(-1);
+    return draft && !isOpen ? `Draft: ${draft}` : last ? summaryOf(last) : '';
+  }
+}
+
+export function tokensIn(...texts: string[]): string[] {
+  return texts.join().match(new RegExp(tokenPattern, 'g')) ?? [];
+}
+export function newItem(text: string, files: string[], isMine: boolean, replyTo?: Item): Item {
+  const tokens = tokensIn(text, ...files);
+  return { text, files, isMine, replyTo, state: 'visible', isUnread: !isMine, tokens, sentMs: Date.now() };
+}
+export function summaryOf({ state, isHidden, text, files }: Item): string {
+  if (state === 'deleted' || isHidden) return 'This message was deleted.';
+  if (state === 'expired') return 'This message has expired.';
+  return text || (files.length > 1 ? `${String(files.length)} files` : files.join());
+}
+
+export class Model {
+  open: Chat | undefined;
+  isOnline = true;
+  readonly erased = new Set<string>(); // tokens that must be neither on the screen nor in storage
+  readonly #deferred: (() => void)[] = [];
+  #tokens = 0;
+  #state: number;
+
+  constructor(
+    readonly chats: Chat[],
+    seed: number,
+  ) {
+    this.#state = seed;
+  }
+
+  // Returns an integer from 0 to `count` - 1 (mulberry32).
+  random(count: number): number {
+    let x = (this.#state = (this.#state + 0x6d2b79f5) | 0);
+    x = Math.imul(x ^ (x >>> 15), x | 1);
+    x ^= x + Math.imul(x ^ (x >>> 7), x | 61);
+    return Math.floor((((x ^ (x >>> 14)) >>> 0) / 2 ** 32) * count);
+  }
+  pick<T>(choices: T[]): T | undefined {
+    return choices[this.random(choices.length)];
+  }
+  token(): string {
+    return `tk${String(++this.#tokens)}x`;
+  }
+
+  // Applies a change that passes through the server: now, or when Ana is online again.
+  whenOnline(change: () => void, about?: Item): void {
+    if (this.isOnline) return change();
+    if (about) about.isBusy = true;
+    this.#deferred.push(change);
+  }
+  reconnect(): void {
+    this.isOnline = true;
+    for (const change of this.#deferred.splice(0)) change();
+    for (const chat of this.chats) {
+      chat.items.push(...chat.queued.splice(0));
+      for (const item of chat.items) item.isBusy = false;
+    }
+  }
+
+  edit(item: Item, text: string): void {
+    this.whenOnline(() => {
+      item.text = text;
+      item.tokens.push(...tokensIn(text));
+    }, item);
+  }
+  discardEdit({ draft }: Chat): void {
+    for (const token of tokensIn(draft.edit?.text ?? '')) if (!draft.edit?.item.tokens.includes(token)) this.erased.add(token);
+    draft.edit = undefined;
+  }
+  erase(chat: Chat, item: Item, how: 'deleted' | 'expired' | 'hidden'): void {
+    if (how === 'hidden') item.isHidden = true;
+    else item.state = how;
+    for (const token of item.tokens) this.erased.add(token);
+    if (chat.draft.replyTo === item) chat.draft.replyTo = undefined;
+    if (chat.draft.edit?.item === item) this.discardEdit(chat);
+  }
+}
