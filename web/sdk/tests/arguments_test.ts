@@ -7,7 +7,7 @@ import { inspect } from 'node:util';
 import * as sdk from '@chasqui/client';
 
 import { within } from '../src/within.js';
-import { options } from './helpers.js';
+import { options } from './bot_fixture.js';
 import { password, Server } from './server.js';
 
 const seed = process.env['CHASQUI_SEED'] ?? '1';

@@ -9,7 +9,7 @@ import { inspect, promisify } from 'node:util';
 
 import { Account, type Message } from '@chasqui/client';
 
-import { eventually, folderContains, newBot, options, sendAll } from './helpers.js';
+import { eventually, folderContains, newBot, options, sendAll } from './bot_fixture.js';
 import { password, Server } from './server.js';
 
 const web = fileURLToPath(new URL('../../../', import.meta.url));
@@ -207,7 +207,8 @@ test('a_message_can_be_logged', options, async () => {
 });
 
 test('a_page_in_place_of_the_core_is_explained', options, async () => {
-  const code = `useCore(Buffer.from('<!doctype html>')); await Account.load().catch((error) => console.log(error.message));`;
+  const code = `useCore(Buffer.from('<!doctype html>'));
+    await Account.load().catch((error) => console.log(error.message));`;
   assert.match((await runProgram(code)).stdout, /cannot load chasqui.wasm.*useCore\(\)/);
 });
 

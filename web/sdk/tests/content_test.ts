@@ -8,7 +8,7 @@ import { create } from '@bufbuild/protobuf';
 import { matchRanges, type Account, type ExportOptions } from '@chasqui/client';
 
 import { About_Kind, PayloadSchema } from '../src/gen/proto/client_pb.js';
-import { eventually, folderContains, newBot, options, sendAll } from './helpers.js';
+import { eventually, folderContains, newBot, options, sendAll } from './bot_fixture.js';
 import { Server } from './server.js';
 
 let server: Server;

@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 
 import type { Account, Conversation } from '@chasqui/client';
 
-import { options } from './helpers.js';
+import { options } from './bot_fixture.js';
 import { Server } from './server.js';
 
 const location = '+48.8577+002.2950/';

@@ -1,4 +1,4 @@
-// Helpers for tests that wait for a condition or inspect a store.
+// Creates bots for tests, waits for conditions, and inspects stores.
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
