@@ -3,7 +3,15 @@
 import type { FileDetails } from '@chasqui/client';
 
 import { loadClient } from './client.js';
-import { avatarOf, decodeImage, fitWithin, isCanvasReadable, thumbnailOf, toJpeg } from './media/canvas.js';
+import {
+  avatarOf,
+  decodeImage,
+  fitWithin,
+  isCanvasReadable,
+  supportsWideGamut,
+  thumbnailOf,
+  toJpeg,
+} from './media/canvas.js';
 import { kindOf } from './media/kinds.js';
 import { probe, seek } from './media/probe.js';
 import { serialRunner } from './media/serial.js';
@@ -25,7 +33,6 @@ export interface PreparedFile extends FileDetails {
   largePreview?: Uint8Array; // replaces `preview` if the message has room
 }
 
-type Stripper = { stripMetadata(data: Blob): Promise<{ data: Blob; type: string; status: string }> };
 interface Cleaned {
   data: Blob;
   type: string;
@@ -73,7 +80,7 @@ async function prepareOnce(file: File): Promise<PreparedFile> {
 
 async function clean(file: Blob): Promise<Cleaned> {
   try {
-    const { data, type, status } = await ((await loadClient()) as unknown as Stripper).stripMetadata(file);
+    const { data, type, status } = await (await loadClient()).stripMetadata(file);
     // Audio shares its containers with video, and documents share theirs with archives.
     const isDetected = (file.type.startsWith('audio/') ? /^(image|audio)\// : /^(image|audio|video)\//).test(type);
     return { data, type: isDetected ? type : file.type || type, mayRevealLocation: status === 'unsupported' };
@@ -99,6 +106,7 @@ async function describeImage({ data, type, mayRevealLocation }: Cleaned): Promis
   if (type !== 'image/jpeg' || !needsRedraw) return { width, height, preview };
   // An sRGB canvas would clip the colours of a wide-gamut photo.
   const hasProfile = (await data.slice(0, 262_144).text()).includes('ICC_PROFILE\0');
+  if (hasProfile && !supportsWideGamut() && !mayRevealLocation) return { width, height, preview };
   const dimensions = fitWithin(frame, photoSideMax);
   const redrawn = toJpeg(frame, dimensions, photoQuality, hasProfile ? 'display-p3' : 'srgb');
   return { ...dimensions, preview, data: redrawn, mayRevealLocation: false };

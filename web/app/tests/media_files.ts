@@ -25,8 +25,12 @@ function ffmpeg(extension: string, source: string, options: string): Buffer {
 // Hills under an evening sky.
 function landscape(size: string, hue: number): string {
   const channel = (near: number, far: number, sun: number, sky: string): string =>
-    `'if(gt(Y/H,0.8+0.06*sin(X/W*5)),${near},if(gt(Y/H,0.62+0.08*cos(X/W*9)),${far},if(lt(hypot(X-W*0.7,Y-H*0.35),H/10),${sun},${sky})))'`;
-  const colours = `r=${channel(24, 60, 255, '90+230*Y/H')}:g=${channel(70, 110, 240, '150+60*Y/H')}:b=${channel(66, 115, 200, '220-90*Y/H')}`;
+    `'if(gt(Y/H,0.8+0.06*sin(X/W*5)),${near},if(gt(Y/H,0.62+0.08*cos(X/W*9)),${far},` +
+    `if(lt(hypot(X-W*0.7,Y-H*0.35),H/10),${sun},${sky})))'`;
+  const colours =
+    `r=${channel(24, 60, 255, '90+230*Y/H')}:` +
+    `g=${channel(70, 110, 240, '150+60*Y/H')}:` +
+    `b=${channel(66, 115, 200, '220-90*Y/H')}`;
   return `color=s=${size}:r=10:d=0.1,format=gbrp,geq=${colours},hue=h=${hue}`;
 }
 
@@ -47,22 +51,27 @@ export function recording(seconds: number, volume = 'abs(sin(t*0.9)*cos(t*0.37))
 }
 
 // A Display P3 photo whose EXIF data holds `location` and a quarter turn. Upright, it is red above and blue below.
-export function cameraPhoto(extension: 'jpg' | 'png' | 'webp' | 'tif', width: number, height: number): Buffer {
+export function cameraPhoto(
+  extension: 'jpg' | 'png' | 'webp' | 'avif' | 'heic' | 'tif',
+  width: number,
+  height: number,
+): Buffer {
   const halves = `color=0xfa0000:s=${width / 2}x${height},pad=${width}:${height}:0:0:0x0000fa`;
   const plain = ffmpeg('jpg', halves, '-frames:v 1');
   const exif = Buffer.concat([
     Buffer.from('ffe10000457869660000' + '4d4d002a00000008', 'hex'), // APP1 and TIFF headers
-    Buffer.from('0002' + '011200030000000100060000' + '882500040000000100000026' + '00000000', 'hex'), // Orientation, GPS
-    Buffer.from('0001' + '001200020000001300000038' + '00000000', 'hex'), // GPSMapDatum, a text that tests can search for
+    Buffer.from('0002' + '011200030000000100060000' + '882500040000000100000026' + '00000000', 'hex'), // rotation, GPS
+    Buffer.from('0001' + '001200020000001300000038' + '00000000', 'hex'), // GPSMapDatum, which is text
     Buffer.from(`${location}\0`),
   ]);
   exif.writeUInt16BE(exif.length - 2, 2);
   const tagged = Buffer.concat([plain.subarray(0, 2), exif, plain.subarray(2)]);
-  return generate(`out.${extension}`, `vips copy stdin out.${extension}[profile=p3]`, tagged);
+  const profile = extension === 'avif' || extension === 'heic' ? '' : '[profile=p3]'; // libvips lacks the option
+  return generate(`out.${extension}`, `vips copy stdin out.${extension}${profile}`, tagged);
 }
 
 // Returns the Display P3 colours near the top right and the bottom left of the upright image. Pure sRGB red, which
-// results from a lost profile or a clipped gamut, is "other".
+// results from a lost profile or a clipped gamut, is "sRGB red".
 export function cornerColours(image: Uint8Array): string[] {
   const command =
     'vips thumbnail_source [descriptor=0] out.raw 16 --size force --import-profile srgb --export-profile p3';
@@ -70,6 +79,7 @@ export function cornerColours(image: Uint8Array): string[] {
   return [2 * 16 + 13, 13 * 16 + 2].map((pixel) => {
     const [red = 0, green = 0, blue = 0] = pixels.subarray(pixel * 3);
     if (green < 20 && red > 240 && blue < 20) return 'red';
+    if (Math.hypot(red - 234, green - 51, blue - 35) < 15) return 'sRGB red';
     return green < 20 && blue > 230 && red < 20 ? 'blue' : `other: ${[red, green, blue].join()}`;
   });
 }

@@ -52,7 +52,7 @@ test('every_type_of_message_is_shown', async () => {
   await group.send('The gate code is 4711').until('accepted');
   await group.setTimer(0).until('accepted');
   const text = await group.send('Who is in?').until('accepted');
-  await text.edit('Who is in for Saturday, @ana? *Bring boots.* The route: https://example.org/lake');
+  await text.edit('Who is in for Saturday, @ana? Bring boots. The route: https://example.org/lake');
   await text.react('👍');
   await own.send('Count me in!', { replyTo: text.number }).until('accepted');
   await own.send('🎉').until('accepted');
@@ -104,6 +104,9 @@ for (const [device, { viewport, hasTouch = false }] of Object.entries({ laptop, 
       const screens = await list.evaluate((one) => Math.ceil(one.scrollHeight / one.clientHeight));
       for (let screen = 0; screen < screens; screen++) {
         await list.evaluate((one, i) => (one.scrollTop = i * one.clientHeight), screen);
+        await page.evaluate(
+          () => new Promise((painted) => requestAnimationFrame(() => requestAnimationFrame(painted))),
+        );
         await ana.picture(`messages_${device}_${colorScheme}_${screen + 1}`);
       }
       await page.locator('.to-end').waitFor({ state: 'detached' });
@@ -121,3 +124,13 @@ for (const [device, { viewport, hasTouch = false }] of Object.entries({ laptop, 
     });
   }
 }
+
+test('every_control_can_be_pressed_in_arabic', async () => {
+  const { page } = chat.ana;
+  await page.evaluate(() => localStorage.setItem('chasqui language', 'ar'));
+  await page.reload();
+  await page.getByRole('button', { name: 'تشغيل', exact: true }).last().scrollIntoViewIfNeeded();
+  await page.locator('.waveform').last().locator('[style*="--level: 1;"]').first().waitFor();
+  await chat.ana.picture('messages_phone_arabic');
+  assert.deepEqual(await faultyControls(page.locator('.bubble')), []);
+});

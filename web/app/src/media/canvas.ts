@@ -27,6 +27,10 @@ export function isCanvasReadable(): boolean {
   }
 }
 
+export function supportsWideGamut(): boolean {
+  return createCanvas(1, 1, 'display-p3').getImageData(0, 0, 1, 1).colorSpace === 'display-p3';
+}
+
 // Decodes an image with its EXIF orientation applied. Returns undefined if the browser cannot decode it.
 export async function decodeImage(data: Blob): Promise<Frame | undefined> {
   const image = new Image();

@@ -6,8 +6,10 @@ import { useMemo } from 'preact/hooks';
 import { release } from './probe.js';
 import type { Source } from './source.js';
 
-// Browsers keep waiting for a dead node without reporting an error.
-const stallMs = 8_000;
+// Browsers keep retrying an expired link or a dead node without reporting an error. When playback stalls, the link is
+// checked after a short time, and replaced in any case after a longer one.
+const checkAfterMs = 1_000;
+const renewAfterMs = 8_000;
 
 const latest = signal<Playback | undefined>(undefined);
 
@@ -80,15 +82,21 @@ export class Playback {
     this.#watchForStall();
   }
 
-  #watchForStall(): void {
+  #watchForStall(wasChecked = false): void {
     clearTimeout(this.#stallTimer);
     const loaded = this.#source.loaded.peek();
     if (!loaded || loaded.data) return;
-    this.#stallTimer = setTimeout(() => {
-      const player = this.#player;
-      if (!player || player.readyState >= player.HAVE_FUTURE_DATA) return;
-      if (this.isPlaying.peek() || player.seeking) this.#source.renew();
-    }, stallMs);
+    this.#stallTimer = setTimeout(
+      () => {
+        const player = this.#player;
+        if (!player || player.readyState >= player.HAVE_FUTURE_DATA) return;
+        if (!this.isPlaying.peek() && !player.seeking) return;
+        if (wasChecked) return this.#source.renew();
+        void this.#source.renewIfBroken();
+        this.#watchForStall(true);
+      },
+      wasChecked ? renewAfterMs : checkAfterMs,
+    );
   }
 
   #listeners(player: HTMLMediaElement): Partial<Record<keyof HTMLMediaElementEventMap, () => void>> {
@@ -120,8 +128,8 @@ export class Playback {
         // A file that always fails at the same position must run out of retries.
         if (this.#isRestored && Math.abs(player.currentTime - restoredS) > 1) this.#source.onProgress();
       },
-      waiting: this.#watchForStall.bind(this),
-      progress: this.#watchForStall.bind(this),
+      waiting: this.#watchForStall.bind(this, false),
+      progress: this.#watchForStall.bind(this, false),
       error: () => {
         if (player.error?.code === MediaError.MEDIA_ERR_NETWORK) this.#source.renew();
         else this.#source.onError();

@@ -1,7 +1,12 @@
 // Opens a local audio or video file in a hidden player to read its duration and frames.
+import { makeSeekable } from './webm.js';
+
 const timeoutMs = 10_000;
 
-function nextEvent(player: HTMLMediaElement, name: 'onloadedmetadata' | 'onseeked'): Promise<void> {
+function nextEvent(
+  player: HTMLMediaElement,
+  name: 'onloadedmetadata' | 'ondurationchange' | 'onseeked',
+): Promise<void> {
   return new Promise((resolve, reject) => {
     const fail = (): void => {
       reject(new Error('The browser cannot decode this file.'));
@@ -31,7 +36,7 @@ export async function probe<Result>(
   data: Blob,
   read: (player: HTMLVideoElement) => Result | Promise<Result>,
 ): Promise<Result | undefined> {
-  const src = URL.createObjectURL(data);
+  const src = URL.createObjectURL(await makeSeekable(data));
   const player = Object.assign(document.createElement('video'), {
     muted: true,
     playsInline: true,
@@ -41,7 +46,10 @@ export async function probe<Result>(
   try {
     await nextEvent(player, 'onloadedmetadata');
     // A recording may have no duration in its header. Seeking past the end makes the browser measure it.
-    if (player.duration === Infinity) await seek(player, 1e7);
+    if (player.duration === Infinity) {
+      player.currentTime = 1e7;
+      await nextEvent(player, 'ondurationchange');
+    }
     return await read(player);
   } catch {
     return undefined;

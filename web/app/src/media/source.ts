@@ -8,6 +8,7 @@ import { loadFile } from '../pictures.js';
 import { isRefusal } from '../reason.js';
 import type { Attachment } from './kinds.js';
 import { onReconnect, retryDelayMs } from './retry.js';
+import { makeSeekable } from './webm.js';
 
 const silentRetries = 3;
 const decodeFailuresMax = 3;
@@ -63,6 +64,11 @@ export class Source {
     if (delayMs !== undefined) this.#timer = setTimeout(() => void this.#load(), delayMs);
   }
 
+  async renewIfBroken(): Promise<void> {
+    const loaded = this.loaded.peek();
+    if (loaded && !(await isReachable(loaded.url)) && loaded.version === this.#version) this.renew();
+  }
+
   close(): void {
     this.#version++;
     clearTimeout(this.#timer);
@@ -74,7 +80,9 @@ export class Source {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#isLoading = true;
-    const [result] = await Promise.allSettled([loadFile(this.#message, this.#index)]);
+    const [result] = await Promise.allSettled([
+      loadFile(this.#message, this.#index).then(async (file) => (file instanceof Blob ? makeSeekable(file) : file)),
+    ]);
     if (version !== this.#version) return;
     this.#isLoading = false;
     if (result.status === 'fulfilled') {

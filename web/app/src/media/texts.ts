@@ -18,7 +18,8 @@ const en = {
   notUploaded: 'This file has not been uploaded yet. Try again after it is sent.',
   notAnImage: 'This browser can’t open that image. Choose a JPEG, PNG or WebP file.',
   cannotResize: (limit: string): string =>
-    `Your browser’s privacy settings prevent resizing this photo. Allow canvas access for this site, or choose a JPEG, PNG or WebP file under ${limit}.`,
+    `Your browser’s privacy settings prevent resizing this photo. ` +
+    `Allow canvas access for this site, or choose a JPEG, PNG or WebP file under ${limit}.`,
 };
 
 const es: typeof en = {
@@ -38,7 +39,8 @@ const es: typeof en = {
   notUploaded: 'Este archivo aún no se ha subido. Inténtalo cuando se haya enviado.',
   notAnImage: 'Este navegador no puede abrir esa imagen. Elige un archivo JPEG, PNG o WebP.',
   cannotResize: (limit) =>
-    `Los ajustes de privacidad del navegador impiden reducir esta foto. Permite el acceso a canvas en este sitio o elige un archivo JPEG, PNG o WebP de menos de ${limit}.`,
+    `Los ajustes de privacidad del navegador impiden reducir esta foto. ` +
+    `Permite el acceso a canvas en este sitio o elige un archivo JPEG, PNG o WebP de menos de ${limit}.`,
 };
 
 const ar: typeof en = {
@@ -58,7 +60,8 @@ const ar: typeof en = {
   notUploaded: 'لم يُرفع هذا الملف بعد. حاول مجددًا بعد إرساله.',
   notAnImage: 'لا يستطيع هذا المتصفح فتح الصورة. اختر ملف JPEG أو PNG أو WebP.',
   cannotResize: (limit) =>
-    `تمنع إعدادات الخصوصية في متصفحك تصغير هذه الصورة. اسمح لهذا الموقع بالوصول إلى canvas، أو اختر ملف JPEG أو PNG أو WebP أصغر من ${limit}.`,
+    `تمنع إعدادات الخصوصية في متصفحك تصغير هذه الصورة. ` +
+    `اسمح لهذا الموقع بالوصول إلى canvas، أو اختر ملف JPEG أو PNG أو WebP أصغر من ${limit}.`,
 };
 
 const translations: Record<string, typeof en> = { es, ar };

@@ -49,7 +49,11 @@ export function Name({ person }: { person: Person }): JSX.Element {
   return (
     <>
       <bdi class="name">{nameOf(person)}</bdi>
-      {person.name && <bdi class="handle">@{shownHandle(person)}</bdi>}
+      {person.name && (
+        <span class="handle">
+          <bdi>@{shownHandle(person)}</bdi>
+        </span>
+      )}
     </>
   );
 }
