@@ -4,7 +4,6 @@ const inputMethodKeyCode = 229;
 export function ignoreInputMethodKeys(): void {
   const filter = (event: KeyboardEvent): void => {
     // Safari reports the confirming Enter after compositionend, so only its key code identifies it.
-    // eslint-disable-next-line @typescript-eslint/no-deprecated -- there is no replacement
     if (event.isComposing || event.keyCode === inputMethodKeyCode) event.stopPropagation();
   };
   addEventListener('keydown', filter, { capture: true });

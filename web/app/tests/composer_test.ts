@@ -104,14 +104,14 @@ test('another_tab_shares_the_draft_and_sends_in_order_what_a_closed_tab_left', a
   await tab.getByText('slow.txt').waitFor();
   await tab.evaluate(() => void (Cache.prototype.matchAll = () => new Promise(() => undefined)));
   await field.press('Enter');
-  await field.fill('second');
+  await field.fill('second, @beto');
   await field.press('Enter');
   await page.locator('.unsent li').nth(1).waitFor();
   await tab.close();
-  await scene.betoGets('second');
+  assert.deepEqual((await scene.betoGets('second, @beto')).mentions, [scene.beto.me.id]);
   assert.deepEqual(
     scene.received.slice(-3).map(({ text }) => text),
-    ['my garden', 'first', 'second'],
+    ['my garden', 'first', 'second, @beto'],
   );
 });
 
@@ -146,8 +146,8 @@ test('a_rejected_message_a_poll_and_a_draft_to_somebody_new_survive_reloads', as
   await page.reload();
   await scene.choir.remove('ana');
   await scene.attach('score.txt', 'do re mi');
-  await ana.write('too late @beto');
-  await ana.seesTick('too late @beto', 'sending');
+  await ana.write('too late');
+  await ana.seesTick('too late', 'sending');
   await until(() => scene.stores('"isStored":true'));
   await page.goto('about:blank');
   await page.context().setOffline(false);
@@ -159,8 +159,7 @@ test('a_rejected_message_a_poll_and_a_draft_to_somebody_new_survive_reloads', as
   await scene.choir.add('ana');
   await ana.click('Move to draft');
   await ana.click('Send');
-  const { files, mentions } = await scene.betoGets('too late @beto');
-  assert.deepEqual([files[0]?.name, mentions], ['score.txt', [scene.beto.me.id]]);
+  assert.equal((await scene.betoGets('too late')).files[0]?.name, 'score.txt');
   await scene.open('carla');
   await ana.click('Attach');
   await ana.click('Poll');

@@ -46,7 +46,9 @@ test('back_closes_one_layer_at_a_time', async () => {
 
 test('a_search_result_reads_nothing_and_a_chat_opens_at_its_first_unread_message', async () => {
   const lines = Array.from({ length: 170 }, (_, i) => scene.choir.send(`line ${String(i)}`));
-  await scene.choir.send('For the walk please bring water, a hat, something to eat, and no Sandálias').until('delivered');
+  await scene.choir
+    .send('For the walk please bring water, a hat, something to eat, and no Sandálias')
+    .until('delivered');
   await scene.row('171 unread').waitFor();
   await page.getByRole('searchbox').fill('sandalias');
   assert.ok(await ana.isInSight(page.locator('.found mark', { hasText: 'Sandálias' })));

@@ -18,14 +18,19 @@ import { Scene } from './scene.js';
 
 function setting(name: string, fallback: number, min: number): number {
   const value = Number(process.env[name] ?? fallback);
-  assert.ok(Number.isSafeInteger(value) && value >= min, `${name} is "${process.env[name] ?? ''}": set it to an integer from ${String(min)} to 2^53 - 1`);
+  assert.ok(
+    Number.isSafeInteger(value) && value >= min,
+    `${name} is "${process.env[name] ?? ''}": set it to an integer from ${String(min)} to 2^53 - 1`,
+  );
   return value;
 }
 
 const steps = setting('CHASQUI_STEPS', 120, 1);
 const firstSeed = setting('CHASQUI_SEED', 1, 0);
 const roundSteps = 250;
-const names = Object.entries(weights).flatMap(([name, weight]) => Array<string>(weight).fill(name)) as (keyof typeof weights)[];
+const names = Object.entries(weights).flatMap(([name, weight]) =>
+  Array<string>(weight).fill(name),
+) as (keyof typeof weights)[];
 
 let server: Server;
 let proxy: FaultyProxy;

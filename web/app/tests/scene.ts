@@ -21,7 +21,11 @@ export class Scene {
   }
 
   // `suffix` makes the usernames unique. The page connects to `url`, which may be a proxy.
-  static async create(server: Server, browser: Browser, { suffix = '', url = server.url, ...options }: BrowserContextOptions & { suffix?: string; url?: string } = {}): Promise<Scene> {
+  static async create(
+    server: Server,
+    browser: Browser,
+    { suffix = '', url = server.url, ...options }: BrowserContextOptions & { suffix?: string; url?: string } = {},
+  ): Promise<Scene> {
     const [elsewhere, beto] = [await server.register(`ana${suffix}`), await server.register(`beto${suffix}`)];
     const direct = await beto.conversation(`ana${suffix}`);
     await direct.accept();
@@ -47,7 +51,9 @@ export class Scene {
     await this.page.locator(`.chat[aria-label^="${title}"] .messages[aria-busy=false]`).waitFor();
   }
   async attach(name: string, content: string | Buffer, mimeType = 'text/plain'): Promise<void> {
-    await this.page.locator('.composer input[type=file]').setInputFiles({ name, mimeType, buffer: Buffer.from(content) });
+    await this.page
+      .locator('.composer input[type=file]')
+      .setInputFiles({ name, mimeType, buffer: Buffer.from(content) });
   }
   betoGets(text: string): Promise<Message> {
     return until(() => this.received.find((message) => message.text === text));
@@ -65,7 +71,8 @@ export class Scene {
     await this.page.evaluate(() => history.back());
   }
   async revoke(): Promise<void> {
-    for (const { number, isThis } of await this.anaElsewhere.devices()) if (!isThis) await this.anaElsewhere.endDevice(number);
+    for (const { number, isThis } of await this.anaElsewhere.devices())
+      if (!isThis) await this.anaElsewhere.endDevice(number);
   }
   async stores(text: string): Promise<boolean> {
     return (await this.page.evaluate(findStored, text)).length > 0;

@@ -7,6 +7,7 @@ import { draftPrefix, releasedDraftPrefix, storedKeys } from '../local_data.js';
 import { tell } from '../place.js';
 import { raiseList } from '../session.js';
 import { deleteFiles, newFile, storeChunk, type DraftFile } from './files.js';
+import { allEntries } from './outbox.js';
 import { Records } from './records.js';
 
 export interface Draft {
@@ -94,7 +95,9 @@ export function beginReply({ conversation, number }: Message): void {
   leaveEdit(conversation, { replyTo: number });
 }
 export function beginEdit({ conversation, number, text }: Message): void {
-  if (number !== undefined) leaveEdit(conversation, { edit: { number, text, isChanged: false } });
+  if (number === undefined) return;
+  const waiting = allEntries().find((entry) => entry.conversation === conversation.id && entry.editOf === number);
+  leaveEdit(conversation, { edit: { number, text: waiting?.text ?? text, isChanged: false } });
 }
 // Cancels the edit or, if there is none, the reply.
 export function cancelTarget(conversation: Conversation): void {

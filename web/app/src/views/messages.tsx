@@ -28,7 +28,7 @@ function keyOf(message: Message): string {
 }
 
 function belongTogether(a: Message | undefined, b: Message): boolean {
-  if (!a || a.content.kind === 'change' || a.from !== b.from) return false;
+  if (!a || a.content.kind === 'change' || a.content.kind === 'timer' || a.from !== b.from) return false;
   return b.time.getTime() - a.time.getTime() < togetherMs && isSameDay(a.time, b.time);
 }
 
@@ -58,6 +58,7 @@ export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
   }, []);
   const markRead = useCallback((): void => {
     if (!frame.current || timeline.isLoading.peek() || !isUserLooking()) return;
+    if (conversation.unread === 0 && !read.firstUnseen(rendered.current)) return;
     const { top, bottom } = frame.current.getBoundingClientRect();
     const visible = rendered.current.filter((_, i) => {
       const end = list.current?.children[i]?.getBoundingClientRect().bottom ?? Infinity;

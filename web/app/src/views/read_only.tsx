@@ -1,4 +1,4 @@
-// Replaces the composer in a group where the user may not send.
+// Replaces the composer in a group where the user may not send. A draft can still be copied or discarded.
 import type { Conversation, Group, GroupInfo } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -48,17 +48,21 @@ export function ReadOnly({ conversation, reason }: { conversation: Conversation;
   const draft = draftSummary(watchDraft(conversation), t);
   const discard = (): void => ifConfirmed(t.discard, t.confirm.discardUnsent, () => discardDraft(conversation));
   return (
-    <footer class="decision">
+    <footer class="decision read-only">
       <p role="status">{reason}</p>
+      <textarea
+        readOnly
+        disabled={!draft}
+        rows={1}
+        dir="auto"
+        aria-label={t.draft}
+        placeholder={t.message}
+        value={draft}
+      />
       {draft && (
-        <>
-          <p class="unsent-text">
-            {t.draft}: <bdi>{draft}</bdi>
-          </p>
-          <button type="button" class="button" onClick={discard}>
-            {t.discard}
-          </button>
-        </>
+        <button type="button" class="button" onClick={discard}>
+          {t.discard}
+        </button>
       )}
     </footer>
   );

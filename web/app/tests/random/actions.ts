@@ -11,9 +11,27 @@ const editableMs = 10 * 60_000; // safely below the server's limit
 const picture = sea();
 
 export const weights = {
-  type: 14, send: 14, reply: 6, edit: 8, cancel: 3, attach: 5, detach: 2, deleteForAll: 5, deleteForMe: 3,
-  switchChat: 8, back: 2, backFromMenu: 1, search: 1, reload: 2, disconnect: 1, reconnect: 5,
-  receive: 8, receiveWhileAway: 1, receiveExpiring: 1, peerEdit: 2, peerDelete: 3,
+  type: 14,
+  send: 14,
+  reply: 6,
+  edit: 8,
+  cancel: 3,
+  attach: 5,
+  detach: 2,
+  deleteForAll: 5,
+  deleteForMe: 3,
+  switchChat: 8,
+  back: 2,
+  backFromMenu: 1,
+  search: 1,
+  reload: 2,
+  disconnect: 1,
+  reconnect: 5,
+  receive: 8,
+  receiveWhileAway: 1,
+  receiveExpiring: 1,
+  peerEdit: 2,
+  peerDelete: 3,
 };
 
 // An action returns false, and changes nothing, if it is impossible in the current state.
@@ -53,13 +71,18 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     chat.draft = { text: '', files: [] };
   }
   reply(): Result {
-    return this.#fromMenu('Reply', () => true, async (chat, item) => {
-      await this.#leaveEdit(chat);
-      chat.draft.replyTo = item;
-    });
+    return this.#fromMenu(
+      'Reply',
+      () => true,
+      async (chat, item) => {
+        await this.#leaveEdit(chat);
+        chat.draft.replyTo = item;
+      },
+    );
   }
   edit(): Result {
-    const isEditable = ({ isMine, text, sentMs }: Item): boolean => isMine && !!text && Date.now() - sentMs < editableMs;
+    const isEditable = ({ isMine, text, sentMs }: Item): boolean =>
+      isMine && !!text && Date.now() - sentMs < editableMs;
     return this.#fromMenu('Edit', isEditable, async (chat, item) => {
       await this.#leaveEdit(chat);
       chat.draft.edit = { item, text: item.text };
@@ -88,16 +111,24 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     this.model.erased.add(name);
   }
   deleteForAll(): Result {
-    return this.#fromMenu('Delete for everyone', (item) => item.isMine && this.#isDeletable(item), async (chat, item) => {
-      await this.#click('.confirmation .grave');
-      this.model.whenOnline(() => this.model.erase(chat, item, 'deleted'), item);
-    });
+    return this.#fromMenu(
+      'Delete for everyone',
+      (item) => item.isMine && this.#isDeletable(item),
+      async (chat, item) => {
+        await this.#click('.confirmation .grave');
+        this.model.whenOnline(() => this.model.erase(chat, item, 'deleted'), item);
+      },
+    );
   }
   deleteForMe(): Result {
-    return this.#fromMenu('Delete for me', () => true, async (chat, item) => {
-      await this.#click('.confirmation .grave');
-      this.model.erase(chat, item, 'hidden');
-    });
+    return this.#fromMenu(
+      'Delete for me',
+      () => true,
+      async (chat, item) => {
+        await this.#click('.confirmation .grave');
+        this.model.erase(chat, item, 'hidden');
+      },
+    );
   }
 
   async switchChat(): Result {
@@ -114,7 +145,11 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     this.model.open = undefined;
   }
   backFromMenu(): Result {
-    return this.#fromMenu('Delete for me', () => true, () => this.scene.back(2));
+    return this.#fromMenu(
+      'Delete for me',
+      () => true,
+      () => this.scene.back(2),
+    );
   }
   async search(): Result {
     const { page } = this.scene;
@@ -126,7 +161,10 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     const expected = this.model.erased.has(token) ? 'No results' : token;
     await eventually(async () => {
       const found = await page.locator('.found mark, .found .nothing').allTextContents();
-      assert.deepEqual(found.filter((text) => text !== 'k'), [expected]);
+      assert.deepEqual(
+        found.filter((text) => text !== 'k'),
+        [expected],
+      );
     });
     await this.scene.back(this.model.open ? 2 : 1);
   }
@@ -200,7 +238,11 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     const { model } = this;
     const send = async (): Promise<Item> => {
       const item = newItem(model.token(), count === 1 && model.random(6) === 0 ? [model.token()] : [], false);
-      const files = item.files.map((name) => ({ name, type: 'image/png', data: Buffer.concat([picture, Buffer.from(name)]) }));
+      const files = item.files.map((name) => ({
+        name,
+        type: 'image/png',
+        data: Buffer.concat([picture, Buffer.from(name)]),
+      }));
       item.remote = await chat.remote.send(item.text, { files }).until('accepted');
       return item;
     };
@@ -233,13 +275,21 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
 
   // Offline, Ana could still send a draft that refers to the message. composer_test.ts covers rejected messages.
   #isDeletable(item: Item): boolean {
-    return this.model.isOnline || !this.model.chats.some(({ draft }) => [draft.replyTo, draft.edit?.item].includes(item));
+    return (
+      this.model.isOnline || !this.model.chats.some(({ draft }) => [draft.replyTo, draft.edit?.item].includes(item))
+    );
   }
   #recent(chat: Chat | undefined, isWanted: (item: Item) => boolean): Item | undefined {
     const recent = chat?.bubbles.slice(-5) ?? [];
-    return this.model.pick(recent.filter((item) => item.remote && item.state === 'visible' && !item.isBusy && isWanted(item)));
+    return this.model.pick(
+      recent.filter((item) => item.remote && item.state === 'visible' && !item.isBusy && isWanted(item)),
+    );
   }
-  async #fromMenu(label: string, isWanted: (item: Item) => boolean, then: (chat: Chat, item: Item) => Promise<void>): Result {
+  async #fromMenu(
+    label: string,
+    isWanted: (item: Item) => boolean,
+    then: (chat: Chat, item: Item) => Promise<void>,
+  ): Result {
     const chat = this.model.open;
     const item = this.#recent(chat, isWanted);
     if (!chat || !item) return false;
@@ -262,15 +312,20 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
   // Checks that nothing covers the element and clicks it, in one round trip. A locator waits for several frames.
   async #click(selector: string, text = '', type = 'click'): Promise<void> {
     await eventually(() =>
-      this.scene.page.evaluate(({ selector, text, type }) => {
-        const target = [...document.querySelectorAll<HTMLElement>(selector)].find((one) => one.textContent.includes(text));
-        target?.scrollIntoView({ block: 'nearest' });
-        const { x, y, width, height } = target?.getBoundingClientRect() ?? new DOMRect();
-        if (!target?.contains(document.elementFromPoint(x + width / 2, y + height / 2)))
-          throw new Error(`${selector} "${text}" is missing or covered`);
-        target.focus();
-        target.dispatchEvent(new MouseEvent(type, { bubbles: true, cancelable: true }));
-      }, { selector, text, type }),
+      this.scene.page.evaluate(
+        ({ selector, text, type }) => {
+          const target = [...document.querySelectorAll<HTMLElement>(selector)].find((one) =>
+            one.textContent.includes(text),
+          );
+          target?.scrollIntoView({ block: 'nearest' });
+          const { x, y, width, height } = target?.getBoundingClientRect() ?? new DOMRect();
+          if (!target?.contains(document.elementFromPoint(x + width / 2, y + height / 2)))
+            throw new Error(`${selector} "${text}" is missing or covered`);
+          target.focus();
+          target.dispatchEvent(new MouseEvent(type, { bubbles: true, cancelable: true }));
+        },
+        { selector, text, type },
+      ),
     );
   }
 }

@@ -33,7 +33,8 @@ interface Screen {
 // Runs in the page. One JSON string crosses to the test much faster than nested objects.
 function readScreen(pattern: string): string {
   const all = (selector: string, root: ParentNode = document): Element[] => [...root.querySelectorAll(selector)];
-  const text = (selector: string, root: ParentNode = document): string => root.querySelector(selector)?.textContent ?? '';
+  const text = (selector: string, root: ParentNode = document): string =>
+    root.querySelector(selector)?.textContent ?? '';
   const files = (selector: string, root: ParentNode = document): string[] => [
     ...new Set(root.querySelector(selector)?.innerHTML.match(new RegExp(pattern, 'g'))),
   ];
@@ -41,7 +42,11 @@ function readScreen(pattern: string): string {
     open: text('.chat h1'),
     layers: (history.state as { depth: number }).depth,
     isOnline: text('nav h1 small') === '',
-    rows: all('nav .row').map((row) => ({ title: text('.row-title', row), preview: text('.row-last', row), unread: parseInt(text('.badge', row)) || 0 })),
+    rows: all('nav .row').map((row) => ({
+      title: text('.row-title', row),
+      preview: text('.row-last', row),
+      unread: parseInt(text('.badge', row)) || 0,
+    })),
     composer: {
       text: document.querySelector('textarea')?.value ?? '',
       files: files('.tray'),
@@ -61,21 +66,36 @@ function readScreen(pattern: string): string {
 function checkOpenChat(chat: Chat, screen: Screen): void {
   const { text, files, replyTo, edit } = chat.draft;
   const target = edit?.item ?? replyTo;
-  const composer = { text: edit?.text ?? text, files: edit ? [] : files, isEdit: !!edit, target: target ? summaryOf(target) : '' };
+  const composer = {
+    text: edit?.text ?? text,
+    files: edit ? [] : files,
+    isEdit: !!edit,
+    target: target ? summaryOf(target) : '',
+  };
   assert.deepEqual({ composer: screen.composer }, { composer });
   // The page shows at least the last ten messages, without gaps.
-  const bubbles = chat.bubbles.slice(-Math.max(10, screen.bubbles.length)).map((item) =>
-    item.state === 'visible'
-      ? { text: item.text, files: item.files, quote: item.replyTo ? summaryOf(item.replyTo) : '', isSending: chat.queued.includes(item) }
-      : { text: summaryOf(item), files: [], quote: '', isSending: false },
-  );
+  const bubbles = chat.bubbles
+    .slice(-Math.max(10, screen.bubbles.length))
+    .map((item) =>
+      item.state === 'visible'
+        ? {
+            text: item.text,
+            files: item.files,
+            quote: item.replyTo ? summaryOf(item.replyTo) : '',
+            isSending: chat.queued.includes(item),
+          }
+        : { text: summaryOf(item), files: [], quote: '', isSending: false },
+    );
   assert.deepEqual({ bubbles: screen.bubbles }, { bubbles });
 }
 
 export async function checkScreen({ page }: Scene, model: Model): Promise<void> {
   const screen = JSON.parse(await page.evaluate(readScreen, tokenPattern)) as Screen;
   const { open, layers, isOnline, rows } = screen;
-  assert.deepEqual({ open, layers, isOnline }, { open: model.open?.title ?? '', layers: model.open ? 1 : 0, isOnline: model.isOnline });
+  assert.deepEqual(
+    { open, layers, isOnline },
+    { open: model.open?.title ?? '', layers: model.open ? 1 : 0, isOnline: model.isOnline },
+  );
   if (model.open) checkOpenChat(model.open, screen);
   assert.equal(rows.length, model.chats.length, 'the number of chats in the list');
   for (const chat of model.chats) {
@@ -95,8 +115,17 @@ function checkPeer({ received }: Scene, model: Model): void {
     const mine = chat.items.filter(({ isMine }) => isMine);
     const copies = received.filter(({ conversation }) => conversation === chat.remote);
     assert.deepEqual(
-      { delivered: copies.map(({ content, text, files, replyTo }) => content.kind === 'deleted' || [text, files.map(({ name }) => name), replyTo]) },
-      { delivered: mine.map(({ state, text, files, replyTo }) => state === 'deleted' || [text, files, replyTo?.remote?.number]) },
+      {
+        delivered: copies.map(
+          ({ content, text, files, replyTo }) =>
+            content.kind === 'deleted' || [text, files.map(({ name }) => name), replyTo],
+        ),
+      },
+      {
+        delivered: mine.map(
+          ({ state, text, files, replyTo }) => state === 'deleted' || [text, files, replyTo?.remote?.number],
+        ),
+      },
     );
     mine.forEach((item, i) => (item.remote = copies[i]));
   }

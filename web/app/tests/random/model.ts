@@ -118,7 +118,8 @@ export class Model {
     }, item);
   }
   discardEdit({ draft }: Chat): void {
-    for (const token of tokensIn(draft.edit?.text ?? '')) if (!draft.edit?.item.tokens.includes(token)) this.erased.add(token);
+    for (const token of tokensIn(draft.edit?.text ?? ''))
+      if (!draft.edit?.item.tokens.includes(token)) this.erased.add(token);
     draft.edit = undefined;
   }
   erase(chat: Chat, item: Item, how: 'deleted' | 'expired' | 'hidden'): void {
