@@ -134,6 +134,7 @@ std::vector<PossibleHandles> named_in(const Payload& payload) {
   const bool has_words = kind == About::NOTHING || kind == About::REPLY || kind == About::EDIT;
   if (!has_words || payload.mentions_size() > 0) return {};
   if (payload.has_text()) return named_in(payload.text());
+  if (payload.has_files()) return named_in(payload.files().caption());
   if (!payload.has_poll()) return {};
   std::string words = payload.poll().question();
   for (const std::string& option : payload.poll().options()) words += "\n" + option;

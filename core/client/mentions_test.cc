@@ -70,6 +70,9 @@ TEST(Mentions, a_poll_names_people_and_a_reaction_does_not) {
   poll.mutable_poll()->set_question("who, @ana?");
   poll.mutable_poll()->add_options("@beto");
   EXPECT_EQ(named_in(poll).size(), 2U);
+  Payload photo;
+  photo.mutable_files()->set_caption("look, @ana");
+  EXPECT_EQ(named_in(photo).size(), 1U);
   Payload reaction;
   reaction.set_text("@ana");
   reaction.mutable_about()->set_kind(About::REACTION);
