@@ -7,6 +7,7 @@
 #include <cstring>
 #include <exception>
 
+#include "cli/admin/server_tool.h"
 #include "cli/args/arguments.h"
 #include "cli/args/completion.h"
 #include "cli/commands/commands.h"
@@ -31,6 +32,7 @@ void reserve_standard_streams() {
 }
 
 int run(int argc, const char* const* argv) {
+  if (const std::optional<int> code = chasqui::cli::run_server_tool(argc, argv)) return *code;
   using chasqui::cli::Command;
   chasqui::cli::Options options;
   const auto grammar = chasqui::cli::make_grammar(options);

@@ -17,3 +17,11 @@ if(CHASQUI_SANITIZE MATCHES address)
 endif()
 target_link_libraries(proto PUBLIC chasqui_options protobuf::libprotobuf)
 target_include_directories(proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
+
+# A library of its own, so that only the server links it.
+set(backup ${CMAKE_BINARY_DIR}/proto/backup.pb)
+add_custom_command(OUTPUT ${backup}.cc ${backup}.h
+  COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR} proto/backup.proto
+  DEPENDS backup.proto state.proto COMMENT "protoc backup.proto")
+add_library(backup_proto STATIC ${backup}.cc)
+target_link_libraries(backup_proto PUBLIC proto)

@@ -7,12 +7,14 @@ find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-pull)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
-chasqui_library(runtime SUBDIRS admin api auth base cluster config maintenance media media/s3 process reactor telemetry
-  TEST_LABELS threads DEPS core_node storage net web_files spdlog::spdlog tomlplusplus::tomlplusplus
+pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+chasqui_library(runtime SUBDIRS admin api auth backup base cluster config maintenance media media/s3 process reactor telemetry
+  TEST_LABELS threads DEPS core_node core_restore backup_proto PkgConfig::ZSTD storage net web_files spdlog::spdlog tomlplusplus::tomlplusplus
   ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml)
 target_precompile_headers(runtime PRIVATE base/pch.h)
 
-chasqui_program(chasquid SOURCES chasquid/main.cc DEPS runtime)
+add_subdirectory(restore)
+chasqui_program(chasquid SOURCES chasquid/main.cc DEPS runtime runtime_restore)
 chasqui_cold(chasquid)  # its own file reads the arguments
 if(NOT CHASQUI_SANITIZE)  # sanitizers have an allocator of their own
   target_link_libraries(chasquid PRIVATE PkgConfig::JEMALLOC)  # docs/decisions/0015-jemalloc.md

@@ -62,6 +62,10 @@ absl::Status Log::write(std::span<const LogAppend> appends) {
     if (auto status = space_->room_for(2 * bytes); !status.ok()) return status;
   }
   for (const LogAppend& a : appends) append(a, batch);
+  if (have_floors_moved_.exchange(false)) {
+    for (const auto& [shard, below] : std::exchange(deferred_drops_, {}))
+      drop(shard, tails_.at(shard), below, 1, batch);
+  }
   for (const ShardId shard : batch.bounds_moved) {
     batch.put(log_rows::bounds_key(shard), log_rows::bounds_value(shard, tails_.at(shard).first));
   }
@@ -76,6 +80,12 @@ absl::Status Log::write(std::span<const LogAppend> appends) {
     guard_due_ = std::max(guard_due_, now);
   }
   return guard_due_ <= now ? close_gap() : absl::OkStatus();
+}
+
+void Log::retain_from(std::map<ShardId, RaftIndex> floors) {
+  const std::lock_guard lock(floors_mutex_);
+  floors_ = std::move(floors);
+  have_floors_moved_ = true;
 }
 
 void Log::append(const LogAppend& a, Batch& batch) {
@@ -127,6 +137,7 @@ void Log::erase(ShardId shard, Batch& batch) {
   Batch::check(batch.rows.DeleteRange(batch.family, prefix, prefix + '\xff'));  // a row's tag is a letter
   batch.bounds_moved.erase(shard);
   tails_.erase(shard);
+  deferred_drops_.erase(shard);
 }
 
 void Log::truncate(ShardId shard, LogTail& tail, RaftIndex from, Batch& batch) {
@@ -145,6 +156,9 @@ void Log::drop(ShardId shard, LogTail& tail, RaftIndex below, std::uint64_t entr
     below = covered;
   }
   below = std::min(below, tail.last().next());
+  if (const std::lock_guard lock(floors_mutex_); floors_.contains(shard) && floors_[shard] < below) {
+    deferred_drops_[shard] = std::exchange(below, floors_[shard]);
+  }
   if (below.value() < tail.first.value() + entries_min) return;
   batch.remove_entries(shard, tail.first, below);
   tail.entries.erase(tail.entries.begin(),

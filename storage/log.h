@@ -13,6 +13,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <span>
 #include <vector>
 
@@ -59,6 +60,9 @@ class Log {
   // Of the tail guard, as it is on the disk; 0: nothing was written since the store was opened. Any thread.
   [[nodiscard]] std::uint64_t generation() const { return generation_; }
 
+  // Keeps each shard's entries from this index on, for the backup archive. Other shards keep nothing extra. Any thread.
+  void retain_from(std::map<ShardId, RaftIndex> floors);
+
   // Entries that a drop_below asked to drop and that stay, since the flushed state does not cover them yet.
   [[nodiscard]] std::uint64_t drops_held_back() const { return drops_held_back_; }
   [[nodiscard]] std::uint64_t syncs() const { return syncs_; }
@@ -76,6 +80,10 @@ class Log {
   const RocksStore& store_;
   DiskSpace* const space_;
   std::map<ShardId, LogTail> tails_;
+  std::mutex floors_mutex_;
+  std::map<ShardId, RaftIndex> floors_;
+  std::atomic<bool> have_floors_moved_{false};
+  std::map<ShardId, RaftIndex> deferred_drops_;  // repeated when the floors move
   TailGuard guard_;
   std::atomic<std::uint64_t> generation_{0};
   AppendId last_append_;

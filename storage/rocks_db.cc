@@ -62,7 +62,10 @@ absl::StatusOr<std::unique_ptr<RocksDb>> RocksDb::open(const Options& options) {
       {"state", settings.state}};
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* db = nullptr;
-  const rocksdb::Status opened = rocksdb::DB::Open(settings.db, options.directory, families, &handles, &db);
+  if (options.is_checkpoint) settings.db.max_open_files = -1;
+  const rocksdb::Status opened =
+      options.is_checkpoint ? rocksdb::DB::OpenForReadOnly(settings.db, options.directory, families, &handles, &db)
+                            : rocksdb::DB::Open(settings.db, options.directory, families, &handles, &db);
   if (!opened.ok()) {
     // Its words for a database that is not there, whole or in part.
     if (opened.IsInvalidArgument() || opened.IsPathNotFound()) {

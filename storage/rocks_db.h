@@ -47,6 +47,7 @@ class RocksDb {
     FatalHandler fatal;
     rocksdb::Env* env = nullptr;  // instead of the operating system's files: for tests. Outlives the store
     bool compacts = true;
+    bool is_checkpoint = false;  // read-only, with all files open, so its directory can be removed at once
   };
 
   // DataLoss: the store is damaged; the message says where.

@@ -121,12 +121,22 @@ absl::Status Staging::ingest(StreamId id, const std::string& begin, const std::s
   wait_for_room_in_level_0(files.size() + (flushes ? 1 : 0));
   rocksdb::Status status = flushes ? rocks_.db().Flush(rocksdb::FlushOptions(), rocks_.state()) : rocksdb::Status();
   if (!status.ok()) return checked(status);
+  return ingest_files(id, files);
+}
+
+absl::Status Staging::ingest_into_empty_range(StreamId id) {
+  Stream& stream = streams_[id];
+  if (auto status = end_file(stream); !status.ok() || stream.files.empty()) return status;
+  return ingest_files(id, stream.files);
+}
+
+absl::Status Staging::ingest_files(StreamId id, const std::vector<std::string>& files) {
   rocksdb::IngestExternalFileOptions options;
   options.move_files = true;
   options.failed_move_fall_back_to_copy = false;
   options.verify_checksums_before_ingest = true;
   options.write_global_seqno = false;
-  status = rocks_.db().IngestExternalFile(rocks_.state(), files, options);
+  const rocksdb::Status status = rocks_.db().IngestExternalFile(rocks_.state(), files, options);
   if (!status.ok()) return checked(status);
   drop(id);
   return absl::OkStatus();

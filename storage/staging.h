@@ -32,10 +32,17 @@ class Staging {
   // Empties `directory`, or makes it. `rocks` outlives it.
   static absl::StatusOr<std::unique_ptr<Staging>> open(RocksDb& rocks, std::string directory);
 
+  // Another instance in a subdirectory, for another thread.
+  [[nodiscard]] absl::StatusOr<std::unique_ptr<Staging>> fork(const std::string& name) const {
+    return open(rocks_, directory_ + "/" + name);
+  }
+
   // Keys ascend over all calls for one stream.
   absl::Status add(StreamId stream, std::span<const Row> rows);
   // What was added, and `local` (which ascends too, and shares no key with it), are from now on all that the range has.
   absl::Status ingest(StreamId stream, const std::string& begin, const std::string& end, std::span<const Row> local);
+  // Cheaper than ingest(), for a range that has never had a row.
+  absl::Status ingest_into_empty_range(StreamId stream);
   void drop(StreamId stream);  // if it is there
 
  private:
@@ -47,6 +54,7 @@ class Staging {
   Staging(RocksDb& rocks, std::string directory) : rocks_(rocks), directory_(std::move(directory)) {}
   absl::Status begin_file(StreamId id, Stream& stream);
   absl::Status end_file(Stream& stream);
+  absl::Status ingest_files(StreamId id, const std::vector<std::string>& files);
   absl::Status erase(const std::string& begin, const std::string& end, std::span<const Row> local);
   [[nodiscard]] bool has_in_memory(const std::string& begin, const std::string& end) const;  // a row of that range
   void wait_for_room_in_level_0(std::size_t added_files) const;

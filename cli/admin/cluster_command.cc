@@ -71,6 +71,19 @@ std::string holding(const json::object& process, bool has_map) {
   return holds == 0 && !has_map ? "; drained: it can be removed" : absl::StrCat("; drains, holds ", holds);
 }
 
+std::uint64_t shards_without_majority(const json::object& status) {
+  if (!status.contains("places")) return 0;
+  json::array up;
+  for (const json::value& process : status.at("processes").as_array()) {
+    if (process.at("state") == "here" || process.at("state") == "linked") up.push_back(process.at("process"));
+  }
+  const auto lacks_majority = [&up](const json::value& holders) {
+    const auto is_up = [&up](const json::value& holder) { return std::ranges::count(up, holder) > 0; };
+    return 2 * std::ranges::count_if(holders.as_array(), is_up) <= std::ssize(holders.as_array());
+  };
+  return static_cast<std::uint64_t>(std::ranges::count_if(status.at("places").as_array(), lacks_majority));
+}
+
 // One line for each process, then how the shards stand.
 void print_status(const json::object& status) {
   const std::vector<std::uint64_t> with_map = map_at(status);
@@ -107,6 +120,12 @@ void print_status(const json::object& status) {
     std::printf(
         "the map has no majority of the nodes %s: if they are lost for good, see chasqui cluster rescue --dry-run\n",
         absl::StrJoin(with_map, ", ").c_str());
+  }
+  if (const std::uint64_t count = number_at(status, "without_majority"); count > 0) {
+    std::puts(absl::StrCat(count,
+                           " shards have no majority. Start the missing nodes if you can; if they are permanently "
+                           "lost, see chasqui cluster recover --help")
+                  .c_str());
   }
   if (flag_at(status, "awaits_upgrade")) std::puts("what is new in this version waits for: chasqui cluster upgrade");
   const auto warn = [](bool applies, const char* warning) {
@@ -236,6 +255,7 @@ int run_cluster(const Options& as_typed) {
   absl::StatusOr<json::object> answer = act_on_cluster(options);
   if (!answer.ok()) return refuse(answer.status());
   if (options.who == "verify") return await_verification(options, *answer);
+  if (options.who == "status") answer->insert_or_assign("without_majority", shards_without_majority(*answer));
   // The server calls the join token `word`. Adding `token` here makes it available with older servers too.
   if (options.who == "invite") answer->insert_or_assign("token", string_at(*answer, "word"));
   if (options.json) {

@@ -205,6 +205,10 @@ std::unique_ptr<CLI::App> make_grammar(Options& options) {
 
   add_group_command(*grammar, options);
   add_cluster_command(*grammar, options);
+  // Listed for help and completion; cli/admin/server_tool.h runs it.
+  add_command(*grammar, options, Command::None, "backup", "Create, list, verify, prune or restore backups of a server")
+      ->add_option("ACTION", options.who, "One of create, list, verify, prune and restore")
+      ->check(CLI::IsMember({"create", "list", "verify", "prune", "restore"}));
   add_command(*grammar, options, Command::Doctor, "doctor",
               "Check a deployment from outside and explain how to fix each failure")
       ->add_option("URL", options.who, "The address that users open, such as https://chat.example.org")

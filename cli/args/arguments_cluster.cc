@@ -137,6 +137,12 @@ std::vector<ClusterAction> maintenance_actions() {
        .example = "--dry-run",
        .operands = {},
        .options = {add_data_dir_option, add_dry_run_option}},
+      {.name = "recover",
+       .summary = "Continue with the surviving nodes after shards have lost their majority",
+       .details = "Stop the survivors first. This can lose acknowledged messages.",
+       .example = "--dry-run --data-dir /var/lib/chasqui",
+       .operands = {},
+       .options = {add_data_dir_option, add_dry_run_option}},
       {.name = "rescue",
        .summary = "Recover the cluster map after it has lost its quorum",
        .details = "Use this only if most nodes that store the cluster map are permanently lost.\n"

@@ -67,6 +67,8 @@ class Chat {
   absl::Status run() {
     device_.subscribe([this](const client::Happening& happening) { hear(happening); });
     device_.follow_uploads([this](const UploadProgress& progress) { on_upload(progress); });
+    device_.set_rewind_listener(
+        [this](const client::Rewind& rewind, const std::string& notice) { on_rewind(rewind, notice); });
     session_.on_interrupt([this] { end(); });
     session_.channel().listen([this](const json::object& reply) { on_reply(reply); }, [](const absl::Status&) {});
     device_.find(options_.who, [this](absl::StatusOr<ConversationId> found) {
@@ -363,6 +365,18 @@ class Chat {
     } else if (std::holds_alternative<client::Connected>(happening)) {
       if (began_ && std::exchange(said_offline_, false)) screen_.show_status("online");
     }
+  }
+
+  void on_rewind(const client::Rewind& rewind, const std::string& notice) {
+    screen_.show_status(notice);
+    if (rewind.conversation != conversation_) return;
+    for (Seq* mark : {&shown_, &delivered_, &read_}) *mark = std::min(*mark, rewind.last);
+    const auto is_lost = [&](const client::Event& event) { return Seq(event.seq()) > rewind.last; };
+    std::erase_if(waiting_, is_lost);
+    std::erase_if(early_, is_lost);
+    std::erase_if(own_, [&](const OwnMessage& message) { return Seq(message.seq) > rewind.last; });
+    own_events_.erase(own_events_.upper_bound(rewind.last.value()), own_events_.end());
+    last_ = {};
   }
 
   // A watch is said again and again: only what is new is shown.

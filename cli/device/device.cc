@@ -32,10 +32,10 @@ absl::Status end_status(const client::Ended& ended) {
         "another client connected as this device, using a copy of this client data directory: use only one copy");
   }
   if (ended.is_unknown_device) {
-    return absl::UnauthenticatedError(
-        "the server does not know this device, so it is logged out; the server may have been restored or lost its "
-        "disk. "
-        "Your messages are kept: try again later, or run `chasqui login HANDLE`");
+    return absl::UnauthenticatedError(absl::StrCat("the server does not know this device, so it is logged out (",
+                                                   message,
+                                                   "). If the server was restored or lost its disk, try again later or "
+                                                   "run `chasqui login HANDLE`; your messages are kept"));
   }
   if (ended.reason == client::GoAway::REVOKED) {
     return absl::UnauthenticatedError(absl::StrCat("this device is logged out", message.empty() ? "" : " (", message,
@@ -86,7 +86,8 @@ absl::StatusOr<std::unique_ptr<Device>> Device::open(boost::asio::io_context& io
       io, std::move(servers), *std::move(client),
       net::Transport::Hooks{[self](const std::vector<std::string>& written) { return self->persist(written); },
                             [self](client::Happening&& happening) { self->hear(std::move(happening)); },
-                            [self](const absl::Status& why) { self->give_up(why); }});
+                            [self](const absl::Status& why) { self->give_up(why); }, chasqui::now,
+                            [self](const client::Rewind& rewind) { self->on_rewind(rewind); }});
   return device;
 }
 
@@ -101,6 +102,7 @@ void Device::stop() {
 void Device::forget_hearers() {
   hearers_.clear();
   upload_hearers_.clear();
+  rewind_listener_ = nullptr;
   offline_.clear();
   asked_.clear();
   handles_asked_.clear();
@@ -213,6 +215,14 @@ void Device::hear(client::Happening&& happening) {
     const Hear hearer = it->second;
     hearer(happening);
   }
+}
+
+void Device::on_rewind(const client::Rewind& rewind) {
+  const std::string notice =
+      absl::StrCat("the server was restored from a backup: conversation ", rewind.conversation.hex(), " has lost the ",
+                   rewind.lost, rewind.lost == 1 ? " message" : " messages", " after #", rewind.last.value());
+  if (rewind_listener_) return rewind_listener_(rewind, notice);
+  std::fprintf(stderr, "chasqui: warning: %s\n", notice.c_str());
 }
 
 void Device::set_unknown(bool is_unknown) {

@@ -45,6 +45,9 @@ class Device {
   // Why this device cannot go on at all (logged out elsewhere, journal cannot be written); Ok: it can.
   [[nodiscard]] const absl::Status& end() const { return end_; }
   [[nodiscard]] bool is_revoked() const { return is_revoked_; }
+  // Replaces the warning on stderr about a restored server.
+  using RewindListener = std::function<void(const client::Rewind&, const std::string& notice)>;
+  void set_rewind_listener(RewindListener listener) { rewind_listener_ = std::move(listener); }
   // Best guess at why nothing works just now, for a message at a time-out.
   [[nodiscard]] std::string trouble() const;
 
@@ -101,6 +104,7 @@ class Device {
   void on_file(const client::FileWanted& file, const absl::StatusOr<client::Attachment>& brought);
   void go_online();
   void set_unknown(bool is_unknown);
+  void on_rewind(const client::Rewind& rewind);
   void give_up(const absl::Status& why);
   void look_up_handle(const std::string& handle);
   void look_up_user(UserId user);
@@ -123,6 +127,7 @@ class Device {
   bool compaction_posted_ = false;
   bool is_outdated_ = false;  // the journal holds what was erased
   bool is_revoked_ = false;
+  RewindListener rewind_listener_;
   bool synced_ = false;
   absl::Status end_;
   int last_id_ = 0;

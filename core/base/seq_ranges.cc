@@ -57,4 +57,9 @@ bool SeqRanges::contains_all(const SeqRanges& other) const {
   return both == *this;
 }
 
+void SeqRanges::truncate(Seq last) {
+  while (!ends_.empty() && ends_[ends_.size() - 2] > last.value()) ends_.resize(ends_.size() - 2);
+  if (!ends_.empty()) ends_.back() = std::min(ends_.back(), last.value());
+}
+
 }  // namespace chasqui

@@ -28,6 +28,7 @@ class SeqRanges {
   // 1 <= first <= last. True if that is news.
   bool add(std::uint64_t first, std::uint64_t last);
   void merge(const SeqRanges& other);
+  void truncate(Seq last);  // removes everything above `last`
   [[nodiscard]] bool contains(Seq seq) const;
   [[nodiscard]] bool contains_all(const SeqRanges& other) const;
   [[nodiscard]] bool empty() const { return ends_.empty(); }

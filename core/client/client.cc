@@ -76,6 +76,8 @@ void ClientImpl::connected(Now now, Outputs& out) {
   hello.set_synced_version(sync_.version().value());
   hello.set_history_epoch(static_cast<std::uint32_t>(sync_.epoch().value()));
   hello.set_client(config_.program.substr(0, 64));
+  hello.set_synced_time_ms(sync_.version_time_ms());
+  hello.set_can_rewind(true);
   pump(now, out);
 }
 
@@ -108,8 +110,8 @@ MonoTime ClientImpl::next_deadline() const {
   if (link_.is_up()) next = earlier(next, requests_.next_deadline());
   if (!is_connected()) return next;
   next = earlier(next, earlier(naming_.next(), outbox_.next_file_deadline()));
-  next = earlier(next, earlier(outbox_.next_deadline(), inbox_.next_deadline(now_)));
-  next = earlier(next, earlier(acks_.next_deadline(), sync_.next_deadline()));
+  next = earlier(next, earlier(sync_.next_deadline(), inbox_.next_deadline(now_)));
+  if (!inbox_.is_verifying()) next = earlier(next, earlier(acks_.next_deadline(), outbox_.next_deadline()));
   next = earlier(next, identity_.next_deadline(now_));
   if (const MonoTime hidden = hidden_.next_deadline(); hidden > now_) next = earlier(next, hidden);
   if (const MonoTime watch = watching_.next_deadline(); watch > now_) next = earlier(next, watch);
@@ -264,7 +266,8 @@ void ClientImpl::pump(Now now, Outputs& out) {
     say_requests(now.mono);
     say_sends_and_fetches(now.mono);
     want_files(now.mono, out);
-    if (sync_.complete(!inbox_.is_verifying() && !hidden_.is_lacking())) out.happenings.emplace_back(Synced{});
+    if (sync_.complete(!inbox_.is_verifying() && !hidden_.is_lacking() && requests_.count(Asked::Probe) == 0))
+      out.happenings.emplace_back(Synced{});
   }
   flush(now.mono, out);
 }
@@ -302,7 +305,7 @@ void ClientImpl::say_requests(MonoTime now) {
     call.frame.set_request_id(said.request_id());
     said = std::move(call.frame);
   }
-  if (auto wanted = hidden_.next_request(now)) {
+  if (auto wanted = inbox_.is_verifying() ? std::nullopt : hidden_.next_request(now)) {
     ClientFrame& said = frame(request(now, Asked::Hide, wanted->conversation));
     if (wanted->hide)
       *said.mutable_hide() = *std::move(wanted->hide);
@@ -317,7 +320,8 @@ void ClientImpl::say_requests(MonoTime now) {
 }
 
 void ClientImpl::say_sends_and_fetches(MonoTime now) {
-  while (auto outgoing = outbox_.next(now)) {
+  // Sends and acks refer to seqs, so they wait until a restored server's positions are verified.
+  while (auto outgoing = inbox_.is_verifying() ? std::nullopt : outbox_.next(now)) {
     Request asked;
     asked.asked = Asked::Send;
     asked.conversation = outgoing->conversation;
@@ -330,14 +334,8 @@ void ClientImpl::say_sends_and_fetches(MonoTime now) {
       send.set_known_seq(std::max(*outgoing->known, inbox_.taken(outgoing->conversation)).value());
     }
   }
-  const auto say_fetch = [&](Asked asked, const Fetch& fetch) {
-    History& history = *frame(request(now, asked, fetch.conversation)).mutable_history();
-    history.set_conversation(fetch.conversation.str());
-    history.set_after_seq(fetch.after.value());
-    history.set_limit(fetch.limit);
-  };
-  if (auto search = identity_.next_search(now)) say_fetch(Asked::Search, *search);
-  while (auto fetch = inbox_.next_fetch(now)) say_fetch(Asked::Fetch, *fetch);
+  if (auto search = identity_.next_search(now)) request_history(now, Asked::Search, *search);
+  while (auto fetch = inbox_.next_fetch(now)) request_history(now, Asked::Fetch, *fetch);
 }
 
 ClientFrame& ClientImpl::frame(std::uint64_t request_id) {
@@ -354,7 +352,7 @@ std::uint64_t ClientImpl::request(MonoTime now, Asked asked, const ConversationI
 }
 
 void ClientImpl::flush(MonoTime now, Outputs& out) {
-  if (is_connected()) {
+  if (is_connected() && !inbox_.is_verifying()) {
     for (Ack& ack : acks_.take(now, !frames_.empty(), epoch_))
       *frame(requests_.id_alone()).mutable_ack() = std::move(ack);
   }

@@ -205,6 +205,14 @@ struct Response {
   ServerFrame frame;  // empty if the server did not respond
 };
 
+// The server was restored and lacks the events above `last`. Their numbers will be reused, so the owner must drop its
+// copies of them and should tell the user.
+struct Rewind {
+  ConversationId conversation;
+  Seq last;
+  std::uint64_t lost = 0;  // the number of events
+};
+
 struct Outputs {
   std::vector<std::string> persist;   // journal records (client.JournalRecord), in order, to be synced
   std::vector<std::string> send;      // serialized client.ClientMessage each
@@ -212,6 +220,7 @@ struct Outputs {
   bool connect = false;               // open a connection now
   bool disconnect = false;            // close the one there is
   std::vector<Response> responses = {};
+  std::vector<Rewind> rewinds = {};
 };
 
 class Client {

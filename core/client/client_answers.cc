@@ -46,7 +46,9 @@ void ClientImpl::received(Now now, std::string_view server_message, Outputs& out
     return pump(now, out);
   }
   for (const ServerFrame& frame : message.frames()) {
-    if (!on_frame(now.mono, frame, out) && link_.is_up()) misunderstood(now.mono, out);
+    const bool is_valid = on_frame(now.mono, frame, out);
+    if (inbox_.take_divergence()) resync(now.mono, out);
+    if (!is_valid && link_.is_up()) misunderstood(now.mono, out);
     if (!link_.is_up()) break;
   }
   pump(now, out);
@@ -133,11 +135,13 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
       note_own_events(request.conversation, frame.history());
       const Seq before = inbox_.taken(request.conversation);
       const bool ok = inbox_.on_page(request.conversation, frame.history(), now).ok();
-      if (const Seq after = inbox_.taken(request.conversation); after < before)
-        acks_.go_back(request.conversation, after);
+      on_position_checked(request.conversation, before, out);
       progress(request.conversation);
       return ok;
     }
+    case Asked::Probe:
+      if (frame.has_history()) inbox_.on_probe(request.conversation, frame.history());
+      return frame.has_history();
     case Asked::Search: return frame.has_history() && on_search_page(request, frame.history(), out);
     case Asked::Marks: {
       if (!frame.has_marks()) return false;
@@ -235,17 +239,15 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   clock_.on_log_time({now, own_wall_}, hello.unconfirmed_time_ms());
   sync_.note_clock(clock_.ahead_ms());
   epoch_ = HistoryEpoch(hello.history_epoch());
+  if (hello.is_rolled_back()) sync_.distrust();
   absl::StatusOr<SyncRun::Started> started = sync_.on_hello(epoch_, hello.sync());
   if (!started.ok()) return false;
   link_.on_greeted(now);
   identity_.on_greeted();
   out.happenings.emplace_back(Connected{epoch_});
   if (started->restored) {
-    inbox_.verify_all();
-    outbox_.on_history_restored();
-    acks_.confirm_all_anew();
-    receipts_.forget_all();
-    unread_.forget_all();
+    inbox_.verify_all(sync_.epoch());
+    forget_server_state();
     hidden_.on_history_restored();
   }
   for (const Outbox::Unnamed& message : outbox_.unnamed()) {
@@ -254,6 +256,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   watching_.on_connected(now);
   gates_.on_connected();
   follow(started->known, out);
+  probe_history(now, started->known);
   inbox_.on_connected();
   for (const auto& [conversation, seq] : inbox_.waiting_of(identity_.credentials().user)) {
     receipts_.on_late_event(conversation, seq);
@@ -363,9 +366,15 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
       return true;
     case Asked::Send: on_send_error(now, request, error, out); return true;
     case Asked::Sync: sync_.on_error(retry_time(now, error)); return true;
-    case Asked::Fetch:
+    case Asked::Fetch: {
+      const Seq before = inbox_.taken(request.conversation);
       inbox_.on_fetch_error(request.conversation, error, now);
+      on_position_checked(request.conversation, before, out);
       progress(request.conversation);
+      return true;
+    }
+    case Asked::Probe:
+      if (error.code() == PERMISSION_DENIED) inbox_.on_probe(request.conversation, HistoryPage());
       return true;
     case Asked::Search: identity_.on_search_error(request.conversation, error, retry_time(now, error)); return true;
     case Asked::Marks:

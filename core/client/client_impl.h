@@ -141,6 +141,7 @@ class ClientImpl final : public Client {
   void pump(Now now, Outputs& out);
   void say_requests(MonoTime now);
   void say_sends_and_fetches(MonoTime now);
+  void request_history(MonoTime now, Asked asked, const Fetch& fetch);
   void flush(MonoTime now, Outputs& out);
   void flush_frames(Outputs& out);
   void flush_journal(Outputs& out);
@@ -181,6 +182,13 @@ class ClientImpl final : public Client {
   void note_gate(const ConversationId& conversation, const Gates::Standing& standing, Version version, Outputs& out);
   [[nodiscard]] MonoTime retry_time(MonoTime now, const Error& error);
   void accepted(const ConversationId& conversation, OutboxSeq ticket, Seq seq, LogTime time, Outputs& out);
+
+  // client_restore.cc
+  void probe_history(MonoTime now, const std::vector<Known>& announced);
+  void resync(MonoTime now, Outputs& out);
+  void forget_server_state();
+  void on_position_checked(const ConversationId& conversation, Seq before, Outputs& out);
+  void rewind(const ConversationId& conversation, Seq last);
 
   // client_journal.cc
   absl::Status replay(const JournalRecord& record);

@@ -65,6 +65,7 @@ absl::Status ClientImpl::replay(const JournalRecord& record) {
   if (record.has_generation()) link_.replay(record.generation());
   if (record.has_synced()) {
     sync_.replay(record.synced());
+    if (record.synced().resets()) forget_server_state();
     clock_.replay(record.synced().clock_ahead_ms());
   }
   if (record.has_device() || record.has_renewal() || record.has_generation() || record.has_synced()) {
@@ -98,6 +99,7 @@ absl::Status ClientImpl::replay(const JournalRecord& record) {
     (void)unread_.on_event(*conversation, event, is_own);
   } else if (record.has_position()) {
     if (absl::Status status = inbox_.replay(*conversation, record.position()); !status.ok()) return status;
+    if (record.position().is_rewind()) rewind(*conversation, inbox_.taken(*conversation));
     acks_.go_back(*conversation, inbox_.taken(*conversation));
     acks_.on_taken(*conversation, inbox_.taken(*conversation), MonoTime{});
   } else if (record.has_shown()) {

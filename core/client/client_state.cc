@@ -169,4 +169,12 @@ void ClientImpl::refuse(const Call& call, const absl::Status& status, Outputs& o
   if (call.asked == Asked::Receipts) out.happenings.emplace_back(ReceiptsDone{call.id, status, {}});
 }
 
+void ClientImpl::request_history(MonoTime now, Asked asked, const Fetch& fetch) {
+  History& history = *frame(request(now, asked, fetch.conversation)).mutable_history();
+  history.set_conversation(fetch.conversation.str());
+  history.set_after_seq(fetch.after.value());
+  history.set_limit(fetch.limit);
+  history.set_newest(fetch.newest);
+}
+
 }  // namespace chasqui::client

@@ -24,6 +24,7 @@ class Gates {
   // True: that is news. A page that was read before a change may come behind what told of it: it has a lower version.
   bool note(const ConversationId& conversation, const Standing& standing, Version version);
   void on_connected() { heard_.clear(); }
+  void forget_all() { standings_.clear(); }  // after a restore
   [[nodiscard]] Standing of(const ConversationId& conversation) const;
   [[nodiscard]] std::vector<ConversationId> conversations() const;  // with another standing than usual
 

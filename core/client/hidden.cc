@@ -157,4 +157,8 @@ void Hidden::compact(std::vector<JournalRecord>& out) const {
   }
 }
 
+void Hidden::rewind(const ConversationId& conversation, Seq last) {
+  if (const auto lane = lanes_.find(conversation); lane != lanes_.end()) lane->second.wanted.truncate(last);
+}
+
 }  // namespace chasqui::client

@@ -31,7 +31,8 @@ class Hidden {
 
   // The index says how often something was hidden there.
   void note(const ConversationId& conversation, std::uint64_t hides);
-  void on_history_restored();  // a restored server may have lost some: all is said again
+  void on_history_restored();                                 // a restored server may have lost some: all is said again
+  void rewind(const ConversationId& conversation, Seq last);  // a restored server lacks the events above `last`
 
   // One request at a time; then on_answer(), on_error() or on_connection_lost() follows.
   struct Request {

@@ -32,6 +32,14 @@ absl::Status Inbox::on_event(const ConversationId& conversation, const Event& ev
   Lane* lane = fetch_ ? lane_of(conversation) : nullptr;
   if (lane == nullptr) return absl::OkStatus();
   const Seq seq(event.seq());
+  if (verifying_.contains(conversation)) {  // fetched once the position is certain
+    note_head(conversation, seq);
+    return absl::OkStatus();
+  }
+  if (lane->trail.contradicts(event, lane->journaled)) {
+    has_diverged_ = true;
+    return absl::OkStatus();
+  }
   if (seq <= lane->journaled && seq != Seq()) return absl::OkStatus();  // again
   if (absl::Status status = check_event(event); !status.ok()) return status;
   lane->head_since_fetch = std::max(lane->head_since_fetch, seq);
@@ -83,6 +91,7 @@ bool Inbox::has_room(std::uint64_t share) const {
 
 void Inbox::take(const ConversationId& conversation, Lane& lane, const Event& event) {
   CHASQUI_ASSERT(event.seq() == lane.journaled.value() + 1, "events are taken without a gap");
+  lane.trail.add(event);
   if (event.withheld()) {  // it is for nobody to see, and its place is taken
     CHASQUI_MARK("withheld_passed");
     note_erasure(lane, event);
@@ -105,7 +114,8 @@ void Inbox::take_what_follows(const ConversationId& conversation, Lane& lane) {
   while (!lane.above_gap.empty() && has_room(1)) {
     const auto first = lane.above_gap.begin();
     if (first->first > lane.journaled.next()) return;
-    if (first->first == lane.journaled.next()) take(conversation, lane, first->second);
+    has_diverged_ = has_diverged_ || lane.trail.contradicts(first->second, lane.journaled);
+    if (first->first == lane.journaled.next() && !has_diverged_) take(conversation, lane, first->second);
     forget(lane, first->first);
   }
 }

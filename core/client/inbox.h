@@ -26,6 +26,7 @@
 #include "core/base/ids.h"
 #include "core/base/now.h"
 #include "core/base/random.h"
+#include "core/client/chain_trail.h"
 #include "core/client/client.h"
 #include "core/client/journal.h"
 #include "core/client/requests.h"
@@ -38,6 +39,7 @@ struct Fetch {
   ConversationId conversation;
   Seq after;
   std::uint32_t limit = 0;
+  bool newest = false;  // the events below `after` instead
 };
 
 class Inbox {
@@ -83,8 +85,14 @@ class Inbox {
   [[nodiscard]] bool holds_erased() const { return holds_erased_; }
   void journal_replaced();
 
-  // A restored server: asks each conversation for its head, and goes back to it where we have more.
-  void verify_all();
+  // After a restore: rewinds each conversation to the last event that the server shares. `epoch` is the device's.
+  void verify_all(HistoryEpoch epoch);
+  // Whether an event has contradicted the stored hash chain since the last call.
+  [[nodiscard]] bool take_divergence() { return std::exchange(has_diverged_, false); }
+  // A request for the most recent stored event, unless a fetch will check its chain anyway. If a server has lost any
+  // event by going back to a copy of its data, it has lost this one.
+  [[nodiscard]] std::optional<Fetch> probe();
+  void on_probe(const ConversationId& conversation, const HistoryPage& page);
   [[nodiscard]] bool is_verifying() const { return !verifying_.empty(); }
 
   absl::Status replay(const ConversationId& conversation, const JournalTaken& record, Event& event);
@@ -114,9 +122,10 @@ class Inbox {
     Seq expected;                    // see expect_head
     std::map<Seq, Event> above_gap;  // came early; all above `journaled`
     std::deque<Event> kept;          // shown + 1 .. journaled, less what is hidden
-    std::uint32_t failures = 0;      // fetches in a row that brought nothing; doubles the delay
-    bool fetching = false;           // a page is unanswered; never together with `queued`
-    bool queued = false;             // it is in queue_
+    ChainTrail trail;
+    std::uint32_t failures = 0;  // fetches in a row that brought nothing; doubles the delay
+    bool fetching = false;       // a page is unanswered; never together with `queued`
+    bool queued = false;         // it is in queue_
   };
   struct Unsynced {
     std::uint64_t record = 0;
@@ -141,8 +150,8 @@ class Inbox {
   [[nodiscard]] bool wants(const ConversationId& conversation, const Lane& lane) const;
   void want(const ConversationId& conversation, Lane& lane);
   void retry(const ConversationId& conversation, Lane& lane, MonoTime now, std::uint32_t retry_after_ms);
-  void verify(const ConversationId& conversation, Lane& lane, Seq head);
-  void go_back(const ConversationId& conversation, Lane& lane, Seq head);
+  void verify(const ConversationId& conversation, Lane& lane, const HistoryPage& page, MonoTime now);
+  void go_back(Lane& lane, Seq last);
 
   Journal& journal_;
   Random& random_;
@@ -150,9 +159,9 @@ class Inbox {
   Duration retry_cap_;
   bool fetch_;
   std::map<ConversationId, Lane> lanes_;
-  std::set<ConversationId> behind_;     // want a fetch, whether they wait for it or not
-  std::set<ConversationId> verifying_;  // their heads are in doubt after a restore (R14)
-  std::deque<ConversationId> queue_;    // whose turn it is to fetch
+  std::set<ConversationId> behind_;                 // want a fetch, whether they wait for it or not
+  std::map<ConversationId, ForkSearch> verifying_;  // their heads are in doubt after a restore (R14)
+  std::deque<ConversationId> queue_;                // whose turn it is to fetch
   Timers<ConversationId> retries_;
   Timers<ConversationId> expectations_;
   MonoTime paused_until_{};              // the server asked us to slow down
@@ -163,6 +172,8 @@ class Inbox {
   std::uint64_t fetching_ = 0;           // lanes with `fetching`; at most fetches_max
   std::optional<WallTime> next_expiry_;  // of an event in the journal, or before
   bool holds_erased_ = false;            // the journal may hold a deleted or expired payload
+  bool has_diverged_ = false;
+  Seq probed_;  // the event that the last probe asked for
 };
 
 // Erases what it says if its time is over. True: it has.

@@ -49,6 +49,9 @@ std::optional<Fetch> Inbox::next_fetch(MonoTime now) {
     lane.fetching = true;
     lane.head_since_fetch = Seq();
     ++fetching_;
+    if (const auto search = verifying_.find(conversation); search != verifying_.end()) {
+      return Fetch{conversation, search->second.below(), search->second.limit(), true};
+    }
     return Fetch{conversation, lane.journaled, static_cast<std::uint32_t>(limit)};
   }
   return std::nullopt;
@@ -65,6 +68,11 @@ absl::Status Inbox::on_page(const ConversationId& conversation, const HistoryPag
   CHASQUI_ASSERT(lane.fetching && fetching_ > 0, "a page belongs to a fetch that is outstanding");
   lane.fetching = false;
   --fetching_;
+  if (verifying_.contains(conversation)) {
+    verify(conversation, lane, page, now);
+    return absl::OkStatus();
+  }
+  lane.trail.note_restore_point(page);
   const Seq before = lane.journaled;
   int hidden = 0;
   for (const Event& event : page.events()) {
@@ -80,7 +88,6 @@ absl::Status Inbox::on_page(const ConversationId& conversation, const HistoryPag
   // asked was never there, or is gone.
   lane.head = std::max({Seq(page.head()), lane.head_since_fetch, lane.journaled});
   if (!lane.above_gap.empty()) lane.head = std::max(lane.head, lane.above_gap.rbegin()->first);
-  if (verifying_.contains(conversation)) verify(conversation, lane, Seq(page.head()));
   if (lane.journaled > before || !wants(conversation, lane) || !has_room(2)) {
     lane.failures = 0;
     want(conversation, lane);
@@ -110,6 +117,7 @@ JournalRecord Inbox::position_record(const ConversationId& conversation, const L
   record.mutable_position()->set_conversation(conversation.str());
   record.mutable_position()->set_taken(lane.journaled.value());
   record.mutable_position()->set_shown(lane.shown.value());
+  lane.trail.save(*record.mutable_position());
   return record;
 }
 
@@ -127,9 +135,9 @@ void Inbox::on_fetch_error(const ConversationId& conversation, const Error& erro
   lane.fetching = false;
   --fetching_;
   if (error.code() == PERMISSION_DENIED || error.code() == NOT_FOUND) {
+    if (verifying_.contains(conversation)) return verify(conversation, lane, HistoryPage(), now);
     // Not ours to see (any more): nothing there is missing, until a new head is told.
     lane.head = lane.journaled;
-    verifying_.erase(conversation);
     want(conversation, lane);
     return;
   }
@@ -173,36 +181,6 @@ void Inbox::on_connection_lost() {
   paused_until_ = MonoTime{};
 }
 
-// ---------------------------------------------------------------------------------------------- a restored server
-
-void Inbox::verify_all() {
-  if (!fetch_) return;
-  for (auto& [conversation, lane] : lanes_) {
-    if (lane.journaled == Seq()) continue;
-    verifying_.insert(conversation);
-    want(conversation, lane);
-  }
-}
-
-void Inbox::verify(const ConversationId& conversation, Lane& lane, Seq head) {
-  if (lane.journaled != lane.taken) return;  // first let be safe what is under way; then ask again
-  verifying_.erase(conversation);
-  if (head < lane.journaled) go_back(conversation, lane, head);
-}
-
-void Inbox::go_back(const ConversationId& conversation, Lane& lane, Seq head) {
-  CHASQUI_ASSERT(lane.journaled == lane.taken && head < lane.taken, "one goes back from what is taken");
-  lane.taken = lane.journaled = lane.head = head;
-  lane.shown = std::min(lane.shown, head);
-  while (!lane.kept.empty() && lane.kept.back().seq() > head.value()) lane.kept.pop_back();
-  while (!lane.above_gap.empty()) forget(lane, lane.above_gap.begin()->first);
-  JournalRecord record;
-  record.mutable_position()->set_conversation(conversation.str());
-  record.mutable_position()->set_taken(head.value());
-  record.mutable_position()->set_shown(lane.shown.value());
-  journal_.write(record);
-}
-
 // --------------------------------------------------------------------------------------------------------- journal
 
 absl::Status Inbox::replay(const ConversationId& conversation, const JournalTaken& record, Event& event) {
@@ -220,6 +198,7 @@ absl::Status Inbox::replay(const ConversationId& conversation, const JournalTake
   lane->taken = lane->journaled = Seq(event.seq());
   lane->head = std::max(lane->head, lane->taken);
   lane->kept.push_back(event);
+  lane->trail.add(event);
   note_erasure(*lane, event);
   return absl::OkStatus();
 }
@@ -235,6 +214,8 @@ absl::Status Inbox::replay(const ConversationId& conversation, const JournalPosi
   // A lower one goes back (keeping what is below), a higher one is a compaction, which keeps its events after it.
   lane->taken = lane->journaled = lane->head = Seq(record.taken());
   lane->shown = Seq(record.shown());
+  lane->trail.load(record);
+  holds_erased_ = holds_erased_ || record.is_rewind();
   while (!lane->kept.empty() && lane->kept.back().seq() > record.taken()) lane->kept.pop_back();
   while (!lane->kept.empty() && lane->kept.front().seq() <= record.shown()) lane->kept.pop_front();
   return absl::OkStatus();
@@ -255,6 +236,7 @@ void Inbox::compact(std::vector<JournalRecord>& out) const {
     position.set_conversation(conversation.str());
     position.set_taken(lane.shown.value());
     position.set_shown(lane.shown.value());
+    lane.trail.save(position);
     Seq at = lane.shown;
     const auto pass_to = [&](Seq seq) {  // what is hidden between two that are kept
       if (seq <= at) return;
@@ -262,6 +244,7 @@ void Inbox::compact(std::vector<JournalRecord>& out) const {
       passed.set_conversation(conversation.str());
       passed.set_taken(seq.value());
       passed.set_shown(lane.shown.value());
+      lane.trail.save(passed);
       at = seq;
     };
     for (const Event& event : lane.kept) {

@@ -131,7 +131,8 @@ class Outbox {
   void pause(bool on) { paused_ = on; }
   [[nodiscard]] bool is_paused() const { return paused_; }
   void on_device_changed();
-  void on_history_restored();  // what was known of places is void: search from the start
+  void on_history_restored();                                 // what was known of places is void: search from the start
+  void rewind(const ConversationId& conversation, Seq last);  // a restored server lacks the events above `last`
   [[nodiscard]] std::optional<ConversationId> next_unnumbered() const;
   [[nodiscard]] Seq search_after(const ConversationId& conversation) const;
   // An unanswered message is this event of this user's own, at `seq`: it is answered. Its ticket; nullopt: none is. One

@@ -37,6 +37,8 @@ void Outbox::on_device_changed() {
 void Outbox::on_history_restored() {
   for (auto& [conversation, lane] : lanes_) {
     lane.last_stored = OutboxSeq();
+    lane.refused_below = lane.next_number.value();  // the server may lack any number, and its next one is adopted
+    lane.known = Seq();
     for (Entry& entry : lane.entries) entry.after = Seq();
   }
 }
@@ -91,6 +93,24 @@ std::vector<OutboxSeq> Outbox::drop_overtaken(const ConversationId& conversation
 
 void Outbox::number_from_1(const ConversationId& conversation) {
   renumber(conversation, lanes_[conversation], OutboxSeq(1));
+}
+
+// A queued message must not refer to whichever event reuses the seq of its lost target.
+void Outbox::rewind(const ConversationId& conversation, Seq last) {
+  const auto lane = lanes_.find(conversation);
+  if (lane == lanes_.end()) return;
+  for (Entry& entry : lane->second.entries) {
+    entry.after = std::min(entry.after, last);
+    Payload payload;
+    if (!payload.ParseFromString(entry.payload) || payload.about().seq() <= last.value()) continue;
+    if (payload.about().kind() == About::REPLY || payload.about().kind() == About::EDIT) {
+      payload.clear_about();  // its content is sent as a new message
+    } else {
+      payload.mutable_about()->set_seq(std::uint64_t{1} << 52);  // the server refuses it as NOT_FOUND
+    }
+    entry.payload = payload.SerializeAsString();
+    entry.digest = blake2b_256(entry.payload);
+  }
 }
 
 }  // namespace chasqui::client

@@ -99,4 +99,11 @@ std::vector<ConversationId> Receipts::conversations() const {
   return all;
 }
 
+void Receipts::rewind(const ConversationId& conversation, Seq last) {
+  const auto lane = lanes_.find(conversation);
+  if (lane == lanes_.end()) return;
+  lane->second.own = std::min(lane->second.own, last);
+  lane->second.own_late = std::min(lane->second.own_late, last);
+}
+
 }  // namespace chasqui::client

@@ -38,6 +38,7 @@ class Receipts {
                                                 Seq read);
   [[nodiscard]] Seq own(const ConversationId& conversation) const;  // the last event of this user's own; 0: none
   void forget_all();                                                // a restored server: marks may be lower now
+  void rewind(const ConversationId& conversation, Seq last);        // a restored server lacks the events above `last`
   [[nodiscard]] UserId self() const { return self_; }
 
   // Conversations whose marks are to be asked, 64 at a time.

@@ -20,6 +20,7 @@ enum class Asked : std::uint8_t {
   Send,
   Sync,
   Fetch,
+  Probe,
   Search,
   Marks,
   Lookup,

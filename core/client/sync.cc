@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
@@ -17,7 +18,7 @@ absl::StatusOr<SyncRun::Started> SyncRun::on_hello(HistoryEpoch epoch, const Syn
   CHASQUI_ASSERT(!running_ && !outstanding_, "a session's sync starts once");
   Started started;
   const bool first_contact = epoch_ == HistoryEpoch();
-  started.restored = (!first_contact && epoch != epoch_) || page.top_version() < version_.value();
+  started.restored = is_distrusted_ || (!first_contact && epoch != epoch_) || page.top_version() < version_.value();
   server_epoch_ = epoch;
   since_ = started.restored ? Version() : version_;
   waiting_.clear();
@@ -27,6 +28,8 @@ absl::StatusOr<SyncRun::Started> SyncRun::on_hello(HistoryEpoch epoch, const Syn
   // Which history the taken events are of must be known before the first is taken, or a restore could go unnoticed.
   if (first_contact && epoch != HistoryEpoch()) record(epoch, version_);
   if (started.restored) {  // the page answers a question that has become meaningless
+    is_distrusted_ = true;
+    record(epoch_, Version(), true);
     wants_page_ = true;
     retry_at_ = MonoTime{};
     return started;
@@ -50,6 +53,7 @@ absl::StatusOr<std::vector<Known>> SyncRun::read(const SyncPage& page) {
                                                    ": pagination would never end"));
   }
   if (!top_known_) top_ = Version(page.top_version());
+  if (!top_known_) top_time_ms_ = page.top_time_ms();
   top_known_ = true;
   std::vector<Known> known;
   known.reserve(static_cast<std::size_t>(page.entries_size()));
@@ -98,7 +102,9 @@ bool SyncRun::complete(bool verified) {
   if (!running_ || wants_page_ || outstanding_ || !waiting_.empty() || !verified) return false;
   running_ = false;
   const bool is_clock_news = std::abs(clock_ahead_ms_ - recorded_ahead_ms_) > clock_news_ms;
-  if (server_epoch_ != epoch_ || top_ != version_ || is_clock_news) record(server_epoch_, top_);
+  version_time_ms_ = top_time_ms_;
+  if (std::exchange(is_distrusted_, false) || server_epoch_ != epoch_ || top_ != version_ || is_clock_news)
+    record(server_epoch_, top_);
   return true;
 }
 
@@ -108,19 +114,29 @@ std::vector<ConversationId> SyncRun::waiting() const {
   return all;
 }
 
-void SyncRun::record(HistoryEpoch epoch, Version version) {
+void SyncRun::distrust() {
+  is_distrusted_ = true;
+  record(epoch_, Version());
+}
+
+void SyncRun::record(HistoryEpoch epoch, Version version, bool resets) {
   epoch_ = epoch;
   version_ = version;
   JournalRecord record;
   record.mutable_synced()->set_history_epoch(static_cast<std::uint32_t>(epoch.value()));
   record.mutable_synced()->set_version(version.value());
   record.mutable_synced()->set_clock_ahead_ms(recorded_ahead_ms_ = clock_ahead_ms_);
+  record.mutable_synced()->set_version_time_ms(version_time_ms_);
+  record.mutable_synced()->set_is_distrusted(is_distrusted_);
+  record.mutable_synced()->set_resets(resets);
   journal_.write(record);
 }
 
 void SyncRun::replay(const JournalSynced& record) {
   epoch_ = HistoryEpoch(record.history_epoch());
   version_ = Version(record.version());
+  version_time_ms_ = record.version_time_ms();
+  is_distrusted_ = record.is_distrusted();
   clock_ahead_ms_ = recorded_ahead_ms_ = record.clock_ahead_ms();
 }
 
@@ -129,6 +145,8 @@ void SyncRun::compact(std::vector<JournalRecord>& out) const {
   JournalSynced& synced = *out.emplace_back().mutable_synced();
   synced.set_history_epoch(static_cast<std::uint32_t>(epoch_.value()));
   synced.set_version(version_.value());
+  synced.set_version_time_ms(version_time_ms_);
+  synced.set_is_distrusted(is_distrusted_);
   synced.set_clock_ahead_ms(recorded_ahead_ms_);
 }
 

@@ -42,6 +42,9 @@ class SyncRun {
 
   [[nodiscard]] Version version() const { return version_; }   // for Hello
   [[nodiscard]] HistoryEpoch epoch() const { return epoch_; }  // for Hello
+  [[nodiscard]] std::int64_t version_time_ms() const { return version_time_ms_; }
+  // Makes each Hello count as a restore, until a sync has completed.
+  void distrust();
 
   // The answer to Hello. `restored`: see above. The entries are those to be followed; InvalidArgument: malformed.
   struct Started {
@@ -74,11 +77,14 @@ class SyncRun {
 
  private:
   [[nodiscard]] absl::StatusOr<std::vector<Known>> read(const SyncPage& page);
-  void record(HistoryEpoch epoch, Version version);
+  void record(HistoryEpoch epoch, Version version, bool resets = false);
 
   Journal& journal_;
-  HistoryEpoch epoch_;         // as journaled
-  Version version_;            // likewise
+  HistoryEpoch epoch_;  // as journaled
+  Version version_;     // likewise
+  std::int64_t version_time_ms_ = 0;
+  std::int64_t top_time_ms_ = 0;
+  bool is_distrusted_ = false;
   HistoryEpoch server_epoch_;  // of the connection that stands
   Version since_;              // of the run under way
   Version top_;                // of the run's first page: becomes version_ when the run is complete

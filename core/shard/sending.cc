@@ -83,6 +83,7 @@ client::Event next_event(const ShardView& view, const log::Send& command, state:
   CHASQUI_ASSERT(command.digest().size() == bounds::digest_bytes, "only a whole digest enters the chain");
   header.set_head(header.head() + 1);
   if (is_message(command)) header.set_messages(header.messages() + 1);
+  const std::uint64_t chain_before = header.chain().empty() ? 0 : first_8(header.chain());
   header.set_chain(next_link(header.chain(), command.digest()));
   client::Event event;
   event.set_seq(header.head());
@@ -98,6 +99,8 @@ client::Event next_event(const ShardView& view, const log::Send& command, state:
   event.set_poll_options(command.poll_options());
   event.set_poll_choices_max(command.poll_choices_max());
   event.set_messages(header.messages());
+  if (view.level() >= levels::restore_detection)
+    event.set_link(chain_before >> 32 << 32 | first_8(header.chain()) >> 32);
   if (header.head() % bounds::chain_checkpoint_events == 0) event.set_chain(header.chain());
   return event;
 }

@@ -16,6 +16,7 @@ void move_versions(const ShardView& view, UserId user, Version now,
     const state::Version* old = view.version_row(user, version);
     CHASQUI_ASSERT(old != nullptr, "each version that an index entry names has its row");
     state::Version rest;
+    rest.set_time_ms(old->time_ms());
     for (const std::string& conversation : old->conversations()) {
       if (!left.contains(conversation)) rest.add_conversations(conversation);
     }
@@ -33,6 +34,7 @@ void move_versions(const ShardView& view, UserId user, Version now,
     all.insert(begun->conversations().begin(), begun->conversations().end());
   }
   state::Version row;
+  if (view.level() >= levels::restore_detection) row.set_time_ms(view.time().ms);
   for (const std::string& conversation : all) row.add_conversations(conversation);
   effects.put_new(keys::version(view.shard(), user, now), std::move(row));
 }

@@ -119,6 +119,9 @@ void Transport::carry_out(client::Outputs& out) {
     if (socket_) socket_->close();
     socket_ = open_websocket(io_, servers_.current(), *this);
   }
+  for (const client::Rewind& rewind : out.rewinds) {
+    if (hooks_.rewound) hooks_.rewound(rewind);
+  }
   for (client::Response& response : out.responses) {
     boost::asio::post(io_, [this, alive = std::weak_ptr<int>(alive_), response = std::move(response)] {
       if (alive.expired()) return;

@@ -53,6 +53,7 @@ class Transport final : private WebSocketListener {
     // The journal cannot be written: the transport has stopped for good.
     std::function<void(const absl::Status&)> failed;
     std::function<Now()> clock = chasqui::now;
+    std::function<void(const client::Rewind&)> rewound = {};
   };
 
   // With several servers: whoever does not answer, or ends the connection, is left for the next one. Who answers that

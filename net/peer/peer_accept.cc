@@ -127,7 +127,7 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
     }
   }
   if (peers_.contains(claimed) && find(claimed) == nullptr && hello.cluster() == config_.self.cluster) {
-    return on_hello_refused(link, {"removed", removed_sentence(claimed)});
+    return on_hello_refused(link, {"removed", removed_sentence(claimed), peers_.at(claimed)->process.lost_epoch});
   }
   PeerChecked checked = check_hello(hello, config_.self, others_);
   const ProcessId process = checked.identity.process;
@@ -225,7 +225,7 @@ void PeerLinks::on_hello_refused(PeerLink& link, const PeerRefusal& refusal) {
       outgoing = std::exchange(peer->outgoing, nullptr);
     }
   }
-  link.finish(peer::PeerClosing::REFUSED, refusal.sentence);
+  link.finish(peer::PeerClosing::REFUSED, refusal.sentence, refusal.lost_epoch);
   if (dialled != nullptr) {
     failed(*dialled, absl::FailedPreconditionError(refusal.sentence));
   }

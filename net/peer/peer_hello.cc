@@ -120,9 +120,10 @@ std::string generations_frame(const peer::StoreGenerations& mine) {
   return frame.SerializeAsString();
 }
 
-std::string closing_frame(peer::PeerClosing::Reason reason, std::string_view why) {
+std::string closing_frame(peer::PeerClosing::Reason reason, std::string_view why, std::uint32_t lost_epoch) {
   peer::PeerFrame frame;
   frame.mutable_closing()->set_reason(reason);
+  frame.mutable_closing()->set_lost_epoch(lost_epoch);
   frame.mutable_closing()->set_why(std::string(why.substr(0, why_bytes_max)));
   return frame.SerializeAsString();
 }

@@ -48,6 +48,7 @@ struct PeerIdentity {
 struct PeerRefusal {
   std::string_view cause;  // a literal
   std::string sentence;
+  std::uint32_t lost_epoch = 0;  // see peer.PeerClosing
 };
 // Stands in for std::variant: either who it is, or why not.
 struct PeerChecked {
@@ -63,6 +64,7 @@ struct PeerChecked {
 
 [[nodiscard]] std::string ping_frame(bool is_answer);
 [[nodiscard]] std::string generations_frame(const peer::StoreGenerations& mine);
-[[nodiscard]] std::string closing_frame(peer::PeerClosing::Reason reason, std::string_view why);
+[[nodiscard]] std::string closing_frame(peer::PeerClosing::Reason reason, std::string_view why,
+                                        std::uint32_t lost_epoch = 0);
 
 }  // namespace chasqui

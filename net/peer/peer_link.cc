@@ -257,7 +257,7 @@ std::uint64_t PeerLink::acknowledged_bytes() {
   return written - std::min<std::uint64_t>(written, static_cast<std::uint64_t>(backlog));
 }
 
-void PeerLink::finish(peer::PeerClosing::Reason reason, std::string_view why) {
+void PeerLink::finish(peer::PeerClosing::Reason reason, std::string_view why, std::uint32_t lost_epoch) {
   if (state_ == State::Ended || state_ == State::Finishing) {
     return;
   }
@@ -268,7 +268,7 @@ void PeerLink::finish(peer::PeerClosing::Reason reason, std::string_view why) {
   state_ = State::Finishing;
   begun_ = {mono_now().ns + seconds(1).ns - times_.hello.ns};  // a second from now a look ends it
   owner_ = nullptr;
-  say(closing_frame(reason, why));
+  say(closing_frame(reason, why, lost_epoch));
 }
 
 void PeerLink::abort() {

@@ -73,7 +73,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   // Writes what waits, as one piece of at most write_bytes_max, if nothing is being written. True: it took something.
   bool write(PeerQueue& queue);
   // Says why, closes within a second, and calls its owner no more.
-  void finish(peer::PeerClosing::Reason reason, std::string_view why);
+  void finish(peer::PeerClosing::Reason reason, std::string_view why, std::uint32_t lost_epoch = 0);
   // At once; calls its owner no more.
   void abort();
 

@@ -303,6 +303,9 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
       return flush();
     }
     if (peer.outgoing.get() == &link) {
+      if (closing.lost_epoch() != 0 && check_certificate(link, process).cause.empty()) {
+        owner_.on_declared_lost(process, HistoryEpoch(closing.lost_epoch()));
+      }
       peer.outgoing.reset();
       if (closing.reason() == peer::PeerClosing::TIE) {
         return;  // the other side's own link is on its way; if it is not, the next frame dials

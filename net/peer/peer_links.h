@@ -42,6 +42,7 @@ struct PeerProcess {
   std::vector<NodeId> nodes;
   std::string key = {};  // by which it is known (peer_tls.h); empty: by the authority's certificate
   bool is_removed = false;
+  std::uint32_t lost_epoch = 0;  // see state.Process
 };
 
 struct PeerLinksConfig {
@@ -68,6 +69,8 @@ class PeerLinksOwner {
   virtual void on_peer_generation(const peer::StoreGenerations::Store& /*its*/) {}
   [[nodiscard]] virtual peer::StoreGenerations generations_of(ProcessId /*process*/) { return {}; }
   virtual void check_own_generations(ProcessId /*process*/, const peer::StoreGenerations& /*ours*/) {}
+  // An authenticated member reports that the cluster was recovered without this process.
+  virtual void on_declared_lost(ProcessId /*by*/, HistoryEpoch /*epoch*/) {}
   // Somebody wants to become a process, and has the key that it names. Aborted: it may ask again in a moment.
   using Welcomed = std::function<void(absl::StatusOr<peer::Welcome>)>;
   virtual void on_peer_join(const peer::Join& /*join*/, Welcomed done) {

@@ -67,8 +67,11 @@ std::optional<ChangeOrder> change_order(std::vector<std::string> words) {
   using Kind = ChangeOrder::Kind;
   const std::map<std::string, Kind> kinds{{"drain", Kind::Drain}, {"undrain", Kind::Undrain}, {"remove", Kind::Remove},
                                           {"move", Kind::Move},   {"upgrade", Kind::Upgrade}, {"rescue", Kind::Rescue}};
-  const std::map<std::string, Kind> plain{
-      {"verify", Kind::Verify}, {"verify-status", Kind::VerifyStatus}, {"confirm-clock", Kind::ConfirmClock}};
+  const std::map<std::string, Kind> plain{{"verify", Kind::Verify},
+                                          {"verify-status", Kind::VerifyStatus},
+                                          {"confirm-clock", Kind::ConfirmClock},
+                                          {"backup-info", Kind::BackupInfo},
+                                          {"checkpoint", Kind::Checkpoint}};
   if (words.size() == 1 && plain.contains(words[0])) {
     ChangeOrder order;
     order.kind = plain.at(words[0]);

@@ -13,6 +13,7 @@
 //                        "why": not yet
 //   verify, verify-status  starts a verification of the cluster, or only reports its progress: one JSON object
 //   confirm-clock        confirms that the clock of this machine is right: one JSON object
+//   backup-info, checkpoint  what `chasquid backup create` needs; the second also makes checkpoints: one JSON object
 // Anything else: "error ...". Bounded: 8 connections, lines of 1 KiB, 64 users under way for each.
 #pragma once
 
@@ -50,7 +51,9 @@ struct ChangeOrder {
     Rescue,
     Verify,
     VerifyStatus,
-    ConfirmClock
+    ConfirmClock,
+    BackupInfo,
+    Checkpoint
   } kind = Kind::Invite;
   ProcessId process;  // of a move: from which
   ProcessId to;

@@ -32,6 +32,7 @@
 #include "runtime/process/offline_check.h"
 #include "runtime/process/process.h"
 #include "runtime/process/process_nodes.h"
+#include "runtime/restore/commands.h"
 #include "runtime/telemetry/metrics.h"
 #include "storage/node_store.h"
 #include "storage/scan.h"
@@ -202,6 +203,10 @@ int run(Options& options) {
   if (const auto store = open_object_store(*config); !store.ok()) {
     return refuse(2, store.status());
   }
+  if (!config->backup_destination.empty()) {
+    if (const auto root = backup::Repository::open(backup::location_of(*config)); !root.ok())
+      return refuse(2, root.status());
+  }
   if (options.check_config) {
     std::cout << "the configuration is good\n";
     return 0;
@@ -209,7 +214,17 @@ int run(Options& options) {
   return serve(*config, *std::move(tls), *std::move(peer_tls));
 }
 
+absl::StatusOr<Config> load_file(const std::string& file) {
+  Options options;
+  options.config_file = file;
+  const auto environment = ConfigEnvironment::read(environ);
+  return environment.ok() ? load(options, *environment) : environment.status();
+}
+
 int main_with(int argc, char** argv) {
+  if (const std::string_view first = argc > 1 ? argv[1] : ""; first == "backup" || first == "recover") {
+    return restore::run_command(argc - 1, argv + 1, load_file);
+  }
   Options options;
   CLI::App app{"The Chasqui chat server. A configuration file is optional, and command-line options override it."};
   app.set_version_flag("--version", version);

@@ -2,6 +2,7 @@
 
 #include <boost/asio/post.hpp>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "runtime/base/logging.h"
 
@@ -213,6 +214,14 @@ void PeerExchange::check_own_generations(ProcessId process, const peer::StoreGen
   if (const storage::NodeStore* old = generations_ ? generations_->old_copy(process, ours) : nullptr) {
     old->fail(old_copy_status());
   }
+}
+
+void PeerExchange::on_declared_lost(ProcessId by, HistoryEpoch epoch) {
+  absl::Status status = absl::DataLossError(absl::StrCat(
+      "node ", by.value(), " reports that the cluster was recovered without this node in history epoch ", epoch.value(),
+      ". Never start a server on this data directory again; the machine can join the cluster with an empty one"));
+  status.SetPayload(storage::needs_operator, absl::Cord());
+  if (generations_) generations_->first_store().fail(status);
 }
 
 const PeerIdentity* PeerExchange::refused_with(ProcessId process) const {

@@ -77,6 +77,7 @@ class PeerExchange final : private PeerLinksOwner {
   void on_peer_generation(const peer::StoreGenerations::Store& its) override;
   [[nodiscard]] peer::StoreGenerations generations_of(ProcessId process) override;
   void check_own_generations(ProcessId process, const peer::StoreGenerations& ours) override;
+  void on_declared_lost(ProcessId by, HistoryEpoch epoch) override;
   void on_peer_join(const peer::Join& join, Welcomed done) override {
     join_ ? join_(join, std::move(done)) : PeerLinksOwner::on_peer_join(join, std::move(done));
   }

@@ -38,6 +38,7 @@ class StoreGenerations {
   [[nodiscard]] storage::NodeStore* old_copy(ProcessId process, const peer::StoreGenerations& remembered);
 
   void hear(const peer::StoreGenerations::Store& told);
+  [[nodiscard]] storage::NodeStore& first_store() const { return *own_.begin()->second; }
   [[nodiscard]] peer::StoreGenerations heard_of(ProcessId process) const;
   // If anything new was heard: forgets those of all but these processes, and has the file written.
   void keep(const std::function<bool(ProcessId)>& is_wanted);

@@ -112,6 +112,7 @@ std::vector<PeerProcess> others_of(ProcessId process, const state::ClusterMap& m
     for (const std::uint64_t node : one.nodes()) other.nodes.emplace_back(node);
     other.key = one.key();
     other.is_removed = one.standing() == state::Process::REMOVED;
+    other.lost_epoch = one.lost_epoch();
   }
   return others;
 }

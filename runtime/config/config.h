@@ -64,6 +64,16 @@ struct Config {
   std::uint64_t keep_local_h = 24;
   std::uint64_t keep_objects_h = 24;
 
+  std::string backup_destination;  // empty: no continuous backup
+  std::string backup_key_file;
+  std::string backup_s3_keys;
+  std::string backup_s3_ca;
+  std::string backup_s3_region = "us-east-1";
+  std::uint64_t backup_snapshot_interval_h = 24;
+  std::uint64_t backup_archive_interval_s = 15;
+  std::uint64_t backup_keep_days = 7;
+  std::uint64_t backup_bytes_per_s = 16 << 20;
+
   std::string metrics_listen;  // empty: nowhere
 
   std::string log_format = "auto";  // auto, text, json

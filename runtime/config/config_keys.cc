@@ -225,9 +225,35 @@ const std::vector<KeyRow>& config_key_rows() {
                  "copy does not extend this time.",
                  &Config::keep_local_h, 0, hours_max),
       number_row("media.keep_objects_h",
-                 "Hours to keep an object after the last message that references it is deleted. Set this to at least "
-                 "the age of the oldest backup you might restore.",
+                 "Hours to keep an object after the last message that references it is deleted. Backups have their own "
+                 "copies.",
                  &Config::keep_objects_h, 0, hours_max),
+      string_row("backup.destination",
+                 "Where to keep continuous backups: an existing directory that all nodes share, or the URL of an S3 "
+                 "bucket with an optional folder, such as \"https://s3.example.org/backups/chat\". If empty, "
+                 "continuous backup is disabled.",
+                 &Config::backup_destination),
+      string_row("backup.key_file",
+                 "File with a random key that encrypts the backups, as made by `openssl rand -hex 32`. Keep a copy "
+                 "elsewhere. If empty, backups are not encrypted.",
+                 &Config::backup_key_file),
+      string_row("backup.s3_keys", "File with the S3 credentials, in the format of `media.object_store_keys`.",
+                 &Config::backup_s3_keys),
+      string_row("backup.s3_ca",
+                 "PEM file of the CA that signed the S3 server's certificate. If empty, the system's CAs are used.",
+                 &Config::backup_s3_ca),
+      string_row("backup.s3_region", "Region of the S3 bucket.", &Config::backup_s3_region),
+      number_row("backup.snapshot_interval_h", "Hours between two snapshots of all shards.",
+                 &Config::backup_snapshot_interval_h, 1, hours_max),
+      number_row("backup.archive_interval_s",
+                 "Seconds between two uploads of new log entries and files. This time plus the upload's is at risk.",
+                 &Config::backup_archive_interval_s, 1, 50),
+      number_row("backup.keep_days",
+                 "Days to which `restore --at` can go back. The newest verified backup is always kept.",
+                 &Config::backup_keep_days, 0, 36'500),
+      number_row("backup.bytes_per_s",
+                 "Rate at which each node reads and verifies snapshots. The archive is not limited.",
+                 &Config::backup_bytes_per_s, 1'024, std::uint64_t{1} << 40),
       string_row("metrics.listen",
                  "IP address and port on which to serve Prometheus metrics over HTTP, such as \"127.0.0.1:9464\". If "
                  "empty, the endpoint is disabled.",

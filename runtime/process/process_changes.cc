@@ -72,6 +72,8 @@ peer::MapWish wish_of(const ChangeOrder& order) {
     case ChangeOrder::Kind::Verify:
     case ChangeOrder::Kind::VerifyStatus:
     case ChangeOrder::Kind::ConfirmClock:
+    case ChangeOrder::Kind::BackupInfo:
+    case ChangeOrder::Kind::Checkpoint:
     case ChangeOrder::Kind::Upgrade: break;
   }
   return wish;
@@ -108,6 +110,8 @@ void ProcessNodes::on_change(ChangeOrder order, std::function<void(std::string)>
       done(answer.code == 0 ? json::serialize(said) : refusal_line(refusal_of(answer)));
     });
   }
+  if (order.kind == ChangeOrder::Kind::BackupInfo) return describe_for_backup(false, std::move(done));
+  if (order.kind == ChangeOrder::Kind::Checkpoint) return describe_for_backup(true, std::move(done));
   if (order.kind == ChangeOrder::Kind::Rescue) return rescue(order, std::move(done));
   if (order.kind == ChangeOrder::Kind::Verify) return done(verify(true));
   if (order.kind == ChangeOrder::Kind::VerifyStatus) return done(verify(false));

@@ -196,9 +196,8 @@ void ProcessNodes::when(std::function<bool()> is_so, MonoTime until, std::functi
   if (is_so() || mono_now() >= until) {
     return then();
   }
-  const auto timer = std::make_shared<boost::asio::steady_timer>(reactors_[0]->io(), std::chrono::milliseconds(20));
-  timer->async_wait(
-      [this, timer, until, is_so = std::move(is_so), then = std::move(then)](ErrorCode) { when(is_so, until, then); });
+  after(milliseconds(20),
+        [this, until, is_so = std::move(is_so), then = std::move(then)] { when(is_so, until, then); });
 }
 
 std::map<ProcessId, std::uint64_t> ProcessNodes::shards_held() const {

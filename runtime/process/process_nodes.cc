@@ -36,6 +36,9 @@ absl::Status ProcessNodes::open() {
   if (absl::Status status = storage::make_directory(config_.data_dir); !status.ok()) {
     return status;
   }
+  if (const auto advice = storage::read_file(config_.data_dir + "/" + incomplete_file, 4'096); advice.ok()) {
+    return absl::FailedPreconditionError(*advice);
+  }
   if (absl::Status status = open_plan(); !status.ok()) {
     return status;
   }
@@ -55,7 +58,8 @@ absl::Status ProcessNodes::open() {
   }
   follow_map();
   unlink((config_.data_dir + "/listen").c_str());  // of an earlier run; the locks on the stores are ours by now
-  return open_files();
+  const absl::Status status = open_files();
+  return status.ok() ? open_backup() : status;
 }
 
 std::string ProcessNodes::store_directory(std::size_t place) const {
@@ -144,6 +148,7 @@ void ProcessNodes::run() {
   after(seconds(1), [this] {
     report_status();
     publish_address();
+    if (backup_) run_backup_round();
   });
 
   reactors_[0]->run();
@@ -160,6 +165,7 @@ void ProcessNodes::run() {
   for (std::thread& thread : threads_) {
     thread.join();
   }
+  finish_backup();
   if (exchange_) {
     exchange_->stop();
   }
@@ -310,6 +316,7 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
               (*all)[place]["node"] = plan_.nodes[place].value();
             }
             (*all)[0]["files_missing"] = file_keeper_->missing();
+            if (backup_) backup_->add_stats((*all)[0]);
             if (files_.objects) {
               ObjectCounts& counts = files_.objects->counts();
               (*all)[0]["object_store"] = {{"moved", counts.moved.load()},

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "runtime/backup/continuous.h"
 #include "runtime/base/shared_placement.h"
 #include "runtime/cluster/peer_exchange.h"
 #include "runtime/cluster/peer_memory.h"
@@ -101,6 +102,13 @@ class ProcessNodes final : private ReactorOwner {
   [[nodiscard]] std::string own_address() const;  // for peers; empty: it has none
   [[nodiscard]] peer::Welcome welcome_for(ProcessId process, const std::string& address) const;
 
+  // process_backup.cc
+  [[nodiscard]] absl::Status open_backup();
+  void run_backup_round();  // repeats itself
+  void finish_backup();     // once all reactors have stopped
+  void add_replica_positions(Reactor& reactor, std::vector<backup::ReplicaPosition>& replicas) const;
+  void describe_for_backup(bool with_checkpoints, std::function<void(std::string)> done);
+
   // process_integrity.cc
   void update_may_repair();
   // Returns true if the store failed to open because of damage, and has been set aside.
@@ -146,6 +154,8 @@ class ProcessNodes final : private ReactorOwner {
   std::unique_ptr<Watchdog> watchdog_;
   std::unique_ptr<FileMover> file_mover_;  // none: there is no object store
   std::unique_ptr<FileKeeper> file_keeper_;
+  std::unique_ptr<backup::ContinuousBackup> backup_;  // none: there is no backup.destination
+  std::unique_ptr<Worker> checkpoints_;
   std::unique_ptr<boost::asio::steady_timer> files_timer_;
   std::vector<std::thread> threads_;  // of all but the first
   std::atomic<std::size_t> ready_{0};
@@ -158,6 +168,9 @@ class ProcessNodes final : private ReactorOwner {
 
 // Adds one node's figures to those of the process: numbers are summed, but times and states, where the largest counts.
 void add_stats(boost::json::object& total, const boost::json::object& node);
+
+// A data directory with this file is being restored or recovered. The file says what to do.
+inline constexpr char incomplete_file[] = "INCOMPLETE";
 
 // The directory of the store of the node at `place` in its process.
 [[nodiscard]] std::string store_directory_in(const std::string& data_dir, std::size_t place);

@@ -109,7 +109,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   [[nodiscard]] ShardStanding standing(ShardId shard) const { return node_.standing(shard); }
   [[nodiscard]] NodeWatch watch() const { return node_.watch(now()); }
   [[nodiscard]] VerificationStatus verification() const { return node_.verification(); }
-  void step_now(Input input);  // instead of in the next turn, so that its effect can be read immediately
+  void step_now(Input input);                // instead of in the next turn, so that its effect can be read immediately
+  void write_rows() { node_.write_rows(); }  // before the store is read directly
   void replace_stores(std::vector<NodeStore> stores, std::function<void(const MapAnswer&)> done);
   void raise_level(bool is_trial, std::function<void(const MapAnswer&)> done);
   void change_map(const peer::MapWish& wish, std::function<void(const MapAnswer&)> done);

@@ -82,6 +82,17 @@ constexpr Figure all_figures[] = {
      "Requests and connections rejected by a rate or capacity [limit](limits.md). Most series appear with their first "
      "rejection."},
 
+    {"chasqui_backup_age_seconds", MetricType::Gauge, "backup_age_ms", ms, "",
+     "Time since the start of the newest complete backup; the Unix time if none is known. The backup metrics are "
+     "present only if `backup.destination` is set."},
+    {"chasqui_backup_interval_seconds", MetricType::Gauge, "backup_interval_ms", ms, "",
+     "Configured time between two snapshots."},
+    {"chasqui_backup_archive_age_seconds", MetricType::Gauge, "backup_archive_age_ms", ms, "",
+     "Time since all shards that this node leads were last archived completely. This much is at risk."},
+    {"chasqui_backup_bytes_total", MetricType::Counter, "backup_bytes", 1, "",
+     "Bytes backed up or verified, before compression."},
+    {"chasqui_backup_problems_total", MetricType::Counter, "backup_problems", 1, "kind",
+     "Failed backup jobs, gaps in the archive, and attachments that this node did not have."},
     {"chasqui_object_store_total", MetricType::Counter, "object_store", 1, "event",
      "Object store activity by kind: files moved and restored, chunks fetched, objects deleted, and failures. Present "
      "only if `media.object_store` is set."},

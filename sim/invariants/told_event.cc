@@ -97,6 +97,7 @@ class Comparison {
     rest.clear_seq();
     rest.clear_digest();
     rest.clear_chain();
+    rest.clear_link();
     rest.clear_withheld();
     if (rest.about().kind() == About::DELETION) rest.clear_about();
     holds(told_.withheld() && rest.ByteSizeLong() == 0, "it tells of what is withheld from this reader");

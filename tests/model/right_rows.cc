@@ -261,6 +261,7 @@ std::string known_part(keys::Kind kind, const std::string& bytes) {
     case keys::Kind::Sender: return without<state::SenderRow>(bytes, [](auto& row) { row.clear_sent(); });
     case keys::Kind::Account: return without<state::Account>(bytes, [](auto& row) { row.clear_privacy_changes(); });
     case keys::Kind::Handle: return without<state::Handle>(bytes, [](auto& row) { row.clear_claim(); });
+    case keys::Kind::Version: return without<state::Version>(bytes, [](auto& row) { row.clear_time_ms(); });
     case keys::Kind::Gate: return without<state::Gate>(bytes, [](auto& row) { row.clear_version(); });
     case keys::Kind::Feed: return without<state::Feed>(bytes, [](auto& row) { row = OwedRows::known_part(row); });
     case keys::Kind::Numbers:
@@ -276,7 +277,6 @@ std::string known_part(keys::Kind kind, const std::string& bytes) {
     case keys::Kind::Revocations:
     case keys::Kind::Picture:
     case keys::Kind::Index:
-    case keys::Kind::Version:
     case keys::Kind::Hidden:
     case keys::Kind::Parked:
     case keys::Kind::Expiry:

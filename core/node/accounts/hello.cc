@@ -14,6 +14,24 @@
 
 namespace chasqui {
 
+namespace {
+
+// Why a device cannot continue in the server's history; nullptr if it can. A refusal affects only that device.
+const char* epoch_conflict(const client::Hello& hello, HistoryEpoch epoch) {
+  const HistoryEpoch known(hello.history_epoch());
+  if (hello.can_rewind() && known > epoch) {
+    return "this device has already used a restored copy of this server: connect to that copy, or log out and log in "
+           "again";
+  }
+  if (!hello.can_rewind() && epoch > HistoryEpoch(1) && known && known != epoch) {
+    return "the server was restored from a backup: upgrade this client to continue with your unsent messages, or log "
+           "in again";
+  }
+  return nullptr;
+}
+
+}  // namespace
+
 void Sessions::hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   const auto again = [this, &shard, request](Now then, Outputs& more) { hello(then, shard, request, more); };
   if (!node_.fresh(now, shard, request->asker, again, out)) return;
@@ -43,6 +61,9 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   if (revoked) CHASQUI_MARK("revoked_amid_hello");
   if (!there || !good || revoked || hello.secret().size() != bounds::secret_bytes) {
     return refuse_hello(now, shard, request, out);
+  }
+  if (const char* conflict = epoch_conflict(hello, shard.machine.history_epoch())) {
+    return node_.refuse(now, request->asker, client::UNAUTHENTICATED, conflict, out);
   }
   std::vector<gateway::Registered> replaced;
   const gateway::Registered entry{request->asker.node, request->session,   request->user,

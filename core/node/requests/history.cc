@@ -81,6 +81,18 @@ void hide_expired(const ClockGuard& clock, Now now, client::HistoryPage& page) {
   }
 }
 
+// Call after the page's head is set: a former member must not learn how far the group has gone since.
+void put_restore_points(const state::Header& header, HistoryEpoch epoch, client::HistoryPage& page) {
+  for (const state::RestorePoint& stored : header.restore_points()) {
+    client::RestorePoint& point = *page.add_restore_points();
+    point.set_epoch(stored.epoch());
+    point.set_previous_epoch(stored.previous_epoch());
+    point.set_seq(std::min(stored.seq(), page.head()));
+  }
+  const bool began_after_restore = epoch > HistoryEpoch(1) && header.restore_points().empty();
+  if (began_after_restore) page.add_restore_points()->set_epoch(static_cast<std::uint32_t>(epoch.value()));
+}
+
 void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& request, const state::Header& header,
                   const std::vector<shard::SeqRange>& seen, bool is_member, Outputs& out) {
   const client::History& asked_for = request->frame.history();
@@ -110,13 +122,14 @@ void group_events(Service& node, Now now, const Shard& shard, const RequestPtr& 
       if (is_seen) standing.add_pins(pin);
     }
   }
+  standing.set_head(last);
+  put_restore_points(header, shard.machine.history_epoch(), standing);
   const auto finish = [&node, request, seen, last, standing](Now then, ReadDone& done, Outputs& outputs) {
     const client::History& history = request->frame.history();
     client::ServerFrame frame;
     client::HistoryPage& page = *frame.mutable_history();
     page = standing;
     page.set_conversation(history.conversation());
-    page.set_head(last);
     std::uint64_t bytes = 0;
     bool is_cut = false;
     for (const RangeResult& result : done.results) {
@@ -197,7 +210,8 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
   const RangeRead header = RangeRead::row(keys::header(shard.id, *conversation));
   node.read_fresh(
       now, shard, request->asker, {header, events},
-      [&node, request, conversation = *conversation](Now then, ReadDone& done, Outputs& outputs) {
+      [&node, request, conversation = *conversation, epoch = shard.machine.history_epoch()](Now then, ReadDone& done,
+                                                                                            Outputs& outputs) {
         client::ServerFrame frame;
         client::HistoryPage& page = *frame.mutable_history();
         page.set_conversation(conversation.str());
@@ -219,6 +233,7 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
             }
           }
         }
+        put_restore_points(row, epoch, page);
         hide_expired(node.clock(), then, page);
         node.respond(then, request->asker, std::move(frame), outputs);
       },

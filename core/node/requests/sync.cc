@@ -19,7 +19,7 @@ struct Page {
 
 // From the rows: versions that changed, the newest of all, the account.
 void take_versions(const Service& node, const ReadDone& done, Page& page) {
-  if (done.results.size() != 3) return;
+  if (done.results.size() < 3) return;
   Version last;  // of which the page tells
   for (const Row& row : done.results[0].rows) {
     const auto key = keys::parse(row.key);
@@ -38,6 +38,7 @@ void take_versions(const Service& node, const ReadDone& done, Page& page) {
   }
   if (done.results[1].rows.empty()) return;
   if (const auto key = keys::parse(done.results[1].rows[0].key)) page.answer.set_top_version(key->number);
+  page.answer.set_top_time_ms(parsed_or_empty<state::Version>(done, 1).time_ms());
 }
 
 // Marks that are on their way into the index, told early; all come again with their version. After the others: a device
@@ -118,8 +119,12 @@ void sync_since(Service& node, Now now, Shard& shard, const RequestPtr& request,
   if (changed.begin > changed.end) changed.begin = changed.end;
   // Read once the session is registered: what changes after this is told to it.
   const RangeRead privacy = RangeRead::row(keys::account(shard.id, request->user));
+  std::vector<RangeRead> ranges{changed, top, privacy};
+  // No version up to the device's can be newer than the device's, unless versions have been reused.
+  if (hello && request->frame.hello().synced_time_ms() > 0)
+    ranges.push_back({top.begin, changed.begin, 1, top.bytes_max, true});
   node.read_for(
-      now, request->asker, {changed, top, privacy},
+      now, request->asker, std::move(ranges),
       [&node, &shard, request, hello, is_first = !below](Now then, ReadDone& done, Outputs& more) {
         Page page{is_first, hello, {}, {}};
         take_versions(node, done, page);
@@ -127,6 +132,8 @@ void sync_since(Service& node, Now now, Shard& shard, const RequestPtr& request,
           const auto account = parsed_or_empty<state::Account>(done, 2);
           page.hello->set_reads_private(account.reads_private());
           page.hello->set_privacy_changes(account.privacy_changes());
+          page.hello->set_is_rolled_back(done.results.size() > 3 && parsed_or_empty<state::Version>(done, 3).time_ms() >
+                                                                        request->frame.hello().synced_time_ms());
         }
         read_entries(node, then, shard, request, std::move(page), more);
       },

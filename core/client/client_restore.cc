@@ -1,0 +1,46 @@
+// The part of the client that detects a restored server and rewinds its state.
+#include <algorithm>
+
+#include "core/client/client_impl.h"
+
+namespace chasqui::client {
+
+// A head that the device has already reached causes no fetch, so nothing else would compare the hash chains.
+void ClientImpl::probe_history(MonoTime now, const std::vector<Known>& announced) {
+  const auto is_reached = [this](const Known& entry) {
+    return entry.head && entry.head <= inbox_.taken(entry.conversation);
+  };
+  if (std::none_of(announced.begin(), announced.end(), is_reached)) return;
+  if (const std::optional<Fetch> probe = inbox_.probe()) request_history(now, Asked::Probe, *probe);
+}
+
+void ClientImpl::resync(MonoTime now, Outputs& out) {
+  sync_.distrust();
+  if (link_.is_up()) lose(now, Duration{}, false, true, out);
+}
+
+// These values normally only grow. The full sync that follows brings them back.
+void ClientImpl::forget_server_state() {
+  outbox_.on_history_restored();
+  acks_.confirm_all_anew();
+  receipts_.forget_all();
+  unread_.forget_all();
+  gates_.forget_all();
+}
+
+void ClientImpl::on_position_checked(const ConversationId& conversation, Seq before, Outputs& out) {
+  const Seq last = inbox_.taken(conversation);
+  if (last >= before) return;
+  rewind(conversation, last);
+  out.rewinds.push_back({conversation, last, before.value() - last.value()});
+}
+
+// The journal's replay repeats this, so it writes no record.
+void ClientImpl::rewind(const ConversationId& conversation, Seq last) {
+  acks_.go_back(conversation, last);
+  receipts_.rewind(conversation, last);
+  hidden_.rewind(conversation, last);
+  outbox_.rewind(conversation, last);
+}
+
+}  // namespace chasqui::client

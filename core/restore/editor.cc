@@ -1,0 +1,68 @@
+#include "core/restore/editor.h"
+
+#include <algorithm>
+
+#include "core/shard/blobs.h"
+
+namespace chasqui::restore {
+
+Editor::Editor(const State& state, HistoryEpoch epoch) : state_(state) {
+  // Epochs count seconds, and no shard commits 2^20 entries a second. The second bound holds if the clock is wrong.
+  first_index_ = epoch.value() << 20;
+  for (std::uint32_t shard = 0; shard < state.shards.value; ++shard) {
+    numbers_.push_back(state.get<state::Shard>(keys::numbers(ShardId(shard))).value_or(state::Shard()));
+    CHASQUI_ASSERT(numbers_.back().history_epoch() < epoch.value(), "a restore raises the history epoch (R14)");
+    first_index_ = std::max(first_index_, numbers_.back().applied_index() + (std::uint64_t{1} << 32));
+  }
+  for (state::Shard& numbers : numbers_) {
+    numbers.set_history_epoch(static_cast<std::uint32_t>(epoch.value()));
+    numbers.set_feature_level(levels::newest);
+    numbers.set_applied_index(first_index_);
+    numbers.set_applied_term(numbers.applied_term() + 1);
+  }
+}
+
+void Editor::apply(ShardId shard, const Change& change) {
+  state::Shard& numbers = numbers_.at(shard.value());
+  numbers.set_applied_index(numbers.applied_index() + 1);
+  shard::Overlay overlay(state_.store);
+  const shard::Place place{
+      shard, state_.shards, RaftIndex(numbers.applied_index()), {numbers.log_time_ms()}, levels::newest};
+  const shard::ShardView view(overlay, place, numbers);
+  shard::Effects effects;
+  change(view, effects);
+  shard::count_namings(view, effects);
+  for (shard::Effects::Change& row : effects.changes) {
+    row.row ? overlay.put(std::move(row.key), *std::move(row.row)) : overlay.remove(row.key);
+  }
+  numbers.set_expiries(numbers.expiries() + static_cast<std::uint64_t>(effects.expiries));
+  numbers.set_unnamed_blobs(numbers.unnamed_blobs() + static_cast<std::uint64_t>(effects.unnamed_blobs));
+  (void)overlay.entry_changes(numbers.mutable_checksums());
+  overlay.entry_ends();
+  WriteBatch batch;
+  overlay.take_changes(batch, 0);
+  if (!batch.writes.empty()) state_.store.write(batch);
+}
+
+void Editor::put(const std::string& key, shard::RowValue row) {
+  apply(keys::shard_of(key).value(),
+        [&](const shard::ShardView&, shard::Effects& effects) { effects.put(key, std::move(row)); });
+}
+
+void Editor::remove(const std::string& key) {
+  apply(keys::shard_of(key).value(), [&](const shard::ShardView&, shard::Effects& effects) { effects.remove(key); });
+}
+
+void Editor::finish() {
+  WriteBatch batch;
+  for (std::uint32_t shard = 0; shard < numbers_.size(); ++shard) {
+    state::Shard& numbers = numbers_[shard];
+    numbers.set_feed_cursor(numbers.applied_index());
+    numbers.clear_feed_last();
+    batch.put(keys::numbers(ShardId(shard)), shard::serialize(numbers));
+    batch.remove(keys::ingested(ShardId(shard)));
+  }
+  state_.store.write(batch);
+}
+
+}  // namespace chasqui::restore

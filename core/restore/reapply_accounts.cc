@@ -1,0 +1,73 @@
+// Carries logins, privacy settings, blocks and hidden messages over from the latest state.
+#include <algorithm>
+
+#include "core/restore/steps.h"
+#include "core/shard/commands/commands.h"
+#include "core/shard/devices.h"
+
+namespace chasqui::restore {
+
+void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& counts) {
+  const ShardId shard = shard_of(user, editor.state().shards);
+  const auto latest = plan.latest->get<state::Account>(keys::account(shard, user));
+  editor.apply(shard, [&](const shard::ShardView& view, shard::Effects& effects) {
+    if (view.account(user) == nullptr) return;
+    if (!latest && !plan.skips_deletions) {
+      log::DeleteAccount deletion;
+      deletion.set_user(user.value());
+      effects = shard::delete_account(view, deletion);
+      ++counts.deletions;
+      return;
+    }
+    state::Account account = *view.account(user);
+    for (const std::uint32_t device : account.devices()) {
+      if (!latest || !shard::stands(*latest, DeviceId(device))) ++counts.devices;
+      effects.remove(keys::device(shard, user, DeviceId(device)));
+    }
+    account.clear_devices();
+    if (latest) {
+      // The later devices come too, because a device that has replaced its token is one of them.
+      for (const std::uint32_t device : latest->devices()) {
+        const std::string key = keys::device(shard, user, DeviceId(device));
+        const auto row = plan.latest->get<state::Device>(key);
+        if (!row) continue;
+        effects.put(key, *row);
+        account.add_devices(device);
+      }
+      if (account.credential() != latest->credential()) ++counts.passwords;
+      account.set_credential(latest->credential());
+      account.set_last_device(std::max(account.last_device(), latest->last_device()));
+      account.set_presence(latest->presence());
+      account.set_adds(latest->adds());
+      account.set_profile(latest->profile());
+      account.set_reads_private(latest->reads_private());
+      account.set_privacy_changes(latest->privacy_changes());
+      if (!plan.skips_deletions && latest->name().empty()) account.clear_name();
+      if (!plan.skips_deletions && latest->picture_hash().empty()) {
+        account.clear_picture_hash();
+        effects.remove(keys::picture(shard, user));
+      }
+    }
+    effects.put(keys::account(shard, user), std::move(account));
+  });
+}
+
+bool block(Editor& editor, UserId user, UserId other) {
+  const ShardId shard = shard_of(user, editor.state().shards);
+  auto account = editor.state().get<state::Account>(keys::account(shard, user));
+  auto gate = editor.state().get<state::Gate>(keys::gate(shard, user, other)).value_or(state::Gate());
+  if (!account || gate.stance() == state::BLOCKED) return false;
+  if (gate.stance() == state::NOTHING_SAID) account->set_gates(account->gates() + 1);
+  gate.set_stance(state::BLOCKED);
+  gate.set_version(editor.first_index());
+  editor.put(keys::gate(shard, user, other), std::move(gate));
+  editor.put(keys::account(shard, user), *std::move(account));
+  return true;
+}
+
+// Hidden ranges only grow, so the latest row contains the restored one. The rebuild cuts it at the restore point.
+void reapply_hidden(Editor& editor, const keys::Parsed& key, const state::Hidden& latest) {
+  editor.put(keys::hidden(key.shard, key.user, key.conversation), latest);
+}
+
+}  // namespace chasqui::restore

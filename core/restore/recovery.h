@@ -1,0 +1,42 @@
+// The decisions of a forced recovery after a shard has permanently lost its majority.
+#pragma once
+
+#include <compare>
+#include <set>
+#include <vector>
+
+#include "core/base/member.h"
+#include "core/log_image.h"
+#include "core/meta/placement.h"
+#include "core/restore/state.h"
+#include "proto/state.pb.h"
+
+namespace chasqui::restore {
+
+// Ordered as in a Raft election: the highest of several replicas has every committed entry that any of them has.
+struct LogPosition {
+  RaftTerm term;
+  RaftIndex index;
+  friend auto operator<=>(const LogPosition&, const LogPosition&) = default;
+};
+
+// Where a replica's state would be after its whole log; zero if it has neither.
+[[nodiscard]] LogPosition last_position(const state::Shard& numbers, const ReplicaImage& log);
+
+// During a move, the replicas before it and those after it must both have a majority.
+[[nodiscard]] bool has_majority(const meta::Placement& placement, ShardId shard,
+                                const std::function<bool(NodeId)>& survives);
+
+// Applies the rest of the log. That includes entries not known to be committed, which a lost leader may have
+// acknowledged.
+void apply_log_tail(const State& state, const ReplicaImage& log);
+
+// The map of a cluster founded by `survivors`, with all other processes removed as lost in `epoch`. `newest` is the
+// survivors' newest map, and `configured` stands in for it if it names no processes.
+[[nodiscard]] state::ClusterMap recovered_map(const state::ClusterMap& newest, const std::vector<Member>& configured,
+                                              const std::set<std::uint64_t>& survivors, HistoryEpoch epoch);
+
+// Stores the map in shard 0 of a state that begin_new_history() has prepared.
+void install_map(const State& state, const state::ClusterMap& map);
+
+}  // namespace chasqui::restore

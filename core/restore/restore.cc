@@ -1,0 +1,157 @@
+#include "core/restore/restore.h"
+
+#include <algorithm>
+
+#include "core/base/bounds.h"
+#include "core/restore/steps.h"
+#include "core/shard/apply.h"
+#include "core/shard/direct.h"
+#include "core/shard/sender_row.h"
+
+namespace chasqui::restore {
+namespace {
+
+constexpr int restore_points_max = 8;
+constexpr std::uint32_t skipped_device_ids = 100;  // lost logins have used some, and IDs are never reused
+
+void record_restore_point(Editor& editor, HistoryEpoch epoch, const keys::Parsed& key, const Row& row) {
+  auto header = State::decode<state::Header>(row.value);
+  if (header.restore_points_size() >= restore_points_max) header.mutable_restore_points()->DeleteSubrange(0, 1);
+  state::RestorePoint& point = *header.add_restore_points();
+  point.set_epoch(static_cast<std::uint32_t>(epoch.value()));
+  point.set_previous_epoch(editor.state().get<state::Shard>(keys::numbers(key.shard)).value().history_epoch());
+  point.set_seq(header.head());
+  editor.put(row.key, header);
+  if (key.conversation.is_group()) return;
+  // The conversation may know of a block that was made after the blocker's shard was captured.
+  for (const UserId user : {key.conversation.lower(), key.conversation.higher()}) {
+    const state::DirectMember& member = shard::member(header, key.conversation, user);
+    if (member.stance() != state::BLOCKED) continue;
+    const UserId other = key.conversation.other_than(user);
+    const auto gate = editor.state().get<state::Gate>(keys::gate(shard_of(user, editor.state().shards), user, other));
+    if (!gate || gate->version() < member.stance_version()) block(editor, user, other);
+  }
+}
+
+void forget_file(Editor& editor, const keys::Parsed& key) {
+  editor.apply(key.shard, [&](const shard::ShardView& view, shard::Effects& effects) {
+    const std::int64_t expires_ms = view.blob(key.conversation, key.hash)->expires_ms();
+    effects.remove(keys::blob(key.shard, key.hash, key.conversation));
+    if (expires_ms == 0) return;
+    effects.remove(keys::unnamed_blob(key.shard, expires_ms, key.hash, key.conversation));
+    --effects.unnamed_blobs;
+  });
+}
+
+// Otherwise deleting the message would release a later upload of the same bytes.
+void drop_dangling_references(Editor& editor, const keys::Parsed& key, const Row& row) {
+  const auto is_lost = [&](const std::string& hash) {
+    return hash.size() == bounds::digest_bytes &&
+           !editor.state().store.get(keys::blob(key.shard, hash, key.conversation));
+  };
+  if (key.kind == keys::Kind::Event) {
+    auto event = State::decode<client::Event>(row.value);
+    auto& blobs = *event.mutable_blobs();
+    const auto end = std::remove_if(blobs.begin(), blobs.end(), is_lost);
+    if (end == blobs.end()) return;
+    blobs.erase(end, blobs.end());
+    editor.put(row.key, shard::serialize(event));
+  } else if (key.kind == keys::Kind::Group) {
+    auto group = State::decode<state::Group>(row.value);
+    if (!is_lost(group.picture())) return;
+    group.clear_picture();
+    editor.put(row.key, std::move(group));
+  }
+}
+
+Reapplied reapply_restrictions(Editor& editor, const Plan& plan) {
+  using enum keys::Kind;
+  Reapplied counts;
+  // A conversation's events sort before its group row, so deletions still reach the members who are then removed.
+  plan.latest->for_each(!plan.skips_deletions, [&](const keys::Parsed& key, const Row& row) {
+    if (key.kind == Event) reapply_deletion(editor, plan, key, State::decode<client::Event>(row.value), counts);
+    if (key.kind == Group) reapply_group(editor, plan, key, State::decode<state::Group>(row.value), counts);
+    if (key.kind == Handle)
+      reapply_account(editor, plan, UserId(State::decode<state::Handle>(row.value).user()), counts);
+    if (key.kind == Revocations) editor.put(row.key, row.value);
+    if (key.kind == Hidden && !plan.skips_deletions)
+      reapply_hidden(editor, key, State::decode<state::Hidden>(row.value));
+    if (key.kind == Gate && State::decode<state::Gate>(row.value).stance() == state::BLOCKED) {
+      if (block(editor, key.user, UserId(key.number))) ++counts.blocks;
+    }
+  });
+  return counts;
+}
+
+// A send needs the number that its conversation expects now.
+bool renumber(shard::Machine& machine, log::Send& send) {
+  const auto conversation = ConversationId::parse(send.conversation());
+  const UserId user(send.sender());
+  const DeviceId device(send.device());
+  if (!conversation || !conversation->may_have_member(user)) return false;
+  const state::SenderRow* row = nullptr;
+  if (conversation->is_group()) {
+    row = machine.sender(*conversation, user, device);
+  } else if (const auto* member = shard::member(machine.header(*conversation), *conversation, user)) {
+    row = shard::find_sender(*member, device);
+  }
+  send.set_outbox_seq(shard::next_outbox_seq(row).value());
+  send.set_known_seq(UINT64_MAX);
+  return true;
+}
+
+}  // namespace
+
+Reapplied begin_new_history(const State& state, const Plan& plan) {
+  using enum keys::Kind;
+  Editor editor(state, plan.epoch);
+  state.for_each(false, [&](const keys::Parsed& key, const Row& row) {
+    if (key.kind == Header) record_restore_point(editor, plan.epoch, key, row);
+    if (key.kind == Feed || key.kind == Parked || key.kind == Version || key.kind == ClusterMap) editor.remove(row.key);
+  });
+  for (const std::string& key : plan.lost_files) forget_file(editor, keys::parse(key).value());
+  if (!plan.lost_files.empty()) state.for_each(true, std::bind_front(drop_dangling_references, std::ref(editor)));
+  const Reapplied counts = plan.latest != nullptr ? reapply_restrictions(editor, plan) : Reapplied();
+  rebuild_derived_rows(editor);
+  state.for_each(false, [&](const keys::Parsed& key, const Row& row) {
+    if (key.kind != Account) return;
+    auto account = State::decode<state::Account>(row.value);
+    account.set_last_device(account.last_device() + skipped_device_ids);
+    editor.put(row.key, std::move(account));
+  });
+  editor.finish();
+  return counts;
+}
+
+HistoryEpoch next_epoch(HistoryEpoch highest_known, WallTime now) {
+  constexpr std::int64_t seconds_max = 4'000'000'000;  // leaves room in 32 bits if the clock is far ahead
+  const auto seconds = static_cast<std::uint64_t>(std::clamp<std::int64_t>(now.ms / 1'000, 2, seconds_max));
+  return std::max(highest_known.next(), HistoryEpoch(seconds));
+}
+
+void apply_restrictions(const State& latest, ShardId shard, const log::Entry& entry) {
+  for (log::Command command : entry.commands()) {
+    if (command.add_device().ends_device() != 0) {  // the login itself would get another device ID here
+      const log::AddDevice login = command.add_device();
+      command.mutable_remove_device()->set_user(login.user());
+      command.mutable_remove_device()->set_device(login.ends_device());
+    }
+    const bool is_send = command.send().about_kind() == client::About::DELETION || !command.send().change().empty();
+    if (!is_send && !command.has_remove_device() && !command.has_renew_device() && !command.has_set_credential() &&
+        !command.has_delete_account() && !command.has_set_gate() && !command.has_set_privacy() && !command.has_hide()) {
+      continue;
+    }
+    shard::Machine machine(shard, latest.shards, latest.store);
+    if (is_send && !renumber(machine, *command.mutable_send())) continue;
+    log::Entry single;
+    single.set_log_time_ms(entry.log_time_ms());
+    *single.add_commands() = std::move(command);
+    (void)machine.apply(machine.applied_index().next(), RaftTerm(machine.numbers().applied_term()), true,
+                        single.SerializeAsString());
+    WriteBatch batch;
+    machine.write_out(batch, 0);
+    latest.store.write(batch);
+  }
+}
+
+}  // namespace chasqui::restore

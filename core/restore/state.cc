@@ -1,0 +1,22 @@
+#include "core/restore/state.h"
+
+#include <cstdint>
+
+namespace chasqui::restore {
+
+void State::for_each(bool with_events, const Visit& visit) const {
+  RangeRead range{keys::shard_begin(ShardId(0)), keys::shard_end(ShardId(shards.value - 1)),
+                  with_events ? 4'096U : 32U};
+  for (bool more = true; more;) {
+    const RangeResult page = read(range);
+    for (const Row& row : page.rows) {
+      const std::optional<keys::Parsed> key = keys::parse(row.key);
+      const bool skips = key && key->kind == keys::Kind::Event && !with_events;
+      range.begin = (skips ? keys::event(key->shard, key->conversation, Seq(UINT64_MAX)) : row.key) + '\0';
+      if (key && !skips) visit(*key, row);
+    }
+    more = page.more;
+  }
+}
+
+}  // namespace chasqui::restore

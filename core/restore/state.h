@@ -1,0 +1,38 @@
+// The rows of all shards of a cluster, while no node runs on them.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "core/base/check.h"
+#include "core/base/keys.h"
+#include "core/store.h"
+
+namespace chasqui::restore {
+
+struct State {
+  Store& store;
+  std::function<RangeResult(const RangeRead&)> read;  // sees all earlier writes to `store`
+  ShardCount shards;
+
+  template <class Message>
+  [[nodiscard]] std::optional<Message> get(const std::string& key) const {
+    const std::optional<std::string> bytes = store.get(key);
+    return bytes ? std::optional(decode<Message>(*bytes)) : std::nullopt;
+  }
+  template <class Message>
+  [[nodiscard]] static Message decode(const std::string& bytes) {
+    Message row;
+    const bool is_valid = row.ParseFromString(bytes);
+    CHASQUI_ASSERT(is_valid, "restored rows have been verified");
+    return row;
+  }
+
+  // Visits the rows of all shards in key order, a page at a time. `visit` may write. Unless `with_events`, it seeks
+  // past the events, so the cost does not depend on the number of messages.
+  using Visit = std::function<void(const keys::Parsed& key, const Row& row)>;
+  void for_each(bool with_events, const Visit& visit) const;
+};
+
+}  // namespace chasqui::restore

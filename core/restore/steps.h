@@ -1,0 +1,23 @@
+// The steps of begin_new_history().
+#pragma once
+
+#include "core/restore/editor.h"
+#include "core/restore/restore.h"
+
+namespace chasqui::restore {
+
+// Each compares the restored state with `plan.latest`.
+void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& counts);
+void reapply_hidden(Editor& editor, const keys::Parsed& key, const state::Hidden& latest);
+void reapply_deletion(Editor& editor, const Plan& plan, const keys::Parsed& key, const client::Event& latest,
+                      Reapplied& counts);
+void reapply_group(Editor& editor, const Plan& plan, const keys::Parsed& key, const state::Group& latest,
+                   Reapplied& counts);
+
+// Returns false if the block already exists or the account does not.
+bool block(Editor& editor, UserId user, UserId other);
+
+// Rebuilds the users' indexes from the conversations, and the conversations' gates from the users' blocks.
+void rebuild_derived_rows(Editor& editor);
+
+}  // namespace chasqui::restore

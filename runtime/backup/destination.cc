@@ -1,0 +1,188 @@
+#include "runtime/backup/destination.h"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "runtime/backup/envelope.h"
+#include "runtime/base/running_digest.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/config/object_config.h"
+#include "runtime/media/s3/open_object_store.h"
+#include "storage/durable_file.h"
+#include "storage/failure.h"
+
+namespace chasqui::backup {
+namespace {
+
+constexpr std::uint64_t sealed_bytes_max = 2 * object_bytes_max;
+
+absl::Status oversized(const std::string& name) {
+  return absl::DataLossError(absl::StrCat("the backup file ", name, " is altered: it is too large"));
+}
+
+class DirectoryDestination final : public Destination {
+ public:
+  explicit DirectoryDestination(const std::string& root) : root_(root + "/") {}
+
+  absl::Status put(const std::string& name, const std::string& bytes) override {
+    std::error_code error;
+    const std::filesystem::space_info space = std::filesystem::space(root_, error);
+    if (error) return unreachable(error);
+    // Twice the reserve at which a server rejects messages (R17), in case it shares this disk.
+    if (space.available < std::min<std::uint64_t>(space.capacity / 10, std::uint64_t{2} << 30)) {
+      return absl::ResourceExhaustedError(
+          absl::StrCat("the disk of ", root_, " is almost full: prune old backups or add space"));
+    }
+    const std::string folder = root_ + name.substr(0, name.rfind('/'));
+    CHASQUI_TRY(storage::make_directory(folder));
+    std::string temporary = folder + "/.partial-XXXXXX";
+    const storage::Fd file(::mkostemp(temporary.data(), O_CLOEXEC));
+    if (!file) return storage::io_error("cannot create a file in", folder, errno);
+    absl::Status status = storage::write_all(file.get(), bytes, temporary);
+    if (status.ok() && (::fsync(file.get()) != 0 || ::rename(temporary.c_str(), (root_ + name).c_str()) != 0)) {
+      status = storage::io_error("cannot write", root_ + name, errno);
+    }
+    if (!status.ok()) ::unlink(temporary.c_str());
+    if (status.ok()) status = adopt_owner(name);
+    return status.ok() ? storage::sync_directory(folder) : status;
+  }
+
+  absl::StatusOr<std::string> get(const std::string& name) override {
+    absl::StatusOr<std::string> bytes = storage::read_file(root_ + name, sealed_bytes_max);
+    if (absl::IsNotFound(bytes.status())) CHASQUI_TRY(check_root());
+    return bytes;
+  }
+
+  absl::StatusOr<std::vector<std::string>> list(const std::string& folder) override {
+    std::vector<std::string> names;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(root_ + folder, error), end; entry != end; entry.increment(error)) {
+      std::string name = entry->path().filename();
+      if (!name.starts_with('.')) names.push_back(std::move(name));
+    }
+    if (error) CHASQUI_TRY(error == std::errc::no_such_file_or_directory ? check_root() : unreachable(error));
+    std::ranges::sort(names);
+    return names;
+  }
+
+  absl::Status remove(const std::string& name) override {
+    const std::string path = root_ + name;
+    if (::unlink(path.c_str()) != 0 && errno != ENOENT) return storage::io_error("cannot remove", path, errno);
+    ::rmdir(path.substr(0, path.rfind('/')).c_str());  // if it is empty now
+    return absl::OkStatus();
+  }
+
+ private:
+  // The server must still be able to read what a command run by root has added.
+  [[nodiscard]] absl::Status adopt_owner(const std::filesystem::path& name) const {
+    struct stat info{};
+    if (::geteuid() != 0 || ::stat(root_.c_str(), &info) != 0 || info.st_uid == 0) return absl::OkStatus();
+    storage::Fd parent(::open(root_.c_str(), O_RDONLY | O_CLOEXEC));
+    for (const std::filesystem::path& part : name) {
+      parent = storage::Fd(::openat(parent.get(), part.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
+      if (!parent || ::fchown(parent.get(), info.st_uid, info.st_gid) != 0)
+        return storage::io_error("cannot set the owner of", root_ + name.string(), errno);
+    }
+    return absl::OkStatus();
+  }
+  [[nodiscard]] absl::Status check_root() const {
+    return ::access(root_.c_str(), X_OK) == 0 ? absl::OkStatus() : unreachable({errno, std::generic_category()});
+  }
+  [[nodiscard]] absl::Status unreachable(const std::error_code& error) const {
+    return absl::UnavailableError(absl::StrCat("cannot access the backup directory ", root_, ": ", error.message()));
+  }
+
+  const std::string root_;
+};
+
+// The S3 client's messages name the settings for attachments.
+absl::Status about_backup(const absl::Status& status) {
+  return {status.code(),
+          absl::StrReplaceAll(status.message(), {{"media.object_store_keys", "backup.s3_keys (--s3-keys)"},
+                                                 {"media.object_store_ca", "backup.s3_ca (--s3-ca)"},
+                                                 {"media.object_store_region", "backup.s3_region (--s3-region)"},
+                                                 {"media.object_store_prefix", "the backup folder"},
+                                                 {"media.object_store", "the backup destination"}})};
+}
+
+class S3Destination final : public Destination {
+ public:
+  S3Destination(std::unique_ptr<ObjectStore> store, std::string prefix)
+      : store_(std::move(store)), prefix_(std::move(prefix)) {}
+
+  absl::Status put(const std::string& name, const std::string& bytes) override {
+    const auto digest = [&bytes](const EVP_MD* kind) {
+      RunningDigest running(kind);
+      running.add(bytes);
+      return running.end();
+    };
+    const auto read = [&bytes](std::uint64_t offset, std::uint64_t count) { return bytes.substr(offset, count); };
+    return about_backup(store_->put(prefix_ + name, {bytes.size(), digest(EVP_sha256()), digest(EVP_md5()), read}));
+  }
+
+  absl::StatusOr<std::string> get(const std::string& name) override {
+    const absl::StatusOr<ObjectSeen> seen = store_->look(prefix_ + name);
+    CHASQUI_TRY(about_backup(seen.status()));
+    if (seen->size_bytes > sealed_bytes_max) return oversized(name);
+    if (seen->size_bytes == 0) return std::string();
+    absl::StatusOr<std::string> bytes = store_->get(prefix_ + name, 0, seen->size_bytes);
+    CHASQUI_TRY(about_backup(bytes.status()));
+    return bytes;
+  }
+
+  absl::StatusOr<std::vector<std::string>> list(const std::string& folder) override {
+    const std::string prefix = prefix_ + folder;
+    std::vector<std::string> names;
+    for (absl::StatusOr<ObjectPage> page = ObjectPage{{}, true, ""}; page->is_truncated;) {
+      page = store_->list(prefix, page->next_token);
+      CHASQUI_TRY(about_backup(page.status()));
+      for (const std::string& name : page->names) {
+        if (name.starts_with(prefix) && name != prefix) names.push_back(name.substr(prefix.size()));
+      }
+    }
+    std::ranges::sort(names);
+    return names;
+  }
+
+  absl::Status remove(const std::string& name) override { return about_backup(store_->remove(prefix_ + name)); }
+  void cancel() override { store_->stop(); }
+
+ private:
+  const std::unique_ptr<ObjectStore> store_;
+  const std::string prefix_;
+};
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<Destination>> Destination::open(const Location& location) {
+  if (location.url.empty())
+    return absl::InvalidArgumentError("the backup destination is empty: name a directory or an S3 URL");
+  if (!location.is_s3()) return std::make_shared<DirectoryDestination>(location.url);
+  const std::vector<std::string> parts =
+      absl::StrSplit(absl::StripAsciiWhitespace(location.url), '/', absl::SkipEmpty());
+  if (parts.size() < 3) {
+    return absl::InvalidArgumentError(
+        "the backup destination names no bucket: use https://HOST/BUCKET or https://HOST/BUCKET/FOLDER");
+  }
+  Config config;
+  config.object_store = absl::StrCat(parts[0], "//", parts[1], "/", parts[2]);
+  for (std::size_t i = 3; i < parts.size(); ++i) absl::StrAppend(&config.object_store_prefix, parts[i], "/");
+  config.object_store_keys = location.s3_keys;
+  config.object_store_ca = location.s3_ca;
+  config.object_store_region = location.s3_region;
+  CHASQUI_TRY(about_backup(check_object_store(config)));
+  auto store = open_object_store(config);
+  CHASQUI_TRY(about_backup(store.status()));
+  return std::make_shared<S3Destination>(*std::move(store), config.object_store_prefix);
+}
+
+}  // namespace chasqui::backup

@@ -1,0 +1,134 @@
+#include "runtime/backup/writer.h"
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/keys.h"
+#include "core/shard/state_verifier.h"
+#include "runtime/base/status_macros.h"
+#include "storage/export.h"
+#include "storage/format.h"
+
+namespace chasqui::backup {
+
+absl::StatusOr<format::ShardManifest> scan_shard(const storage::RocksStore& store, ShardId shard, const RowSink& sink) {
+  const auto snapshot = store.snapshot();
+  const std::string local = keys::ingested(shard);
+  shard::StateVerifier verifier;
+  RangeRead range{keys::shard_begin(shard), keys::shard_end(shard), 10'000, 256 << 10};
+  for (bool more = true; more;) {
+    CHASQUI_ASSIGN(page, store.read_in_bulk(*snapshot, range));
+    more = page.more;
+    if (more) range.begin = page.rows.back().key + '\0';
+    std::erase_if(page.rows, [&local](const Row& row) { return row.key == local; });
+    for (const Row& row : page.rows) verifier.add(row.key, row.value);
+    CHASQUI_TRY(sink(page.rows));
+  }
+  const peer::ReplicaScan scan = verifier.finish();
+  if (!shard::is_complete_copy(scan)) {
+    return absl::DataLossError(
+        absl::StrCat("this replica of shard ", shard.value(),
+                     " is incomplete or damaged: use another node, and run chasqui cluster verify"));
+  }
+  format::ShardManifest manifest;
+  *manifest.mutable_numbers() = scan.numbers();
+  *manifest.mutable_found() = scan.found();
+  return manifest;
+}
+
+absl::Status Writer::write_snapshot(std::uint64_t backup, const storage::RocksStore& store, ShardId shard) {
+  CHASQUI_ASSIGN(existing, history_.list(files_folder(shard)));
+  // After a change of leader, two nodes can upload the same shard at once.
+  const std::string attempt = absl::BytesToHexString(storage::random_store_id().substr(0, 6));
+  std::string pending;  // concatenated Chunk messages are one Chunk
+  std::uint64_t chunks = 0;
+  std::uint64_t size_bytes = 0;
+  const auto flush = [&] {
+    absl::Status status = history_.put(chunk_path(backup, shard, attempt, chunks++), pending);
+    pending.clear();
+    return status;
+  };
+  format::Chunk page;
+  const auto add = [&](const std::vector<Row>& rows) {
+    std::uint64_t bytes = 0;
+    page.Clear();
+    for (const Row& row : rows) {
+      page.add_keys(row.key);
+      page.add_values(row.value);
+      bytes += row.key.size() + row.value.size();
+      if (const std::optional<FileRef> file = FileRef::of(row)) {
+        CHASQUI_TRY(write_file(*file, existing));
+        size_bytes += file->size_bytes;
+      }
+    }
+    size_bytes += bytes;
+    page.AppendToString(&pending);
+    if (pending.size() >= chunk_bytes) CHASQUI_TRY(flush());
+    return progress_(bytes);
+  };
+  CHASQUI_ASSIGN(manifest, scan_shard(store, shard, add));
+  if (!pending.empty()) CHASQUI_TRY(flush());
+  manifest.set_attempt(attempt);
+  manifest.set_chunks(chunks);
+  manifest.set_size_bytes(size_bytes);
+  return history_.put(manifest_path(backup, shard), manifest.SerializeAsString());
+}
+
+absl::StatusOr<SegmentName> Writer::write_segment(const storage::RocksDb& rocks, ShardId shard, RaftIndex first,
+                                                  RaftIndex last) {
+  CHASQUI_ASSIGN(slice, storage::read_log_slice(rocks, shard, first, last, chunk_bytes));
+  if (slice.first > first) return SegmentName{first.value(), slice.first.value() - 1, true};
+  format::Segment segment;
+  SegmentName name{first.value(), first.value() - 1};
+  for (const LogEntry& logged : slice.entries) {
+    format::Segment::Entry& entry = *segment.add_entries();
+    entry.set_term(logged.term.value());
+    if (logged.type == EntryType::Command) entry.set_command(logged.payload ? *logged.payload : "");
+    for (const FileRef& file : files_of_entry(shard, RaftIndex(++name.last), entry)) CHASQUI_TRY(write_file(file, {}));
+  }
+  const std::string content = segment.SerializeAsString();
+  CHASQUI_TRY(history_.put(name.path(shard), content));
+  CHASQUI_TRY(progress_(content.size()));
+  return name;
+}
+
+absl::StatusOr<std::shared_ptr<const storage::BlobReader>> Writer::open_file(const std::string& hash) {
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+    auto reader = files_.blobs->read(hash);
+    if (auto moved = !reader.ok() && files_.objects ? files_.objects->reader(hash) : nullptr) return moved;
+    if (!absl::IsNotFound(reader.status()) || --waits_left_ < 0) return reader;
+    CHASQUI_TRY(progress_(0));
+  }
+}
+
+absl::Status Writer::write_file(const FileRef& file, const std::vector<std::string>& existing) {
+  const std::string folder = files_folder(file.shard);
+  const std::string name = history_.file_name(file);
+  absl::StatusOr<std::shared_ptr<const storage::BlobReader>> reader;
+  std::string bytes;
+  for (std::uint64_t number = 0; number < file.parts(); ++number) {
+    const std::string part = absl::StrCat(name, ".", number);
+    if (std::ranges::binary_search(existing, part)) continue;
+    if (!reader.ok()) reader = open_file(file.hash);
+    const absl::Status read = reader.ok() ? (*reader)->read(number * chunk_bytes, chunk_bytes, bytes) : reader.status();
+    if (absl::IsNotFound(read) || absl::IsDataLoss(read)) {  // one lost file must not prevent all backups
+      ++lost_files_;
+      return history_.put(folder + name + ".lost", "");
+    }
+    CHASQUI_TRY(read);
+    CHASQUI_TRY(history_.put(folder + part, bytes));
+    if (const absl::Status stored = verifies_files_ ? history_.get(folder + part).status() : absl::OkStatus();
+        !stored.ok()) {
+      history_.remove(folder + part).IgnoreError();
+      return stored;
+    }
+    CHASQUI_TRY(progress_(bytes.size()));
+  }
+  return std::ranges::binary_search(existing, name + ".lost") ? history_.remove(folder + name + ".lost")
+                                                              : absl::OkStatus();
+}
+
+}  // namespace chasqui::backup

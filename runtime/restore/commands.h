@@ -1,0 +1,18 @@
+// `chasquid backup` and `chasquid recover`, which `chasqui backup` and `chasqui cluster recover` run.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "runtime/config/config.h"
+
+namespace chasqui::restore {
+
+// Reads a configuration file, which may be unnamed, and the environment, as the server does.
+using LoadConfig = std::function<absl::StatusOr<Config>(const std::string& file)>;
+
+// `argv[0]` is "backup" or "recover". Returns the exit code: 0 done, 1 failed, 2 invalid usage.
+[[nodiscard]] int run_command(int argc, const char* const* argv, const LoadConfig& load_config);
+
+}  // namespace chasqui::restore

@@ -1,0 +1,170 @@
+// `backup create`. With --to, this process reads a checkpoint of the local stores, so the server needs no access to the
+// destination. Without it, the nodes upload their own shards and this process waits for them.
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/resource.h>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/local/stream_protocol.hpp>
+#include <boost/asio/read_until.hpp>
+#include <boost/asio/write.hpp>
+#include <boost/json.hpp>
+#include <filesystem>
+#include <thread>
+
+#include "absl/strings/str_cat.h"
+#include "net/clock.h"
+#include "runtime/backup/writer.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/media/s3/open_object_store.h"
+#include "runtime/restore/job.h"
+
+namespace chasqui::restore {
+namespace {
+
+namespace json = boost::json;
+
+absl::StatusOr<json::object> ask_server(const std::string& data_dir, const std::string& command) {
+  namespace asio = boost::asio;
+  asio::io_context io;
+  asio::local::stream_protocol::socket socket(io);
+  boost::system::error_code error;
+  std::string line;
+  socket.connect(data_dir + "/admin.sock", error);
+  if (!error) asio::write(socket, asio::buffer(command + "\n"), error);
+  if (!error) asio::read_until(socket, asio::dynamic_buffer(line), '\n', error);
+  if (error) {
+    return absl::UnavailableError(absl::StrCat("no server is reachable in ", data_dir, " (", error.message(),
+                                               "): start it, and run this command as its user or as root"));
+  }
+  const json::value response = json::parse(line, error);
+  if (!response.is_object())
+    return absl::FailedPreconditionError("the running server does not support backups: restart it with this version");
+  if (const json::value* message = response.get_object().if_contains("error"))
+    return absl::FailedPreconditionError(message->as_string().c_str());
+  return response.get_object();
+}
+
+std::string field(const json::object& info, const char* name) {
+  return std::string(info.at(name).as_string());
+}
+
+absl::StatusOr<FileStore> open_server_files(const std::string& data_dir, const json::object& info) {
+  Config config;
+  config.object_store = field(info, "object_store");
+  config.object_store_keys = field(info, "object_store_keys");
+  config.object_store_ca = field(info, "object_store_ca");
+  config.object_store_region = field(info, "object_store_region");
+  CHASQUI_ASSIGN(objects, open_object_store(config));
+  FileStore files;
+  files.blobs = std::make_unique<storage::BlobFiles>(data_dir + "/files", nullptr);
+  if (objects) files.objects = std::make_unique<ObjectFiles>(std::move(objects), *files.blobs, "");
+  return files;
+}
+
+struct Checkpoint {
+  std::unique_ptr<storage::RocksDb> rocks;
+  std::unique_ptr<storage::RocksStore> store;
+};
+
+absl::StatusOr<std::vector<Checkpoint>> open_checkpoints(const std::string& data_dir, ShardCount shards) {
+  const storage::Fd lock(::open(data_dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  (void)::flock(lock.get(), LOCK_EX);  // all commands use the same checkpoint directory
+  CHASQUI_ASSIGN(info, ask_server(data_dir, "checkpoint"));
+  std::vector<Checkpoint> checkpoints;
+  for (const json::value& name : info.at("checkpoints").as_array()) {
+    storage::RocksDb::Options options;
+    options.directory = data_dir + name.as_string().c_str();
+    options.sizing = storage::sizing_for(0);
+    options.block_cache_bytes = 32 << 20;
+    options.is_checkpoint = true;
+    auto rocks = storage::RocksDb::open(options);
+    std::filesystem::remove_all(options.directory);  // its files are open, so even kill -9 leaves nothing behind
+    CHASQUI_TRY(rocks.status());
+    auto store = std::make_unique<storage::RocksStore>(**rocks, shards);
+    checkpoints.push_back({*std::move(rocks), std::move(store)});
+  }
+  return checkpoints;
+}
+
+absl::Status upload_local_shards(Job& job, const std::string& data_dir, const json::object& info,
+                                 const backup::Repository& history, backup::Backup& backup) {
+  // A follower learns of the latest commit with the next heartbeat.
+  if (info.at("peers") != 0) std::this_thread::sleep_for(std::chrono::seconds(1));
+  CHASQUI_ASSIGN(files, open_server_files(data_dir, info));
+  CHASQUI_ASSIGN(checkpoints, open_checkpoints(data_dir, backup.shards));
+  CHASQUI_ASSIGN(missing, backup::missing_shards(history, backup));
+  if (job.args.bytes_per_s > 0) (void)::setpriority(PRIO_PROCESS, 0, 19);
+  backup::Writer writer(history, files, job.progress(), false);
+  CHASQUI_TRY(job.for_each_shard("backing up", backup.shards, [&](ShardId shard) {
+    for (const Checkpoint& checkpoint : checkpoints) {
+      if (missing.contains(shard) && checkpoint.store->numbers(shard).ok())
+        return writer.write_snapshot(backup.id, *checkpoint.store, shard);
+    }
+    return absl::OkStatus();
+  }));
+  if (writer.lost_files() > 0) {
+    job.warn(absl::StrCat(
+        writer.lost_files(),
+        " attachments are missing or damaged on this node and are not in the backup: run chasqui cluster verify"));
+  }
+  return backup::try_to_complete(history, backup);
+}
+
+absl::Status wait_for_nodes(Job& job, const std::string& data_dir, const backup::Repository& history,
+                            backup::Backup& backup) {
+  std::size_t reported = SIZE_MAX;
+  for (; !backup.is_complete; std::this_thread::sleep_for(std::chrono::seconds(1))) {
+    CHASQUI_TRY(ask_server(data_dir, "backup-info").status());
+    CHASQUI_ASSIGN(missing, backup::missing_shards(history, backup));
+    if (std::exchange(reported, missing.size()) != missing.size() && !missing.empty()) {
+      job.print(absl::StrCat("waiting for the nodes to upload ", missing.size(),
+                             " shards; they continue if this command is interrupted"));
+    }
+    CHASQUI_ASSIGN(newest, backup::list_backups(history, 1));
+    if (!newest.empty() && newest.back().is_complete) backup = newest.back();
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status run_create(Job& job) {
+  constexpr std::int64_t resumable_ms = 12 * 3'600'000;  // so that a daily job never reuses yesterday's shards
+  const std::string data_dir = job.args.data_dirs.empty() ? "/var/lib/chasqui" : job.args.data_dirs.front();
+  CHASQUI_ASSIGN(info, ask_server(data_dir, "backup-info"));
+  const bool is_local = !job.args.location.url.empty();
+  const backup::Location location =
+      is_local ? job.args.location
+               : backup::Location{field(info, "destination"), field(info, "key_file"), field(info, "s3_keys"),
+                                  field(info, "s3_ca"), field(info, "s3_region")};
+  if (location.url.empty()) return absl::InvalidArgumentError("the server has no backup.destination: pass --to");
+  CHASQUI_ASSIGN(root, backup::Repository::open(location));
+  if (is_local && !location.is_s3()) CHASQUI_TRY(storage::make_directory(location.url));
+  CHASQUI_ASSIGN(history, root.open_or_create_history(field(info, "history")));
+  CHASQUI_ASSIGN(newest, backup::list_backups(history, 1));
+  backup::Backup backup = newest.empty() ? backup::Backup() : newest.back();
+  const bool resumes =
+      backup.id != 0 && !backup.is_complete && std::abs(now().wall.ms - backup.started_ms) < resumable_ms;
+  if (resumes) {
+    job.print(absl::StrCat("resuming backup ", backup.id, " of ", format_time(backup.started_ms)));
+  } else {
+    CHASQUI_ASSIGN(started, backup::start_backup(history, backup.id + 1, {info.at("shards").to_number<std::uint32_t>()},
+                                                 now().wall));
+    backup = started;
+  }
+  job.result = {{"history", info.at("history")}, {"backup", backup.id}, {"resumed", resumes}};
+  CHASQUI_TRY(is_local ? upload_local_shards(job, data_dir, info, history, backup)
+                       : wait_for_nodes(job, data_dir, history, backup));
+  job.result["complete"] = backup.is_complete;
+  if (!backup.is_complete) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "backup ", backup.id,
+        " is incomplete, because this node does not hold every shard: run the same command on the other nodes"));
+  }
+  job.result["size_bytes"] = backup.size_bytes;
+  job.print(absl::StrCat("backup ", backup.id, " is complete: ", backup.shards.value, " shards, ", backup.size_bytes,
+                         " bytes before compression"));
+  return absl::OkStatus();
+}
+
+}  // namespace chasqui::restore

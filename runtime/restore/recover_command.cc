@@ -1,0 +1,302 @@
+// `cluster recover`: rebuilds the stores of the stopped survivors as a cluster of their own, in a new history epoch.
+// The cluster keeps its ID, keys and addresses, so a lost node that returns reaches a survivor and is told to halt.
+#include <boost/json.hpp>
+#include <filesystem>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "net/peer/joining.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/cluster/peer_memory.h"
+#include "runtime/config/cluster_plan.h"
+#include "runtime/process/process_nodes.h"
+#include "runtime/restore/source.h"
+
+namespace chasqui::restore {
+namespace {
+
+struct Survivor {
+  std::string data_dir;
+  Config config;
+  ClusterPlan plan;
+  state::ClusterMap map;
+  std::vector<std::unique_ptr<storage::NodeStore>> stores;  // their locks keep the server from starting
+
+  [[nodiscard]] std::string work_dir() const { return data_dir + "/recovering"; }
+};
+
+absl::StatusOr<Survivor> open_survivor(const Arguments& args, std::size_t number) {
+  CHASQUI_ASSIGN(config, args.load_config(args.configs.empty() ? "" : args.configs.at(number)));
+  Survivor survivor{args.data_dirs[number], config, {}, {}, {}};
+  if (const auto advice = storage::read_file(survivor.data_dir + "/" + incomplete_file, 4'096); advice.ok())
+    return absl::FailedPreconditionError(*advice);
+  CHASQUI_ASSIGN(memory, PeerMemory::open(survivor.data_dir));
+  const absl::StatusOr<peer::Welcome> member = read_member(survivor.data_dir);
+  if (!absl::IsNotFound(member.status())) CHASQUI_TRY(member.status());
+  if (memory.nodes_per_process() == 0 || !survivor.map.ParseFromString(memory.map())) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        survivor.data_dir,
+        " is not the data directory of a cluster's node: use `chasqui backup restore` for a standalone server"));
+  }
+  if (!member.ok() && config.cluster_id.empty())
+    return absl::InvalidArgumentError(absl::StrCat("pass the configuration of ", survivor.data_dir, " with --config"));
+  CHASQUI_ASSIGN(plan, member.ok() ? plan_member(config, *member) : plan_cluster(config, memory.nodes_per_process()));
+  survivor.plan = plan;
+  for (std::size_t place = 0; place < plan.nodes.size(); ++place) {
+    storage::NodeStore::Options options;
+    options.directory = store_directory_in(survivor.data_dir, place);
+    CHASQUI_ASSIGN(format, storage::read_format(options.directory));
+    if (const auto known = memory.stores();
+        known.contains(plan.nodes[place]) && known.at(plan.nodes[place]) != format.store) {
+      return absl::InvalidArgumentError(absl::StrCat(survivor.data_dir, " is not the store of node ",
+                                                     plan.process.value(),
+                                                     ": pass --config and --data-dir in the same order"));
+    }
+    options.shards = format.shards;
+    options.cluster = plan.cluster;
+    options.compacts = false;
+    options.disk.ballast_bytes_max = 0;
+    CHASQUI_ASSIGN(store, storage::NodeStore::open(options));
+    survivor.stores.push_back(std::move(store));
+  }
+  return survivor;
+}
+
+class Recovery {
+ public:
+  explicit Recovery(Job& job) : job_(job) {}
+
+  absl::Status run() {
+    CHASQUI_TRY(open_survivors());
+    CHASQUI_TRY(open_backup());
+    CHASQUI_TRY(choose_sources());
+    job_.result["dry_run"] = job_.args.is_dry_run;
+    if (job_.args.is_dry_run) return absl::OkStatus();
+    if (!job_.args.are_lost_nodes_stopped) {
+      return absl::FailedPreconditionError(
+          "nothing was changed. Make sure that the lost nodes are stopped and cannot restart, then pass "
+          "--lost-nodes-are-stopped");
+    }
+    CHASQUI_TRY(build());
+    CHASQUI_TRY(swap_in());
+    job_.print("recovered: start the survivors, then add nodes with `chasqui cluster invite`");
+    return absl::OkStatus();
+  }
+
+ private:
+  struct Choice {
+    LogPosition position;
+    storage::NodeStore* store = nullptr;  // nullptr: the backup
+    std::uint64_t process = 0;
+    ReplicaImage log;
+  };
+
+  absl::Status open_survivors() {
+    for (std::size_t i = 0; i < job_.args.data_dirs.size(); ++i) {
+      CHASQUI_ASSIGN(survivor, open_survivor(job_.args, i));
+      if (i == 0) format_ = survivor.stores.front()->format();
+      if (!processes_.insert(survivor.plan.process.value()).second || survivor.plan.cluster != format_.cluster) {
+        return absl::InvalidArgumentError(
+            absl::StrCat(survivor.data_dir, " must belong to another node of the same cluster"));
+      }
+      if (survivor.map.version() > map_.version()) map_ = survivor.map;
+      for (const auto& store : survivor.stores) CHASQUI_TRY(add_replicas(*store, survivor.plan.process.value()));
+      survivors_.push_back(std::move(survivor));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status add_replicas(storage::NodeStore& store, std::uint64_t process) {
+    choices_.resize(format_.shards.value);
+    for (ReplicaImage& log : store.take_log()) {
+      if (log.shard.value() >= choices_.size()) continue;  // the cluster map is rebuilt
+      const absl::StatusOr<state::Shard> numbers = store.store().numbers(log.shard);
+      if (!absl::IsNotFound(numbers.status())) CHASQUI_TRY(numbers.status());
+      if (numbers.ok()) epochs_.emplace(numbers->history_epoch());
+      if (epochs_.size() > 1)
+        return absl::FailedPreconditionError(
+            "these nodes are in different history epochs: leave out those that an earlier recovery declared lost");
+      const LogPosition position = last_position(numbers.value_or(state::Shard()), log);
+      if (Choice& best = choices_[log.shard.value()]; position > best.position)
+        best = {position, &store, process, std::move(log)};
+    }
+    return absl::OkStatus();
+  }
+
+  [[nodiscard]] HistoryEpoch old_epoch() const { return epochs_.empty() ? HistoryEpoch(1) : *epochs_.begin(); }
+
+  absl::Status open_backup() {
+    const backup::Location location =
+        job_.args.location.url.empty() ? backup::location_of(survivors_.front().config) : job_.args.location;
+    if (location.url.empty() || job_.args.ignores_backup) return absl::OkStatus();
+    CHASQUI_ASSIGN(root, backup::Repository::open(location));
+    const auto history = root.open_history(backup::history_name(old_epoch(), format_.cluster));
+    auto source = history.ok() ? Source::open(job_, *history) : history.status();
+    if (!source.ok())
+      return absl::FailedPreconditionError(
+          absl::StrCat(source.status().message(), ". Pass --no-backup to recover without the backup"));
+    root_ = std::make_unique<backup::Repository>(root);
+    source_ = std::make_unique<Source>(*std::move(source));
+    return absl::OkStatus();
+  }
+
+  absl::Status choose_sources() {
+    const meta::Placement placement(map_, survivors_.front().plan.members, format_.shards);
+    const auto survives = [this](NodeId node) { return processes_.contains(process_of(node).value()); };
+    std::set<std::uint64_t> lost;
+    for (const NodeId node : placement.members()) {
+      if (!survives(node)) lost.insert(process_of(node).value());
+    }
+    boost::json::array at_risk;
+    std::map<std::string, std::uint64_t> shards_by_origin;
+    for (std::uint32_t number = 0; number < choices_.size(); ++number) {
+      Choice& choice = choices_[number];
+      CHASQUI_ASSIGN(archived, source_ ? source_->reach(ShardId(number)) : LogPosition());
+      if (archived > choice.position) choice = {archived, nullptr, 0, {}};
+      if (!choice.position.index)
+        return absl::FailedPreconditionError(
+            absl::StrCat("shard ", number, " has no surviving replica: name a backup with --from"));
+      if (has_majority(placement, ShardId(number), survives)) continue;
+      const std::string origin = choice.store == nullptr ? "the backup" : absl::StrCat("node ", choice.process);
+      ++shards_by_origin[origin];
+      at_risk.push_back(
+          boost::json::object{{"shard", number}, {"source", origin}, {"last_index", choice.position.index.value()}});
+    }
+    if (at_risk.empty()) {
+      return absl::FailedPreconditionError(
+          "every shard has a majority on these nodes: start them, and drain or replace the lost nodes, which loses "
+          "nothing");
+    }
+    job_.print(absl::StrCat("nodes that are declared lost and removed: ", absl::StrJoin(lost, ", ")));
+    for (const auto& [origin, count] : shards_by_origin) {
+      job_.print(absl::StrCat(
+          count, " of ", choices_.size(), " shards have lost their majority and continue from ", origin,
+          ": messages, revocations and deletions that had not reached it are lost, even if they were acknowledged"));
+    }
+    job_.result["lost_nodes"] = boost::json::array(lost.begin(), lost.end());
+    job_.result["shards_at_risk"] = std::move(at_risk);
+    return absl::OkStatus();
+  }
+
+  absl::Status load(NewStore& all, NewStore& latest, ShardId shard) const {
+    if (const Choice& choice = choices_[shard.value()]; choice.store != nullptr) {
+      if (choice.store->store().numbers(shard).ok()) CHASQUI_TRY(all.copy(shard, choice.store->store()));
+      apply_log_tail(all.state(), choice.log);
+    } else {
+      CHASQUI_TRY(source_->load(all, shard, {}));
+      CHASQUI_TRY(source_->replay(all, shard, INT64_MAX));
+    }
+    return source_ ? source_->load_latest(latest, all, shard) : absl::OkStatus();
+  }
+
+  // From a survivor or from the backup. NotFound if the file is lost.
+  [[nodiscard]] absl::Status supply_file(const backup::FileRef& file, const std::string& data_dir) const {
+    const storage::BlobFiles target(data_dir + "/files", nullptr);
+    if (target.has(file.hash) || target.has_moved(file.hash)) return absl::OkStatus();
+    for (const Survivor& survivor : survivors_) {
+      const storage::BlobFiles files(survivor.data_dir + "/files", nullptr);
+      if (const auto moved = files.moved(file.hash); moved.ok()) return target.note_moved(file.hash, *moved);
+      const absl::Status status = import_file(file, data_dir, [&](storage::PartialBlob& blob) {
+        CHASQUI_ASSIGN(reader, files.read(file.hash));
+        for (std::uint64_t part = 0; part < file.parts(); ++part) {
+          CHASQUI_ASSIGN(bytes, reader->read(part * backup::chunk_bytes, backup::chunk_bytes));
+          CHASQUI_TRY(blob.append(bytes));
+        }
+        return absl::OkStatus();
+      });
+      if (!absl::IsNotFound(status) && !absl::IsDataLoss(status)) return status;
+    }
+    const absl::Status status = source_ ? source_->copy_file(file, data_dir) : absl::DataLossError("");
+    if (!absl::IsDataLoss(status)) return status;
+    job_.warn(absl::StrCat("the attachment ", absl::BytesToHexString(file.hash), " was only on the lost nodes"));
+    return absl::NotFoundError("");
+  }
+
+  absl::Status build() {
+    for (const Survivor& survivor : survivors_) std::filesystem::remove_all(survivor.work_dir());
+    const std::string work = survivors_.front().work_dir();
+    CHASQUI_ASSIGN(all, NewStore::create(work + "/all", format_.shards, format_.cluster));
+    CHASQUI_ASSIGN(latest, NewStore::create(work + "/latest", format_.shards, format_.cluster));
+    CHASQUI_TRY(job_.for_each_shard("loading shards", format_.shards,
+                                    [&](ShardId shard) { return load(*all, *latest, shard); }));
+    CHASQUI_ASSIGN(epoch, claim_epoch(root_.get(), old_epoch()));
+    const state::ClusterMap map = recovered_map(map_, survivors_.front().plan.members, processes_, epoch);
+    const meta::Placement placement(map, {}, format_.shards);
+    std::map<NodeId, std::string> data_dirs;
+    std::map<NodeId, std::string> stores;
+    for (const Survivor& survivor : survivors_) {
+      for (std::size_t place = 0; place < survivor.stores.size(); ++place) {
+        data_dirs[survivor.plan.nodes[place]] = survivor.data_dir;
+        stores[survivor.plan.nodes[place]] = store_directory_in(survivor.work_dir(), place);
+      }
+      CHASQUI_TRY(storage::make_directory(survivor.work_dir()));
+      CHASQUI_ASSIGN(memory, PeerMemory::open(survivor.work_dir()));
+      CHASQUI_TRY(memory.decide(survivor.stores.size(), survivor.plan.zones));
+      CHASQUI_TRY(memory.keep_map(map.SerializeAsString()));
+    }
+    CHASQUI_ASSIGN(lost_files, for_each_file(job_, all->state(), [&](const backup::FileRef& file) {
+                     for (const NodeId node : placement.replicas_of(file.shard))
+                       CHASQUI_TRY(supply_file(file, data_dirs.at(node)));
+                     return absl::OkStatus();
+                   }));
+    report_reapplied(job_, epoch, begin_new_history(all->state(), {epoch, &latest->state(), false, lost_files}));
+    install_map(all->state(), map);
+    return distribute(job_, std::move(all), placement, stores);
+  }
+
+  // The old stores are kept, so the operator can undo an interrupted swap.
+  absl::Status swap_in() {
+    namespace fs = std::filesystem;
+    const std::string kept = absl::StrCat("/before-recovery-", old_epoch().value());
+    const std::string advice = absl::StrCat("a recovery was interrupted. On each survivor, move the contents of .",
+                                            kept, " back, remove the file ", incomplete_file, ", and recover again");
+    for (const Survivor& survivor : survivors_)
+      CHASQUI_TRY(storage::write_file(survivor.data_dir, incomplete_file, advice));
+    for (Survivor& survivor : survivors_) {
+      std::vector<std::string> names{"/CLUSTER", "/GENERATIONS"};
+      for (std::size_t place = 0; place < survivor.stores.size(); ++place)
+        names.push_back(store_directory_in("", place));
+      survivor.stores.clear();
+      const std::string old = survivor.data_dir + kept;
+      CHASQUI_TRY(storage::make_directory(old));
+      for (const std::string& name : names) {
+        if (fs::exists(survivor.data_dir + name)) fs::rename(survivor.data_dir + name, old + name);
+        if (fs::exists(survivor.work_dir() + name)) fs::rename(survivor.work_dir() + name, survivor.data_dir + name);
+      }
+      CHASQUI_TRY(storage::sync_directory(old));
+      CHASQUI_TRY(storage::sync_directory(survivor.data_dir));
+      fs::remove_all(survivor.work_dir());
+      job_.print(absl::StrCat("the old stores are in ", old, ": delete it once the cluster works"));
+    }
+    for (const Survivor& survivor : survivors_) {
+      fs::remove(survivor.data_dir + "/" + incomplete_file);
+      CHASQUI_TRY(storage::sync_directory(survivor.data_dir));
+    }
+    return absl::OkStatus();
+  }
+
+  Job& job_;
+  std::vector<Survivor> survivors_;
+  std::set<std::uint64_t> processes_;
+  std::set<HistoryEpoch> epochs_;
+  storage::Format format_;
+  state::ClusterMap map_;        // the newest that a survivor has
+  std::vector<Choice> choices_;  // by shard
+  std::unique_ptr<backup::Repository> root_;
+  std::unique_ptr<Source> source_;
+};
+
+}  // namespace
+
+absl::Status run_recover(Job& job) {
+  if (!job.args.configs.empty() && job.args.configs.size() != job.args.data_dirs.size())
+    return absl::InvalidArgumentError("pass one --config for each --data-dir, in the same order");
+  absl::Status status = Recovery(job).run();
+  for (const std::string& data_dir : job.args.data_dirs) {  // even a dry run has opened the stores
+    if (std::filesystem::exists(data_dir + "/CLUSTER")) adopt_owner(data_dir);
+  }
+  return status;
+}
+
+}  // namespace chasqui::restore

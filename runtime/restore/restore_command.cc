@@ -1,0 +1,182 @@
+// `backup restore`.
+#include <boost/json.hpp>
+#include <filesystem>
+#include <thread>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "net/clock.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/cluster/peer_memory.h"
+#include "runtime/config/cluster_plan.h"
+#include "runtime/process/process_nodes.h"
+#include "runtime/restore/source.h"
+
+namespace chasqui::restore {
+namespace {
+
+namespace fs = std::filesystem;
+
+absl::StatusOr<RestorePoint> restore_point_of(const Arguments& args) {
+  if (args.at.empty()) return RestorePoint{INT64_MAX, args.backup};
+  std::string typed = absl::AsciiStrToUpper(absl::StripAsciiWhitespace(args.at));
+  if (typed.ends_with("UTC")) typed.replace(typed.size() - 3, 3, "Z");
+  if (typed.size() > 10 && typed[10] == 'T') typed[10] = ' ';
+  for (const char* format : {"%Y-%m-%d %H:%M:%E*S %Ez", "%Y-%m-%d %H:%M %Ez"}) {
+    absl::Time time;
+    if (!absl::ParseTime(format, typed, &time, nullptr)) continue;
+    if (absl::ToUnixMillis(time) <= now().wall.ms) return RestorePoint{absl::ToUnixMillis(time)};
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--at ", args.at, " is in the future: check its time zone, or omit it to restore the latest state"));
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "--at ", args.at, " is not a time with a time zone: use 2027-03-01T14:30:00Z or '2027-03-01 15:30 +01:00'"));
+}
+
+// A mount point is empty even though it has lost+found.
+std::vector<fs::path> contents_of(const std::string& directory) {
+  std::vector<fs::path> paths;
+  if (!fs::exists(directory)) return paths;
+  for (const fs::directory_entry& entry : fs::directory_iterator(directory)) {
+    if (entry.path().filename() != "lost+found") paths.push_back(entry.path());
+  }
+  return paths;
+}
+
+struct Target {
+  std::string cluster = storage::random_store_id();
+  bool is_standalone = true;
+  std::vector<Member> members;
+  std::map<std::string, ClusterPlan> plans;  // by data directory
+};
+
+absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards,
+                                   const std::vector<std::string>& histories) {
+  CHASQUI_ASSIGN(config, args.load_config(args.configs.empty() ? "" : args.configs.front()));
+  const std::size_t processes = std::max<std::size_t>(config.peers.size(), 1);
+  if (args.data_dirs.size() != processes) {
+    return absl::InvalidArgumentError(absl::StrCat("expected ", processes, " --data-dir, but got ",
+                                                   args.data_dirs.size(),
+                                                   ": pass one for each entry of cluster.peers in --config"));
+  }
+  if (!args.configs.empty() && config.shards != shards.value) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the backup has ", shards.value, " shards: set node.shards = ", shards.value));
+  }
+  Target target;
+  target.is_standalone = config.cluster_id.empty();
+  for (std::size_t i = 0; i < processes; ++i) {
+    if (!config.peers.empty()) config.node_id = config.peers[i].node;
+    const ClusterPlan plan = plan_cluster(config, nodes_for(config, std::thread::hardware_concurrency()));
+    target.cluster = plan.cluster.value_or(target.cluster);
+    target.members =
+        plan.members.empty() ? std::vector<Member>{{plan.nodes.front(), plan.process.value()}} : plan.members;
+    const std::string directory = (fs::weakly_canonical(fs::absolute(args.data_dirs[i])) / "").parent_path();
+    if (!contents_of(directory).empty())
+      return absl::FailedPreconditionError(absl::StrCat(directory, " is not empty: restore into a new directory"));
+    if (!target.plans.emplace(directory, plan).second)
+      return absl::InvalidArgumentError(absl::StrCat("--data-dir ", directory, " is given twice"));
+  }
+  const auto is_taken = [&](const std::string& name) { return name.ends_with(absl::BytesToHexString(target.cluster)); };
+  if (std::ranges::any_of(histories, is_taken)) {
+    return absl::InvalidArgumentError(absl::StrCat("cluster.id \"", config.cluster_id,
+                                                   "\" belongs to a backed-up cluster: choose a new one, so that the "
+                                                   "copy cannot disturb that cluster or its bucket"));
+  }
+  return target;
+}
+
+absl::Status build(Job& job, const backup::Repository& root, const Source& source, const RestorePoint& point,
+                   const Target& target) {
+  const ShardCount shards = source.shards();
+  const std::string work = target.plans.begin()->first + "/work";
+  CHASQUI_ASSIGN(all, NewStore::create(work + "/restored", shards, target.cluster));
+  CHASQUI_ASSIGN(latest, NewStore::create(work + "/latest", shards, target.cluster));
+  CHASQUI_TRY(
+      job.for_each_shard("loading snapshots", shards, [&](ShardId shard) { return source.load(*all, shard, point); }));
+  CHASQUI_TRY(job.for_each_shard("replaying the archive", shards, [&](ShardId shard) {
+    if (point.backup == 0) CHASQUI_TRY(source.replay(*all, shard, point.time_ms));
+    return source.load_latest(*latest, *all, shard);
+  }));
+  std::int64_t last_ms = 0;
+  HistoryEpoch highest;
+  for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
+    last_ms = std::max(last_ms, all->numbers(ShardId(shard)).log_time_ms());
+    highest = std::max(highest, HistoryEpoch(all->numbers(ShardId(shard)).history_epoch()));
+  }
+  job.result["last_change"] = format_time(last_ms);
+  job.print("the last restored change was made at " + format_time(last_ms));
+
+  const meta::Placement placement(target.members);
+  std::map<NodeId, std::string> data_dirs;
+  std::map<NodeId, std::string> stores;
+  for (const auto& [directory, plan] : target.plans) {
+    for (std::size_t place = 0; place < plan.nodes.size(); ++place) {
+      data_dirs[plan.nodes[place]] = directory;
+      stores[plan.nodes[place]] = store_directory_in(directory, place);
+    }
+    if (target.is_standalone) continue;
+    CHASQUI_ASSIGN(memory, PeerMemory::open(directory));
+    CHASQUI_TRY(memory.decide(plan.nodes.size(), plan.zones));
+  }
+  CHASQUI_ASSIGN(lost_files, for_each_file(job, all->state(), [&](const backup::FileRef& file) {
+                   for (const NodeId node : placement.replicas_of(file.shard))
+                     CHASQUI_TRY(source.copy_file(file, data_dirs.at(node)));
+                   return absl::OkStatus();
+                 }));
+  CHASQUI_ASSIGN(epoch, claim_epoch(&root, highest));
+  report_reapplied(job, epoch,
+                   begin_new_history(all->state(), {epoch, &latest->state(), job.args.skips_deletions, lost_files}));
+  latest.reset();
+  CHASQUI_TRY(distribute(job, std::move(all), placement, stores));
+  fs::remove_all(work);
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status run_restore(Job& job) {
+  CHASQUI_ASSIGN(point, restore_point_of(job.args));
+  CHASQUI_ASSIGN(root, backup::Repository::open(job.args.location));
+  CHASQUI_ASSIGN(histories, root.histories());
+  CHASQUI_ASSIGN(history, job.open_history());
+  CHASQUI_ASSIGN(source, Source::open(job, history));
+  CHASQUI_ASSIGN(target, plan_target(job.args, source.shards(), histories));
+  job.result["shards"] = source.shards().value;
+  job.result["dry_run"] = job.args.is_dry_run;
+  if (job.args.is_dry_run) {
+    CHASQUI_TRY(job.for_each_shard("planning", source.shards(),
+                                   [&](ShardId shard) { return source.find_snapshot(shard, point).status(); }));
+    job.print(absl::StrCat("all ", source.shards().value,
+                           " shards have a snapshot for this restore, and the data directories are empty"));
+    return absl::OkStatus();
+  }
+
+  absl::Cleanup undo = [&target] {  // the directories were empty
+    std::error_code ignored;
+    for (const auto& [directory, plan] : target.plans) {
+      for (const fs::path& path : contents_of(directory)) fs::remove_all(path, ignored);
+    }
+  };
+  for (const auto& [directory, plan] : target.plans) {
+    CHASQUI_TRY(storage::make_directory(directory));
+    CHASQUI_TRY(storage::write_file(directory, incomplete_file,
+                                    "the restore into this data directory has not finished: if it was interrupted, "
+                                    "empty the directory and restore again"));
+  }
+  CHASQUI_TRY(build(job, root, source, point, target));
+  std::move(undo).Cancel();
+  for (const auto& [directory, plan] : target.plans) {
+    adopt_owner(directory);
+    fs::remove(directory + "/" + incomplete_file);
+    CHASQUI_TRY(storage::sync_directory(directory));
+    job.print(absl::StrCat("restored node ", plan.process.value(), ": start chasquid on ", directory,
+                           " with node.shards = ", source.shards().value));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace chasqui::restore
