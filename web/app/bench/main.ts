@@ -185,6 +185,8 @@ async function measureConversation(browser: Browser, server: Server): Promise<vo
   await timed('initial sync of a new device', () => untilKept(page, messages));
   await page.getByRole('button', { name: /^beto/ }).click();
   await page.locator('.bubble').first().waitFor();
+  await page.getByRole('button', { name: 'Jump to latest messages' }).click(); // it opens at the first unread message
+  await page.locator('.to-end').waitFor({ state: 'detached' });
   const session = await page.context().newCDPSession(page);
   sayFrames(`a conversation of ${String(messages)}, upwards`, await scroll(page, session, '.messages', 20_000));
   await page.context().close();

@@ -7,6 +7,7 @@ import { allEntries, removeEditsOf, startOutbox } from './composer/outbox.js';
 import { isErasedAt } from './message_lookup.js';
 import { closeNotification, notifiedMessages, notify, updateNotification } from './notifications.js';
 import { pinned, sheet } from './place.js';
+import { raiseList } from './session.js';
 
 // Removes the page's copies of a deleted, hidden or expired message. The SDK erases its database, and media/ its cache.
 function eraseCopies(conversation: Conversation, number: number): void {
@@ -57,5 +58,10 @@ export function startBackground(account: Account, recovered: Message[]): () => v
     }),
   ];
   void eraseStaleCopies(account);
+  // No event reports a message that this device sent just before a reload, so the list is read again.
+  account
+    .untilSynced()
+    .then(() => account.refresh())
+    .then(raiseList, () => undefined);
   return () => stops.forEach((stop) => stop());
 }

@@ -62,7 +62,7 @@ export class Timeline {
         if (change) add(change);
       }),
       account.on('receipt', (message) => {
-        if (message.state === 'accepted' && this.#arrived) add(message);
+        if (message.number !== undefined) add(message);
         refresh(message);
         // The row now has a number and the server's time.
         if (message.state === 'accepted' && message.conversation === conversation)
@@ -70,6 +70,17 @@ export class Timeline {
       }),
       account.on('erased', refresh),
     ];
+    if (!account.isSynced) this.#addOwnAfterSync().catch(() => undefined); // rejects when the account closes
+  }
+  // The SDK emits no event for a message or edit that this device sent just before a reload.
+  async #addOwnAfterSync(): Promise<void> {
+    await this.conversation.account.untilSynced();
+    if (shown !== this) return;
+    for (const message of await this.conversation.history({ limit: pageMessages })) {
+      if (!message.isMine) continue;
+      this.add(message);
+      message.changed();
+    }
   }
   close(): void {
     if (shown === this) shown = undefined;
@@ -82,7 +93,7 @@ export class Timeline {
     this.isLoading.value = true;
     return this.#load(async () => {
       const lastBefore = conversation.last?.number ?? 0;
-      const unread = (await conversation.firstUnread())?.number;
+      const unread = where === 'end' ? undefined : (await conversation.firstUnread())?.number;
       const number = where === 'end' ? undefined : where === 'unread' ? unread : where;
       const page = { limit: pageMessages, changes: true };
       const [older, newer = []] = await Promise.all([
@@ -93,7 +104,7 @@ export class Timeline {
         const found = [...older, ...newer];
         this.hasNewer.value = newer.length === pageMessages;
         this.#hasOlder = (found[0]?.number ?? 1) > 1;
-        this.#show([...found, ...this.#unsent()]);
+        this.#show([...found, ...this.#ownAfter(found)]);
         // Messages that arrived during this load are not read, even though firstUnread() did not see them.
         const readUpTo = conversation.unread === 0 ? (found.at(-1)?.number ?? 0) : lastBefore;
         read.start(unread, readUpTo, typeof where === 'number');
@@ -123,7 +134,7 @@ export class Timeline {
       const found = await this.conversation.history({ after: last, limit: pageMessages, changes: true });
       return () => {
         this.hasNewer.value = found.length === pageMessages;
-        this.#show([...this.messages.value, ...found, ...this.#unsent()]);
+        this.#show([...this.messages.value, ...found, ...this.#ownAfter([last, ...found])]);
         this.#dropOldest();
       };
     });
@@ -145,8 +156,12 @@ export class Timeline {
         });
     }
   }
-  #unsent(): Message[] {
-    return this.hasNewer.value ? [] : unsent(this.conversation);
+  // Own messages that follow `found`: unsent ones, and accepted ones that the stored history does not have yet.
+  #ownAfter(found: Message[]): Message[] {
+    if (this.hasNewer.value) return [];
+    const last = found.at(-1)?.number ?? 0;
+    const accepted = [...this.conversation.messages.values()].filter((one) => one.isMine && place(one) > last);
+    return [...accepted, ...unsent(this.conversation)];
   }
 
   // Sending takes the user to the end.

@@ -89,19 +89,24 @@ export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
     hold();
   }, [timeline, hold]);
 
-  const onScroll = useCallback((): void => {
+  const trackPosition = useCallback((): void => {
     const box = frame.current;
     if (!box) return;
     const below = box.scrollHeight - box.scrollTop - box.clientHeight;
     // The page's own scrolling is told a frame later, when a picture may have come: nobody has left the end then.
     const stays = timeline.isAtEnd && box.scrollTop >= settledTop.current;
-    timeline.isAtEnd = (stays || below < endPx) && !timeline.hasNewer.value;
-    setShowsEnd(below > (read.firstUnseen(rendered.current) ? endPx : box.clientHeight) || timeline.hasNewer.value);
+    // Only the user's scrolling snaps to the end. Otherwise the first unread message could slip off the top.
+    const snapPx = box.scrollTop === settledTop.current ? 1 : endPx;
+    timeline.isAtEnd = (stays || below < snapPx) && !timeline.hasNewer.value;
+    setShowsEnd(below > (read.firstUnseen(rendered.current) ? clippedPx : box.clientHeight) || timeline.hasNewer.value);
     hold();
-    markRead();
     if (box.scrollTop < nearPx) attempt(timeline.older());
     if (below < nearPx) attempt(timeline.newer());
-  }, [timeline, hold, markRead]);
+  }, [timeline, hold]);
+  const onScroll = (): void => {
+    trackPosition();
+    markRead();
+  };
 
   const target = timeline.target.value;
   useLayoutEffect(() => {
@@ -109,7 +114,8 @@ export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
     timeline.isAtEnd = !row;
     if (!row) return undefined;
     row.scrollIntoView({ block: target.kind === 'unread' ? 'start' : 'center' });
-    onScroll();
+    settledTop.current = frame.current?.scrollTop ?? 0;
+    trackPosition();
     if (target.kind === 'unread') return undefined;
     const unmark = (): void => row.classList.remove('is-sought');
     row.classList.add('is-sought');

@@ -176,13 +176,18 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
   }
   async disconnect(): Result {
     if (!this.model.isOnline) return false;
-    await this.#setOffline(true);
+    this.proxy.dropsUpgrade = true;
+    this.proxy.rule = () => 'reset';
     this.proxy.disconnectAll();
     this.model.isOnline = false;
+    // Chromium's offline mode can hold back the closing of a WebSocket, so the page must see that first.
+    await eventually(() => checkScreen(this.scene, this.model));
+    await this.scene.page.context().setOffline(true);
   }
   async reconnect(): Result {
     if (this.model.isOnline) return false;
-    await this.#setOffline(false);
+    await this.scene.page.context().setOffline(false);
+    this.proxy.clear();
     this.model.reconnect();
     await this.#readToEnd();
   }
@@ -265,12 +270,6 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
       document.querySelector('.messages')?.scrollBy(0, 1e6);
       return new Promise(requestAnimationFrame);
     });
-  }
-  async #setOffline(isOffline: boolean): Promise<void> {
-    this.proxy.clear();
-    this.proxy.dropsUpgrade = isOffline;
-    if (isOffline) this.proxy.rule = () => 'reset';
-    await this.scene.page.context().setOffline(isOffline);
   }
 
   // Offline, Ana could still send a draft that refers to the message. composer_test.ts covers rejected messages.
