@@ -187,6 +187,7 @@ void ClientImpl::mark_read(Now now, const ConversationId& conversation, Seq seq,
     marks_dirty_.erase(conversation);
   }
   if (auto moved = unread_.on_read(conversation, acks_.read(conversation))) out.happenings.emplace_back(*moved);
+  if (auto record = unread_.take_unrecorded_read(conversation)) journal_.write(*record);
   pump(now, out);
 }
 

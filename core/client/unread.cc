@@ -54,6 +54,8 @@ void Unread::replay(const ConversationId& conversation, const JournalCounts& rec
   Lane& lane = lanes_[conversation];
   lane.counts.merge(counts_of(record));
   lane.recorded.merge(counts_of(record));
+  lane.last = std::max(lane.last, Seq(record.last()));
+  lane.messages_at_last = std::max(lane.messages_at_last, record.messages_at_last());
 }
 
 std::optional<JournalRecord> Unread::take_unrecorded(const ConversationId& conversation) {
@@ -63,10 +65,20 @@ std::optional<JournalRecord> Unread::take_unrecorded(const ConversationId& conve
   return record(conversation);
 }
 
+std::optional<JournalRecord> Unread::take_unrecorded_read(const ConversationId& conversation) {
+  const auto it = lanes_.find(conversation);
+  if (it == lanes_.end() || it->second.recorded.messages_read == it->second.counts.messages_read) return std::nullopt;
+  return take_unrecorded(conversation);
+}
+
 JournalRecord Unread::record(const ConversationId& conversation) const {
   JournalRecord record;
   record.mutable_counts()->set_conversation(conversation.str());
   put_counts(of(conversation), *record.mutable_counts());
+  if (const auto lane = lanes_.find(conversation); lane != lanes_.end()) {
+    record.mutable_counts()->set_last(lane->second.last.value());
+    record.mutable_counts()->set_messages_at_last(lane->second.messages_at_last);
+  }
   return record;
 }
 

@@ -35,6 +35,9 @@ class Unread {
   // What the journal lacks of it; nullopt: nothing. It is to be journaled before the index's version is at which it was
   // said, since it is not said again.
   [[nodiscard]] std::optional<JournalRecord> take_unrecorded(const ConversationId& conversation);
+  // Likewise, but only if more has been read. The journaled events alone would count as unread after an offline
+  // restart.
+  [[nodiscard]] std::optional<JournalRecord> take_unrecorded_read(const ConversationId& conversation);
   [[nodiscard]] JournalRecord record(const ConversationId& conversation) const;
   [[nodiscard]] std::vector<ConversationId> conversations() const;
   void check_invariants() const;  // invariants.cc

@@ -62,6 +62,20 @@ TEST(Unread, what_was_heard_and_is_in_no_journal_is_recorded_once) {
   EXPECT_EQ(again.of(talk), unread.of(talk));
 }
 
+TEST(Unread, reading_offline_works_across_restarts) {
+  Event last;
+  last.set_seq(5);
+  last.set_messages(3);
+  Unread first;
+  (void)first.on_event(talk, last, false);
+  EXPECT_FALSE(first.take_unrecorded_read(talk).has_value());
+  Unread second;
+  second.replay(talk, first.record(talk).counts());
+  EXPECT_TRUE(second.on_read(talk, Seq(5)).has_value());
+  first.replay(talk, second.take_unrecorded_read(talk).value().counts());
+  EXPECT_EQ(first.of(talk).unread(), 0U);
+}
+
 TEST(Unread, the_journal_keeps_them) {
   Unread unread;
   (void)unread.merge(talk, {9, 7, 4, 3});
