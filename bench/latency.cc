@@ -4,9 +4,12 @@
 // message of a pair under way at a time; one round of pairs after the other, since where a shard is led is a matter of
 // chance. Beside the figures stand the disk's own fdatasync and a bare TCP ping-pong, measured in the same run: a
 // message costs about one of the first and two of the second at one node, two and four more at three.
+#include <sys/wait.h>
+#include <unistd.h>
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
+#include <atomic>
 #include <boost/json.hpp>
 #include <chrono>
 #include <cstdio>
@@ -38,6 +41,7 @@ struct Settings {
   bool json = false;
   std::uint64_t stored = 0;
   bool scrub = false;
+  bool backup = false;
 };
 
 struct Times {
@@ -133,6 +137,19 @@ absl::Status play(const Servers& servers, const Settings& settings, const std::s
   return absl::OkStatus();
 }
 
+bool back_up(const std::string& data_dir, const std::string& destination) {
+  const std::string program = program_folder() + "/chasquid";
+  const pid_t child = ::fork();
+  if (child == 0) {
+    ::dup2(STDERR_FILENO, STDOUT_FILENO);
+    ::execl(program.c_str(), program.c_str(), "backup", "create", "--data-dir", data_dir.c_str(), "--to",
+            destination.c_str(), "--rate", "16MiB", nullptr);
+    ::_exit(127);
+  }
+  int status = 1;
+  return child > 0 && ::waitpid(child, &status, 0) == child && status == 0;
+}
+
 absl::Status run(const Settings& settings) {
   const TemporaryFolder folder(settings.folder);
   Servers servers(folder.path(), {.nodes = settings.nodes});
@@ -155,9 +172,17 @@ absl::Status run(const Settings& settings) {
       std::this_thread::sleep_for(std::chrono::milliseconds(100));
     }
   });
+  std::atomic<bool> has_backup_failed = false;
+  std::jthread backups([&](const std::stop_token& stop) {
+    while (settings.backup && !stop.stop_requested() && !has_backup_failed) {
+      has_backup_failed = !back_up(servers.at(0).data_dir(), folder.path() + "/backups");
+    }
+  });
   const Clock::time_point began = Clock::now();
   Times times;
   if (absl::Status played = play(servers, settings, "lat", times); !played.ok()) return played;
+  backups = {};
+  if (has_backup_failed) return absl::InternalError("a backup has failed");
   if (settings.scrub) {
     const double mib = static_cast<double>(servers.stat("scrubbed_bytes")) / static_cast<double>(settings.nodes << 20);
     std::fprintf(stderr, "each node scrubbed %.1f MiB of rows in %.1f s\n", mib,
@@ -211,6 +236,7 @@ int bench_latency(int argc, char** argv) {
   app.add_option("--folder", settings.folder, "where the server's data are put, for the disk that it is on");
   app.add_option("--stored", settings.stored, "messages to store before measuring (0)");
   app.add_flag("--scrub", settings.scrub, "verify the cluster continuously while measuring");
+  app.add_flag("--backup", settings.backup, "take one backup after another at 16 MiB/s while measuring");
   app.add_flag("--json", settings.json, "one JSON object");
   CLI11_PARSE(app, argc, argv);
   const absl::Status status = chasqui::bench::latency::run(settings);

@@ -30,6 +30,15 @@ set(s3_parsers runtime/media/s3/s3_keys.cc runtime/media/s3/s3_xml.cc)
 list(TRANSFORM s3_parsers PREPEND ${CMAKE_SOURCE_DIR}/)
 chasqui_fuzz(s3 SOURCES s3_fuzz.cc ${s3_parsers} DEPS core_base absl::status absl::statusor absl::strings pugixml::pugixml)
 
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
+pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
+set(backup_readers catalog.cc envelope.cc reader.cc repository.cc)
+list(TRANSFORM backup_readers PREPEND ${CMAKE_SOURCE_DIR}/runtime/backup/)
+if(TARGET core_shard)
+  chasqui_fuzz(backup SOURCES backup_fuzz.cc ${backup_readers} DEPS core_shard backup_proto PkgConfig::ZSTD PkgConfig::SODIUM)
+endif()
+
 set(camera_data cli/media/camera_data.cc cli/media/camera_data_boxes.cc
   cli/media/camera_data_matroska.cc cli/media/camera_data_pictures.cc net/http/file_type.cc)
 list(TRANSFORM camera_data PREPEND ${CMAKE_SOURCE_DIR}/)

@@ -5,7 +5,7 @@
 # the core. chasqui-sim-plain has chasquid's core: that both give the same hashes shows that the points change nothing
 # while they are off. In both cases, a file that has a patch in mutants/ is compiled from its patched copy.
 include(mutants)
-set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_media core_node)
+set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_media core_node core_restore)
 add_library(sim_core INTERFACE)
 if(CHASQUI_POINTS)
   foreach(room ${rooms})
@@ -59,7 +59,7 @@ find_package(tomlplusplus REQUIRED)
 target_link_libraries(sim_cli PUBLIC sim PRIVATE chasqui_warnings tomlplusplus::tomlplusplus)
 chasqui_unity(sim_cli)
 chasqui_program(chasqui-sim SOURCES main.cc DEPS sim_cli sim sim_core)
-chasqui_program(chasqui-sim-plain SOURCES main.cc DEPS sim_cli sim core_node core_client core_meta)
+chasqui_program(chasqui-sim-plain SOURCES main.cc DEPS sim_cli sim core_node core_client core_meta core_restore)
 chasqui_cold(sim_cli chasqui-sim chasqui-sim-plain)
 
 # The same seed gives the same hash in every build: one golden file for dev and release.

@@ -61,6 +61,7 @@ enum class Concern : std::uint32_t {
   OwnGroups = 111,
   LateCommands = 112,
   Integrity = 120,
+  Backups = 130,
 };
 
 __extension__ using Wide = unsigned __int128;

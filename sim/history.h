@@ -328,6 +328,14 @@ struct DecisionCompared {
   bool is_right = true;
   const char* mistake = "";  // what the node has done otherwise
 };
+class SimStore;
+struct BackupRestored {  // each store has all shards
+  ShardCount shards;
+  const SimStore* captured = nullptr;
+  const SimStore* latest = nullptr;  // empty for the shards of which nothing later is known
+  const SimStore* restored = nullptr;
+  bool skips_deletions = false;
+};
 struct LoneClockJumped {  // at a node that has fewer than two other processes to compare its clock with
   std::uint32_t node = 0;
 };
@@ -639,21 +647,20 @@ struct NodeStarted {  // it found its disk in order
   std::string lost;  // what it had acknowledged and is gone, as the world knows; empty: nothing
 };
 
-using FactKinds =
-    std::variant<DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed,
-                 MarksHeard, ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed,
-                 AnswerLeft, RequestTaken, RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken,
-                 MarksLeft, JournalReplaced, DeviceGone, RequestAsked, AnswerHeard, ConnectionLost, OperatorStep,
-                 HostileJoined, HostileSent, DeviceRevoked, ToldDevice, HistoryAsked, HistoryLeft, ListSeen,
-                 EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued, ConnectTried, TrafficCounted,
-                 IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged, EntryApplied, LeaderSpoke,
-                 VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced, StateRotted,
-                 ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
-                 CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed,
-                 PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
-                 SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown,
-                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared, LoneClockJumped,
-                 AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent, BlobRowMissing>;
+using FactKinds = std::variant<
+    DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed, MarksHeard,
+    ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed, AnswerLeft, RequestTaken,
+    RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken, MarksLeft, JournalReplaced, DeviceGone,
+    RequestAsked, AnswerHeard, ConnectionLost, OperatorStep, HostileJoined, HostileSent, DeviceRevoked, ToldDevice,
+    HistoryAsked, HistoryLeft, ListSeen, EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued,
+    ConnectTried, TrafficCounted, IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged,
+    EntryApplied, LeaderSpoke, VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced,
+    StateRotted, ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
+    CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed, PresenceListed,
+    NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound, SessionsRegistered, AskRepeated,
+    ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost, ShardPlaced, GroupChanged,
+    ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped, AccountCallMade, AccountCallAnswered,
+    AccountRowFound, InvalidPayloadSent, BlobRowMissing>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;
@@ -679,7 +686,8 @@ constexpr bool is_tap =
      !std::is_same_v<Known, NodeRefused>) ||
     std::is_same_v<Known, ConnectTried> || std::is_same_v<Known, TrafficCounted> ||
     std::is_same_v<Known, PathChanged> || std::is_same_v<Known, PeersLinked> || std::is_same_v<Known, PathSlowed> ||
-    std::is_same_v<Known, ShardSilenced> || std::is_same_v<Known, ShardPlaced> || std::is_same_v<Known, GroupChanged>;
+    std::is_same_v<Known, ShardSilenced> || std::is_same_v<Known, ShardPlaced> || std::is_same_v<Known, GroupChanged> ||
+    std::is_same_v<Known, BackupRestored>;
 [[nodiscard]] bool is_tapped(const Fact& fact);
 
 }  // namespace chasqui::sim

@@ -43,6 +43,7 @@
 #include "sim/invariants/i40_accounts.h"
 #include "sim/invariants/i41_validation.h"
 #include "sim/invariants/i42_integrity.h"
+#include "sim/invariants/i43_restores.h"
 
 namespace chasqui::sim {
 
@@ -124,6 +125,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<AccountChanges>(model_.accounts()));
   invariants_.push_back(std::make_unique<Validation>());
   invariants_.push_back(std::make_unique<Integrity>(limits, shape));
+  invariants_.push_back(std::make_unique<Restores>());
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -57,6 +57,7 @@ class ServerProcess {
 
   [[nodiscard]] const net::Endpoint& endpoint() const { return endpoint_; }
   [[nodiscard]] pid_t pid() const { return pid_; }
+  [[nodiscard]] const std::string& data_dir() const { return data_dir_; }
   [[nodiscard]] std::string log_path() const { return data_dir_ + "/../chasquid.log"; }
   // Users PREFIX0 .. PREFIX(n-1), by the admin socket.
   [[nodiscard]] absl::StatusOr<std::vector<client::Credentials>> provision(std::uint64_t count,

@@ -7,6 +7,7 @@
 //   journal           what the client core keeps (journal.h)
 //   authority.pem     a copy of the --ca-file that the login was made with
 //   names.json        handles that were looked up
+//   spool/            attachments that were read from a pipe, until they are sent
 //   socket            of the program that holds the lock
 #pragma once
 

@@ -113,6 +113,7 @@ bool ClientImpl::on_unasked(MonoTime now, const ServerFrame& frame, Outputs& out
   inbox_.note_head(*conversation, Seq(frame.head().seq()));
   hidden_.note(*conversation, frame.head().hides());
   if (auto moved = unread_.merge(*conversation, counts_of(frame.head()))) out.happenings.emplace_back(*moved);
+  if (auto record = unread_.take_unrecorded_read(*conversation)) journal_.write(*record);
   on_own_read(*conversation, Seq(frame.head().read()), out);
   if (frame.head().has_gate()) {
     note_gate(*conversation, {frame.head().gate(), frame.head().is_invitation()}, Version(frame.head().version()), out);
@@ -282,6 +283,7 @@ void ClientImpl::follow(const std::vector<Known>& known, Outputs& out) {
 }
 
 void ClientImpl::progress(const ConversationId& conversation) {
+  if (inbox_.is_verifying(conversation)) return;  // its position may still fall below the announced head
   sync_.on_progress(conversation, inbox_.taken(conversation), inbox_.head(conversation));
 }
 
@@ -374,7 +376,8 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
       return true;
     }
     case Asked::Probe:
-      if (error.code() == PERMISSION_DENIED) inbox_.on_probe(request.conversation, HistoryPage());
+      if (error.code() == PERMISSION_DENIED || error.code() == NOT_FOUND)
+        inbox_.on_probe(request.conversation, HistoryPage());
       return true;
     case Asked::Search: identity_.on_search_error(request.conversation, error, retry_time(now, error)); return true;
     case Asked::Marks:

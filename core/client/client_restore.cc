@@ -10,8 +10,10 @@ void ClientImpl::probe_history(MonoTime now, const std::vector<Known>& announced
   const auto is_reached = [this](const Known& entry) {
     return entry.head && entry.head <= inbox_.taken(entry.conversation);
   };
-  if (std::none_of(announced.begin(), announced.end(), is_reached)) return;
-  if (const std::optional<Fetch> probe = inbox_.probe()) request_history(now, Asked::Probe, *probe);
+  // An event from after the last sync should have been announced, so it is checked even if it was not.
+  const bool is_any_reached = std::any_of(announced.begin(), announced.end(), is_reached);
+  if (const std::optional<Fetch> probe = inbox_.probe(is_any_reached ? 0 : sync_.version_time_ms()))
+    request_history(now, Asked::Probe, *probe);
 }
 
 void ClientImpl::resync(MonoTime now, Outputs& out) {

@@ -90,10 +90,13 @@ class Inbox {
   // Whether an event has contradicted the stored hash chain since the last call.
   [[nodiscard]] bool take_divergence() { return std::exchange(has_diverged_, false); }
   // A request for the most recent stored event, unless a fetch will check its chain anyway. If a server has lost any
-  // event by going back to a copy of its data, it has lost this one.
-  [[nodiscard]] std::optional<Fetch> probe();
+  // event by going back to a copy of its data, it has lost this one. Nothing if it is not newer than `after_ms`.
+  [[nodiscard]] std::optional<Fetch> probe(std::int64_t after_ms);
   void on_probe(const ConversationId& conversation, const HistoryPage& page);
   [[nodiscard]] bool is_verifying() const { return !verifying_.empty(); }
+  [[nodiscard]] bool is_verifying(const ConversationId& conversation) const {
+    return verifying_.contains(conversation);
+  }
 
   absl::Status replay(const ConversationId& conversation, const JournalTaken& record, Event& event);
   absl::Status replay(const ConversationId& conversation, const JournalPosition& record);

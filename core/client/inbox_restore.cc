@@ -6,12 +6,13 @@
 
 namespace chasqui::client {
 
-std::optional<Fetch> Inbox::probe() {
+std::optional<Fetch> Inbox::probe(std::int64_t after_ms) {
   const auto newest = std::max_element(lanes_.begin(), lanes_.end(), [](const auto& a, const auto& b) {
     return a.second.trail.time_ms() < b.second.trail.time_ms();
   });
   if (newest == lanes_.end() || !newest->second.trail.last() || wants(newest->first, newest->second))
     return std::nullopt;
+  if (newest->second.trail.time_ms() <= after_ms) return std::nullopt;
   probed_ = newest->second.trail.last();
   return Fetch{newest->first, probed_.next(), 1, true};
 }

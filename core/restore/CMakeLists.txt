@@ -1,1 +1,1 @@
-chasqui_library(core_restore PRECOMPILED DEPS core_shard core_meta TEST_DEPS core_testing core_client core_node)
+chasqui_library(core_restore PRECOMPILED DEPS core_shard core_meta core_replica)

@@ -1,7 +1,9 @@
 #include "core/restore/recovery.h"
 
+#include <algorithm>
 #include "core/meta/map_shard.h"
 #include "core/meta/wishes.h"
+#include "core/replica/configuration.h"
 #include "core/shard/apply.h"
 #include "core/shard/overlay.h"
 #include "core/wire/row_checksums.h"
@@ -72,6 +74,19 @@ void install_map(const State& state, const state::ClusterMap& map) {
   batch.put(keys::cluster_map(first), row);
   batch.put(keys::numbers(first), shard::serialize(numbers));
   state.store.write(batch);
+}
+
+LogAppend initial_log(const State& state, const meta::Placement& placement, ShardId shard) {
+  std::vector<ReplicaId> voters;
+  for (const NodeId holder : placement.replicas_of(shard)) voters.push_back(replica_at(holder, 0));
+  std::ranges::sort(voters);
+  const auto [term, index] = last_position(state.get<state::Shard>(keys::numbers(shard)).value(), {});
+  LogAppend append;
+  append.shard = shard;
+  append.reset = true;
+  append.hard_state = HardState{term, ReplicaId()};
+  append.snapshot = Snapshot{index, term, replica::serialize(replica::voters_only(voters)), index};
+  return append;
 }
 
 }  // namespace chasqui::restore

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/member.h"
+#include "core/io.h"
 #include "core/log_image.h"
 #include "core/meta/placement.h"
 #include "core/restore/state.h"
@@ -38,5 +39,8 @@ void apply_log_tail(const State& state, const ReplicaImage& log);
 
 // Stores the map in shard 0 of a state that begin_new_history() has prepared.
 void install_map(const State& state, const state::ClusterMap& map);
+
+// The Raft log with which each replica of a prepared shard starts. The caller sets its ID.
+[[nodiscard]] LogAppend initial_log(const State& state, const meta::Placement& placement, ShardId shard);
 
 }  // namespace chasqui::restore

@@ -66,6 +66,8 @@ class Nodes {
   void quarantine_store(std::size_t node);  // like lose_store(), but the node knows that it is being rebuilt
   // A copy of its disk as it is now. Called, it kills the node and puts that back.
   [[nodiscard]] std::function<void()> image_of(std::size_t node);
+  // Kills the node and replaces its disk, as a restore does.
+  void set_disk(std::size_t node, MemStore::Rows rows, const std::vector<LogAppend>& logs);
   [[nodiscard]] std::string store_id(std::size_t node) const;
   // An operator, at the node `at`: `node` has lost its store for good, and has the one that it has now.
   MapAnswer say_replaced(std::size_t at, std::size_t node);

@@ -75,6 +75,14 @@ std::function<void()> Nodes::image_of(std::size_t node) {
   };
 }
 
+void Nodes::set_disk(std::size_t node, MemStore::Rows rows, const std::vector<LogAppend>& logs) {
+  at(node).flushed = std::move(rows);
+  at(node).map.clear();
+  at(node).log.clear();
+  for (const LogAppend& append : logs) apply_append(append, at(node).log[append.shard]);
+  kill(node);
+}
+
 // From whoever has it and can be reached.
 void Nodes::take_blob(std::size_t node, const BlobWanted& wanted) {
   Machine& machine = at(node);

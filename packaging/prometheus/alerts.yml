@@ -118,3 +118,17 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} has jumped or disagrees with its peers"
           action: "Correct the clock within 24 hours. If it is right, run chasqui cluster confirm-clock."
+      - alert: ChasquiBackupOverdue
+        expr: max by (instance) (chasqui_backup_age_seconds > 1.5 * chasqui_backup_interval_seconds)
+        for: 1h
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} knows of no recent complete backup"
+          action: "Look for 'backup' in the nodes' logs, or raise backup.bytes_per_s."
+      - alert: ChasquiArchiveBehind
+        expr: max by (instance) (chasqui_backup_archive_age_seconds > 60)
+        for: 5m
+        labels: {severity: page}
+        annotations:
+          summary: "Messages on {{ $labels.instance }} have not been backed up for over a minute"
+          action: "Check that the backup destination is reachable and has space."

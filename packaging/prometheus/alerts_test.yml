@@ -104,3 +104,25 @@ tests:
             exp_annotations:
               summary: "The clock of a has jumped or disagrees with its peers"
               action: "Correct the clock within 24 hours. If it is right, run chasqui cluster confirm-clock."
+  - interval: 1m
+    input_series:
+      - {series: 'chasqui_backup_age_seconds{instance="a"}', values: 0+60x2400}
+      - {series: 'chasqui_backup_interval_seconds{instance="a"}', values: 86400+0x2400}
+      - {series: 'chasqui_backup_archive_age_seconds{instance="a"}', values: 15+0x2000 75+60x400}
+    alert_rule_test:
+      - {eval_time: 30h, alertname: ChasquiBackupOverdue, exp_alerts: []}
+      - eval_time: 38h
+        alertname: ChasquiBackupOverdue
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: a}
+            exp_annotations:
+              summary: "a knows of no recent complete backup"
+              action: "Look for 'backup' in the nodes' logs, or raise backup.bytes_per_s."
+      - {eval_time: 30h, alertname: ChasquiArchiveBehind, exp_alerts: []}
+      - eval_time: 38h
+        alertname: ChasquiArchiveBehind
+        exp_alerts:
+          - exp_labels: {severity: page, instance: a}
+            exp_annotations:
+              summary: "Messages on a have not been backed up for over a minute"
+              action: "Check that the backup destination is reachable and has space."

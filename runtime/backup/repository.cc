@@ -3,30 +3,12 @@
 #include <algorithm>
 #include <charconv>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/keys.h"
 #include "core/base/text.h"
-#include "runtime/config/config_text.h"
 
 namespace chasqui::backup {
-namespace {
-
-absl::StatusOr<Key> read_key(const std::string& path) {
-  if (path.empty()) return Key();
-  CHASQUI_ASSIGN(bytes, read_config_file(path));
-  // The error of a binary file could quote the key.
-  const std::string secret(absl::StripAsciiWhitespace(clean_config_text(bytes, path).value_or("")));
-  if (secret.size() < 32) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the key file ", path,
-                     " must be text of at least 32 random characters: create it with `openssl rand -hex 32`"));
-  }
-  return Key(blake2b_256("chasqui backup key ", secret));
-}
-
-}  // namespace
 
 std::optional<FileRef> FileRef::of(const Row& row) {
   if (row.key.size() < 3 || row.key[2] != 'B') return std::nullopt;  // most rows need no parsing
@@ -62,12 +44,6 @@ std::uint64_t leading_number(std::string_view name) {
   return number;
 }
 
-absl::StatusOr<Repository> Repository::open(const Location& location) {
-  CHASQUI_ASSIGN(key, read_key(location.key_file));
-  CHASQUI_ASSIGN(destination, Destination::open(location));
-  return Repository(destination, key);
-}
-
 absl::StatusOr<Repository> Repository::open_history(const std::string& name) const {
   CHASQUI_TRY(get("histories/" + name).status());
   Repository history = *this;
@@ -99,7 +75,8 @@ absl::StatusOr<std::vector<SegmentName>> Repository::segments(ShardId shard) con
   for (const std::string& name : names) {
     const SegmentName segment{leading_number(name), leading_number(name.substr(name.find('-') + 1)),
                               name.ends_with(".gap")};
-    if (segment.first > 0 && segment.first <= segment.last && segment.path(shard) == folder + name)
+    if (segment.first > 0 && segment.first <= segment.last && segment.last < UINT64_MAX &&
+        segment.path(shard) == folder + name)
       found.push_back(segment);
   }
   std::ranges::sort(found, {}, &SegmentName::first);

@@ -6,7 +6,7 @@
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
-#include "core/replica/configuration.h"
+#include "core/restore/recovery.h"
 #include "net/clock.h"
 #include "runtime/backup/writer.h"
 #include "runtime/base/status_macros.h"
@@ -53,17 +53,8 @@ absl::Status NewStore::finish(const meta::Placement& placement, NodeId node) {
   for (std::uint32_t number = 0; number < state_.shards.value; ++number) {
     const ShardId shard(number);
     if (!placement.holds(node, shard)) continue;
-    std::vector<ReplicaId> voters;
-    for (const NodeId holder : placement.replicas_of(shard)) voters.push_back(replica_at(holder, 0));
-    std::ranges::sort(voters);
-    const RaftIndex index(numbers(shard).applied_index());
-    const RaftTerm term(numbers(shard).applied_term());
-    LogAppend& append = appends.emplace_back();
-    append.id = AppendId(appends.size());
-    append.shard = shard;
-    append.reset = true;
-    append.hard_state = HardState{term, ReplicaId()};
-    append.snapshot = Snapshot{index, term, replica::serialize(replica::voters_only(voters)), index};
+    appends.push_back(initial_log(state_, placement, shard));
+    appends.back().id = AppendId(appends.size());
   }
   CHASQUI_TRY(node_->log().write(appends));
   storage::Format format = node_->format();

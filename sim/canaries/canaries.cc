@@ -420,6 +420,8 @@ constexpr Canary all_canaries[] = {
      {23, 1},
      "cluster",
      true},
+    {228, "restore_undoes_revocations", "a restore ignores later revocations and deletions", {43}, ""},
+    {229, "restore_skips_group_index", "a restore does not rebuild the index entries of groups", {43}, ""},
 };
 }  // namespace
 

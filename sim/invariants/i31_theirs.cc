@@ -111,7 +111,7 @@ void Theirs::taken(const FrameTaken& fact) {
     }
   }
   if (frame.has_ack() || frame.has_typing() || frame.has_ping()) return;
-  Asked asked{frame.body_case(),       {}, {Seq(), model_.erased()}, false, false, Seq(frame.history().after_seq()),
+  Asked asked{frame.body_case(),       {}, {Seq(), model_.erased()}, false, false, {}, Seq(frame.history().after_seq()),
               frame.history().newest()};
   if (const auto conversation = ConversationId::parse(conversation_of(frame))) {
     asked.conversation = *conversation;

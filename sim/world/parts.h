@@ -8,6 +8,7 @@
 #include "sim/world/account_calls.h"
 #include "sim/world/asks.h"
 #include "sim/world/auditors.h"
+#include "sim/world/backups.h"
 #include "sim/world/blobs.h"
 #include "sim/world/cluster_tap.h"
 #include "sim/world/connections.h"
@@ -63,6 +64,7 @@ struct Parts {
   Repairs repairs{course, *this};
   StaleDisks stale_disks{course, *this};
   Retention retention{course, *this};
+  Backups backups{course, *this};
 
   // People, their devices, and what passes between these and nodes.
   People people{course, *this};

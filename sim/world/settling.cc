@@ -112,6 +112,7 @@ void Settling::end() {
   world_.auditors.judge_listeners();
   if (plan_.plan_class != PlanClass::Beyond) {
     world_.findings.list_all(plan_.is_cluster() ? afterwards_in_cluster : afterwards);
+    world_.backups.restore();
   }
   world_.findings.list_heads();
   course_.end(Ending::Over);

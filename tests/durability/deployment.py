@@ -38,6 +38,8 @@ class Deployment:
         self.founders, self.shards, self.nodes_per_process, self.limits = founders, shards, nodes_per_process, limits
         self.processes = {}
         self.environment = {}  # additional variables for the servers
+        self.extra_config = ""  # additional tables
+        self.cluster_id = "test"
 
         # Holding a port gives this deployment a loopback address of its own, so its other ports can be fixed.
         self.claim = socket.create_server(("127.0.0.1", 0))
@@ -62,18 +64,22 @@ class Deployment:
     def peer_address(self, node):
         return f"{self.host}:{7500 + node}"
 
+    def write_config(self, node):
+        # A disk of this size gets table files of 1 MiB.
+        lines = ["[storage]", "disk_bytes_max = 900000000", "ballast_bytes_max = 0", "[limits]", 'profile = "bench"']
+        lines += [f"{name} = {value}" for name, value in self.limits.items()]
+        lines += ["[node]", f"shards = {self.shards}"]
+        if self.founders > 1:
+            peers = [f'{{node = {n}, address = "{self.peer_address(n)}"}}' for n in range(1, self.founders + 1)]
+            lines += [f"id = {node}", "[cluster]", f'id = "{self.cluster_id}"', f"nodes_per_process = {self.nodes_per_process}"]
+            lines += [f"peers = [{', '.join(peers)}]"]
+        config = self.root / f"config-{node}.toml"
+        config.write_text("\n".join([*lines, self.extra_config]))
+        return config
+
     def start(self, *nodes, clock_shift=0):
         for node in nodes:
-            # A disk of this size gets table files of 1 MiB.
-            lines = ["[storage]", "disk_bytes_max = 900000000", "ballast_bytes_max = 0", "[limits]", 'profile = "bench"']
-            lines += [f"{name} = {value}" for name, value in self.limits.items()]
-            lines += ["[node]", f"shards = {self.shards}"]
-            if self.founders > 1:
-                peers = [f'{{node = {n}, address = "{self.peer_address(n)}"}}' for n in range(1, self.founders + 1)]
-                lines += [f"id = {node}", "[cluster]", 'id = "test"', f"nodes_per_process = {self.nodes_per_process}"]
-                lines += [f"peers = [{', '.join(peers)}]"]
-            config = self.root / f"config-{node}.toml"
-            config.write_text("\n".join(lines) + "\n")
+            config = self.write_config(node)
             env = dict(os.environ, **self.environment)
             if clock_shift:
                 env.update(LD_PRELOAD=str(self.programs / "libshifted_clock.so"), CHASQUI_CLOCK_SHIFT_S=str(clock_shift))

@@ -260,13 +260,13 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
   if (!status.ok()) tell(status, *outputs.mutable_status());
   for (std::string& record : out.persist) outputs.add_persist(std::move(record));
   for (std::string& message : out.send) outputs.add_send(std::move(message));
-  for (const client::Happening& happening : out.happenings) tell(happening, *outputs.add_happenings());
   for (const client::Rewind& rewind : out.rewinds) {
     Stretch& lost = *outputs.add_happenings()->mutable_rewound();
     lost.set_conversation(rewind.conversation.str());
     lost.set_first(rewind.last.value() + 1);
     lost.set_last(rewind.last.value() + rewind.lost);
   }
+  for (const client::Happening& happening : out.happenings) tell(happening, *outputs.add_happenings());
   for (client::Response& response : out.responses) {
     Happening& happening = *outputs.add_happenings();
     happening.set_request(response.request);

@@ -1,0 +1,32 @@
+// Opens a repository from the operator's settings.
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/backup/repository.h"
+#include "runtime/config/config_text.h"
+
+namespace chasqui::backup {
+namespace {
+
+absl::StatusOr<Key> read_key(const std::string& path) {
+  if (path.empty()) return Key();
+  CHASQUI_ASSIGN(bytes, read_config_file(path));
+  // The error of a binary file could quote the key.
+  const std::string secret(absl::StripAsciiWhitespace(clean_config_text(bytes, path).value_or("")));
+  if (secret.size() < 32) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the key file ", path,
+                     " must be text of at least 32 random characters: create it with `openssl rand -hex 32`"));
+  }
+  return Key(blake2b_256("chasqui backup key ", secret));
+}
+
+}  // namespace
+
+absl::StatusOr<Repository> Repository::open(const Location& location) {
+  CHASQUI_ASSIGN(key, read_key(location.key_file));
+  CHASQUI_ASSIGN(destination, Destination::open(location));
+  return Repository(destination, key);
+}
+
+}  // namespace chasqui::backup

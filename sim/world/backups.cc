@@ -1,0 +1,84 @@
+#include "sim/world/backups.h"
+
+#include "core/restore/recovery.h"
+#include "core/restore/restore.h"
+#include "core/shard/state_verifier.h"
+#include "sim/world/parts.h"
+
+namespace chasqui::sim {
+namespace {
+
+// Empty if the replica is damaged, because a backup refuses it then.
+std::vector<Row> verified_rows(const SimStore& store, ShardId shard) {
+  std::vector<Row> rows;
+  shard::StateVerifier verifier;
+  const std::string local = keys::ingested(shard);
+  const auto end = store.all().lower_bound(keys::shard_end(shard));
+  for (auto row = store.all().lower_bound(keys::shard_begin(shard)); row != end; ++row) {
+    if (row->first == local) continue;
+    verifier.add(row->first, row->second);
+    rows.push_back({row->first, row->second});
+  }
+  if (!shard::is_complete_copy(verifier.finish())) rows.clear();
+  return rows;
+}
+
+restore::State restorable(SimStore& store, std::uint32_t shards) {
+  return {store, [&store](const RangeRead& range) { return store.read(range); }, {shards}};
+}
+
+}  // namespace
+
+bool Backups::is_backed_up(const VirtualNode& node) const {
+  constexpr std::uint32_t shards_max = 256;  // larger runs measure scale
+  return plan_.shards <= shards_max && node.up() && (plan_.is_cluster() || node.index == 0);
+}
+
+void Backups::sample(const VirtualNode& node) {
+  if (now() < next_sample_ || healed() || !is_backed_up(node)) return;
+  next_sample_ = now() + second / 2;
+  for (std::uint32_t number = 0; number < plan_.shards; ++number) {
+    const ShardId shard(number);
+    const ReplicaImage* log = node.log.durable(shard);
+    if (log == nullptr || !node.store.get(keys::numbers(shard))) continue;
+    Capture& capture = captures_[shard];
+    ++capture.candidates;  // reservoir sampling
+    if (noise(Concern::Backups, number, capture.candidates) % capture.candidates != 0) continue;
+    if (std::vector<Row> rows = verified_rows(node.store, shard); !rows.empty())
+      capture = {capture.candidates, std::move(rows), *log};
+  }
+}
+
+void Backups::load_latest(SimStore& latest) const {
+  for (const auto& node : world_.nodes) {
+    if (!is_backed_up(*node)) continue;
+    for (const auto& [shard, applied] : node->applied(plan_.shards)) {
+      if (!captures_.contains(shard) || applied < model().applied({0, shard}) || latest.get(keys::numbers(shard)))
+        continue;
+      latest.ingest(keys::shard_begin(shard), keys::shard_end(shard), verified_rows(node->store, shard));
+    }
+  }
+}
+
+void Backups::restore() const {
+  if (captures_.empty() || course_.judge().has_violations()) return;
+  const std::uint64_t choice = noise(Concern::Backups, 0, 0);
+  const bool recovers = choice % 2 == 0;
+  const bool skips_deletions = choice % 8 == 1;
+  SimStore captured;
+  for (const auto& [shard, capture] : captures_) {
+    captured.ingest(keys::shard_begin(shard), keys::shard_end(shard), capture.rows);
+    if (recovers && !capture.rows.empty()) restore::apply_log_tail(restorable(captured, plan_.shards), capture.log);
+  }
+  SimStore latest;
+  if (!recovers) load_latest(latest);
+  SimStore restored;
+  WriteBatch copy;
+  for (const auto& [key, value] : captured.all()) copy.put(key, value);
+  restored.write(copy);
+  const restore::State known = restorable(latest, plan_.shards);
+  (void)restore::begin_new_history(restorable(restored, plan_.shards), {HistoryEpoch(2), &known, skips_deletions});
+  see(BackupRestored{{plan_.shards}, &captured, &latest, &restored, skips_deletions});
+}
+
+}  // namespace chasqui::sim

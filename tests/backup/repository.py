@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+"""Usage: repository.py BIN_DIR SCENARIO"""
+
+import os
+import pathlib
+import subprocess
+
+from harness import PASSWORD, flip_bit, main, wait_for
+
+
+def objects(pattern):
+    return sorted(path for path in pathlib.Path("backups").glob(pattern) if path.is_file() and not path.name.startswith("."))
+
+
+def assert_rejected(site, cause, *arguments):
+    for command in (("verify",), ("restore", "--data-dir", "new")):
+        error = site.backup(*command, *arguments, code=1)["error"]
+        assert cause in error, error
+    assert not list(pathlib.Path("new").glob("*"))
+
+
+def damage(site):
+    site.archive_continuously()
+    site.extra_config += 'key_file = "backup.key"\n'
+    site.source += ("--key-file", "backup.key")
+    site.start_with_users()
+    site.send_file("early.bin")
+    site.wait_for_archive()
+    assert site.run("chasqui", "backup", "create", "--data-dir", site.data(1)).stdout.count("backup 2 is complete") == 1
+    site.wait_for_archive()
+    before = set(objects("*/log/*/*"))
+    site.send_file("late.bin")
+    site.stop(1)  # a clean shutdown archives the rest
+    assert not any(b"carla" in path.read_bytes() for path in objects("**/*"))
+
+    segment = max(set(objects("*/log/*/*")) - before)
+    for path in (objects("*/rows/2/*")[0], objects("*/shards/2/*")[-1], segment, *objects("*/files/*/*")):
+        intact = path.read_bytes()
+        flip_bit(path, len(intact) // 2)
+        assert_rejected(site, f"{path.name} is truncated or altered")
+        path.write_bytes(intact[:-1])
+        assert_rejected(site, f"{path.name} is truncated or altered")
+        path.unlink()
+        assert_rejected(site, "is missing")
+        path.write_bytes(intact)
+
+    site.source = site.source[:2]
+    assert_rejected(site, "is encrypted")
+    pathlib.Path("other.key").write_text("0123456789abcdef" * 4)
+    assert_rejected(site, "the key is wrong", "--key-file", "other.key")
+    pathlib.Path("other.key").write_text("\ufeff" + pathlib.Path("backup.key").read_text().strip() + " \r\n")
+    site.source += ("--key-file", "other.key")
+    assert site.backup("verify")["verified"]
+    assert "not empty" in site.backup("restore", "--data-dir", site.data(1), code=1)["error"]
+
+    objects("*/rows/2/*")[0].unlink()  # the older snapshot and the archive replace it
+    assert site.restore("--ignore-damage")["warnings"]
+    assert site.intact_files() == ["early.bin", "late.bin"]
+
+
+def resume(site):
+    site.start_with_users()
+    site.send_file("large.bin", 9_000_000)
+    command = [site.programs / "chasqui", "backup", "create", "--data-dir", site.data(1), "--to", "backups", "--rate", "100kB"]
+    with subprocess.Popen(command) as job:
+        part = wait_for("a part of the file is written", lambda: objects("*/files/*/*.0"))[0]
+        job.kill()
+    assert site.states() == ["incomplete"]
+    assert_rejected(site, "no complete backup")
+    written = part.stat().st_mtime_ns
+    assert site.backup("create")["resumed"]
+    assert (site.states(), part.stat().st_mtime_ns) == (["complete"], written)
+    site.backup("restore", "--data-dir", "new", "--dry-run")
+    assert not os.path.exists("new")
+    site.restore()
+    assert site.intact_files() == ["large.bin"]
+
+
+def pruning(site):
+    site.start_with_users()
+    site.send_file("deleted.bin")
+    site.send_file("kept.bin")
+    site.backup("create")
+    site.cli("ana", "delete", "team", 2)
+    site.limits = {"clock_confirm_ms": 1_000, "file_sweep_ms": 1_000}
+    site.restart(1, clock_shift=2 * 86_400)
+    wait_for("the server has released the file", lambda: len(site.attachments(1)) == 1)
+    site.backup("create")
+    assert site.backup("prune", "--keep-days", 0)["removed"] == []
+    site.backup("verify")
+    site.backup("create")
+    assert site.backup("prune", "--keep-days", 1)["removed"] == []
+    before = objects("**/*")
+    assert site.backup("prune", "--keep-days", 0, "--dry-run")["removed"] == [1]
+    assert objects("**/*") == before
+    future = {"LD_PRELOAD": site.programs / "libshifted_clock.so", "CHASQUI_CLOCK_SHIFT_S": "300000000"}
+    subprocess.run([site.programs / "chasqui", "backup", "prune", *site.source, "--keep-days", "7"], env=future, check=True)
+    assert site.states() == ["verified", "complete"]
+    assert len(objects("*/files/*/*")) == 1
+    site.restore("--backup", 2)
+    assert site.intact_files() == ["kept.bin"]
+
+
+def outage(site):
+    site.shards, site.limits = 1, {"log_trailing_entries": 4}
+    site.archive_continuously()
+    site.start_with_users()
+    site.cli("laptop", "login", "ana", *PASSWORD)
+    site.send("ana", "team", "before")
+    site.wait_for_archive()
+    os.rename("backups", "unmounted")
+    sent = ["before"]
+
+    def chat():
+        texts = [f"{len(sent) + number} " + "x" * 3_000 for number in range(100)]
+        site.send("ana", "team", *texts)
+        sent.extend(texts)
+        return site.admin(1, "stats")["backup_archive_age_ms"] > 15_000
+
+    wait_for("the log has dropped unarchived entries", chat)
+    site.cli("ana", "devices", 2, "--revoke")
+    assert "the backup has failed" in site.log(1) and not os.path.exists("backups")
+    os.rename("unmounted", "backups")
+    wait_for("a new snapshot follows the gap", lambda: site.states() == ["verified"] * 2, 30)
+    assert site.admin(1, "stats")["backup_problems"]["gap"] >= 1
+    site.extra_config = ""
+    assert "gaps" not in site.restore()
+    assert site.read("beto") == sent
+
+    for path in objects("*/catalog/2.*"):  # as if the server had been lost before that snapshot
+        path.unlink()
+    result = site.restore()
+    assert result["gaps"] and result["reapplied"]["devices"] == 1, result
+    assert site.read("beto") == ["before"]
+    site.cli("laptop", "inbox", code=1)
+
+
+if __name__ == "__main__":
+    main(globals())

@@ -1,0 +1,77 @@
+#!/usr/bin/env python3
+"""Usage: runbooks.py BIN_DIR SCENARIO. Runs the commands of docs/operating/backup.md, with paths in a temporary directory."""
+
+import os
+import re
+import signal
+import subprocess
+
+from harness import TESTS, main, timestamp, wait_for
+
+
+def follow(site, heading, time=""):
+    section = (TESTS.parent / "docs/operating/backup.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    values = {"/var/lib/chasqui": site.data(1), "/var/backups/chasqui": site.root / "backups", "/var/tmp/node": "data", "/var/tmp/": "",
+              "/etc/chasqui/chasquid.toml": site.write_config(1), "-o chasqui": "", "2027-03-01T14:30:00Z": time}
+    section = re.sub("|".join(values), lambda found: str(values[found[0]]), section)
+    for config in re.findall(r"```toml\n(.*?)```", section, re.S):
+        site.extra_config = config + "archive_interval_s = 1\n"
+        site.restart(*site.nodes)
+    for line in re.search(r"```sh\n(.*?)```", section, re.S)[1].splitlines():
+        if line == "systemctl stop chasquid":
+            site.stop(1)
+        elif line == "systemctl start chasquid":
+            site.start(1)
+            site.wait_until_ready(1)
+        else:
+            subprocess.run(line, shell=True, check=True, timeout=120, env={"PATH": f"{site.programs}:{os.environ['PATH']}"})
+
+
+def standalone_runbook(site):
+    site.shards = 64
+    site.start_with_users()
+    site.send("ana", "team", "first")
+    follow(site, "Take a single backup")
+    follow(site, "Back up continuously")
+    site.send("ana", "team", "second")
+    point = timestamp()
+    site.cli("ana", "delete", "team", 2)
+    site.send("ana", "team", "third")
+    site.wait_for_archive()
+    follow(site, "Restore an earlier time", point)
+    follow(site, "Restore a standalone server")
+    assert site.read("carla") == ["second", "third"]
+    site.destroy()
+    os.rename("chasqui-earlier", site.data(1))
+    site.start_all()
+    assert site.read("beto") == ["first", "second"]
+
+
+def cluster_runbook(site):
+    """The first cluster has grown from a standalone server, and the second has a list of peers."""
+    site.start_with_users()
+    site.grow(2, 3)
+    wait_for("every shard has three replicas", lambda: site.has_three_replicas(1))
+    site.wait_until_ready(1, 2, 3)
+    site.send("ana", "team", "first")
+    site.cluster(1, "verify")
+    follow(site, "Take a single backup")
+    site.stop(2, 3, how=signal.SIGKILL)
+    follow(site, "Recover a cluster")
+    site.send("ana", "team", "recovered")
+    assert site.read("beto") == ["first", "recovered"]
+    site.start(2, 3)
+    assert [site.processes[node].wait(30) for node in (2, 3)] == [74, 74]
+    site.grow(4, 5)
+    wait_for("the cluster has grown again", lambda: site.has_three_replicas(1))
+
+    site.destroy()
+    site.founders = 3
+    follow(site, "Restore a cluster")
+    site.start_all()
+    site.send("ana", "team", "restored")
+    assert site.read("beto") == ["first", "restored"]
+
+
+if __name__ == "__main__":
+    main(globals())
