@@ -94,9 +94,10 @@ async function messageLines(account: ExportSource, conversation: Conversation, s
 
 async function fileLines({ conversation, number, files }: Message, save: SaveFile): Promise<string[]> {
   const lines: string[] = [];
-  for (const [i, file] of files.entries()) {
+  const used = new Set<string>();
+  for (const file of files) {
     const source = { conversation: conversation.id, number, name: file.name };
-    const path = `${conversation.id}/${String(number)}-${String(i + 1)}-${safeName(file.name)}`;
+    const path = `${conversation.id}/${String(number)}/${unusedName(safeName(file.name), used)}`;
     try {
       await save(path, file.stream());
       lines.push(line({ file: { ...source, path } }));
@@ -111,7 +112,16 @@ async function fileLines({ conversation, number, files }: Message, save: SaveFil
 function safeName(name: string): string {
   const characters = [...name.replace(/[\p{C}/\\:*?"<>|]/gu, '_')];
   while (new TextEncoder().encode(characters.join('')).length > fileNameBytesMax) characters.shift();
-  return characters.join('');
+  return characters.join('').replace(/^\./, '_') || 'file';
+}
+
+// Returns "NAME (2).ext" if the name is taken. Some file systems ignore letter case and Unicode normalization.
+function unusedName(name: string, used: Set<string>): string {
+  const keyOf = (text: string): string => text.normalize().toLowerCase();
+  let unused = name;
+  for (let i = 2; used.has(keyOf(unused)); i++) unused = name.replace(/(\.[^.]*)?$/, ` (${String(i)})$1`);
+  used.add(keyOf(unused));
+  return unused;
 }
 
 function saveInto(folder: string): SaveFile {

@@ -126,7 +126,8 @@ test('an_export_includes_files_and_notes_those_that_are_gone', options, async ()
     saved.map(({ path = '' }) => readFileSync(join(folder, path), 'utf8')),
     ['one', 'two'],
   );
-  assert.match(saved[0]?.path ?? '', /^[0-9a-f]{32}\/1-1-ñ+a_b\.txt$/);
+  assert.match(saved[0]?.path ?? '', /^[0-9a-f]{32}\/1\/ñ+a_b\.txt$/);
+  assert.equal(saved[1]?.path, saved[0]?.path?.replace('.txt', ' (2).txt'));
   await assert.rejects(exported('file', { files: folder }), { code: 'ALREADY_EXISTS' });
 
   const errors = await exported('error', {
