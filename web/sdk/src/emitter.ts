@@ -1,6 +1,6 @@
 // A typed event emitter whose listeners may be asynchronous and cannot crash the process.
 import { callback, oneOf, type Check } from './checks.js';
-import type { Lifetime } from './lifetime.js';
+import { allowAbandoning, type Lifetime } from './lifetime.js';
 
 type Listener<Value> = (value: Value) => unknown;
 
@@ -50,7 +50,7 @@ export abstract class Emitter<Events extends object> {
       const subscription = { listener: test, call };
       this.#add(name, subscription);
     });
-    const limited = this.lifetimeOf(name)?.limit(next) ?? next;
+    const limited = allowAbandoning(this.lifetimeOf(name)?.limit(next) ?? next);
     limited.catch(() => undefined); // A caller that passes a listener ignores the promise.
     return limited;
   }

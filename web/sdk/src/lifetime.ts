@@ -1,7 +1,8 @@
 // Rejects everything that waits on an account once the account is closed or has ended.
 import { ChasquiError } from './error.js';
 
-// The wait was cut short by the end of the account. The operation itself may still complete in the next run.
+// The wait was cut short by a server restore, or by the end of the account. In the latter case, the operation itself
+// may still complete in the next run.
 export class InterruptedError extends ChasquiError {}
 
 export class Lifetime {
@@ -30,11 +31,14 @@ export class Lifetime {
   }
 }
 
-// Keeps an interrupted wait that the application has abandoned from crashing it with an unhandled rejection.
+// Keeps an interrupted wait that the application has abandoned from crashing it with an unhandled rejection. The same
+// holds for promises that are derived with then(), catch() and finally(). Other errors remain unhandled.
 export function allowAbandoning<Value>(promise: Promise<Value>): Promise<Value> {
   const outer: Promise<Value> = promise.catch((error: unknown) => {
-    if (error instanceof InterruptedError) outer.catch(() => undefined);
+    if (error instanceof InterruptedError) void then(undefined, () => undefined);
     throw error;
   });
-  return outer;
+  const then = outer.then.bind(outer);
+  const value: typeof then = (onFulfilled, onRejected) => allowAbandoning(then(onFulfilled, onRejected));
+  return Object.defineProperty(outer, 'then', { value, writable: true, configurable: true });
 }

@@ -116,6 +116,24 @@ test('close_sends_the_queued_messages_and_settles_every_wait', options, async ()
   await Promise.all([...waits, ...late].map((wait) => assert.rejects(wait, /account is closed/)));
 });
 
+test('close_causes_no_unhandled_rejection_in_an_abandoned_chain', options, async () => {
+  const program = `
+    import { Account } from '@chasqui/client';
+    process.on('unhandledRejection', ({ message }) => console.log(message));
+    const account = await Account.open({ store: process.argv[1] });
+    const message = (await account.conversation('ana')).send('never read');
+    account.once('message').then(console.log);
+    void message.until('read');
+    message.until('read').then(console.log).finally(() => console.log('settled'));
+    message.until('stored').then(() => Promise.reject(new Error('a bug of the application')));
+    await account.close();`;
+  const { bot, name } = await newBot(server, ana);
+  await bot.close();
+  const args = ['--input-type=module', '--eval', program, server.store(name)];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: web });
+  assert.deepEqual(stdout.trim().split('\n').sort(), ['a bug of the application', 'settled']);
+});
+
 test('a_revoked_device_rejects_every_wait_and_keeps_its_folder_until_forget', options, async () => {
   const { bot, name } = await newBot(server, ana);
   const store = server.store(name);
