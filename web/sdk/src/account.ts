@@ -14,20 +14,23 @@ import { Device } from './device.js';
 import { Emitter } from './emitter.js';
 import { asError, ChasquiError, closedError, listenerError } from './error.js';
 import { exportLines, type ExportOptions } from './export.js';
-import { CreateGroupSchema, Gate } from './gen/proto/client_pb.js';
+import { CreateGroupSchema } from './gen/proto/client_pb.js';
 import { Group, parseLink, permissionsMessage, type Permissions } from './group.js';
 import { Inbox, type InboxEvent } from './inbox.js';
 import { InterruptedError, Lifetime } from './lifetime.js';
 import { logIn, logInByLink, type LinkedOptions, type LoginOptions, type RegisterOptions } from './login.js';
 import type { Message } from './message.js';
-import type { ConversationState, Ended, Erasure, News, Operations, Overview, OwnDevice } from './news.js';
+import type { Ended, Erasure, News, Operations, Overview, OwnDevice } from './news.js';
+import { emptyState } from './news_of.js';
 import { Outbox } from './outbox.js';
+import { People } from './people.js';
 import type { Person } from './person.js';
 import type { Holder, Store } from './platform.js';
 import { setPrivacy, type PrivacySettings } from './privacy.js';
 import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './requests.js';
+import { RestoreLog } from './restore_log.js';
+import { Rewinder } from './rewinder.js';
 import { accountMethods, accountStatics } from './signatures.js';
-import { within } from './within.js';
 
 declare module './parents.js' {
   interface Parents {
@@ -41,7 +44,6 @@ export interface SearchOptions {
 }
 
 const watchedMax = 64;
-const nameMs = 2_000;
 const flushMs = 5_000;
 
 export class Account extends Emitter<AccountEvents> {
@@ -50,7 +52,7 @@ export class Account extends Emitter<AccountEvents> {
   readonly core: Core; // internal
   readonly #store: string;
   readonly #holder: Holder;
-  readonly #people = new Map<bigint, { id: string; handle: string; name: string }>();
+  readonly #people: People = new People((user) => this.ask('person', user));
   readonly #conversations = new Map<string, Conversation>();
   readonly lifetime = new Lifetime(); // internal
   readonly #outbox: Outbox = new Outbox(this, (message, why) => this.#onFailed(message, why));
@@ -58,6 +60,14 @@ export class Account extends Emitter<AccountEvents> {
     has: (name, options) => this.hasListener(name, options),
     emit: (name, message) => this.#emitFor(name, message),
     repliesStored: () => this.#outbox.stored(),
+  });
+  readonly restores = new RestoreLog(); // internal
+  readonly #rewinder: Rewinder = new Rewinder(this, {
+    inbox: this.#inbox,
+    outbox: this.#outbox,
+    conversation: (id) => this.#conversation(id),
+    hasListener: () => this.hasListener('restored'),
+    emit: (name, value) => this.emit(name, value),
   });
   #connection: AccountEvents['connection'];
   #watched: bigint[] = [];
@@ -72,9 +82,9 @@ export class Account extends Emitter<AccountEvents> {
     this.core = core;
     this.#holder = holder;
     this.userId = BigInt(overview.user);
-    this.#people.set(this.userId, { id: overview.user, handle: overview.handle, name: overview.name ?? '' });
-    this.me = this.person(this.userId);
+    this.me = Object.assign(this.person(this.userId), { handle: overview.handle, name: overview.name ?? '' });
     this.#connection = connectionOf(overview);
+    for (const restore of overview.restores ?? []) this.restores.add(restore);
     this.#take(overview);
   }
 
@@ -150,6 +160,10 @@ export class Account extends Emitter<AccountEvents> {
     });
     const backlog = await (holder.ask('notShown', undefined) as ReturnType<Operations['notShown']>);
     const overview = (await holder.ask('overview', undefined)) as Overview;
+    if (early.some(({ kind }) => kind === 'restored')) {
+      hear = () => undefined;
+      return Account.#start(name, core, holder); // The backlog may contain lost events.
+    }
     const account = new Account(name, core, holder, overview);
     for (const { conversation, event } of backlog)
       account.#inbox.add(account.#conversation(conversation), event, { isBacklog: true });
@@ -304,8 +318,11 @@ export class Account extends Emitter<AccountEvents> {
 
   // Messages with all these words, the newest first, in a page: among what is kept there, also offline.
   async search(words: string, { conversation, limit = 100 }: SearchOptions = {}): Promise<Message[]> {
-    const found = await this.ask('search', { words, conversation: conversation?.id, limit });
-    await this.learn(found.flatMap(({ events }) => events.map(({ sender }) => sender)));
+    const found = await this.restores.read(async () => {
+      const all = await this.ask('search', { words, conversation: conversation?.id, limit });
+      await this.learn(all.flatMap(({ events }) => events.map(({ sender }) => sender)));
+      return all;
+    });
     const messages = found.map(({ conversation, events }) => {
       const where = this.#conversation(conversation);
       return events.map((event) => where.take(event))[0];
@@ -357,6 +374,7 @@ export class Account extends Emitter<AccountEvents> {
     else if (!(error instanceof InterruptedError && this.lifetime.isOver)) this.report(listenerError(error, name));
   }
   protected override onListenerAdded(name: keyof AccountEvents): void {
+    queueMicrotask(() => this.#rewinder.emitUnhandled()); // before the messages that reuse lost numbers
     this.#inbox.onListenerAdded();
     if (name === 'ended') queueMicrotask(() => this.#emitEnded());
     if (name === 'erased') this.#inBackground(this.ask('pendingErasures').then((all) => this.#onErased(all)));
@@ -373,20 +391,10 @@ export class Account extends Emitter<AccountEvents> {
     return platform.random(bytes);
   }
   person(user: bigint): Person {
-    let person = this.#people.get(user);
-    if (!person) this.#people.set(user, (person = { id: String(user), handle: `#${String(user)}`, name: '' }));
-    return person;
+    return this.#people.get(user);
   }
-  // Their handles are known once it resolves; but without a connection nobody waits for them for long.
-  async learn(users: bigint[]): Promise<void> {
-    const unknown = [...new Set(users)].filter((user) => user !== 0n && this.person(user).handle.startsWith('#'));
-    if (unknown.length === 0) return;
-    const all = unknown.map(async (user) => {
-      const known = await this.ask('person', user).catch(() => undefined);
-      const person = this.#people.get(user);
-      if (person && known) Object.assign(person, known);
-    });
-    await within(nameMs, Promise.all(all));
+  learn(users: bigint[]): Promise<void> {
+    return this.#people.learn(users);
   }
   async user(handle: string): Promise<bigint> {
     const user = await this.ask('user', handle);
@@ -415,21 +423,14 @@ export class Account extends Emitter<AccountEvents> {
   #conversation(id: string): Conversation {
     let conversation = this.#conversations.get(id);
     if (!conversation) {
-      const state: ConversationState = {
-        conversation: id,
-        taken: 0,
-        unread: 0,
-        mentions: 0,
-        gate: Gate.OPEN,
-        isInvitation: false,
-        hidden: [],
-      };
+      const state = emptyState(id);
       conversation = isGroup(id) ? new Group(this, state) : new Conversation(this, state);
       this.#conversations.set(id, conversation);
     }
     return conversation;
   }
-  #take({ conversations, sending }: Overview): void {
+  #take({ conversations, sending, restores = [] }: Overview): void {
+    for (const restore of restores) this.#rewinder.apply(restore); // A frozen tab may have missed one.
     for (const state of conversations) {
       const conversation = this.#conversation(state.conversation);
       const loaded = state.hidden.length > 0 ? [...conversation.messages.keys()] : [];
@@ -521,6 +522,10 @@ export class Account extends Emitter<AccountEvents> {
       case 'hidden':
         this.#refreshing = this.refresh().catch(() => undefined);
         return;
+      case 'restored':
+        return this.#rewinder.apply(news.restore);
+      case 'synced':
+        return this.#rewinder.onSynced(this.conversations, news.conversations);
       case 'progress':
         this.#outbox.get(news)?.progress(news.doneBytes, news.ofBytes);
         return;

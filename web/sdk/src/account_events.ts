@@ -19,6 +19,8 @@ export interface AccountEvents {
   connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
   // In a browser, a stored message was deleted, hidden or expired. `fileIds` are the IDs of its attachments.
   erased: { conversation: Conversation; number: number; fileIds: string[] };
+  // The server was restored from a backup, and lacks the `lostCount` events that followed number `lastNumber`.
+  restored: { conversation: Conversation; lastNumber: number; lostCount: number };
   error: ChasquiError; // A listener threw, or something failed that the application does not observe.
   ended: Ended; // The account no longer works on this device.
 }
@@ -35,6 +37,7 @@ export const accountEvents = [
   'typing',
   'connection',
   'erased',
+  'restored',
   'error',
   'ended',
 ] as const;

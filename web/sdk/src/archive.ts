@@ -10,7 +10,7 @@ import { toHex } from './bytes.js';
 import { result, type Database } from './database.js';
 import { asError, type ChasquiError } from './error.js';
 import { About_Kind, EventSchema, PayloadSchema, type Event } from './gen/proto/client_pb.js';
-import { hiddenFrom } from './hidden.js';
+import { hiddenFrom, hiddenUpTo } from './hidden.js';
 import type { Erasure, KeptConversation, KeptEvents, Stretch } from './news.js';
 import { isRemark } from './remarks.js';
 
@@ -56,6 +56,7 @@ export class Archive {
   onFailed: (why: ChasquiError) => void = () => undefined;
   #isStopped = false;
   #erasures: Erasure[] = []; // of the current transaction
+  readonly #rewound = new Map<string, number>(); // by the current transaction, which adds no events above these
   readonly #database: Database;
   readonly #write: Write;
   readonly #conversations: Map<string, KeptConversation>;
@@ -139,6 +140,32 @@ export class Archive {
     });
   }
 
+  // Removes the events above `last`, which a restored server lacks. A deleted message stays deleted.
+  rewind(conversation: string, last: number): void {
+    const { lastSeq = 0, hidden = [], marks = [] } = this.conversation(conversation) ?? {};
+    this.keep(conversation, {
+      lastSeq: Math.min(lastSeq, last),
+      last: [],
+      hidden: hiddenUpTo(hidden, last),
+      marks: marks.map(({ user, deliveredSeq, readSeq }) => ({
+        user,
+        deliveredSeq: Math.min(deliveredSeq, last),
+        readSeq: Math.min(readSeq, last),
+      })),
+    });
+    this.#soon((transaction) => {
+      const messages = transaction.objectStore('messages');
+      const lost = IDBKeyRange.bound([conversation, last + 1], [conversation, Infinity]);
+      messages.delete(lost);
+      this.#rewound.set(conversation, last);
+      const remarks = transaction.objectStore('remarks');
+      const keys = remarks.getAllKeys(IDBKeyRange.bound([conversation], [conversation, Infinity]));
+      keys.onsuccess = () => {
+        for (const key of keys.result as [string, number, number][]) if (key[2] > last) remarks.delete(key);
+      };
+    });
+  }
+
   // What these messages said, and what was said about them.
   #erase(transaction: IDBTransaction, conversation: string, first: number, last: number, change: Partial<Event>): void {
     const messages = transaction.objectStore('messages');
@@ -147,6 +174,7 @@ export class Archive {
       const cursor = rows.result;
       if (!cursor) return;
       const { seq, event: bytes } = cursor.value as Row;
+      if (seq > (this.#rewound.get(conversation) ?? Infinity)) return; // An update would recreate the row.
       const event = fromBinary(EventSchema, bytes);
       if (event.body.case === 'payload') {
         const erasure = { conversation, seq, fileIds: fileIdsOf(event.body.value) };
@@ -219,6 +247,7 @@ export class Archive {
       try {
         await this.#write(stores, (transaction) => {
           this.#erasures = [];
+          this.#rewound.clear();
           for (const act of acts) act(transaction);
           for (const one of changed) transaction.objectStore('conversations').put(one);
         });

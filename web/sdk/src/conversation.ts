@@ -9,8 +9,8 @@ import type { Contact, PayloadContent, Place, Poll } from './contents.js';
 import type { ConversationHost, Draft } from './conversation_host.js';
 import { ChasquiError } from './error.js';
 import { About_Kind, AboutSchema, Gate, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
-import { hiddenFrom } from './hidden.js';
-import { findUnread, numberIn, peopleIn, readPage, type HistoryOptions } from './history.js';
+import { hiddenFrom, hiddenUpTo } from './hidden.js';
+import { findUnread, loadPage, numberIn, type HistoryOptions } from './history.js';
 import { Message, type SendOptions } from './message.js';
 import type { ConversationState, Sent } from './news.js';
 import type { Parents } from './parents.js';
@@ -142,7 +142,7 @@ export class Conversation {
   // What was said elsewhere, as it reads now. Files go along, and their bytes do not travel again.
   forward(message: Message): Message {
     const { content } = message.payloadNow;
-    const { number } = message;
+    const number = numberIn(message.conversation.id, message);
     if (!message.isForwardable || number === undefined)
       throw new ChasquiError('FAILED_PRECONDITION', 'cannot forward an unsent, deleted, expired or system message');
     const payload = create(PayloadSchema, { content, forwards: message.payload.forwards + 1 });
@@ -187,13 +187,13 @@ export class Conversation {
   // The last messages before `before`, or of all; or the first ones after `after`. The oldest first. `changes`: of a
   // group, too. In a page this is what is kept there, also offline. Else reactions, votes and edits are those of
   // everything that was loaded since: page backwards from the end, and they are whole.
-  async history({ before, after, limit = 50, changes = false }: HistoryOptions = {}): Promise<Message[]> {
+  async history(options: HistoryOptions = {}): Promise<Message[]> {
+    const { before, after, limit = 50, changes = false } = options;
     const isUpwards = after !== undefined;
     let at = numberIn(this.id, isUpwards ? after : before);
     const found: Message[] = [];
     while (found.length < limit) {
-      const page = await readPage(this.host, this.id, isUpwards, at, limit);
-      await this.host.learn(page.events.flatMap(peopleIn));
+      const page = await loadPage(this.host, this.id, isUpwards, at, limit);
       const messages = page.events
         .map((event) => this.take(event))
         .filter((message) => message !== undefined)
@@ -204,6 +204,7 @@ export class Conversation {
       at = page.next;
       if (page.isLast) break;
     }
+    if (found.some(({ isLost }) => isLost)) return this.history(options);
     if (found.some((message) => this.receipts.unread.has(message))) void this.#askMarks();
     return isUpwards ? found.slice(0, limit) : found.slice(-limit);
   }
@@ -217,13 +218,10 @@ export class Conversation {
   async #fetchEdit(message: Message): Promise<void> {
     const seq = this.#editedBy.get(message);
     this.#editedBy.delete(message);
-    if (seq === undefined || message.isEdited) return;
-    const page = await this.host.ask('history', {
-      conversation: this.id,
-      afterSeq: seq - 1,
-      limit: 1,
-      newest: false,
-    });
+    if (seq !== undefined && !message.isEdited) await this.#fetchEvent(seq);
+  }
+  async #fetchEvent(seq: number): Promise<void> {
+    const page = await this.host.ask('history', { conversation: this.id, afterSeq: seq - 1, limit: 1, newest: false });
     for (const event of page.events) this.take(event);
   }
   readonly #editedBy = new WeakMap<Message, number>();
@@ -245,11 +243,11 @@ export class Conversation {
   // Up to that message, or all there is.
   markRead(message?: Message): Promise<void> {
     const seq = message ? (numberIn(this.id, message) ?? 0) : this.state.taken;
-    return this.host.ask('markRead', { conversation: this.id, seq });
+    return this.host.ask('markRead', { conversation: this.id, seq, generation: this.host.restores.generation });
   }
   // From oneself alone, on all devices.
   async hide(first: number, last: number): Promise<void> {
-    await this.host.ask('hide', { conversation: this.id, first, last });
+    await this.host.ask('hide', { conversation: this.id, first, last, generation: this.host.restores.generation });
     await this.host.refresh();
   }
   isHidden(number: number): boolean {
@@ -311,6 +309,8 @@ export class Conversation {
       this.#remarksOf(Number(event.about?.seq ?? 0n)).take(seq, event.sender, payload, kind);
       return undefined;
     }
+    // The core reports no rewind for a lost message that it had not received yet.
+    if (this.messages.get(seq)?.isReplacedBy(event)) this.#dropLost([seq]);
     const known = this.messages.get(seq);
     known?.complete(event);
     if (known) return known;
@@ -337,6 +337,23 @@ export class Conversation {
     }
   }
 
+  // Drops the events above `last`. Returns the numbers of the remaining messages that those events had modified.
+  rewind(last: number): number[] {
+    this.update({ taken: Math.min(this.state.taken, last), hidden: hiddenUpTo(this.state.hidden, last) });
+    this.receipts.rewind(last);
+    this.#dropLost([...this.#remarks.keys()].filter((seq) => seq > last));
+    return [...this.#remarks].flatMap(([seq, remarks]) => (remarks.rewind(last) && this.messages.has(seq) ? seq : []));
+  }
+  #dropLost(numbers: number[]): void {
+    const lost = numbers.flatMap((seq) => this.messages.get(seq) ?? []);
+    for (const seq of numbers) {
+      this.messages.delete(seq);
+      this.#remarks.delete(seq);
+    }
+    this.#last = this.messages.get(Math.max(...this.messages.keys()));
+    for (const message of lost) this.receipts.onLost(message);
+  }
+
   accepted(message: Message, seq: number, timeMs: number): void {
     const { about, content } = message.payload;
     if (message.isRemark && content.case !== 'change') {
@@ -345,6 +362,7 @@ export class Conversation {
       return;
     }
     message.place(seq, timeMs, this.#remarksOf(seq));
+    if (timeMs === 0) void Promise.allSettled([this.#fetchEvent(seq)]).then(() => message.changed());
     message.reach('accepted');
     this.#keep(seq, message);
   }

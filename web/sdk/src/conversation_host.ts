@@ -5,6 +5,7 @@ import type { Lifetime } from './lifetime.js';
 import type { Message } from './message.js';
 import type { Attached, Operations } from './news.js';
 import type { Person } from './person.js';
+import type { RestoreLog } from './restore_log.js';
 
 export interface Draft extends Omit<Parameters<Operations['send']>[0], 'conversation' | 'key' | 'files'> {
   prepareFiles: () => Attached[] | Promise<Attached[]>;
@@ -16,6 +17,7 @@ export interface ConversationHost {
   readonly core: Core;
   readonly isOnline: boolean;
   readonly lifetime: Lifetime;
+  readonly restores: RestoreLog;
 
   // Runs an operation on the device, which may be in another tab.
   ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]>;

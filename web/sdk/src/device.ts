@@ -1,7 +1,7 @@
 // Over 400 lines because all that can be asked of a device has its place here.
 //
 // An account's device at work, for whoever holds its store: client core, transport, names and files in one place.
-import { idBytes, isGroup, toHex } from './bytes.js';
+import { idBytes, isGroup, otherOf, toHex } from './bytes.js';
 import { pictureId } from './contents.js';
 import type { Core } from './core.js';
 import { asError, ChasquiError, closedError } from './error.js';
@@ -20,6 +20,7 @@ import type {
   Overview,
   OwnDevice,
   Place,
+  Position,
   Shown,
 } from './news.js';
 import { bodyOf, endOf, newsOf } from './news_of.js';
@@ -33,7 +34,6 @@ import { Transport } from './transport.js';
 import { linkTo } from './uploads.js';
 
 const mentionsMax = 50;
-const hideWaitMs = 2_000;
 
 export class Device implements Operations, Holder {
   readonly #core: Core;
@@ -77,6 +77,7 @@ export class Device implements Operations, Holder {
       store,
       transport: this.#transport,
       names: this.#names,
+      restores: this.#incoming.restores,
       login: () => this.#login,
       tell: (news) => {
         this.#tell(news);
@@ -153,8 +154,16 @@ export class Device implements Operations, Holder {
         this.#tellConnection(false, false);
         return;
       case 'synced':
+        this.#tell({ kind: 'synced', conversations: this.#incoming.coreStates() });
         this.#tellConnection(true, true);
         return;
+      case 'rewound': {
+        const [id, last] = [toHex(body.value.conversation), Number(body.value.first) - 1];
+        if (last === 0 && !isGroup(id)) this.#names.forget(otherOf(id, BigInt(this.#login.user)));
+        this.#outgoing.rewind(id, last);
+        this.#incoming.rewind(id, last, Number(body.value.last) - last);
+        return;
+      }
       case 'received': {
         const { event } = body.value;
         const conversation = toHex(body.value.conversation);
@@ -213,7 +222,7 @@ export class Device implements Operations, Holder {
   // ------------------------------------------------------------------------------------------------------- operations
 
   async overview(): Promise<Overview> {
-    const lastVisible = await this.#incoming.readLastVisible();
+    const lastVisible = await this.#incoming.restores.read(() => this.#incoming.readLastVisible());
     const { user, device, handle, servers } = this.#login;
     return {
       user,
@@ -228,6 +237,7 @@ export class Device implements Operations, Holder {
       skipsHistory: this.#login.skipsHistory,
       ended: this.#ended && { code: this.#ended.code, reason: this.#ended.message, cause: this.#endCause },
       conversations: this.#incoming.states(lastVisible),
+      restores: this.#incoming.restores.entries,
       sending: this.#outgoing.all,
     };
   }
@@ -238,8 +248,8 @@ export class Device implements Operations, Holder {
   giveUp(place: Place): Promise<boolean> {
     return Promise.resolve(this.#outgoing.giveUp(place));
   }
-  shown({ conversation, seq }: { conversation: string; seq: number }): Promise<void> {
-    this.#incoming.markHandled(conversation, seq);
+  shown(upTo: Position): Promise<void> {
+    this.#incoming.markHandled(upTo.conversation, this.#incoming.restores.clamp(upTo));
     return Promise.resolve();
   }
   notShown(): ReturnType<Operations['notShown']> {
@@ -252,24 +262,16 @@ export class Device implements Operations, Holder {
     this.#store.archive?.confirmErasure(erasure);
     return Promise.resolve();
   }
-  markRead({ conversation, seq }: { conversation: string; seq: number }): Promise<void> {
-    this.#transport.call({ case: 'markRead', value: { conversation: idBytes(conversation), seq: BigInt(seq) } });
+  confirmRestore(generation: number): Promise<void> {
+    return this.#incoming.restores.markHandled(generation);
+  }
+  markRead(upTo: Position): Promise<void> {
+    const seq = BigInt(this.#incoming.restores.clamp(upTo));
+    this.#transport.call({ case: 'markRead', value: { conversation: idBytes(upTo.conversation), seq } });
     return Promise.resolve();
   }
-  // What a page of the history has shown may still be on its way to this device.
-  async hide({ conversation, first, last }: { conversation: string; first: number; last: number }): Promise<void> {
-    const value = { conversation: idBytes(conversation), first: BigInt(first), last: BigInt(last) };
-    for (let waitMs = 25; ; waitMs *= 2) {
-      try {
-        this.#transport.call({ case: 'hide', value });
-        this.#incoming.eraseHidden(conversation);
-        this.#tell({ kind: 'hidden', conversation });
-        return await this.#transport.persisted();
-      } catch (error) {
-        if (asError(error).code !== 'OUT_OF_RANGE' || waitMs > hideWaitMs) throw error;
-      }
-      await new Promise((resolve) => setTimeout(resolve, waitMs));
-    }
+  hide(range: Parameters<Operations['hide']>[0]): Promise<void> {
+    return this.#incoming.hide(range);
   }
   type({ conversation, isOver }: { conversation: string; isOver: boolean }): Promise<void> {
     this.#transport.call({ case: 'type', value: { conversation: idBytes(conversation), isOver } });

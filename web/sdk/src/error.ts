@@ -65,6 +65,13 @@ export function closedError(): ChasquiError {
   return new ChasquiError('FAILED_PRECONDITION', 'this account is closed: call Account.open() to reopen it');
 }
 
+export function lostError(number: number | bigint | undefined): ChasquiError {
+  return new ChasquiError(
+    'DATA_LOSS',
+    `message ${String(number)} was lost when the server was restored from a backup: send a new message`,
+  );
+}
+
 // Answers of HTTP: problem+json, or a proxy's page.
 export async function problemOf(response: Response): Promise<ChasquiError> {
   const text = await response.text().catch(() => '');

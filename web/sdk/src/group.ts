@@ -99,6 +99,8 @@ export class Group extends Conversation {
   get isMember(): boolean {
     if (this.isInvitation) return false;
     const last = this.lastIncludingHidden;
+    // A restored server may lack the whole group, or this user's membership.
+    if (!last && this.state.taken === 0 && this.host.restores.lastValid(this.id, 0) === 0) return false;
     if (last?.payload.content.case !== 'change') return true;
     const { what } = last.payload.content.value;
     if (what.case === 'remove') return what.value.user !== this.host.userId;
@@ -205,6 +207,11 @@ export class Group extends Conversation {
       create(PayloadSchema, { content: { case: 'change', value }, lastsMs: BigInt(Math.ceil(lastsSeconds * 1_000)) }),
     );
     this.forget();
+  }
+  override rewind(last: number): number[] {
+    this.#lastEdit = Math.min(this.#lastEdit, last);
+    this.forget();
+    return super.rewind(last);
   }
   applyChange({ content, number = 0 }: Message): void {
     if (content.kind !== 'change') return;

@@ -4,3 +4,8 @@
 export function hiddenFrom(ranges: number[], seq: number): number | undefined {
   return ranges.find((first, i) => i % 2 === 0 && first <= seq && seq <= (ranges[i + 1] ?? 0));
 }
+
+// Returns the ranges without the numbers above `last`.
+export function hiddenUpTo(ranges: number[], last: number): number[] {
+  return ranges.filter((_, i) => (ranges[i - (i % 2)] ?? 0) <= last).map((seq) => Math.min(seq, last));
+}

@@ -1,7 +1,7 @@
 // Pages of a conversation: from what is kept here, if that is all there is, else from the server.
 import { peopleOf } from './contents.js';
 import type { ConversationHost } from './conversation_host.js';
-import { ChasquiError } from './error.js';
+import { ChasquiError, lostError } from './error.js';
 import type { Event } from './gen/proto/client_pb.js';
 import type { Message } from './message.js';
 import { isRemark } from './remarks.js';
@@ -22,9 +22,10 @@ export interface Page {
   isKept: boolean; // with all that was said about them
 }
 
-// Throws if `message` belongs to another conversation, where its number would identify an unrelated message.
+// Throws if `message` is lost or belongs to another conversation, because its number would identify another message.
 export function numberIn(conversation: string, message: Message | number | undefined): number | undefined {
   if (typeof message === 'number') return message;
+  if (message?.isLost) throw lostError(message.number);
   if (!message || message.conversation.id === conversation) return message?.number;
   throw new ChasquiError(
     'INVALID_ARGUMENT',
@@ -36,7 +37,7 @@ export function peopleIn({ sender, body }: Event): bigint[] {
 }
 
 // Below `at`, or above it if `isUpwards`.
-export async function readPage(
+async function readPage(
   account: ConversationHost,
   conversation: string,
   isUpwards: boolean,
@@ -52,7 +53,16 @@ export async function readPage(
   }
   return askPage(account, conversation, isUpwards, at);
 }
-// Likewise, from the server.
+// Like readPage(), but also fetches the names of the people in the page.
+export function loadPage(...args: Parameters<typeof readPage>): Promise<Page> {
+  const [account] = args;
+  return account.restores.read(async () => {
+    const page = await readPage(...args);
+    await account.learn(page.events.flatMap(peopleIn));
+    return page;
+  });
+}
+// Like readPage(), but always from the server.
 export async function askPage(
   account: ConversationHost,
   conversation: string,
@@ -81,28 +91,39 @@ export async function findUnread(account: ConversationHost, conversation: string
   return numbers.slice(0, count);
 }
 
-// Returns the event of message `seq`, and the edits, reactions and votes that it received up to `untilSeq`. Without an
-// archive, this scans the server's history, one page at a time.
-export async function readWithRemarks(
+// Loads the messages `numbers` into the conversation, with the edits, reactions and votes up to `untilSeq`.
+export async function loadWithRemarks(
+  account: ConversationHost,
+  conversation: { id: string; take(event: Event): unknown },
+  numbers: number[],
+  untilSeq: number,
+): Promise<void> {
+  const events = await account.restores.read(async () => {
+    const found = await readWithRemarks(account, conversation.id, numbers, untilSeq);
+    await account.learn(found.flatMap(peopleIn));
+    return found;
+  });
+  for (const event of events) conversation.take(event);
+}
+// Without an archive, this scans the server's history, one page at a time.
+async function readWithRemarks(
   account: ConversationHost,
   conversation: string,
-  seq: number,
+  numbers: number[],
   untilSeq: number,
 ): Promise<Event[]> {
-  const isRelevant = (event: Event): boolean => Number(isRemark(event) ? event.about?.seq : event.seq) === seq;
-  const kept = await account.ask('kept', {
-    conversation,
-    before: seq + 1,
-    after: undefined,
-    limit: 1,
-    isReceived: true,
-  });
-  if (kept) return [...kept.remarks, ...kept.messages].filter(isRelevant);
+  const isRelevant = (event: Event): boolean =>
+    numbers.includes(Number(isRemark(event) ? event.about?.seq : event.seq));
+  const range = { conversation, after: undefined, limit: 1, isReceived: true };
+  const kept = await Promise.all(numbers.map((seq) => account.ask('kept', { ...range, before: seq + 1 })));
+  if (kept.every((one) => one !== undefined))
+    return kept.flatMap(({ remarks, messages }) => [...remarks, ...messages]).filter(isRelevant);
+  const first = Math.min(...numbers);
   const found: Event[] = [];
-  for (let at = seq - 1; at < untilSeq;) {
+  for (let at = first - 1; at < untilSeq;) {
     const page = await askPage(account, conversation, true, at);
     found.push(...page.events.filter((event) => isRelevant(event) && event.seq <= untilSeq));
-    if (page.isLast || Number(found[0]?.seq) !== seq) break;
+    if (page.isLast || Number(found[0]?.seq) !== first) break;
     at = page.next;
   }
   return found;

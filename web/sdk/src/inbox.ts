@@ -10,7 +10,7 @@ import type { ConversationHost } from './conversation_host.js';
 import { asError } from './error.js';
 import type { Event } from './gen/proto/client_pb.js';
 import { Group } from './group.js';
-import { peopleIn, readWithRemarks } from './history.js';
+import { loadWithRemarks, peopleIn } from './history.js';
 import type { Message } from './message.js';
 import { isRemark } from './remarks.js';
 import { within } from './within.js';
@@ -29,7 +29,7 @@ interface Queue {
   conversation: Conversation;
   parked: Event[]; // older than all of `arrived`
   arrived: Event[];
-  unfinished: Set<number>; // sequence numbers, ascending
+  unfinished: Set<Event>; // oldest first
   lastSeq: number;
   isRunning: boolean;
   loading: Promise<unknown>; // Earlier messages are loaded one at a time.
@@ -73,9 +73,20 @@ export class Inbox {
     this.#queues.set(conversation, queue);
     if (event.seq <= queue.lastSeq) return;
     queue.lastSeq = Number(event.seq);
-    queue.unfinished.add(queue.lastSeq);
+    queue.unfinished.add(event);
     (isBacklog ? queue.parked : queue.arrived).push(event);
     void this.#run(queue);
+  }
+  // Forgets the events above `last`, so that those which reuse their numbers are delivered.
+  rewind(conversation: Conversation, last: number): void {
+    const queue = this.#queues.get(conversation);
+    if (!queue) return;
+    const remains = ({ seq }: Event): boolean => seq <= last;
+    queue.parked = queue.parked.filter(remains);
+    queue.arrived = queue.arrived.filter(remains);
+    queue.unfinished = new Set([...queue.unfinished].filter(remains));
+    queue.lastSeq = Math.min(queue.lastSeq, last);
+    this.#acknowledgeSoon(queue);
   }
   onListenerAdded(): void {
     this.#hadMessageListener ||= this.#listeners.has('message');
@@ -146,9 +157,7 @@ export class Inbox {
     if (conversation.messages.has(target) || this.#isSkipped(event) || !this.#listeners.has('update')) return deliver();
     const load = async (): Promise<void> => {
       if (conversation.messages.has(target)) return;
-      const events = await readWithRemarks(this.#host, conversation.id, target, Number(event.seq));
-      await this.#host.learn(events.flatMap(peopleIn));
-      for (const one of events) conversation.take(one);
+      await loadWithRemarks(this.#host, conversation, [target], Number(event.seq));
     };
     const report = (error: unknown): void => {
       if (!this.#isStopped) this.#host.report(asError(error));
@@ -157,10 +166,13 @@ export class Inbox {
     await within(lookupMs, queue.loading);
   }
   async #deliver(queue: Queue, event: Event, message: Message | undefined): Promise<void> {
-    if (this.#isStopped) return;
+    if (this.#isStopped || !queue.unfinished.has(event)) return;
     if (message && !this.#isSkipped(event) && !queue.conversation.isHidden(message.number ?? 0))
       await this.#listeners.emit(this.#nameOf(event), message);
-    queue.unfinished.delete(Number(event.seq));
+    queue.unfinished.delete(event);
+    this.#acknowledgeSoon(queue);
+  }
+  #acknowledgeSoon(queue: Queue): void {
     // The timer lets the code after `await once('message')` send its reply first.
     if (this.#toAcknowledge.size === 0) setTimeout(() => void this.acknowledge());
     this.#toAcknowledge.add(queue);
@@ -168,9 +180,10 @@ export class Inbox {
 
   // Resolves once the device knows about all events whose listeners have finished.
   acknowledge(): Promise<void> {
+    const { generation } = this.#host.restores;
     const marks = [...this.#toAcknowledge].map(({ conversation, unfinished, lastSeq }) => {
-      const [first = lastSeq + 1] = unfinished;
-      return { conversation: conversation.id, seq: first - 1 };
+      const [first] = unfinished;
+      return { conversation: conversation.id, seq: first ? Number(first.seq) - 1 : lastSeq, generation };
     });
     this.#toAcknowledge.clear();
     this.#acknowledging = Promise.all([this.#acknowledging, this.#listeners.repliesStored()]).then(async () => {

@@ -4,16 +4,21 @@
 import type { Archive } from './archive.js';
 import { alone, idBytes, toHex } from './bytes.js';
 import { shownBy } from './contents.js';
+import { asError, lostError } from './error.js';
 import { About_Kind, type Event } from './gen/proto/client_pb.js';
 import { GroupTitles } from './group_titles.js';
-import { hiddenFrom } from './hidden.js';
-import type { ConversationState, News } from './news.js';
+import { hiddenFrom, hiddenUpTo } from './hidden.js';
+import type { ConversationState, News, Operations } from './news.js';
 import { stateOf } from './news_of.js';
 import type { Login, Store } from './platform.js';
+import { StoredRestoreLog } from './restore_store.js';
 import { ShownMarks } from './shown.js';
 import type { Transport } from './transport.js';
 
+const hideWaitMs = 2_000;
+
 export class Incoming {
+  readonly restores: StoredRestoreLog;
   readonly #archive: Archive | undefined;
   readonly #transport: Transport;
   readonly #login: () => Login;
@@ -31,6 +36,7 @@ export class Incoming {
     this.#transport = transport;
     this.#login = login;
     this.#tell = tell;
+    this.restores = new StoredRestoreLog(store);
     this.#titles = new GroupTitles(store);
     this.#shown = new ShownMarks(store.archive, (conversation, seq) => {
       transport.tell({ case: 'markShown', value: { conversation: idBytes(conversation), seq: BigInt(seq) } });
@@ -46,6 +52,8 @@ export class Incoming {
   // Completes the writes and erasures that the previous run did not finish.
   async load(): Promise<void> {
     if (!this.#archive) await this.#titles.load();
+    await this.restores.load();
+    await this.#trimArchive();
     this.eraseHidden();
     for (const { conversation, event } of this.#journaled()) {
       this.#store(conversation, event);
@@ -59,6 +67,30 @@ export class Incoming {
   async settled(): Promise<void> {
     await this.#shown.settled();
     await this.#titles.saved();
+    await this.restores.settled();
+  }
+
+  // Drops the events above `last`, which a restored server lacks. The journal is written last: after a crash the core
+  // repeats the rewind, whereas an archive that missed it could not tell lost events from new ones.
+  rewind(conversation: string, last: number, lostCount: number): void {
+    const restore = this.restores.record(conversation, last, lostCount);
+    this.#archive?.rewind(conversation, last);
+    this.#transport.persistAfter(Promise.all([this.restores.save(), this.#archive?.settled()]));
+    this.#shown.rewind(conversation, last);
+    this.#hidden.set(conversation, hiddenUpTo(this.#hidden.get(conversation) ?? [], last));
+    for (const positions of [this.#lastUnhandled, this.#lastOwn, this.#compactAt])
+      if ((positions.get(conversation) ?? 0) > last) positions.set(conversation, last);
+    this.#tell({ kind: 'restored', restore });
+  }
+  // Older versions rewound only the journal, which left the archive ahead of it.
+  async #trimArchive(): Promise<void> {
+    if (!this.#archive) return;
+    const positions = new Map(this.coreStates().map(({ conversation, taken }) => [conversation, taken]));
+    for (const { conversation, lastSeq = 0 } of this.#archive.conversations()) {
+      const taken = positions.get(conversation) ?? 0;
+      if (lastSeq > taken) this.rewind(conversation, taken, lastSeq - taken);
+    }
+    await this.#archive.settled();
   }
 
   add(conversation: string, event: Event): void {
@@ -112,6 +144,22 @@ export class Incoming {
     return event.sender === BigInt(user) && event.device === device;
   }
 
+  // A message from a history page may not have reached the core yet, so OUT_OF_RANGE is retried.
+  async hide({ conversation, first, last, generation }: Parameters<Operations['hide']>[0]): Promise<void> {
+    const value = { conversation: idBytes(conversation), first: BigInt(first), last: BigInt(last) };
+    for (let waitMs = 25; ; waitMs *= 2) {
+      if (last > this.restores.lastValid(conversation, generation)) throw lostError(last);
+      try {
+        this.#transport.call({ case: 'hide', value });
+        this.eraseHidden(conversation);
+        this.#tell({ kind: 'hidden', conversation });
+        return await this.#transport.persisted();
+      } catch (error) {
+        if (asError(error).code !== 'OUT_OF_RANGE' || waitMs > hideWaitMs) throw error;
+      }
+      await new Promise((resolve) => setTimeout(resolve, waitMs));
+    }
+  }
   // Erases the hidden messages of one conversation, or of all, from the archive and the journal.
   eraseHidden(only?: string): void {
     for (const { conversation, hidden } of this.#transport.tell({ case: 'state', value: {} })?.conversations ?? []) {
@@ -126,11 +174,12 @@ export class Incoming {
   }
 
   // For each conversation whose last message is hidden, reads that message's tombstone and the last visible message.
+  // After a restore, it reads the last message that remains.
   async readLastVisible(): Promise<Map<string, Event[]>> {
     const found = new Map<string, Event[]>();
     if (!this.#archive) return found;
-    for (const { conversation, hidden = [], lastSeq = 0 } of this.#archive.conversations()) {
-      if (hiddenFrom(hidden, lastSeq) === undefined) continue;
+    for (const { conversation, hidden = [], lastSeq = 0, last } of this.#archive.conversations()) {
+      if (hiddenFrom(hidden, lastSeq) === undefined && last?.length !== 0) continue;
       const events: Event[] = [];
       for (let before: number | undefined = lastSeq + 1; before !== undefined;) {
         const { messages, remarks } = await this.#archive.page({ conversation, before, after: undefined, limit: 1 });
@@ -140,6 +189,9 @@ export class Incoming {
       found.set(conversation, events);
     }
     return found;
+  }
+  coreStates(): ConversationState[] {
+    return this.#transport.tell({ case: 'state', value: {} })?.conversations.map((one) => stateOf(one)) ?? [];
   }
   states(lastVisible: Map<string, Event[]>): ConversationState[] {
     return this.#transport.call({ case: 'state', value: {} }).conversations.map((one) => {

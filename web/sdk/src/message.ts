@@ -5,13 +5,14 @@ import type { FileToSend } from './attach.js';
 import { guard } from './checks.js';
 import { contentOf, searchTextOf, type Content } from './contents.js';
 import { Emitter } from './emitter.js';
-import { ChasquiError, listenerError } from './error.js';
+import { ChasquiError, listenerError, lostError } from './error.js';
 import { About_Kind, AboutSchema, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
-import type { Lifetime } from './lifetime.js';
+import { InterruptedError, type Lifetime } from './lifetime.js';
 import type { Sent } from './news.js';
 import type { Parents } from './parents.js';
 import type { Person } from './person.js';
 import { applyEdit, Remarks } from './remarks.js';
+import type { RestoreLog } from './restore_log.js';
 import type { FileLinks, SharedFile } from './shared_file.js';
 import { messageMethods } from './signatures.js';
 
@@ -31,7 +32,7 @@ type Conversation = Parents['conversation'];
 
 // The services that a message needs from its conversation. Conversation implements them.
 interface MessageHost {
-  readonly account: { readonly lifetime: Lifetime; report(error: ChasquiError): void };
+  readonly account: { readonly lifetime: Lifetime; readonly restores: RestoreLog; report(error: ChasquiError): void };
   person(user: bigint): Person;
   links(number: number): FileLinks;
   send(text: string, options: SendOptions): Message;
@@ -59,6 +60,9 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   #state: MessageState;
   #number: number | undefined;
   #time = new Date();
+  #hasServerTime = false; // The response to a retried send may lack it.
+  #generation = 0; // of the restore log, when the message got its number
+  #isLost = false;
   #failure: ChasquiError | undefined;
   #reach: Reach = { delivered: 0, read: 0, of: 0 };
   #isErased = false;
@@ -140,8 +144,9 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   adopt(payload: Uint8Array): void {
     this.#payload = fromBinary(PayloadSchema, payload);
   }
-  // Takes what a later copy of the message's event adds: its erasure, or the hashes of its files.
-  complete({ body, erasedBy, expired }: Event): void {
+  // Takes what a later copy of the message's event adds: its time, its erasure, or the hashes of its files.
+  complete({ body, erasedBy, expired, timeMs }: Event): void {
+    if (!this.#hasServerTime) this.#setTime(Number(timeMs));
     this.#isErased ||= erasedBy !== 0n;
     this.#hasExpired ||= expired;
     if (this.#payload.content.case !== 'files' || body.case !== 'payload') return;
@@ -151,7 +156,21 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   place(number: number, timeMs: number, remarks: Remarks): void {
     this.#number = number;
     this.#remarks = remarks;
+    this.#generation = this.#host.account.restores.generation;
+    this.#setTime(timeMs);
+  }
+  #setTime(timeMs: number): void {
+    this.#hasServerTime = timeMs !== 0;
     if (timeMs !== 0) this.#time = new Date(timeMs);
+  }
+  // True if a restored server has given this message's number to `event`.
+  isReplacedBy({ timeMs }: Event): boolean {
+    return this.#hasServerTime && timeMs > this.#time.getTime();
+  }
+  markLost(): void {
+    const { code, message } = lostError(this.#number);
+    this.#isLost = true;
+    this.fail(new InterruptedError(code, message));
   }
   expireAt(timeMs: number): void {
     this.#expires = new Date(timeMs);
@@ -179,9 +198,15 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     void this.emit('progress', { doneBytes, ofBytes });
   }
 
-  // Unique across conversations, and the same on every device. Undefined until the message is accepted.
+  // Unique across conversations and server restores, and the same on every device. Undefined until the server has
+  // reported the message's number and time.
   get id(): string | undefined {
-    return this.#number === undefined ? undefined : `${this.conversation.id}:${String(this.#number)}`;
+    return this.#hasServerTime ? [this.conversation.id, this.#number, this.#time.getTime()].join(':') : undefined;
+  }
+  // True if the server was restored from a backup that lacks this message. Another message may now have its number.
+  get isLost(): boolean {
+    const { restores } = this.#host.account;
+    return this.#isLost || (this.#number ?? 0) > restores.lastValid(this.conversation.id, this.#generation);
   }
   // Its place in the conversation, from 1 on; undefined until it is accepted.
   get number(): number | undefined {
@@ -255,7 +280,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   // Accepted, and something that can be said elsewhere, too.
   get isForwardable(): boolean {
     const kinds: Content['kind'][] = ['text', 'files', 'place', 'contact', 'poll'];
-    return this.#number !== undefined && kinds.includes(this.content.kind);
+    return this.#number !== undefined && !this.isLost && kinds.includes(this.content.kind);
   }
 
   toJSON(): object {
@@ -328,6 +353,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   }
 
   #placed(): number {
+    if (this.isLost) throw lostError(this.#number);
     if (this.#number === undefined)
       throw new ChasquiError(
         'FAILED_PRECONDITION',

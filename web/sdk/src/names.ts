@@ -58,6 +58,16 @@ export class Names {
       this.#shown.clear();
     }
     this.#put(user, handle, name);
+    this.#saveSoon();
+  }
+  // A restored server may have lost this account, in which case its username can be registered again.
+  forget(user: bigint): void {
+    this.#users.delete(this.#handles.get(user) ?? '');
+    this.#handles.delete(user);
+    this.#shown.delete(user);
+    this.#saveSoon();
+  }
+  #saveSoon(): void {
     this.#saving ??= setTimeout(() => {
       void this.save();
     }, savesAgainMs);

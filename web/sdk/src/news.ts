@@ -42,6 +42,21 @@ export interface Erasure {
   fileIds: string[];
 }
 
+// The restored server lacks the events of a conversation above `lastNumber`.
+export interface Restore {
+  conversation: string;
+  lastNumber: number;
+  lostCount: number;
+  generation: number; // increases with each entry of the log (restore_log.ts)
+  isHandled: boolean; // by a `restored` listener
+}
+// An event's number as of a generation of the restore log. Tabs that run an older version pass no generation.
+export interface Position {
+  conversation: string;
+  seq: number;
+  generation?: number;
+}
+
 export type News =
   | { kind: 'connection'; isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean }
   | { kind: 'event'; conversation: string; event: Event }
@@ -58,6 +73,8 @@ export type News =
   | { kind: 'hidden'; conversation: string }
   | ({ kind: 'progress'; place: number; doneBytes: number; ofBytes: number } & Place)
   | { kind: 'moved' } // another tab holds the account from now on: look at its overview
+  | { kind: 'restored'; restore: Restore }
+  | { kind: 'synced'; conversations: ConversationState[] } // without the archive's fields
   | { kind: 'erased'; erasures: Erasure[] }
   | ({ kind: 'ended' } & Ended);
 
@@ -65,7 +82,7 @@ export type News =
 export interface KeptConversation {
   conversation: string;
   lastSeq?: number;
-  last?: Uint8Array[]; // the last message, and its last edit
+  last?: Uint8Array[]; // the last message, and its last edit; empty if they must be read from the archive
   lastExpires?: number; // ms
   hidden?: number[]; // as in ConversationState
   title?: string; // of a group
@@ -119,6 +136,7 @@ export interface Overview {
   name?: string; // the user's display name
   skipsHistory?: boolean | undefined;
   ended?: Ended | undefined;
+  restores?: Restore[];
   conversations: ConversationState[];
   sending: Sent[]; // without an answer, also from earlier lives
 }
@@ -167,16 +185,18 @@ export interface Operations {
     handles: string[];
     files: Attached[];
     original?: Original | undefined;
+    generation?: number;
   }): Promise<Place>;
   giveUp(message: Place): Promise<boolean>;
-  shown(upTo: { conversation: string; seq: number }): Promise<void>;
+  shown(upTo: Position): Promise<void>;
   notShown(): Promise<{ conversation: string; event: Event }[]>;
   // The server time of this device's login. The first call waits for a connection.
   loginTimeMs(): Promise<number>;
   pendingErasures(): Promise<Erasure[]>;
   confirmErasure(erasure: Erasure): Promise<void>;
-  markRead(upTo: { conversation: string; seq: number }): Promise<void>;
-  hide(stretch: { conversation: string; first: number; last: number }): Promise<void>;
+  confirmRestore(generation: number): Promise<void>;
+  markRead(upTo: Position): Promise<void>;
+  hide(stretch: { conversation: string; first: number; last: number; generation?: number }): Promise<void>;
   type(where: { conversation: string; isOver: boolean }): Promise<void>;
   watch(users: bigint[]): Promise<void>;
   history(page: { conversation: string; afterSeq: number; limit: number; newest: boolean }): Promise<HistoryPage>;

@@ -3,7 +3,7 @@ import { fromBinary } from '@bufbuild/protobuf';
 
 import { toHex } from './bytes.js';
 import { ChasquiError } from './error.js';
-import { EventSchema, GoAway_Reason } from './gen/proto/client_pb.js';
+import { EventSchema, Gate, GoAway_Reason } from './gen/proto/client_pb.js';
 import type { Conversation, Ended as CoreEnded, Happening } from './gen/web/core/web_pb.js';
 import type { ConversationState, EndCause, KeptConversation, News } from './news.js';
 
@@ -82,4 +82,9 @@ export function stateOf(one: Conversation, kept: Partial<KeptConversation> = {})
     last: last.map((event) => fromBinary(EventSchema, event)),
     marks,
   };
+}
+
+// The state of a conversation that the core does not know.
+export function emptyState(conversation: string): ConversationState {
+  return { conversation, taken: 0, unread: 0, mentions: 0, gate: Gate.OPEN, isInvitation: false, hidden: [] };
 }

@@ -40,11 +40,12 @@ export class Outbox {
   // Passes a conversation's messages to the device in the order of the calls, even if their files take a while.
   write(message: Message, { prepareFiles, ...draft }: Draft): void {
     const { conversation } = message;
+    const { generation } = this.#host.restores;
     const key = toHex(this.#host.random(16));
     this.#unqueued.set(key, message);
     const prepared = Promise.resolve(this.#turns.get(conversation)).then(prepareFiles);
     const storing = prepared
-      .then((files) => this.#host.ask('send', { ...draft, files, conversation: conversation.id, key }))
+      .then((files) => this.#host.ask('send', { ...draft, files, conversation: conversation.id, key, generation }))
       .then(async () => {
         // A tab that has closed since then queued the message. It is either still in the outbox or has been sent.
         if (this.#unqueued.has(key)) await this.#host.refresh();

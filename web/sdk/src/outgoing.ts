@@ -3,7 +3,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
 import { fromHex, idBytes, toHex } from './bytes.js';
 import type { Core } from './core.js';
-import { asError, ChasquiError, codeName } from './error.js';
+import { asError, ChasquiError, codeName, lostError } from './error.js';
 import {
   About_Kind,
   AttachmentSchema,
@@ -17,6 +17,7 @@ import type { FileWanted, Sent as SentBytes } from './gen/web/core/web_pb.js';
 import type { Names } from './names.js';
 import type { Attached, News, Operations, Original, Place, Sent } from './news.js';
 import { sourceOf, type FileSource, type Login, type Store } from './platform.js';
+import { detachFromLost, type RestoreLog } from './restore_log.js';
 import type { Transport } from './transport.js';
 import { Uploads, type Progress } from './uploads.js';
 import { within } from './within.js';
@@ -46,6 +47,7 @@ export interface Owner {
   store: Store;
   transport: Transport;
   names: Names;
+  restores: RestoreLog;
   login: () => Login;
   tell: (news: News) => void;
   history: Operations['history'];
@@ -100,7 +102,7 @@ export class Outgoing {
     await this.#owner.transport.persisted();
     return place;
   }
-  async #sendNow({ conversation, key, payload, handles, files, original }: Message): Promise<Place> {
+  async #sendNow({ conversation, key, payload, handles, files, original, generation }: Message): Promise<Place> {
     const before = this.#said.get(key);
     if (before) return before;
     const said = fromBinary(PayloadSchema, payload);
@@ -109,6 +111,9 @@ export class Outgoing {
     let number: bigint;
     try {
       if (files.length > 0) await this.#attach(said, files, references);
+      const lastValid = this.#owner.restores.lastValid(conversation, generation);
+      detachFromLost(said, lastValid);
+      if (said.about && said.about.seq > lastValid) throw lostError(said.about.seq);
       const value = { conversation: idBytes(conversation), payload: said, references };
       ({ number } = this.#owner.transport.call({ case: 'send', value }));
     } catch (error) {
@@ -160,6 +165,13 @@ export class Outgoing {
     await this.#owner.store.forgetFiles((reference) => !references.includes(reference)).catch(() => undefined);
   }
 
+  // Mirrors what the core does to its queued messages after a restore.
+  rewind(conversation: string, last: number): void {
+    for (const sent of this.all.filter((one) => one.conversation === conversation)) {
+      const payload = fromBinary(PayloadSchema, sent.payload);
+      if (detachFromLost(payload, last)) sent.payload = toBinary(PayloadSchema, payload);
+    }
+  }
   giveUp(place: Place): boolean {
     const message = { conversation: idBytes(place.conversation), outboxSeq: BigInt(place.outboxSeq) };
     const { isDone } = this.#owner.transport.call({ case: 'giveUp', value: message });

@@ -29,6 +29,16 @@ export class ReceiptTracker {
       if ((message.number ?? Infinity) <= number) this.#reach(message, delivered, read, of);
     }
   }
+  // Receipts for lost messages must not apply to the messages that reuse their numbers.
+  rewind(last: number): void {
+    for (const [user, { delivered, read }] of this.#marks)
+      this.#marks.set(user, { delivered: Math.min(delivered, last), read: Math.min(read, last) });
+  }
+  onLost(message: Message): void {
+    this.unread.delete(message);
+    message.markLost();
+    if (message.isMine && !message.isRemark) this.#onChange(message);
+  }
   updateAll(): void {
     for (const message of this.unread) this.#update(message);
   }

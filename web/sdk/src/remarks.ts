@@ -29,6 +29,14 @@ export class Remarks {
     }
     if (kind === About_Kind.VOTE && isLast(this.#votes)) this.#votes.set(sender, { seq, options: payload.votes });
   }
+  // Drops the events above `last`, except for a deletion. Returns true if there were any.
+  rewind(last: number): boolean {
+    let hasChanged = (this.edit?.seq ?? 0) > last;
+    if (hasChanged) this.edit = undefined;
+    for (const bySender of [this.#reactions, this.#votes])
+      for (const [sender, { seq }] of bySender) if (seq > last) hasChanged = bySender.delete(sender);
+    return hasChanged;
+  }
   get reactions(): [bigint, string][] {
     return [...this.#reactions].flatMap(([user, { text }]) => (text === '' ? [] : [[user, text] as [bigint, string]]));
   }

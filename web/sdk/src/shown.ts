@@ -25,6 +25,9 @@ export class ShownMarks {
     this.#waiting.set(conversation, Math.max(seq, this.#waiting.get(conversation) ?? 0));
     this.#telling ??= this.#tellSoon(this.#archive);
   }
+  rewind(conversation: string, last: number): void {
+    if ((this.#waiting.get(conversation) ?? 0) > last) this.#waiting.set(conversation, last);
+  }
   async #tellSoon(archive: Archive): Promise<void> {
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
     await archive.settled();

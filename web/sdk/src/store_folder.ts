@@ -155,6 +155,7 @@ export class StoreFolder implements Store {
         'names.json',
         'uploads.json',
         'group_titles.json',
+        'restores.json',
       ]) {
         await rm(join(folder, file), { force: true });
         await rm(join(folder, `${file}.new`), { force: true }); // left by a crash in writeDurably()

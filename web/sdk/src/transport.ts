@@ -56,6 +56,7 @@ export class Transport {
   #waiters: { count: bigint; resolve: () => void; reject: (why: ChasquiError) => void }[] = [];
   #failure: ChasquiError | undefined;
   #writing: Promise<void> | undefined;
+  #prerequisite: Promise<unknown> | undefined; // of the next append
   #shortBytes = 0;
   #isOutdated = false; // the journal holds what was erased
   #hasCompactionFailed = false; // It is retried after the next append.
@@ -142,6 +143,11 @@ export class Transport {
     if (this.#persisted === this.#queued) return Promise.resolve();
     if (this.#isOver) return Promise.reject(this.#failure ?? closedError());
     return new Promise((resolve, reject) => this.#waiters.push({ count: this.#queued, resolve, reject }));
+  }
+  // Delays the records of the happening that is being heard, and all later ones, until `write` has succeeded.
+  persistAfter(write: Promise<unknown>): void {
+    this.#prerequisite = Promise.all([this.#prerequisite, write]);
+    this.#prerequisite.catch((error: unknown) => this.fail(asError(error), 'storage'));
   }
   // Schedules a rewrite of the journal, which drops the content of handled events.
   compact(): void {
@@ -294,6 +300,10 @@ export class Transport {
         const said = this.#toRemember;
         this.#toPersist = [];
         this.#toRemember = [];
+        if (this.#prerequisite) {
+          await this.#prerequisite;
+          if (this.#failure) throw this.#failure;
+        }
         await this.#store.append(records, said);
         this.#persisted += BigInt(records.length);
         while (this.#waiters[0] && this.#waiters[0].count <= this.#persisted) this.#waiters.shift()?.resolve();

@@ -1,7 +1,10 @@
 // Runs in Chromium, for browser_test.ts: storage faults, erasure and search in a real IndexedDB.
+import { create, toBinary } from '@bufbuild/protobuf';
 import { Account, type ChasquiError, type Conversation, type Message } from '@chasqui/client';
 
 import { result } from '../src/database.js';
+import { EventSchema, PayloadSchema } from '../src/gen/proto/client_pb.js';
+import { StoreBrowser } from '../src/store_browser.js';
 
 const password = 'a long password';
 const connections = new Set<IDBDatabase>();
@@ -124,6 +127,18 @@ const steps: Record<string, () => Promise<void>> = {
     await reopen();
     expect((await ana.once('erased')).fileIds, [id]);
     await eventually(async () => !(await isStored(id)));
+  },
+  async an_archive_that_is_ahead_of_the_journal_is_trimmed() {
+    const [{ number = 0 }] = await receive('the real end');
+    await ana.close();
+    const store = await StoreBrowser.open('ana');
+    const value = toBinary(PayloadSchema, create(PayloadSchema, { content: { case: 'text', value: 'phantom' } }));
+    store.archive?.add(toBeto.id, create(EventSchema, { seq: BigInt(number + 1), body: { case: 'payload', value } }));
+    await store.archive?.settled();
+    await store.close();
+    await reopen();
+    const { lastNumber, lostCount } = await ana.once('restored');
+    expect([lastNumber, lostCount, toBeto.last?.text, await isStored('phantom')], [number, 1, 'the real end', false]);
   },
   async an_expired_message_is_erased() {
     toAna.setTimer(5);
