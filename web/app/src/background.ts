@@ -7,6 +7,7 @@ import { allEntries, removeEditsOf, startOutbox } from './composer/outbox.js';
 import { isErasedAt } from './message_lookup.js';
 import { closeNotification, notifiedMessages, notify, updateNotification } from './notifications.js';
 import { pinned, sheet } from './place.js';
+import { followRestores } from './restore/follow.js';
 import { raiseList } from './session.js';
 
 // Removes the page's copies of a deleted, hidden or expired message. The SDK erases its database, and media/ its cache.
@@ -45,6 +46,7 @@ export function startBackground(account: Account, recovered: Message[]): () => v
   for (const { conversation } of allEntries()) introduce(conversation);
   const stops = [
     drafts.all.subscribe((all) => [...all.keys()].forEach(introduce)),
+    followRestores(account),
     startOutbox(account, recovered),
     deleteOrphans(() => [
       ...[...drafts.all.peek().values()].flatMap(filesOf),

@@ -4,6 +4,7 @@ import { eraseAllMedia } from './media/cache.js';
 export const draftPrefix = 'composer ';
 export const releasedDraftPrefix = 'draft '; // released versions stored only the text
 export const outboxPrefix = 'outbox ';
+export const restoredPrefix = 'restored ';
 export const draftFilesCache = 'draft files';
 
 const memoryErasers: (() => void)[] = [];
@@ -32,7 +33,8 @@ async function eraseDraftFiles(): Promise<void> {
 
 export async function eraseLocalData(): Promise<void> {
   for (const erase of memoryErasers) erase();
-  for (const key of [draftPrefix, releasedDraftPrefix, outboxPrefix].flatMap(storedKeys)) localStorage.removeItem(key);
+  for (const key of [draftPrefix, releasedDraftPrefix, outboxPrefix, restoredPrefix].flatMap(storedKeys))
+    localStorage.removeItem(key);
   await Promise.all([eraseDraftFiles(), eraseAllMedia()]);
   for (const notification of await shownNotifications().catch(() => [])) notification.close();
 }

@@ -1,9 +1,9 @@
 // Finds messages by number, for drafts, quotes and notifications that refer to one.
 import type { Conversation, Message } from '@chasqui/client';
 
-// True if the message was deleted, for everyone or for this user, or has expired.
-export function isErased({ content, conversation, number }: Message): boolean {
-  return content.kind === 'deleted' || content.kind === 'expired' || conversation.isHidden(number ?? -1);
+// True if the message was deleted, for everyone or for this user, has expired, or was lost in a server restore.
+export function isErased({ content, conversation, number, isLost }: Message): boolean {
+  return isLost || content.kind === 'deleted' || content.kind === 'expired' || conversation.isHidden(number ?? -1);
 }
 
 // Resolves to undefined if the message is hidden or is not available to this user.

@@ -33,7 +33,9 @@ export function useSearch(words: string): Message[] | undefined {
       timer ??= setTimeout(() => attempt(run()), delayMs);
     };
     schedule();
-    const stops = (['message', 'sent', 'receipt', 'update'] as const).map((event) => searched.on(event, schedule));
+    const stops = (['message', 'sent', 'receipt', 'update', 'restored'] as const).map((event) =>
+      searched.on(event, schedule),
+    );
     return () => {
       isWanted = false;
       clearTimeout(timer);

@@ -24,7 +24,7 @@ export interface Submission {
   text: string;
   files: DraftFile[];
   replyTo?: number | undefined;
-  editOf?: number;
+  editOf?: number | undefined;
   poll?: Poll;
   place?: Place;
 }
@@ -52,6 +52,9 @@ export function watchPending({ id: wanted }: Conversation): Entry[] {
     ({ id, conversation, failure, outboxSeq }) =>
       conversation === wanted && (failure !== undefined || (outboxSeq === undefined && !inTimeline.value.includes(id))),
   );
+}
+export function changeEntry(entry: Entry, change: Partial<Entry>): void {
+  entries.set(entry.id, { ...entry, ...entries.get(entry.id), ...change });
 }
 export function removeEntry({ id, files }: Entry, { keepsFiles = false } = {}): void {
   if (!entries.get(id)) return;
@@ -124,7 +127,7 @@ class Outbox {
     return !this.#stop.signal.aborted && entries.get(id) !== undefined;
   }
   #update(entry: Entry, change: Partial<Entry>): void {
-    if (this.#isActive(entry)) entries.set(entry.id, { ...entry, ...entries.get(entry.id), ...change });
+    if (this.#isActive(entry)) changeEntry(entry, change);
   }
   async #fail(entry: Entry, error: unknown): Promise<void> {
     // The end of a session rejects every promise, but the SDK keeps its messages. Let that end stop this outbox first.
@@ -144,7 +147,7 @@ class Outbox {
   async #edit(conversation: Conversation, number: number, entry: Entry): Promise<void> {
     await this.#account.untilSynced();
     const message = await findMessage(conversation, number);
-    if (!this.#isActive(entry)) return;
+    if (!this.#isActive(entry) || !entries.get(entry.id)?.editOf) return; // a server restore clears editOf
     if (!message) throw new Error(texts.value.messageUnavailable);
     if (!isErased(message)) await message.edit(entry.text);
     removeEntry(entry);
@@ -153,7 +156,8 @@ class Outbox {
   async #send(conversation: Conversation, entry: Entry): Promise<void> {
     const { text, replyTo, poll, place } = entry;
     const files = entry.files.length > 0 ? await prepareFiles(entry.files) : [];
-    const reply = replyTo && !(await isErasedAt(conversation, replyTo)) ? { replyTo } : {};
+    const reply =
+      replyTo && !(await isErasedAt(conversation, replyTo)) && entries.get(entry.id)?.replyTo ? { replyTo } : {};
     if (!this.#isActive(entry)) return;
     let message: Message;
     if (poll) message = conversation.sendPoll(poll);

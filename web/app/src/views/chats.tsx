@@ -5,6 +5,8 @@ import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { question } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { followAddress, open, sheet } from '../place.js';
+import { chatVersion } from '../restore/follow.js';
+import { RestoreNotice } from '../restore/notice.js';
 import { connection, listVersion, session } from '../session.js';
 import { Chat } from './chat.js';
 import { Confirmation } from './confirmation.js';
@@ -29,10 +31,11 @@ export function Chats(): JSX.Element {
           {t.webSocketBlocked}
         </p>
       )}
+      <RestoreNotice />
       <Sidebar />
       <main class="open">
         {value ? (
-          <Chat key={value.conversation.id} request={value} />
+          <Chat key={`${value.conversation.id}/${String(chatVersion.value)}`} request={value} />
         ) : (
           <div class="hint">
             <Icon name="send" />
