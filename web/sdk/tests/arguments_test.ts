@@ -152,13 +152,13 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         revokeLink: [group.id],
       },
       others: `toJSON standing firstUnread accept block unblock picture info leave dissolve say isHidden person links
-        receiptsOf update take accepted left othersAt onMarks change applyChange forget describe`,
+        receiptsOf update take accepted left othersAt rewind onMarks change applyChange forget describe`,
     },
     {
       target: message,
       calls: { ...events('change'), until: ['accepted'], reply: ['x', send], edit: ['x'], react: ['👍'], vote: [0, 1] },
       others: `${emitter} delete pin unpin hide markRead receipts cancel
-        adopt complete place expireAt reach fail changed progress`,
+        adopt complete place expireAt isReplacedBy markLost reach fail changed progress`,
     },
     {
       target: message.files[0] ?? {},
