@@ -20,6 +20,7 @@ from media import BIN, MIB, Peak, Server, run, say, wait_for
 
 SENDERS = 32
 WORDS = ["".join(random.Random(seed).choices(string.ascii_lowercase, k=2 + seed % 9)) for seed in range(20_000)]
+TEXT = " ".join(random.Random(1).choices(WORDS, k=8_000_000))  # far longer than the window of a compressor
 
 
 def size_of(folder: pathlib.Path) -> int:
@@ -34,10 +35,11 @@ def cli(server: Server, sender: int, *arguments: str | pathlib.Path, text: str =
 
 def send(server: Server, sender: int, text_bytes: int, file_bytes: int) -> None:
     """Texts of 1 kB from a vocabulary of 20,000 words, and incompressible files of 2 MiB."""
-    lines = (" ".join(random.choices(WORDS, k=143)) + "\n" for _ in range(text_bytes // 1_000))
-    cli(server, sender, "send", f"user{sender}", "-", text="".join(lines))
-    for _ in range(round(file_bytes / (2 * MIB))):
-        cli(server, sender, "send", f"user{sender}", "--file", media.write_random(server.folder / f"{sender}.bin", 2 * MIB))
+    starts = (random.randrange(len(TEXT) - 1_000) for _ in range(text_bytes // 1_000))
+    cli(server, sender, "send", f"user{sender}", "-", text="".join(TEXT[start : start + 999] + "\n" for start in starts))
+    for left in range(round(file_bytes / (2 * MIB)), 0, -10):
+        files = (media.write_random(server.folder / f"{sender}-{number}.bin", 2 * MIB) for number in range(min(left, 10)))
+        cli(server, sender, "send", f"user{sender}", "--unchanged", *(f"--file={file}" for file in files))
 
 
 def measure(folder: pathlib.Path, script: str) -> tuple[float, float]:
@@ -77,7 +79,7 @@ def measure_size(folder: pathlib.Path, gigabytes: float, file_share: float) -> N
         for sender in range(SENDERS):
             cli(server, sender, "register", f"user{sender}", "--password-file", "-", text=media.PASSWORD)
         share = gigabytes * 1e9 / SENDERS
-        with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        with concurrent.futures.ThreadPoolExecutor(4) as pool:
             list(pool.map(lambda sender: send(server, sender, int(share * (1 - file_share)), int(share * file_share)), range(SENDERS)))
         server.end()
         server = Server(folder)

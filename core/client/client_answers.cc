@@ -240,8 +240,8 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   clock_.on_log_time({now, own_wall_}, hello.unconfirmed_time_ms());
   sync_.note_clock(clock_.ahead_ms());
   epoch_ = HistoryEpoch(hello.history_epoch());
-  if (hello.is_rolled_back()) sync_.distrust();
-  absl::StatusOr<SyncRun::Started> started = sync_.on_hello(epoch_, hello.sync());
+  // A corrected server clock can look like a rollback, so only the hash chains decide whether state is discarded.
+  absl::StatusOr<SyncRun::Started> started = sync_.on_hello(epoch_, hello.sync(), hello.is_rolled_back());
   if (!started.ok()) return false;
   link_.on_greeted(now);
   identity_.on_greeted();
@@ -257,7 +257,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   watching_.on_connected(now);
   gates_.on_connected();
   follow(started->known, out);
-  probe_history(now, started->known);
+  probe_history(now, started->known, hello.is_rolled_back());
   inbox_.on_connected();
   for (const auto& [conversation, seq] : inbox_.waiting_of(identity_.credentials().user)) {
     receipts_.on_late_event(conversation, seq);

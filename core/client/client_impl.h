@@ -184,7 +184,7 @@ class ClientImpl final : public Client {
   void accepted(const ConversationId& conversation, OutboxSeq ticket, Seq seq, LogTime time, Outputs& out);
 
   // client_restore.cc
-  void probe_history(MonoTime now, const std::vector<Known>& announced);
+  void probe_history(MonoTime now, const std::vector<Known>& announced, bool is_suspect);
   void resync(MonoTime now, Outputs& out);
   void forget_server_state();
   void on_position_checked(const ConversationId& conversation, Seq before, Outputs& out);

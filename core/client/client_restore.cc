@@ -6,13 +6,13 @@
 namespace chasqui::client {
 
 // A head that the device has already reached causes no fetch, so nothing else would compare the hash chains.
-void ClientImpl::probe_history(MonoTime now, const std::vector<Known>& announced) {
+void ClientImpl::probe_history(MonoTime now, const std::vector<Known>& announced, bool is_suspect) {
   const auto is_reached = [this](const Known& entry) {
     return entry.head && entry.head <= inbox_.taken(entry.conversation);
   };
   // An event from after the last sync should have been announced, so it is checked even if it was not.
   const bool is_any_reached = std::any_of(announced.begin(), announced.end(), is_reached);
-  if (const std::optional<Fetch> probe = inbox_.probe(is_any_reached ? 0 : sync_.version_time_ms()))
+  if (const std::optional<Fetch> probe = inbox_.probe(is_suspect || is_any_reached ? 0 : sync_.version_time_ms()))
     request_history(now, Asked::Probe, *probe);
 }
 

@@ -14,22 +14,24 @@ constexpr std::int64_t clock_news_ms = 60'000;  // less is not worth a sync of t
 
 }  // namespace
 
-absl::StatusOr<SyncRun::Started> SyncRun::on_hello(HistoryEpoch epoch, const SyncPage& page) {
+absl::StatusOr<SyncRun::Started> SyncRun::on_hello(HistoryEpoch epoch, const SyncPage& page, bool reads_all) {
   CHASQUI_ASSERT(!running_ && !outstanding_, "a session's sync starts once");
   Started started;
   const bool first_contact = epoch_ == HistoryEpoch();
   started.restored = is_distrusted_ || (!first_contact && epoch != epoch_) || page.top_version() < version_.value();
   server_epoch_ = epoch;
-  since_ = started.restored ? Version() : version_;
+  since_ = started.restored || reads_all ? Version() : version_;
   waiting_.clear();
   below_ = 0;
   top_known_ = false;
   running_ = true;
   // Which history the taken events are of must be known before the first is taken, or a restore could go unnoticed.
   if (first_contact && epoch != HistoryEpoch()) record(epoch, version_);
-  if (started.restored) {  // the page answers a question that has become meaningless
+  if (started.restored) {
     is_distrusted_ = true;
     record(epoch_, Version(), true);
+  }
+  if (started.restored || reads_all) {  // the page answers a question that has become meaningless
     wants_page_ = true;
     retry_at_ = MonoTime{};
     return started;

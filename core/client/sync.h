@@ -51,7 +51,7 @@ class SyncRun {
     bool restored = false;
     std::vector<Known> known;
   };
-  [[nodiscard]] absl::StatusOr<Started> on_hello(HistoryEpoch epoch, const SyncPage& page);
+  [[nodiscard]] absl::StatusOr<Started> on_hello(HistoryEpoch epoch, const SyncPage& page, bool reads_all = false);
   [[nodiscard]] absl::StatusOr<std::vector<Known>> on_page(const SyncPage& page);
   void on_error(MonoTime retry_at);
   void on_connection_lost();
