@@ -36,7 +36,7 @@ def cli(server: Server, sender: int, *arguments: str | pathlib.Path, text: str =
 def send(server: Server, sender: int, text_bytes: int, file_bytes: int) -> None:
     """Texts of 1 kB from a vocabulary of 20,000 words, and incompressible files of 2 MiB."""
     starts = (random.randrange(len(TEXT) - 1_000) for _ in range(text_bytes // 1_000))
-    cli(server, sender, "send", f"user{sender}", "-", text="".join(TEXT[start : start + 999] + "\n" for start in starts))
+    cli(server, sender, "send", f"user{sender}", "-", text="".join(TEXT[start:start + 999] + "\n" for start in starts))
     for left in range(round(file_bytes / (2 * MIB)), 0, -10):
         files = (media.write_random(server.folder / f"{sender}-{number}.bin", 2 * MIB) for number in range(min(left, 10)))
         cli(server, sender, "send", f"user{sender}", "--unchanged", *(f"--file={file}" for file in files))
@@ -103,7 +103,8 @@ def measure_size(folder: pathlib.Path, gigabytes: float, file_share: float) -> N
 
 def measure_latency() -> None:
     def p99(*flags: str) -> float:
-        return float(json.loads(run(BIN / "bench_latency", "--json", "--stored", "200000", "--messages", "10000", *flags))["accepted"]["p99_us"])
+        result = json.loads(run(BIN / "bench_latency", "--json", "--stored", "200000", "--messages", "10000", *flags))
+        return float(result["accepted"]["p99_us"])
 
     runs = [(p99(), p99("--backup")) for _ in range(3)]
     alone, beside = (statistics.median(column) for column in zip(*runs, strict=True))
