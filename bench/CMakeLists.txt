@@ -20,7 +20,7 @@ endforeach()
 chasqui_program(storage_bench SOURCES storage_bench.cc DEPS storage)
 
 chasqui_program(bench_sim SOURCES sim.cc DEPS sim sim_core)
-chasqui_program(bench_scale SOURCES scale.cc DEPS sim core_node core_client core_meta)  # chasquid's core
+chasqui_program(bench_scale SOURCES scale.cc DEPS sim core_node core_client core_meta core_restore)  # chasquid's core
 chasqui_cold(storage_bench bench_sim bench_scale)
 string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
 target_compile_definitions(bench_sim PRIVATE
