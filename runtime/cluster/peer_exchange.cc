@@ -54,6 +54,10 @@ void PeerExchange::follow(const ClusterPlan& plan) {
   plan_.others = plan.others;
   plan_.neighbours = plan.neighbours;
   links_.set_others(plan.others);
+  // A new neighbour whose link is already open makes no further handshake.
+  std::erase_if(distant_, [this](const auto& peer) {
+    return !links_.is_linked(peer.first) || (plan_.is_neighbour(peer.first) && memory_.remember(peer.second).ok());
+  });
 }
 
 void PeerExchange::watch(std::unique_ptr<StoreGenerations> generations) {
@@ -199,7 +203,10 @@ absl::Status PeerExchange::check_stores(const PeerIdentity& peer) {
 
 // Others may be met for the first time when their disk is not mounted, and must not be refused once it is again.
 absl::Status PeerExchange::remember_stores(const PeerIdentity& peer) {
-  return plan_.is_neighbour(peer.process) ? memory_.remember(peer) : absl::OkStatus();
+  distant_.erase(peer.process);
+  if (plan_.is_neighbour(peer.process)) return memory_.remember(peer);
+  distant_[peer.process] = peer;
+  return absl::OkStatus();
 }
 
 void PeerExchange::on_peer_generation(const peer::StoreGenerations::Store& its) {

@@ -92,6 +92,7 @@ class PeerExchange final : private PeerLinksOwner {
   std::vector<std::unique_ptr<Box>> inboxes_;      // by the node's place in the process
   Box outbox_;                                     // of reactors that are not the first
   std::map<ProcessId, PeerIdentity> refused_;      // with which stores; first reactor's thread
+  std::map<ProcessId, PeerIdentity> distant_;      // the last handshakes of members that were not neighbours; likewise
   std::unique_ptr<StoreGenerations> generations_;  // none: they are not watched
   Timer generations_timer_;
   std::atomic<std::uint64_t> dropped_{0};

@@ -173,11 +173,17 @@ bool Stores::minds_store(std::uint32_t process, std::uint32_t other) const {
   };
   const state::ClusterMap& map = processes_[process].map->parsed;
   if (std::ranges::any_of(map.stores(), is_of_other, &state::ReplacedStore::node)) return true;
-  const meta::Placement placement(members_of(plan_));
-  return std::ranges::any_of(world_.nodes.of_process(process), [&](const auto& node) {
-    const std::vector<NodeId> near = meta::neighbours_of(NodeId(node->index + 1), placement, {plan_.shards});
-    return node->level < levels::few_links || std::ranges::any_of(near, is_of_other, &NodeId::value);
-  });
+  const auto are_neighbours = [&](const meta::Placement& placement) {
+    return std::ranges::any_of(world_.nodes.of_process(process), [&](const auto& node) {
+      const NodeId id(node->index + 1);
+      return node->level < levels::few_links ||
+             (placement.is_member(id) &&
+              std::ranges::any_of(meta::neighbours_of(id, placement, {plan_.shards}), is_of_other, &NodeId::value));
+    });
+  };
+  // A replica that moves makes new neighbours.
+  return are_neighbours(meta::Placement(members_of(plan_))) ||
+         are_neighbours(meta::Placement(map, members_of(plan_), {plan_.shards}));
 }
 
 bool Stores::stands(ReplicaId replica) const {
