@@ -68,9 +68,11 @@ export class Names {
     this.#saveSoon();
   }
   #saveSoon(): void {
+    // A small cache is saved at once, so that a page has its names after a quick offline reload.
+    const delayMs = (savesAgainMs * this.#handles.size) / namesMax;
     this.#saving ??= setTimeout(() => {
       void this.save();
-    }, savesAgainMs);
+    }, delayMs);
   }
   #put(user: bigint, handle: string, name: string): void {
     this.#handles.set(user, handle);
