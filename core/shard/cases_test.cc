@@ -46,6 +46,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "core/base/bounds.h"
 #include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/base/text.h"

@@ -112,7 +112,7 @@ void report_reapplied(Job& job, HistoryEpoch epoch, const Reapplied& counts) {
   job.result["reapplied"] = {{"devices", counts.devices},
                              {"passwords", counts.passwords},
                              {"blocks", counts.blocks},
-                             {"group_changes", counts.group_changes},
+                             {"group_restrictions", counts.group_changes},
                              {"deletions", counts.deletions}};
   if (counts.devices + counts.passwords + counts.blocks + counts.group_changes + counts.deletions == 0) return;
   job.print(absl::StrCat("applied again: ", counts.devices, " device revocations, ", counts.passwords,

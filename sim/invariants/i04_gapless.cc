@@ -75,7 +75,9 @@ void Gapless::finish(Time at) {
     for (;; complete = complete.next()) {
       if (above.erase(complete.next()) > 0 || is_hostile(id, complete.next())) continue;
       const auto it = seen.find(complete.next());
-      if (above.empty() || it == seen.end() || !excused.contains(it->second)) break;
+      if (above.empty() || it == seen.end()) break;
+      // A history file has no model, so only the readers show that a hostile client used this seq.
+      if (!excused.contains(it->second) && !hostile_.contains(it->second.first)) break;
     }
     check(above.empty(), at, [&, given = &above, next = complete.next()] {
       return absl::StrCat(id.hex(), ": seq ", given->begin()->value(), " was given, but not ", next.value());
