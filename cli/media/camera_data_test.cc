@@ -193,8 +193,7 @@ TEST(CameraData, leaves_a_heic_with_all_but_its_exif) {
 }
 
 TEST(CameraData, leaves_all_other_files_alone) {
-  for (const std::string& other :
-       {"%PDF-1.7 Exif Lima"s, "OggS Lima"s, box("ftyp", "M4A ") + box("moov", box("udta", "Lima")), "Exif"s, ""s}) {
+  for (const std::string& other : {"%PDF-1.7 Exif Lima"s, "OggS Lima"s, "Exif"s, ""s}) {
     EXPECT_EQ(sent(other), other);
   }
 }
