@@ -74,18 +74,16 @@ function checkOpenChat(chat: Chat, screen: Screen): void {
   };
   assert.deepEqual({ composer: screen.composer }, { composer });
   // The page shows at least the last ten messages, without gaps.
-  const bubbles = chat.bubbles
-    .slice(-Math.max(10, screen.bubbles.length))
-    .map((item) =>
-      item.state === 'visible'
-        ? {
-            text: item.text,
-            files: item.files,
-            quote: item.replyTo ? summaryOf(item.replyTo) : '',
-            isSending: chat.queued.includes(item),
-          }
-        : { text: summaryOf(item), files: [], quote: '', isSending: false },
-    );
+  const bubbles = chat.bubbles.slice(-Math.max(10, screen.bubbles.length)).map((item) =>
+    item.state === 'visible'
+      ? {
+          text: item.text,
+          files: item.files,
+          quote: item.replyTo ? summaryOf(item.replyTo) : '',
+          isSending: chat.queued.includes(item),
+        }
+      : { text: summaryOf(item), files: [], quote: '', isSending: false },
+  );
   assert.deepEqual({ bubbles: screen.bubbles }, { bubbles });
 }
 
