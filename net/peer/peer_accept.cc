@@ -157,6 +157,8 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
     return on_hello_refused(link, {"store", std::string(written.message())});
   }
   link.trust(checked.identity);
+  // A new store would take a Raft message for its predecessor as proof that it has lost data.
+  if (!peer->identity.stores.empty() && peer->identity.stores != checked.identity.stores) peer->queue.clear();
   peer->identity = checked.identity;
   if (link.is_dialled()) {
     link.say(ping_frame(false));  // confirms

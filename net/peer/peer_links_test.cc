@@ -64,6 +64,25 @@ TEST_F(Links, opens_on_demand_and_carries_frames_both_ways_in_order) {
   EXPECT_EQ(two.links->stats().dials, 0U) << "one link for the pair";
 }
 
+TEST_F(Links, frames_for_a_lost_store_do_not_reach_its_replacement) {
+  PeerEnd one(io_, 1);
+  {
+    PeerEnd lost(io_, 2);
+    introduce(one, 1, lost, 2);
+    one.say(2, "first", 1);
+    ASSERT_TRUE(run_until(io_, [&] { return !lost.heard.empty(); }));
+  }
+  ASSERT_TRUE(run_until(io_, [&] { return one.told.back() == "x2"; }));
+  PeerEnd replacement(io_, 2, 2, 1, nullptr, [](PeerLinksConfig& config) { config.self.stores[NodeId(2)][0] = 'n'; });
+  one.stores.clear();  // an operator has accepted it
+  introduce(one, 1, replacement, 2);
+  one.say(2, "stale", 1);
+  ASSERT_TRUE(run_until(io_, [&] { return one.told.back() == "+2"; }));
+  one.say(2, "fresh", 1);
+  ASSERT_TRUE(run_until(io_, [&] { return !replacement.heard.empty(); }));
+  EXPECT_EQ(replacement.heard, Strings{"1>2 fresh"});
+}
+
 TEST_F(Links, the_nodes_of_two_processes_share_one_link) {
   PeerEnd one(io_, 1, 2, 3);
   PeerEnd two(io_, 2, 2, 3);

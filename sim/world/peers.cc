@@ -231,6 +231,9 @@ void Peers::refuse_strangers(std::uint32_t process) {
   for (const std::uint32_t number : net_.links_of(process)) {
     PeerLink& link = net_.links()[number];
     if (!world_.stores.is_member(process, link.ends[1 - link.side_of(process)])) break_off(link, true, true);
+    // As in net/peer, frames that were queued for a lost store do not reach its replacement.
+    const std::uint32_t other = world_.nodes.of_process(link.ends[1 - link.side_of(process)]).front()->index;
+    if (!link.alive && world_.stores.lacks_a_vote(other)) link.sides[link.side_of(process)].out = PeerQueue();
   }
 }
 

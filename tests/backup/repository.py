@@ -104,6 +104,7 @@ def pruning(site):
 def outage(site):
     site.shards, site.limits = 1, {"log_trailing_entries": 4}
     site.archive_continuously()
+    site.extra_config += f'[metrics]\nlisten = "{site.host}:9401"\n'
     site.start_with_users()
     site.cli("laptop", "login", "ana", *PASSWORD)
     site.send("ana", "team", "before")
@@ -123,6 +124,9 @@ def outage(site):
     os.rename("unmounted", "backups")
     wait_for("a new snapshot follows the gap", lambda: site.states() == ["verified"] * 2, 30)
     assert site.admin(1, "stats")["backup_problems"]["gap"] >= 1
+    metrics = subprocess.check_output(["curl", "-sf", "--noproxy", "*", f"http://{site.host}:9401/metrics"], text=True)
+    for name in ("age_seconds", "interval_seconds", "archive_age_seconds", "bytes_total", "problems_total"):
+        assert f"\nchasqui_backup_{name}" in metrics, name
     site.extra_config = ""
     assert "gaps" not in site.restore()
     assert site.read("beto") == sent

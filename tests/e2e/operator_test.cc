@@ -48,7 +48,7 @@ TEST_F(Operator, prometheus_is_told_what_the_documentation_promises) {
   for (std::string line; std::getline(documentation, line);) {
     if (!line.starts_with("| `chasqui_")) continue;
     const bool is_absent_here = line.starts_with("| `chasqui_peer") || line.starts_with("| `chasqui_object_store");
-    if (is_absent_here) continue;
+    if (is_absent_here || line.starts_with("| `chasqui_backup_")) continue;  // backup.outage checks those
     const std::string name = line.substr(3, line.find('`', 3) - 3);
     EXPECT_NE(answer.find("\n# TYPE " + name + " "), std::string::npos) << name;
     ++documented;
