@@ -65,7 +65,8 @@ void read_history(const Repository& history) {
   std::uint64_t last = 0;
   ArchiveVisitor visitor;
   visitor.entry = [&](RaftIndex index, const format::Segment::Entry& entry) {
-    CHASQUI_ASSERT(index.value() > last && index.value() == ++last, "no entry is repeated or silently skipped");
+    CHASQUI_ASSERT(index.value() > last && index.value() == last + 1, "no entry is repeated or silently skipped");
+    last = index.value();
     for (const FileRef& file : files_of_entry(shard, index, entry))
       read_file_parts(history, file, ignore).IgnoreError();
     return true;

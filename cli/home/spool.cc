@@ -50,7 +50,7 @@ absl::StatusOr<std::string> Spool::add(const Home& home, int input, const std::s
   std::string directory = root + "/XXXXXX";
   if (::mkdtemp(directory.data()) == nullptr) return errno_status("cannot create", directory);
   directories_.push_back(directory);
-  const std::string path = absl::StrCat(directory, "/", name);
+  std::string path = absl::StrCat(directory, "/", name);
   absl::Status status = copy_to_new_file(input, path);
   status.Update(sync_folder_of(directory));
   status.Update(sync_folder_of(root));

@@ -50,7 +50,7 @@ std::string seal(std::string_view name, std::string_view content, const Key& key
 
 absl::StatusOr<std::string> unseal(std::string_view name, std::string object, const Key& key) {
   const std::string subject = absl::StrCat("the backup file ", text(name));
-  const absl::Status damaged = absl::DataLossError(subject + " is truncated or altered");
+  absl::Status damaged = absl::DataLossError(subject + " is truncated or altered");
   if (object.size() < header_bytes + checksum_bytes || !object.starts_with(magic)) return damaged;
   const std::size_t end = object.size() - checksum_bytes;
   if (!object.ends_with(checksum(name, std::string_view(object).substr(0, end)))) return damaged;

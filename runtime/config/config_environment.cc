@@ -66,7 +66,7 @@ absl::StatusOr<ConfigEnvironment> ConfigEnvironment::read(const char* const* ent
     const std::pair<std::string, std::string> entry = absl::StrSplit(*entries, absl::MaxSplits('=', 1));
     if (entry.first == "HOME") environment.home_ = entry.second;
     if (!entry.first.starts_with("CHASQUID_")) continue;
-    const std::string name(absl::StripSuffix(entry.first, "_FILE"));
+    const std::string name(absl::StripSuffix(entry.first, known.contains(entry.first) ? "" : "_FILE"));
     if (!known.contains(name)) {
       environment.unknown_names_.push_back(entry.first);
       continue;

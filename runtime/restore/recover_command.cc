@@ -197,7 +197,7 @@ class Recovery {
     for (const Survivor& survivor : survivors_) {
       const storage::BlobFiles files(survivor.data_dir + "/files", nullptr);
       if (const auto moved = files.moved(file.hash); moved.ok()) return target.note_moved(file.hash, *moved);
-      const absl::Status status = import_file(file, data_dir, [&](storage::PartialBlob& blob) {
+      absl::Status status = import_file(file, data_dir, [&](storage::PartialBlob& blob) {
         CHASQUI_ASSIGN(reader, files.read(file.hash));
         for (std::uint64_t part = 0; part < file.parts(); ++part) {
           CHASQUI_ASSIGN(bytes, reader->read(part * backup::chunk_bytes, backup::chunk_bytes));
@@ -207,7 +207,7 @@ class Recovery {
       });
       if (!absl::IsNotFound(status) && !absl::IsDataLoss(status)) return status;
     }
-    const absl::Status status = source_ ? source_->copy_file(file, data_dir) : absl::DataLossError("");
+    absl::Status status = source_ ? source_->copy_file(file, data_dir) : absl::DataLossError("");
     if (!absl::IsDataLoss(status)) return status;
     job_.warn(absl::StrCat("the attachment ", absl::BytesToHexString(file.hash), " was only on the lost nodes"));
     return absl::NotFoundError("");

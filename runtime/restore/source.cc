@@ -70,7 +70,7 @@ absl::StatusOr<LogPosition> Source::reach(ShardId shard) const {
 absl::Status Source::load(NewStore& store, ShardId shard, const RestorePoint& point) const {
   for (std::uint64_t below = UINT64_MAX;;) {
     CHASQUI_ASSIGN(id, find_snapshot(shard, point, below));
-    const absl::Status status = store.load(shard, [&](const backup::RowSink& sink) {
+    absl::Status status = store.load(shard, [&](const backup::RowSink& sink) {
       return backup::read_rows(history_, id, shard, job_->progress(), sink);
     });
     CHASQUI_TRY(tolerate(status));
@@ -144,7 +144,7 @@ absl::Status Source::load_latest(NewStore& latest, NewStore& restored, ShardId s
 }
 
 absl::Status Source::copy_file(const backup::FileRef& file, const std::string& data_dir) const {
-  const absl::Status status = import_file(file, data_dir, [&](storage::PartialBlob& blob) {
+  absl::Status status = import_file(file, data_dir, [&](storage::PartialBlob& blob) {
     return backup::read_file_parts(history_, file, [&](std::string_view bytes) {
       CHASQUI_TRY(blob.append(bytes));
       return job_->progress()(bytes.size());

@@ -70,7 +70,7 @@ class SimulatedDevice {
     for (const client::Rewind& rewind : out.rewinds) transcript[rewind.conversation].resize(rewind.last.value());
     rewinds += out.rewinds.size();
     for (const client::Happening& happening : out.happenings)
-      std::visit([this](const auto& event) { on(event); }, happening);
+      std::visit([this](const auto& event) { this->on(event); }, happening);
     for (const std::string& message : out.send) {
       if (session_) world.input(session_->node, SessionFrame{session_->session, message});
     }

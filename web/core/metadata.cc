@@ -7,6 +7,10 @@
 
 #include "cli/media/camera_data.h"
 
+#ifndef __wasm__  // the linter compiles for the host
+#pragma clang diagnostic ignored "-Wunknown-attributes"
+#endif
+
 #define CHASQUI_IMPORT(name) extern "C" __attribute__((import_module("host"), import_name(#name)))
 
 CHASQUI_IMPORT(read) void host_read(double offset, char* target, std::size_t count);
