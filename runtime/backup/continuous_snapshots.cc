@@ -1,5 +1,4 @@
 // The part of ContinuousBackup that takes, verifies and prunes snapshots.
-#include <sys/resource.h>
 #include <unistd.h>
 #include <algorithm>
 #include <cstdlib>
@@ -7,13 +6,14 @@
 #include "absl/strings/str_cat.h"
 #include "net/clock.h"
 #include "runtime/backup/continuous.h"
+#include "runtime/base/idle_priority.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
 
 namespace chasqui::backup {
 
 absl::Status ContinuousBackup::maintain_snapshots() {
-  (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), 19);  // of this thread only
+  use_idle_priority();
   CHASQUI_ASSIGN(repository, history());
   CHASQUI_ASSIGN(backups, list_backups(repository, 2));
   Backup newest = backups.empty() ? Backup() : backups.back();

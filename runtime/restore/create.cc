@@ -2,7 +2,6 @@
 // destination. Without it, the nodes upload their own shards and this process waits for them.
 #include <fcntl.h>
 #include <sys/file.h>
-#include <sys/resource.h>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/read_until.hpp>
@@ -14,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "net/clock.h"
 #include "runtime/backup/writer.h"
+#include "runtime/base/idle_priority.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/media/s3/open_object_store.h"
 #include "runtime/restore/job.h"
@@ -88,12 +88,12 @@ absl::StatusOr<std::vector<Checkpoint>> open_checkpoints(const std::string& data
 
 absl::Status upload_local_shards(Job& job, const std::string& data_dir, const json::object& info,
                                  const backup::Repository& history, backup::Backup& backup) {
+  if (job.args.bytes_per_s > 0) use_idle_priority();
   // A follower learns of the latest commit with the next heartbeat.
   if (info.at("peers") != 0) std::this_thread::sleep_for(std::chrono::seconds(1));
   CHASQUI_ASSIGN(files, open_server_files(data_dir, info));
   CHASQUI_ASSIGN(checkpoints, open_checkpoints(data_dir, backup.shards));
   CHASQUI_ASSIGN(missing, backup::missing_shards(history, backup));
-  if (job.args.bytes_per_s > 0) (void)::setpriority(PRIO_PROCESS, 0, 19);
   backup::Writer writer(history, files, job.progress(), false);
   CHASQUI_TRY(job.for_each_shard("backing up", backup.shards, [&](ShardId shard) {
     for (const Checkpoint& checkpoint : checkpoints) {
