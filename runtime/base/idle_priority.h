@@ -1,3 +1,4 @@
+// The CPU priority of background work.
 #pragma once
 
 #include <sched.h>
