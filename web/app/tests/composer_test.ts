@@ -1,31 +1,9 @@
 // Nothing that the user writes, attaches or records is lost or sent to the wrong place.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 
-import type { Browser, Page } from 'playwright-core';
-
-import { Server } from '../../sdk/tests/server.js';
-import { openBrowser, until, type Visitor } from './people.js';
-import { Scene } from './scene.js';
-
-let server: Server;
-let browser: Browser;
-let scene: Scene;
-let ana: Visitor;
-let page: Page;
-
-before(async () => {
-  server = await Server.start('--limits', 'bench');
-  browser = await openBrowser();
-  scene = await Scene.create(server, browser);
-  ({ ana, page } = scene);
-  await scene.open('beto');
-});
-after(async () => {
-  await browser.close();
-  await server.stop();
-  assert.deepEqual(ana.faults, []);
-});
+import { until } from './people.js';
+import { ana, page, scene, server } from './scene_fixture.js';
 
 test('a_draft_keeps_its_reply_file_and_edit_across_a_reload', async () => {
   await ana.write('a tpyo');

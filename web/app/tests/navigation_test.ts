@@ -1,31 +1,9 @@
 // The screen matches the state of the account, and Back, quotes and notifications lead where they should.
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 
-import type { Browser, Page } from 'playwright-core';
-
-import { Server } from '../../sdk/tests/server.js';
-import { openBrowser, until, type Visitor } from './people.js';
-import { Scene } from './scene.js';
-
-let server: Server;
-let browser: Browser;
-let scene: Scene;
-let ana: Visitor;
-let page: Page;
-
-before(async () => {
-  server = await Server.start('--limits', 'bench');
-  browser = await openBrowser();
-  scene = await Scene.create(server, browser);
-  ({ ana, page } = scene);
-  await scene.open('beto');
-});
-after(async () => {
-  await browser.close();
-  await server.stop();
-  assert.deepEqual(ana.faults, []);
-});
+import { until } from './people.js';
+import { ana, page, scene } from './scene_fixture.js';
 
 test('back_closes_one_layer_at_a_time', async () => {
   await ana.click('Attach');

@@ -1,32 +1,11 @@
 // The page erases its data after a revocation or a confirmation, and keeps it after any other failure.
 import assert from 'node:assert/strict';
 import { mkdirSync, renameSync } from 'node:fs';
-import { after, before, test } from 'node:test';
+import { test } from 'node:test';
 
-import type { Browser, Page } from 'playwright-core';
-
-import { password, Server } from '../../sdk/tests/server.js';
-import { openBrowser, until, type Visitor } from './people.js';
-import { Scene } from './scene.js';
-
-let server: Server;
-let browser: Browser;
-let scene: Scene;
-let ana: Visitor;
-let page: Page;
-
-before(async () => {
-  server = await Server.start('--limits', 'bench');
-  browser = await openBrowser();
-  scene = await Scene.create(server, browser);
-  ({ ana, page } = scene);
-  await scene.open('beto');
-});
-after(async () => {
-  await browser.close();
-  await server.stop();
-  assert.deepEqual(ana.faults, []);
-});
+import { password } from '../../sdk/tests/server.js';
+import { until } from './people.js';
+import { ana, page, scene, server } from './scene_fixture.js';
 
 async function logIn(): Promise<void> {
   await page.getByLabel('Username', { exact: true }).fill('ana');
