@@ -1,0 +1,145 @@
+// The route table of the HTTP API. Dispatch, authorization, JSON conversion and /v1/openapi.json are derived from it.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+
+namespace google::protobuf {
+class Message;
+}
+
+namespace chasqui::api {
+
+// Who may call a route. Handlers check membership and roles in conversations.
+enum class Access : std::uint8_t {
+  Anonymous,
+  AnyToken,
+  Person,        // not a bot
+  MessagesRead,  // this and the next three: a person, or a bot token with that scope
+  MessagesWrite,
+  Groups,
+  Profiles,
+  Hook,     // the token of an incoming webhook, which is valid for no other route
+  Admin,    // an administrator, a bot token with the admin scope, or the local admin socket
+  Operator  // only the local admin socket
+};
+
+// The columns: handler, method, path, access, request and response (proto/api.proto), status on success, summary.
+#define CHASQUI_API_ROUTES(X)                                                                                          \
+  X(send_message, "POST", "/v1/messages", MessagesWrite, SendRequest, Accepted, 201, "Send a message")                 \
+  X(list_conversations, "GET", "/v1/conversations", MessagesRead, PageRequest, ConversationPage, 200,                  \
+    "List your conversations, most recently changed first")                                                            \
+  X(list_messages, "GET", "/v1/conversations/{conversation}/messages", MessagesRead, HistoryRequest, EventPage, 200,   \
+    "Read the history of a conversation")                                                                              \
+  X(get_message, "GET", "/v1/conversations/{conversation}/messages/{seq}", MessagesRead, MessageRequest, Event, 200,   \
+    "Get a message")                                                                                                   \
+  X(edit_message, "PATCH", "/v1/conversations/{conversation}/messages/{seq}", MessagesWrite, TextRequest, Accepted,    \
+    200, "Edit your message")                                                                                          \
+  X(delete_message, "DELETE", "/v1/conversations/{conversation}/messages/{seq}", MessagesWrite, MessageRequest,        \
+    Accepted, 200, "Delete a message for everyone")                                                                    \
+  X(set_reaction, "PUT", "/v1/conversations/{conversation}/messages/{seq}/reaction", MessagesWrite, TextRequest,       \
+    Accepted, 200, "React to a message")                                                                               \
+  X(delete_reaction, "DELETE", "/v1/conversations/{conversation}/messages/{seq}/reaction", MessagesWrite,              \
+    MessageRequest, Accepted, 200, "Remove your reaction")                                                             \
+  X(mark_read, "POST", "/v1/conversations/{conversation}/read", MessagesRead, MessageRequest, Empty, 204,              \
+    "Mark a conversation as read up to a message")                                                                     \
+  X(post_hook, "POST", "/v1/hooks/{token}", Hook, HookRequest, Empty, 200,                                             \
+    "Post to an incoming webhook in Slack's format")                                                                   \
+  X(create_group, "POST", "/v1/groups", Groups, CreateGroupRequest, Accepted, 201, "Create a group")                   \
+  X(get_group, "GET", "/v1/groups/{conversation}", Groups, ConversationRequest, Group, 200,                            \
+    "Get a group and its members")                                                                                     \
+  X(edit_group, "PATCH", "/v1/groups/{conversation}", Groups, EditGroupRequest, Accepted, 200, "Edit a group")         \
+  X(delete_group, "DELETE", "/v1/groups/{conversation}", Groups, ConversationRequest, Accepted, 200, "Delete a group") \
+  X(join_group, "POST", "/v1/groups/{conversation}/join", Groups, ConversationRequest, Accepted, 200,                  \
+    "Accept an invitation to a group")                                                                                 \
+  X(add_members, "POST", "/v1/groups/{conversation}/members", Groups, AddMembersRequest, Accepted, 200, "Add members") \
+  X(set_member_role, "PATCH", "/v1/groups/{conversation}/members/{user}", Groups, SetRoleRequest, Accepted, 200,       \
+    "Change a member's role")                                                                                          \
+  X(remove_member, "DELETE", "/v1/groups/{conversation}/members/{user}", Groups, RemoveMemberRequest, Accepted, 200,   \
+    "Remove a member, or leave the group")                                                                             \
+  X(get_me, "GET", "/v1/me", AnyToken, Empty, Account, 200, "Get your account")                                        \
+  X(edit_profile, "PATCH", "/v1/me", Profiles, EditProfileRequest, Empty, 204, "Change your display name or picture")  \
+  X(search_directory, "GET", "/v1/users", Profiles, SearchRequest, ProfilePage, 200, "Search the user directory")      \
+  X(get_profile, "GET", "/v1/users/{user}", Profiles, UserRequest, Profile, 200, "Get a user's profile")               \
+  X(begin_totp, "POST", "/v1/me/totp", Person, BeginTotpRequest, TotpSetup, 200, "Begin to set up TOTP")               \
+  X(confirm_totp, "POST", "/v1/me/totp/confirm", Person, ConfirmTotpRequest, RecoveryCodes, 200, "Turn TOTP on")       \
+  X(disable_totp, "POST", "/v1/me/totp/disable", Person, DisableTotpRequest, Empty, 204, "Turn TOTP off")              \
+  X(create_report, "POST", "/v1/reports", Person, CreateReportRequest, Report, 201, "Report a message or a person")    \
+  X(get_settings, "GET", "/v1/settings", Anonymous, Empty, ServerSettings, 200, "Get the ways to register and log in") \
+  X(reset_password, "POST", "/v1/password-reset", Anonymous, ResetPasswordRequest, User, 200,                          \
+    "Set a password with a reset link")                                                                                \
+  X(start_sso, "POST", "/v1/sso/start", Anonymous, SsoStartRequest, Redirect, 200,                                     \
+    "Get the identity provider's login URL")                                                                           \
+  X(sso_callback, "GET", "/v1/sso/callback", Anonymous, SsoCallbackRequest, Redirect, 303,                             \
+    "Return from the identity provider")                                                                               \
+  X(sso_login, "POST", "/v1/sso/login", Anonymous, SsoLoginRequest, Login, 200, "Log in with an authorization code")   \
+  X(list_users, "GET", "/v1/admin/users", Admin, ListUsersRequest, AccountPage, 200, "List or find users and bots")    \
+  X(create_user, "POST", "/v1/admin/users", Admin, CreateUserRequest, CreatedUser, 201, "Create a user")               \
+  X(get_user, "GET", "/v1/admin/users/{user}", Admin, UserRequest, Account, 200, "Get a user or bot with its devices") \
+  X(delete_user, "DELETE", "/v1/admin/users/{user}", Admin, UserRequest, Empty, 204, "Delete a user or bot")           \
+  X(suspend_user, "POST", "/v1/admin/users/{user}/suspend", Admin, SuspendRequest, Empty, 204,                         \
+    "Suspend a user or bot, and revoke all of its tokens")                                                             \
+  X(restore_user, "POST", "/v1/admin/users/{user}/restore", Admin, UserRequest, Empty, 204, "End a suspension")        \
+  X(set_admin, "PUT", "/v1/admin/users/{user}/role", Admin, SetAdminRequest, Empty, 204,                               \
+    "Grant or revoke the administrator role")                                                                          \
+  X(issue_reset, "POST", "/v1/admin/users/{user}/password-reset", Admin, UserRequest, Link, 201,                       \
+    "Issue a single-use password reset link")                                                                          \
+  X(link_identity, "PUT", "/v1/admin/users/{user}/identity", Admin, LinkIdentityRequest, Empty, 204,                   \
+    "Link an account to a single sign-on identity")                                                                    \
+  X(remove_totp, "DELETE", "/v1/admin/users/{user}/totp", Operator, UserRequest, Empty, 204, "Remove a user's TOTP")   \
+  X(revoke_device, "DELETE", "/v1/admin/users/{user}/devices/{device}", Admin, DeviceRequest, Empty, 204,              \
+    "Revoke a device, a bot token or an incoming webhook")                                                             \
+  X(list_invitations, "GET", "/v1/admin/invitations", Admin, PageRequest, InvitationPage, 200, "List invitations")     \
+  X(create_invitation, "POST", "/v1/admin/invitations", Admin, CreateInvitationRequest, Invitation, 201,               \
+    "Create an invitation")                                                                                            \
+  X(revoke_invitation, "DELETE", "/v1/admin/invitations/{id}", Admin, IdRequest, Empty, 204, "Revoke an invitation")   \
+  X(create_bot, "POST", "/v1/admin/bots", Admin, CreateBotRequest, Account, 201, "Create a bot")                       \
+  X(create_token, "POST", "/v1/admin/bots/{user}/tokens", Admin, CreateTokenRequest, Token, 201, "Create a bot token") \
+  X(create_hook, "POST", "/v1/admin/bots/{user}/hooks", Admin, CreateHookRequest, Token, 201,                          \
+    "Create an incoming webhook")                                                                                      \
+  X(set_webhook, "PUT", "/v1/admin/bots/{user}/webhook", Admin, SetWebhookRequest, Webhook, 200,                       \
+    "Set a bot's outgoing webhook")                                                                                    \
+  X(delete_webhook, "DELETE", "/v1/admin/bots/{user}/webhook", Admin, UserRequest, Empty, 204,                         \
+    "Remove a bot's outgoing webhook")                                                                                 \
+  X(list_reports, "GET", "/v1/admin/reports", Admin, ListReportsRequest, ReportPage, 200,                              \
+    "List reports, newest first")                                                                                      \
+  X(open_report_files, "POST", "/v1/admin/reports/{id}/file-access", Admin, IdRequest, Empty, 204,                     \
+    "Allow yourself to download a reported message's files for ten minutes")                                           \
+  X(resolve_report, "POST", "/v1/admin/reports/{id}/resolve", Admin, ResolveReportRequest, Empty, 204,                 \
+    "Resolve a report")                                                                                                \
+  X(get_retention, "GET", "/v1/admin/retention", Admin, Empty, Retention, 200, "Get the retention period")             \
+  X(set_retention, "PUT", "/v1/admin/retention", Admin, Retention, Retention, 200, "Set the retention period")         \
+  X(preview_retention, "GET", "/v1/admin/retention/preview", Admin, RetentionPreviewRequest, RetentionPreview, 200,    \
+    "Count what a retention period would erase")                                                                       \
+  X(list_audit, "GET", "/v1/admin/audit", Admin, PageRequest, AuditPage, 200, "Read the audit log, newest first")      \
+  X(get_health, "GET", "/v1/admin/health", Admin, Empty, Health, 200, "Get the health of the cluster")
+
+enum class Operation : std::uint8_t {
+#define CHASQUI_API_ROUTE(name, ...) name,
+  CHASQUI_API_ROUTES(CHASQUI_API_ROUTE)
+#undef CHASQUI_API_ROUTE
+};
+
+struct Route {
+  Operation operation;
+  std::string_view name;
+  std::string_view method;
+  std::string_view path;
+  Access access;
+  const google::protobuf::Message* request;  // prototypes
+  const google::protobuf::Message* response;
+  unsigned status;
+  std::string_view summary;
+
+  // Whether the route appends an event to a conversation. These routes honour Idempotency-Key.
+  [[nodiscard]] bool appends_event() const;
+};
+
+[[nodiscard]] std::span<const Route> routes();
+[[nodiscard]] const Route& route_of(Operation operation);
+
+// The scope that a bot token needs; empty if no scope grants this access.
+[[nodiscard]] std::string_view scope_of(Access access);
+
+}  // namespace chasqui::api
