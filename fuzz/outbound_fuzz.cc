@@ -1,0 +1,36 @@
+// Reads the input as a Slack webhook body, and as four lines: a JWKS document, and an ID token's header, claims and
+// signature.
+#include <boost/json/serialize.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/base/check.h"
+#include "runtime/outbound/encoding.h"
+#include "runtime/outbound/id_token.h"
+#include "runtime/outbound/slack_message.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  namespace outbound = chasqui::outbound;
+  const std::string bytes(data, data + size);
+  CHASQUI_ASSERT(outbound::form_unescape(outbound::form_escape(bytes)) == bytes, "form encoding is reversible");
+  if (const auto plain = outbound::slack_text(bytes); plain.ok()) {
+    CHASQUI_ASSERT(!plain->empty() && plain->size() <= 2 * size, "the text is neither empty nor inflated");
+    const boost::json::object wrapped{{"text", *plain}};
+    CHASQUI_ASSERT(outbound::parse_object(boost::json::serialize(wrapped)), "the text is valid UTF-8");
+  }
+
+  std::vector<std::string> lines = absl::StrSplit(bytes, absl::MaxSplits('\n', 3));
+  lines.resize(4);
+  const std::string token =
+      absl::StrCat(absl::WebSafeBase64Escape(lines[1]), ".", absl::WebSafeBase64Escape(lines[2]), ".", lines[3]);
+  const auto keys = outbound::parse_object(lines[0]).value_or(nullptr);
+  if (const auto claims = outbound::verify_id_token(token, keys, {"issuer", "client", "nonce", 1000}); claims.ok()) {
+    CHASQUI_ASSERT(outbound::string_member(*claims, "sub") == "signed", "only the corpus's signed claims are accepted");
+  }
+  return 0;
+}
