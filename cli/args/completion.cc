@@ -1,10 +1,13 @@
 #include "cli/args/completion.h"
 
+#include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "cli/args/typed_words.h"
 
 namespace chasqui::cli {
 namespace {
@@ -17,8 +20,8 @@ struct Flag {
   bool takes_folder = false;
 };
 struct Verb {
-  std::string name;
-  std::string description;
+  std::string path;  // such as "chasqui/admin/user"
+  bool has_actions = false;
   std::vector<Flag> flags;
   std::vector<std::string> words;  // that its argument may be
 };
@@ -27,7 +30,7 @@ std::vector<Flag> flags_of(const CLI::App& app) {
   std::vector<Flag> flags;
   for (const CLI::Option* option : app.get_options()) {
     for (const std::string& name : option->get_lnames()) {
-      flags.push_back({name, option->get_description(), option->get_type_size() > 0,
+      flags.push_back({name, option->get_description(), option->get_items_expected_max() > 0,
                        option->get_type_name().find("FILE") != std::string::npos,
                        option->get_type_name().find("DIR") != std::string::npos});
     }
@@ -35,59 +38,75 @@ std::vector<Flag> flags_of(const CLI::App& app) {
   return flags;
 }
 
-std::vector<Verb> verbs_of(const CLI::App& grammar) {
-  std::vector<Verb> verbs;
-  for (const CLI::App* sub : grammar.get_subcommands([](const CLI::App*) { return true; })) {
-    Verb verb{sub->get_name(), sub->get_description(), flags_of(*sub), {}};
-    if (verb.name == "completion") verb.words = {"bash", "zsh", "fish"};
-    for (const CLI::App* action : sub->get_subcommands([](const CLI::App*) { return true; })) {
-      verb.words.push_back(action->get_name());
+// Appends the commands below `parent`, at every depth.
+void collect_verbs(const CLI::App& parent, const std::string& parent_path, std::vector<Verb>& verbs) {
+  for (const std::string& name : command_names(parent)) {
+    const CLI::App& app = *parent.get_subcommand(name);
+    const std::string path = absl::StrCat(parent_path, "/", name);
+    Verb verb{path, !command_names(app).empty(), flags_of(app), command_names(name == "help" ? parent : app)};
+    for (const CLI::Option* option : app.get_options()) {
+      // CLI11 exposes the choices of an operand only in its type name: "TEXT:{bash,zsh,fish}".
+      const std::vector<std::string> parts = absl::StrSplit(option->get_type_name(), absl::ByAnyChar("{}"));
+      if (option->get_positional() && parts.size() == 3) verb.words = absl::StrSplit(parts[1], ',');
     }
     verbs.push_back(std::move(verb));
+    collect_verbs(app, path, verbs);
   }
-  for (Verb& verb : verbs) {
-    if (verb.name != "help") continue;
-    for (const Verb& other : verbs) verb.words.push_back(other.name);
+}
+
+// The flags of all commands that take a value, or only those that take a path.
+std::set<std::string> flags_with_values(const CLI::App& app, bool only_paths) {
+  std::set<std::string> found;
+  for (const Flag& flag : flags_of(app)) {
+    if (only_paths ? flag.takes_file || flag.takes_folder : flag.takes_value) found.insert("--" + flag.name);
   }
-  return verbs;
+  for (const std::string& name : command_names(app))
+    found.merge(flags_with_values(*app.get_subcommand(name), only_paths));
+  return found;
 }
 
 std::string dashed(const std::vector<Flag>& flags) {
   return absl::StrJoin(flags, " ", [](std::string* out, const Flag& flag) { absl::StrAppend(out, "--", flag.name); });
 }
 
-std::string names(const std::vector<Verb>& verbs) {
-  return absl::StrJoin(verbs, " ", [](std::string* out, const Verb& verb) { out->append(verb.name); });
+std::string joined_paths(const std::vector<Verb>& verbs, const char* separator) {
+  return absl::StrJoin(verbs, separator, [](std::string* out, const Verb& verb) { out->append(verb.path); });
 }
 
 std::string quoted(const std::string& text) {
   return absl::StrReplaceAll(text, {{"'", "'\\''"}});
 }
 
-std::string bash(const std::vector<Flag>& common, const std::vector<Verb>& verbs) {
-  std::string files = "";
-  std::string values = "";
-  std::vector<Flag> all = common;
-  for (const Verb& verb : verbs) all.insert(all.end(), verb.flags.begin(), verb.flags.end());
-  for (const Flag& flag : all) {
-    if (flag.takes_value) absl::StrAppend(&values, values.empty() ? "" : "|", "--", flag.name);
-    if (flag.takes_file || flag.takes_folder) absl::StrAppend(&files, files.empty() ? "" : "|", "--", flag.name);
-  }
-  std::string cases;
+constexpr const char* bash_template = R"sh(# bash completion of chasqui: source <(chasqui completion bash)
+_chasqui() {
+  local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]} verb=chasqui words= i
+  case $previous in
+    @FILE_FLAGS@) COMPREPLY=($(compgen -f -- "$current")); return ;;
+    --color) COMPREPLY=($(compgen -W 'auto always never' -- "$current")); return ;;
+    @VALUE_FLAGS@) return ;;
+  esac
+  for ((i = 1; i < COMP_CWORD; i++)); do
+    case ${COMP_WORDS[i]} in @VALUE_FLAGS@) ((i++)); continue ;; esac
+    case $verb/${COMP_WORDS[i]} in @PATHS@) verb+=/${COMP_WORDS[i]} ;; esac
+  done
+  case $verb in
+@CASES@  esac
+  COMPREPLY=($(compgen -W "$words @COMMON@" -- "$current"))
+}
+complete -F _chasqui chasqui
+)sh";
+
+std::string bash(const CLI::App& grammar, const std::vector<Verb>& verbs) {
+  std::string cases = absl::StrCat("    chasqui) words='", absl::StrJoin(command_names(grammar), " "), "' ;;\n");
   for (const Verb& verb : verbs) {
-    absl::StrAppend(&cases, "    ", verb.name, ") words='", absl::StrJoin(verb.words, " "), " ", dashed(verb.flags),
+    absl::StrAppend(&cases, "    ", verb.path, ") words='", absl::StrJoin(verb.words, " "), " ", dashed(verb.flags),
                     "' ;;\n");
   }
-  return absl::StrCat(
-      "# bash completion of chasqui: source <(chasqui completion bash)\n_chasqui() {\n",
-      "  local current=${COMP_WORDS[COMP_CWORD]} previous=${COMP_WORDS[COMP_CWORD-1]}",
-      " verb= words= i\n  case $previous in\n    ", files, ") COMPREPLY=($(compgen -f -- \"$current\")); return ;;\n",
-      "    --color) COMPREPLY=($(compgen -W 'auto always never' -- \"$current\")); return ;;\n    ", values,
-      ") return ;;\n  esac\n", "  for ((i = 1; i < COMP_CWORD; i++)); do\n    case ${COMP_WORDS[i]} in\n      ", values,
-      ") ((i++)) ;;\n      -*) ;;\n      *) verb=${COMP_WORDS[i]}; break ;;\n    esac\n  done\n",
-      "  case $verb in\n    '') words='", names(verbs), "' ;;\n", cases, "  esac\n",
-      "  COMPREPLY=($(compgen -W \"$words ", dashed(common), "\" -- \"$current\"))\n}\n",
-      "complete -F _chasqui chasqui\n");
+  return absl::StrReplaceAll(bash_template, {{"@FILE_FLAGS@", absl::StrJoin(flags_with_values(grammar, true), "|")},
+                                             {"@VALUE_FLAGS@", absl::StrJoin(flags_with_values(grammar, false), "|")},
+                                             {"@PATHS@", joined_paths(verbs, "|")},
+                                             {"@CASES@", cases},
+                                             {"@COMMON@", dashed(flags_of(grammar))}});
 }
 
 std::string zsh_flag(const Flag& flag) {
@@ -100,34 +119,80 @@ std::string zsh_flag(const Flag& flag) {
   return absl::StrCat("'--", flag.name, "[", about, "]", value, "'");
 }
 
-std::string zsh(const std::vector<Flag>& common, const std::vector<Verb>& verbs) {
-  std::string out = "#compdef chasqui\n# zsh completion of chasqui: source <(chasqui completion zsh)\n_chasqui() {\n";
-  absl::StrAppend(&out, "  local -a common verbs\n  common=(\n");
-  for (const Flag& flag : common) absl::StrAppend(&out, "    ", zsh_flag(flag), "\n");
-  absl::StrAppend(&out, "  )\n  verbs=(\n");
-  for (const Verb& verb : verbs) absl::StrAppend(&out, "    '", verb.name, ":", quoted(verb.description), "'\n");
-  absl::StrAppend(&out, "  )\n  _arguments -C $common '1:command:->verb' '*::argument:->rest'\n",
-                  "  case $state in\n    verb) _describe command verbs ;;\n    rest)\n      case $words[1] in\n");
-  for (const Verb& verb : verbs) {
-    absl::StrAppend(&out, "        ", verb.name, ") _arguments $common");
-    for (const Flag& flag : verb.flags) absl::StrAppend(&out, " ", zsh_flag(flag));
-    if (!verb.words.empty()) absl::StrAppend(&out, " '1:word:(", absl::StrJoin(verb.words, " "), ")'");
-    absl::StrAppend(&out, " ;;\n");
+// In the state `rest`, _arguments has removed the words before the subcommand, so each pass descends one level.
+constexpr const char* zsh_template = R"sh(#compdef chasqui
+# zsh completion of chasqui: source <(chasqui completion zsh)
+_chasqui() {
+  local curcontext=$curcontext state line verb=chasqui
+  local -a common verbs
+  common=(
+@COMMON@  )
+  verbs=(
+@VERBS@  )
+  _arguments -C $common '1:command:->verb' '*::argument:->rest'
+  [[ $state == verb ]] && _describe command verbs
+  while [[ $state == rest ]]; do
+    state=
+    verb+=/$words[1]
+    case $verb in
+@CASES@    esac
+  done
+}
+compdef _chasqui chasqui
+)sh";
+
+std::string zsh(const CLI::App& grammar, const std::vector<Verb>& verbs) {
+  std::string common;
+  for (const Flag& flag : flags_of(grammar)) absl::StrAppend(&common, "    ", zsh_flag(flag), "\n");
+  std::string commands;
+  for (const std::string& name : command_names(grammar)) {
+    const std::string description = grammar.get_subcommand(name)->get_description();
+    absl::StrAppend(&commands, "    '", name, ":", quoted(description), "'\n");
   }
-  return absl::StrCat(out, "      esac ;;\n  esac\n}\ncompdef _chasqui chasqui\n");
+  std::string cases;
+  for (const Verb& verb : verbs) {
+    absl::StrAppend(&cases, "      ", verb.path, ") _arguments -C $common");
+    for (const Flag& flag : verb.flags) absl::StrAppend(&cases, " ", zsh_flag(flag));
+    if (!verb.words.empty()) absl::StrAppend(&cases, " '1:word:(", absl::StrJoin(verb.words, " "), ")'");
+    absl::StrAppend(&cases, verb.has_actions ? " '*::argument:->rest'" : " '*:argument:->operand'", " ;;\n");
+  }
+  return absl::StrReplaceAll(zsh_template, {{"@COMMON@", common}, {"@VERBS@", commands}, {"@CASES@", cases}});
 }
 
-std::string fish(const std::vector<Flag>& common, const std::vector<Verb>& verbs) {
-  std::string out = "# fish completion of chasqui: chasqui completion fish | source\ncomplete -c chasqui -f\n";
+constexpr const char* fish_template = R"sh(# fish completion of chasqui: chasqui completion fish | source
+function __chasqui_at
+  set -l verb chasqui
+  set -l previous
+  for word in (commandline -opc)
+    if not contains -- "$previous" @VALUE_FLAGS@; and contains -- $verb/$word @PATHS@
+      set verb $verb/$word
+    end
+    set previous $word
+  end
+  test $verb = $argv[1]
+end
+complete -c chasqui -f
+)sh";
+
+std::string fish(const CLI::App& grammar, const std::vector<Verb>& verbs) {
+  std::string out =
+      absl::StrReplaceAll(fish_template, {{"@VALUE_FLAGS@", absl::StrJoin(flags_with_values(grammar, false), " ")},
+                                          {"@PATHS@", joined_paths(verbs, " ")}});
   const auto add_flag = [&out](const Flag& flag, const std::string& condition) {
-    absl::StrAppend(&out, "complete -c chasqui", condition, " -l ", flag.name, flag.takes_value ? " -x" : "",
-                    flag.takes_file || flag.takes_folder ? " -F" : "", " -d '", quoted(flag.description), "'\n");
+    absl::StrAppend(&out, "complete -c chasqui", condition, " -l ", flag.name,
+                    flag.takes_file || flag.takes_folder ? " -r -F"
+                    : flag.takes_value                   ? " -x"
+                                                         : "",
+                    " -d '", quoted(flag.description), "'\n");
   };
-  for (const Flag& flag : common) add_flag(flag, "");
+  for (const Flag& flag : flags_of(grammar)) add_flag(flag, "");
+  for (const std::string& name : command_names(grammar)) {
+    const std::string description = grammar.get_subcommand(name)->get_description();
+    absl::StrAppend(&out, "complete -c chasqui -n '__chasqui_at chasqui' -a ", name, " -d '", quoted(description),
+                    "'\n");
+  }
   for (const Verb& verb : verbs) {
-    absl::StrAppend(&out, "complete -c chasqui -n __fish_use_subcommand -a ", verb.name, " -d '",
-                    quoted(verb.description), "'\n");
-    const std::string condition = absl::StrCat(" -n '__fish_seen_subcommand_from ", verb.name, "'");
+    const std::string condition = absl::StrCat(" -n '__chasqui_at ", verb.path, "'");
     for (const Flag& flag : verb.flags) add_flag(flag, condition);
     if (!verb.words.empty()) {
       absl::StrAppend(&out, "complete -c chasqui", condition, " -a '", absl::StrJoin(verb.words, " "), "'\n");
@@ -139,10 +204,10 @@ std::string fish(const std::vector<Flag>& common, const std::vector<Verb>& verbs
 }  // namespace
 
 std::string completion(const CLI::App& grammar, std::string_view shell) {
-  const std::vector<Flag> common = flags_of(grammar);
-  const std::vector<Verb> verbs = verbs_of(grammar);
-  if (shell == "zsh") return zsh(common, verbs);
-  return shell == "fish" ? fish(common, verbs) : bash(common, verbs);
+  std::vector<Verb> verbs;
+  collect_verbs(grammar, "chasqui", verbs);
+  if (shell == "zsh") return zsh(grammar, verbs);
+  return shell == "fish" ? fish(grammar, verbs) : bash(grammar, verbs);
 }
 
 }  // namespace chasqui::cli
