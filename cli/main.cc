@@ -75,6 +75,12 @@ int run(int argc, const char* const* argv) {
     case Command::History: return chasqui::cli::run_history(options);
     case Command::Group: return chasqui::cli::run_group(options);
     case Command::Cluster: return chasqui::cli::run_cluster(options);
+    case Command::Admin: return chasqui::cli::run_admin(options);
+    case Command::ResetPassword: return chasqui::cli::run_reset_password(options);
+    case Command::Totp: return chasqui::cli::run_totp(options);
+    case Command::Token: return chasqui::cli::run_token(options);
+    case Command::Report: return chasqui::cli::run_report(options);
+    case Command::Directory: return chasqui::cli::run_directory(options);
     case Command::Doctor: return chasqui::cli::run_doctor(options);
 
     case Command::Inbox: return chasqui::cli::run_inbox(options);

@@ -12,6 +12,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/admin/admin_line.h"
 #include "cli/admin/cluster_join.h"
+#include "cli/admin/cluster_status.h"
 #include "cli/admin/cluster_verify.h"
 #include "cli/commands/commands.h"
 #include "cli/format/outcome.h"
@@ -244,6 +245,11 @@ absl::StatusOr<json::object> act_on_cluster(const Options& options) {
 }
 
 }  // namespace
+
+void print_cluster_status(json::object status) {
+  status.insert_or_assign("without_majority", shards_without_majority(status));
+  print_status(status);
+}
 
 int run_cluster(const Options& as_typed) {
   if (as_typed.who == "init-certs") return make_certificates(as_typed);

@@ -54,23 +54,82 @@ void add_common(CLI::App& grammar, Options& options) {
       ->type_name("SECONDS");
 }
 
+void add_password_file_option(CLI::App& command, Options& options) {
+  command
+      .add_option("--password-file", options.password_file,
+                  "Read the password from the first line of FILE (- for stdin)")
+      ->type_name("FILE");
+}
+
+void add_totp_option(CLI::App& command, Options& options) {
+  command
+      .add_option("--totp", options.totp, "Two-factor authentication code or recovery code (default: prompt if needed)")
+      ->type_name("CODE");
+}
+
+void add_login_commands(CLI::App& grammar, Options& options) {
+  CLI::App* create =
+      add_command(grammar, options, Command::Register, "register", "Create an account and log in on this device");
+  create->add_option("HANDLE", options.who, "Username of the new account")->required();
+  add_password_file_option(*create, options);
+  create->add_option("--invitation", options.link, "Invitation link or its token. A link also selects the server");
+
+  CLI::App* login = add_command(grammar, options, Command::Login, "login",
+                                "Log in on this device, optionally revoking another device");
+  CLI::Option* handle = login->add_option("HANDLE", options.who,
+                                          "Username, or a login link from `chasqui devices --link` on another device");
+  add_password_file_option(*login, options);
+  add_totp_option(*login, options);
+  login->add_flag("--sso", options.uses_sso, "Log in with single sign-on in a browser")
+      ->excludes(handle)
+      ->excludes("--password-file")
+      ->excludes("--totp");
+  login->add_option("--revoke,--end", options.ends_device, "Log out the device with this number, such as a lost phone")
+      ->type_name("NUMBER");
+  login->callback([&options, handle] {
+    if (handle->empty() && !options.uses_sso) throw CLI::RequiredError("HANDLE or --sso");
+    options.command = Command::Login;
+  });
+}
+
+void add_credential_commands(CLI::App& grammar, Options& options) {
+  CLI::App* reset = add_command(grammar, options, Command::ResetPassword, "reset-password",
+                                "Choose a password with a link from an administrator");
+  reset->add_option("URL", options.link, "The link or its token. A link also selects the server")->required();
+  add_password_file_option(*reset, options);
+
+  CLI::App* totp = add_command(grammar, options, Command::Totp, "totp", "Turn two-factor authentication on or off");
+  const auto add_totp_action = [&](const char* name, const char* summary) {
+    return totp->add_subcommand(name, summary)->callback([&options, name] { options.who = name; });
+  };
+  add_totp_action("status", "Show whether two-factor authentication is on (the default action)");
+  add_password_file_option(*add_totp_action("enable", "Set up an authenticator app"), options);
+  add_totp_action("confirm", "Finish the setup and print the recovery codes")
+      ->add_option("CODE", options.totp, "Current code from the authenticator app")
+      ->required();
+  CLI::App* disable = add_totp_action("disable", "Turn two-factor authentication off");
+  add_password_file_option(*disable, options);
+  add_totp_option(*disable, options);
+
+  add_command(grammar, options, Command::Token, "token", "Print this device's secret bearer token for the HTTP API");
+}
+
+void add_people_commands(CLI::App& grammar, Options& options) {
+  CLI::App* directory = add_command(grammar, options, Command::Directory, "directory",
+                                    "Find people by name, if the server has a user directory");
+  directory->add_option("NAME", options.words, "Beginning of a username or name (default: list everyone)");
+  add_paging_options(*directory, options);
+
+  CLI::App* abuse = add_command(grammar, options, Command::Report, "report",
+                                "Report a person or a message to the server's administrators");
+  abuse->add_option("WHO", options.who, "Username of the person, or the conversation that contains the message")
+      ->required();
+  abuse->add_option("SEQ", options.seq, "Number of the message, from `history --numbers` (default: report the person)")
+      ->check(CLI::PositiveNumber);
+  abuse->add_option("--reason", options.reason, "Explanation for the administrators");
+}
+
 void add_account_commands(CLI::App& grammar, Options& options) {
-  for (const Command command : {Command::Register, Command::Login}) {
-    const bool is_new = command == Command::Register;
-    CLI::App* sub = add_command(grammar, options, command, is_new ? "register" : "login",
-                                is_new ? "Create an account and log in on this device"
-                                       : "Log in on this device, optionally revoking another device");
-    sub->add_option("HANDLE", options.who,
-                    is_new ? "Username of the new account"
-                           : "Username, or a login link from `chasqui devices --link` on another device")
-        ->required();
-    sub->add_option("--password-file", options.password_file,
-                    "Read the password from the first line of FILE (- for stdin)")
-        ->type_name("FILE");
-    if (is_new) continue;
-    sub->add_option("--revoke,--end", options.ends_device, "Log out the device with this number, such as a lost phone")
-        ->type_name("NUMBER");
-  }
   CLI::App* logout =
       add_command(grammar, options, Command::Logout, "logout", "Log out this device and delete its local state");
   logout->add_flag("--force", options.force, "Log out even if there are unsent messages, and discard them");
@@ -95,6 +154,7 @@ void add_account_commands(CLI::App& grammar, Options& options) {
       ->add_option("--new-password-file", options.new_password_file,
                    "Read the new password from the first line of FILE (- for stdin)")
       ->type_name("FILE");
+  add_totp_option(*password, options);
   password->add_flag("--log-out-others", options.others_out, "Also log out all your other devices");
 
   add_command(grammar, options, Command::Export, "export", "Export your account's data as one JSON object per line")
@@ -106,10 +166,8 @@ void add_account_commands(CLI::App& grammar, Options& options) {
       ->required();
   CLI::App* unregister = add_command(grammar, options, Command::Unregister, "unregister",
                                      "Leave all groups and permanently delete your account");
-  unregister
-      ->add_option("--password-file", options.password_file,
-                   "Read the password from the first line of FILE (- for stdin)")
-      ->type_name("FILE");
+  add_password_file_option(*unregister, options);
+  add_totp_option(*unregister, options);
 }
 
 void add_chat_commands(CLI::App& grammar, Options& options, std::vector<std::string>& words) {
@@ -148,7 +206,7 @@ void add_chat_commands(CLI::App& grammar, Options& options, std::vector<std::str
   inbox->add_flag("--read", options.read, "Mark the printed messages as read and send read receipts");
 }
 
-// Prints the help for `chasqui help [COMMAND [ACTION]]` and returns the exit code.
+// Prints the help for `chasqui help [COMMAND [ACTION...]]` and returns the exit code.
 int print_help_topic(const Options& options) {
   // A grammar that has already parsed would describe the command it parsed, which is `help`.
   Options ignored;
@@ -156,7 +214,9 @@ int print_help_topic(const Options& options) {
   const CLI::App* topic = grammar.get();
   std::string parent_path;
   std::string path = topic->get_name();
-  for (const std::string& name : {options.who, options.help_action}) {
+  std::vector<std::string> topics = options.help_actions;
+  topics.insert(topics.begin(), options.who);
+  for (const std::string& name : topics) {
     if (name.empty()) continue;
     const std::vector<std::string> known = command_names(*topic);
     if (std::find(known.begin(), known.end(), name) == known.end()) {
@@ -188,7 +248,9 @@ std::unique_ptr<CLI::App> make_grammar(Options& options) {
   grammar->set_version_flag("--version", std::string("chasqui ") + CHASQUI_VERSION);
   grammar->footer(footer);
   add_common(*grammar, options);
+  add_login_commands(*grammar, options);
   add_account_commands(*grammar, options);
+  add_credential_commands(*grammar, options);
 
   const auto words = std::make_shared<std::vector<std::string>>();
   add_chat_commands(*grammar, options, *words);
@@ -204,6 +266,8 @@ std::unique_ptr<CLI::App> make_grammar(Options& options) {
   });
 
   add_group_command(*grammar, options);
+  add_people_commands(*grammar, options);
+  add_admin_command(*grammar, options);
   add_cluster_command(*grammar, options);
   // Listed for help and completion; cli/admin/server_tool.h runs it.
   add_command(*grammar, options, Command::None, "backup", "Create, list, verify, prune or restore backups of a server")
@@ -221,7 +285,7 @@ std::unique_ptr<CLI::App> make_grammar(Options& options) {
       ->check(CLI::IsMember({"bash", "zsh", "fish"}));
   CLI::App* help = add_command(*grammar, options, Command::Help, "help", "Show the help for a command");
   help->add_option("COMMAND", options.who, "Command to describe (default: list all commands)");
-  help->add_option("ACTION", options.help_action, "Action of `cluster` or `group`, as in `chasqui help cluster drain`");
+  help->add_option("ACTION", options.help_actions, "Action of the command, as in `chasqui help admin user create`");
   uncover_words(*grammar);
   return grammar;
 }

@@ -15,6 +15,12 @@ void add_group_command(CLI::App& grammar, Options& options);
 // its positional arguments in `options.operands`.
 void add_cluster_command(CLI::App& grammar, Options& options);
 
+// Adds `chasqui admin` and its actions (arguments_admin.cc). Parsing fills `options.admin`.
+void add_admin_command(CLI::App& grammar, Options& options);
+
+// Adds --limit, --all and --cursor to a command that prints a list.
+void add_paging_options(CLI::App& command, Options& options);
+
 // `options` must outlive the App.
 [[nodiscard]] std::unique_ptr<CLI::App> make_grammar(Options& options);
 

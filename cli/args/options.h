@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -49,7 +50,13 @@ enum class Command {
   Cluster,
   Help,
   Api,
-  Doctor
+  Doctor,
+  Admin,
+  ResetPassword,
+  Totp,
+  Token,
+  Report,
+  Directory
 };
 
 // `chasqui group ACTION ...`; what belongs to which action says arguments_group.cc.
@@ -85,6 +92,17 @@ struct DeviceOptions {
   bool links = false;  // instead: one more is logged in, by a link
 };
 
+struct AdminAction;
+
+// `chasqui admin TOPIC ACTION ...`
+struct AdminOptions {
+  const AdminAction* action = nullptr;
+  std::map<std::string, std::vector<std::string>> values;  // of the given parameters, by request member
+  bool has_data_directory = false;                         // --data-dir was passed
+  bool has_home = false;                                   // --home was passed, or CHASQUI_HOME is set
+  bool is_confirmed = false;
+};
+
 struct Options {
   Command command = Command::None;
   // Of all commands.
@@ -96,8 +114,8 @@ struct Options {
   std::uint32_t timeout_s = 30;  // without any progress
   // Of some.
   std::uint32_t ends_device = 0;
-  std::string who;          // WHO, HANDLE, SHELL, or help's COMMAND
-  std::string help_action;  // ACTION in `chasqui help COMMAND ACTION`
+  std::string who;                        // WHO, HANDLE, SHELL, or help's COMMAND
+  std::vector<std::string> help_actions;  // ACTION in `chasqui help COMMAND ACTION...`
   std::string password_file;
   std::optional<std::string> text;  // nullopt: from stdin
   std::uint64_t seq = 0;            // of the message that it is about
@@ -136,6 +154,14 @@ struct Options {
   std::string new_password_file;
   bool others_out = false;  // password: the other devices are logged out
   std::string request;      // api: a ClientFrame in JSON
+
+  AdminOptions admin;
+  std::string link;    // an invitation or password reset link, or only its token
+  std::string totp;    // a TOTP code or a recovery code
+  std::string reason;  // of a report
+  std::string cursor;  // where a list continues
+  bool lists_all = false;
+  bool uses_sso = false;
 };
 
 constexpr const char* default_server = "http://127.0.0.1:8080";

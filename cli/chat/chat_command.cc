@@ -470,7 +470,10 @@ class Chat {
       (sender == device_.me().user ? last_.own : last_.other) = event.seq();
       if (sender == peer_) last_.other = event.seq();
     }
-    if (sender == device_.me().user) {
+    if (event.by_moderator() && sender == device_.me().user) {
+      name_day(event.time_ms());
+      screen_.show_message(conversation_, event, device_.me().handle, names_);
+    } else if (sender == device_.me().user) {
       if (!is_pending_own(event)) show_earlier_own(event);
       own_events_[event.seq()] = event.blobs().empty() ? client::Event() : event;
       if (own_events_.size() > own_max) own_events_.erase(own_events_.begin());

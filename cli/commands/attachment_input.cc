@@ -12,6 +12,7 @@
 #include "cli/format/outcome.h"
 #include "cli/format/printable.h"
 #include "cli/format/text_lines.h"
+#include "cli/terminal/prompts.h"
 
 namespace chasqui::cli {
 namespace {
@@ -86,12 +87,8 @@ absl::Status confirm_location_risk(const Options& options, const OutgoingFile& f
   const std::string warning = file.location_warning();
   if (warning.empty()) return absl::OkStatus();
   std::fprintf(stderr, "chasqui: warning: %s\n", printable(warning, " ").c_str());
-  if (options.json || ::isatty(STDIN_FILENO) != 1 || ::isatty(STDOUT_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
-    return absl::OkStatus();
-  std::fputs("Send it anyway? [y/N] ", stderr);
-  std::array<char, 256> answer{};
-  if (std::fgets(answer.data(), answer.size(), stdin) != nullptr && (answer[0] == 'y' || answer[0] == 'Y'))
-    return absl::OkStatus();
+  if (options.json || !is_interactive() || ::isatty(STDOUT_FILENO) != 1) return absl::OkStatus();
+  if (ask_yes_or_no("Send it anyway?")) return absl::OkStatus();
   return absl::FailedPreconditionError("nothing was sent");
 }
 

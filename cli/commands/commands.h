@@ -28,6 +28,12 @@ int run_inbox(const Options& options);
 int run_group(const Options& options);
 int run_chat(const Options& options);
 int run_cluster(const Options& options);
+int run_admin(const Options& options);
+int run_reset_password(const Options& options);
+int run_totp(const Options& options);
+int run_token(const Options& options);
+int run_report(const Options& options);
+int run_directory(const Options& options);
 int run_doctor(const Options& options);
 
 }  // namespace chasqui::cli

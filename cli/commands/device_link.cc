@@ -20,7 +20,7 @@
 #include "cli/format/outcome.h"
 #include "cli/home/names.h"
 #include "cli/ipc/session.h"
-#include "cli/media/confined.h"
+#include "cli/terminal/prompts.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
@@ -36,10 +36,7 @@ void print_device_link(const std::string& link, bool is_json) {
   std::printf("%s\n", (is_json ? json::serialize(json::object{{"link", link}}) : link).c_str());
   std::fflush(stdout);
   if (is_json) return;
-  if (::isatty(STDERR_FILENO) != 0) {
-    const auto code = run_confined({"qrencode", "--type=ANSIUTF8", "--margin=2"}, file_of(link).get(), {});
-    std::fputs(code.ok() ? code->c_str() : "Install qrencode to also show this link as a QR code.\n", stderr);
-  }
+  show_qr_code(link);
   std::fputs(
       "Open the link on the other device, or run this command on it: chasqui login 'LINK'\n"
       "The link works once, and expires after two minutes or when you press Ctrl-C. Keep it secret.\n",

@@ -1,13 +1,17 @@
-// password and unregister: what only the account's password allows.
+// password, reset-password and unregister: the commands that set or require the account's password.
 #include <cstdio>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "cli/args/typed_words.h"
 #include "cli/commands/account.h"
+#include "cli/commands/api_client.h"
 #include "cli/commands/commands.h"
 #include "cli/format/outcome.h"
+#include "cli/format/printable.h"
+#include "cli/format/url_text.h"
 #include "cli/ipc/session.h"
 
 namespace chasqui::cli {
@@ -26,8 +30,38 @@ absl::Status change(const Options& options) {
   if (!password.ok()) return password.status();
   const auto changed = ask_password(options.new_password_file, me.handle, true, "New password");
   if (!changed.ok()) return changed.status();
-  return change_password(*std::move(server), me.handle, *password, *changed,
-                         options.others_out ? me.device : DeviceId(), seconds(options.timeout_s));
+  std::string totp = options.totp;
+  return with_totp(totp, [&] {
+    return change_password(*server, me.handle, *password, *changed, totp, options.others_out ? me.device : DeviceId(),
+                           seconds(options.timeout_s));
+  });
+}
+
+absl::Status redeem_reset_link(const Options& options) {
+  const absl::StatusOr<TokenLink> link = parse_token_link(tidy_name(options.link), "reset");
+  if (!link.ok()) return link.status();
+  // A user who forgot the password may still have a login, which knows the server and its CA.
+  const auto home = Home::open(options.home);
+  if (!home.ok()) return home.status();
+  const Login login = read_login(*home).value_or(Login());
+  Options chosen = options;
+  if (chosen.server.empty()) chosen.server = link->server;
+  const auto servers = choose_server(chosen, login.server, authority_of(*home, login));
+  if (!servers.ok()) return servers.status();
+
+  const auto password = ask_password(options.password_file, "", true, "New password");
+  if (!password.ok()) return password.status();
+  const ApiClient api = ApiClient::over_http(*servers, "", seconds(options.timeout_s));
+  const auto user = api.call("POST", "/v1/password-reset", {{"token", link->token}, {"password", password->bytes()}});
+  if (!user.ok()) return user.status();
+  const std::string handle = printable(string_at(*user, "handle"), " ");
+  if (options.json) {
+    print_json_line(*user);
+  } else {
+    std::printf("The password is set. To log in, run: %schasqui --server %s login %s\n",
+                handle == login.credentials.handle ? "chasqui logout; " : "", servers->text().c_str(), handle.c_str());
+  }
+  return absl::OkStatus();
 }
 
 // Else its groups would go on writing to somebody who is not there. A refusal: it is no member any more.
@@ -81,10 +115,12 @@ absl::Status unregister(const Options& options) {
   const auto password = ask_password(options.password_file, handle, false);
   if (!password.ok()) return password.status();
   const Duration timeout = seconds(options.timeout_s);
+  std::string totp = options.totp;
+  const auto dry_run = [&] { return delete_account(*server, handle, *password, totp, true, timeout); };
   // With a wrong password nobody leaves anything.
-  if (absl::Status right = delete_account(*server, handle, *password, true, timeout); !right.ok()) return right;
+  if (absl::Status right = with_totp(totp, dry_run); !right.ok()) return right;
   if (absl::Status left = leave_groups(**session); !left.ok()) return left;
-  if (absl::Status gone = delete_account(*server, handle, *password, false, timeout); !gone.ok()) return gone;
+  if (absl::Status gone = delete_account(*server, handle, *password, totp, false, timeout); !gone.ok()) return gone;
   return forget_login(home);  // the lock is held until the session goes
 }
 
@@ -95,6 +131,10 @@ int run_password(const Options& options) {
   report(status);
   if (status.ok() && !options.json) std::printf("the password is changed\n");
   return exit_code(status);
+}
+
+int run_reset_password(const Options& options) {
+  return finish_command(redeem_reset_link(options));
 }
 
 int run_unregister(const Options& options) {

@@ -32,10 +32,10 @@ absl::Status end_status(const client::Ended& ended) {
         "another client connected as this device, using a copy of this client data directory: use only one copy");
   }
   if (ended.is_unknown_device) {
-    return absl::UnauthenticatedError(absl::StrCat("the server does not know this device, so it is logged out (",
-                                                   message,
-                                                   "). If the server was restored or lost its disk, try again later or "
-                                                   "run `chasqui login HANDLE`; your messages are kept"));
+    return absl::UnauthenticatedError(
+        absl::StrCat("this device is logged out (", message,
+                     "). Either its login has expired, or the server does not know this device, for example after a "
+                     "restore. Run `chasqui login HANDLE` or `chasqui login --sso`; your messages are kept"));
   }
   if (ended.reason == client::GoAway::REVOKED) {
     return absl::UnauthenticatedError(absl::StrCat("this device is logged out", message.empty() ? "" : " (", message,

@@ -264,7 +264,7 @@ std::string content_words(const Payload& payload) {
   return words;
 }
 
-std::optional<std::uint32_t> parse_seconds(std::string_view typed) {
+std::optional<std::uint32_t> parse_seconds(std::string_view typed, std::uint32_t seconds_max) {
   if (typed == "off") return 0;
   if (typed.size() < 2) return std::nullopt;
   std::uint64_t unit = 0;
@@ -279,7 +279,7 @@ std::optional<std::uint32_t> parse_seconds(std::string_view typed) {
   if (typed.substr(0, typed.size() - 1).find_first_not_of("0123456789") != std::string_view::npos) return std::nullopt;
   if (!absl::SimpleAtoi(text(typed.substr(0, typed.size() - 1)), &count) || count == 0) return std::nullopt;
   const std::uint64_t seconds = unit * count;
-  if (seconds > bounds::timer_s_max) return std::nullopt;
+  if (seconds > seconds_max) return std::nullopt;
   return static_cast<std::uint32_t>(seconds);
 }
 

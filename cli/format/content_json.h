@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
+#include "core/base/bounds.h"
 #include "proto/client.pb.h"
 
 namespace chasqui::cli {
@@ -30,8 +31,9 @@ void add_content(const client::Payload& payload, boost::json::object& object);
 // "[place -12.0464, -77.0428]": likewise, in words. Of a vote: what was chosen.
 [[nodiscard]] std::string content_words(const client::Payload& payload);
 
-// "30s", "10m", "24h", "7d" or "off"; nullopt: none of these, or over a year.
-[[nodiscard]] std::optional<std::uint32_t> parse_seconds(std::string_view typed);
+// "30s", "10m", "24h", "7d" or "off"; nullopt: none of these, or over `seconds_max`.
+[[nodiscard]] std::optional<std::uint32_t> parse_seconds(std::string_view typed,
+                                                         std::uint32_t seconds_max = bounds::timer_s_max);
 [[nodiscard]] std::string seconds_words(std::uint32_t seconds);
 [[nodiscard]] std::string size_words(std::uint64_t bytes);  // "1.2 MB"
 

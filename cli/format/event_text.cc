@@ -79,6 +79,7 @@ json::object event_object(const ConversationId& conversation, const client::Even
     object["about"] = std::string(about_name(event.about().kind()));
     object["about_seq"] = event.about().seq();
   }
+  if (event.by_moderator()) object["by_moderator"] = true;
   if (event.edited_by() != 0) object["edited_by"] = event.edited_by();
   if (event.expires_ms() != 0) object["expires_ms"] = event.expires_ms();
   client::Payload payload;
@@ -134,6 +135,7 @@ std::string shown_text(const json::object& event, std::string_view newline) {
   std::string said(string_in(event, "text"));
   const json::value* seq = event.if_contains("about_seq");
   const std::uint64_t about_seq = seq != nullptr && seq->is_number() ? seq->to_number<std::uint64_t>() : 0;
+  if (event.contains("by_moderator")) return absl::StrCat("[a moderator deleted message ", about_seq, "]");
   if (const json::value* votes = event.if_contains("votes"); votes != nullptr && votes->is_array()) {
     for (const json::value& vote : votes->get_array()) {
       if (vote.is_number()) absl::StrAppend(&said, said.empty() ? "" : ", ", vote.to_number<std::uint64_t>());

@@ -9,6 +9,7 @@
 // it is to disappear, and in a history "pinned" if it is. A change of a group has kind "group" and "change"
 // (group_text.h). In a history and in the inbox there is also where it was said: "with", a handle, or "title", of a
 // group; and of who has written and was not answered yet "from_name", what they call themselves.
+// A deletion by a server administrator has "by_moderator", and its "from" is the author of the deleted message.
 #pragma once
 
 #include <boost/json.hpp>

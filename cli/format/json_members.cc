@@ -27,4 +27,28 @@ const json::object* object_at(const json::object& object, const char* name) {
   return value != nullptr ? value->if_object() : nullptr;
 }
 
+std::vector<json::object> objects_at(const json::object& object, const char* name) {
+  std::vector<json::object> elements;
+  const json::value* value = object.if_contains(name);
+  if (value == nullptr || !value->is_array()) return elements;
+  for (const json::value& element : value->get_array()) {
+    if (element.is_object()) elements.emplace_back(element.get_object());
+  }
+  return elements;
+}
+
+std::vector<std::string> strings_at(const json::object& object, const char* name) {
+  std::vector<std::string> elements;
+  const json::value* value = object.if_contains(name);
+  if (value == nullptr || !value->is_array()) return elements;
+  for (const json::value& element : value->get_array()) {
+    if (element.is_string()) elements.emplace_back(element.get_string());
+  }
+  return elements;
+}
+
+std::string scalar_text(const json::value& value) {
+  return value.is_string() ? std::string(value.get_string()) : json::serialize(value);
+}
+
 }  // namespace chasqui::cli

@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <unistd.h>
 
+#include <boost/json.hpp>
 #include <cstdio>
 
 #include "absl/strings/cord.h"
@@ -45,6 +46,26 @@ void report(const absl::Status& status) {
   } else {
     std::fprintf(stderr, "chasqui: %s: %s\n", code_name(status.code()).c_str(), message.c_str());
   }
+}
+
+int finish_command(absl::Status status) {
+  status.Update(flush_stdout());
+  report(status);
+  return exit_code(status);
+}
+
+absl::Status flush_stdout() {
+  const bool is_written = std::fflush(stdout) == 0 && std::ferror(stdout) == 0;
+  return is_written ? absl::OkStatus() : absl::DataLossError("stdout cannot be written");
+}
+
+void print_json_line(const boost::json::object& object) {
+  std::puts(boost::json::serialize(object).c_str());
+}
+
+void print_notice(std::string_view notice) {
+  std::fflush(stdout);
+  if (!notice.empty()) std::fprintf(stderr, "%s\n", printable(notice, " ").c_str());
 }
 
 absl::StatusCode code_from_name(std::string_view name) {

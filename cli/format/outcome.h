@@ -4,6 +4,7 @@
 // something else; 3 unreachable, or out of time: the same command may work later.
 #pragma once
 
+#include <boost/json/fwd.hpp>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,14 @@ constexpr int exit_unreachable = 3;
 
 // "chasqui: NOT_FOUND: nobody is called x"; nothing for Ok.
 void report(const absl::Status& status);
+
+// Flushes stdout, reports any error, and returns the exit code.
+[[nodiscard]] int finish_command(absl::Status status);
+[[nodiscard]] absl::Status flush_stdout();
+
+void print_json_line(const boost::json::object& object);
+// Prints one line on stderr, after any pending output. An empty notice prints nothing.
+void print_notice(std::string_view notice);
 
 // From a canonical name as the API says it ("NOT_FOUND"); Unknown if there is no such name.
 [[nodiscard]] absl::StatusCode code_from_name(std::string_view name);

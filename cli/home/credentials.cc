@@ -47,6 +47,14 @@ std::string to_hex(std::string_view bytes) {
   return absl::BytesToHexString(text(bytes));
 }
 
+std::string bearer_token(const client::Credentials& credentials) {
+  return absl::StrCat(credentials.user.value(), ".", credentials.device.value(), ".", to_hex(credentials.secret));
+}
+
+bool has_stored_login(const std::string& home_directory) {
+  return !home_directory.empty() && ::access((home_directory + "/credentials.json").c_str(), F_OK) == 0;
+}
+
 absl::StatusOr<Login> read_login(const Home& home) {
   const std::string path = home.path("credentials.json");
   auto object = read_object(path);

@@ -19,6 +19,8 @@ struct Login {
 
 // NotFound (as a usage error): nobody is logged in here. DataLoss: the file is damaged.
 [[nodiscard]] absl::StatusOr<Login> read_login(const Home& home);
+// Unlike Home::open(), this does not create the directory.
+[[nodiscard]] bool has_stored_login(const std::string& home_directory);
 [[nodiscard]] absl::Status write_login(const Home& home, const Login& login);
 // The authority that this login trusts, "" for the system's: the file where it was, so that a renewed one counts; if it
 // was moved away, the copy that the home has of it.
@@ -34,6 +36,9 @@ struct Login {
 [[nodiscard]] absl::StatusOr<std::string> pending_secret(const Home& home, const std::string& server,
                                                          const std::string& handle, const std::string& kind);
 [[nodiscard]] absl::Status forget_pending(const Home& home);
+
+// The token that authenticates this device over HTTP.
+[[nodiscard]] std::string bearer_token(const client::Credentials& credentials);
 
 [[nodiscard]] std::string to_hex(std::string_view bytes);
 [[nodiscard]] std::string from_hex(const std::string& hex);  // empty: these are no lower-case hexadecimal digits

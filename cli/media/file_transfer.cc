@@ -210,10 +210,7 @@ int look_at_progress(void* context, curl_off_t /*down_of*/, curl_off_t down, cur
 
 FileTransfer::FileTransfer(net::ServerList servers, const client::Credentials& me, Duration patience,
                            const std::atomic<bool>* is_stopped)
-    : servers_(std::move(servers)),
-      token_(absl::StrCat(me.user.value(), ".", me.device.value(), ".", to_hex(me.secret))),
-      patience_(patience),
-      is_stopped_(is_stopped) {
+    : servers_(std::move(servers)), token_(bearer_token(me)), patience_(patience), is_stopped_(is_stopped) {
   curl_global_init(CURL_GLOBAL_DEFAULT);
 }
 

@@ -89,8 +89,8 @@ class Silence {
 };
 
 absl::StatusOr<Password> prompt(int terminal, const std::string& question) {
+  const Silence silence(terminal);  // first, because it discards pending input
   if (absl::Status asked = write_all(terminal, question, "/dev/tty"); !asked.ok()) return asked;
-  const Silence silence(terminal);
   return read_line(terminal, "/dev/tty");
 }
 
@@ -111,7 +111,7 @@ absl::StatusOr<Password> ask_password(const std::string& file, std::string_view 
   const Descriptor terminal(::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY));
   if (!terminal.is_open())
     return usage_error("cannot prompt for the password without a terminal: pass --password-file FILE");
-  auto first = prompt(terminal.get(), absl::StrCat(text(called), " for @", text(handle), ": "));
+  auto first = prompt(terminal.get(), absl::StrCat(text(called), handle.empty() ? "" : " for @", text(handle), ": "));
   if (!first.ok() || !is_new) return first;
   auto second = prompt(terminal.get(), "Repeat the password: ");
   if (!second.ok()) return second;

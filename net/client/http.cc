@@ -16,7 +16,7 @@ namespace {
 namespace asio = boost::asio;
 namespace beast = boost::beast;
 namespace http = beast::http;
-constexpr std::uint64_t reply_bytes_max = 64 * 1024;
+constexpr std::uint64_t reply_bytes_max = 64 * 1024 * 1024;  // a page of reports contains whole messages
 
 bool is_for_tls(const http::response<http::string_body>& answer) {
   return answer.result() == http::status::upgrade_required && answer[http::field::upgrade].starts_with("TLS/");
@@ -26,16 +26,17 @@ class Call : public std::enable_shared_from_this<Call> {
  public:
   Call(asio::io_context& io, Endpoint endpoint) : io_(io), endpoint_(std::move(endpoint)) {}
 
-  void start(const std::string& path, const std::string& json, Duration timeout) {
+  void start(const HttpCall& call, Duration timeout) {
     request_.version(11);
-    request_.method(http::verb::post);
-    request_.target(path);
+    request_.method_string(call.method);
+    request_.target(call.target);
+    if (!call.token.empty()) request_.set(http::field::authorization, "Bearer " + call.token);
     request_.set(http::field::host, endpoint_.host_header());
     request_.set(http::field::content_type, "application/json");
     request_.set(http::field::accept, "application/json");
     request_.set(http::field::user_agent, "chasqui");
     request_.set(http::field::connection, "close");
-    request_.body() = json;
+    request_.body() = call.json;
     request_.prepare_payload();
     parser_.body_limit(reply_bytes_max);
     opening_ = open_stream(io_, endpoint_, timeout,
@@ -86,11 +87,10 @@ class Call : public std::enable_shared_from_this<Call> {
 
 }  // namespace
 
-absl::StatusOr<HttpReply> http_post(const Endpoint& endpoint, const std::string& path, const std::string& json,
-                                    Duration timeout) {
+absl::StatusOr<HttpReply> http_call(const Endpoint& endpoint, const HttpCall& request, Duration timeout) {
   asio::io_context io(1);
   const auto call = std::make_shared<Call>(io, endpoint);
-  call->start(path, json, timeout);
+  call->start(request, timeout);
   io.run_for(std::chrono::nanoseconds(timeout.ns));
   call->cancel();
   if (absl::IsDeadlineExceeded(call->result().status())) {

@@ -1,5 +1,4 @@
-// One HTTP call with a JSON body, for accounts and login: connect, POST, answer, close. Blocks, so it belongs before a
-// program's loop starts.
+// One HTTP call with JSON bodies on a connection of its own. It blocks, so it must not run inside an event loop.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +10,20 @@
 
 namespace chasqui::net {
 
+struct HttpCall {
+  std::string method;
+  std::string target;      // the path and query, percent-encoded
+  std::string json = {};   // the body; may be empty
+  std::string token = {};  // a bearer token; may be empty
+};
+
 struct HttpReply {
   std::uint32_t status = 0;  // of HTTP
-  std::string body;          // at most 64 KiB
+  std::string body;          // at most 64 MiB
 };
 
 // Unavailable: no answer, for the reason said. DeadlineExceeded: not within `timeout`. What the server then did is
 // unknown, so the call must be one that may be repeated.
-[[nodiscard]] absl::StatusOr<HttpReply> http_post(const Endpoint& endpoint, const std::string& path,
-                                                  const std::string& json, Duration timeout);
+[[nodiscard]] absl::StatusOr<HttpReply> http_call(const Endpoint& endpoint, const HttpCall& request, Duration timeout);
 
 }  // namespace chasqui::net

@@ -1,0 +1,212 @@
+#include "cli/admin/admin_output.h"
+
+#include <cstdio>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/admin/cluster_status.h"
+#include "cli/format/content_json.h"
+#include "cli/format/json_members.h"
+#include "cli/format/outcome.h"
+#include "cli/format/printable.h"
+
+namespace chasqui::cli {
+namespace {
+
+namespace json = boost::json;
+
+json::object object_or_empty(const json::object& object, const char* name) {
+  const json::object* member = object_at(object, name);
+  return member == nullptr ? json::object() : *member;
+}
+
+std::string time_cell(const json::object& object, const char* name) {
+  const auto time_ms = static_cast<std::int64_t>(number_at(object, name));
+  return time_ms == 0 ? "never" : date_time(time_ms);
+}
+
+std::string actor_cell(const json::object& object, const char* name) {
+  const std::string handle = string_at(object, name);
+  return handle.empty() ? "(admin socket)" : handle;
+}
+
+std::string user_cell(const json::object& object, const char* name) {
+  const json::object user = object_or_empty(object, name);
+  return user.contains("handle") ? string_at(user, "handle") : "id:" + string_at(user, "id");
+}
+
+std::string role_cell(const json::object& account) {
+  return flag_at(account, "is_bot") ? "bot" : flag_at(account, "is_admin") ? "admin" : "user";
+}
+
+std::string status_cell(const json::object& account) {
+  return flag_at(account, "is_suspended") ? "suspended" : "active";
+}
+
+std::string login_cell(const json::object& account) {
+  std::vector<std::string> methods;
+  if (flag_at(account, "has_password")) methods.emplace_back("password");
+  if (flag_at(account, "has_totp")) methods.emplace_back("totp");
+  if (flag_at(account, "has_sso")) methods.emplace_back("sso");
+  return methods.empty() ? "-" : absl::StrJoin(methods, ",");
+}
+
+std::string quantity(std::uint64_t count, const char* noun) {
+  return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
+}
+
+// The unit is spelled out, because "6m" could be mistaken for months.
+std::string period_text(std::uint64_t period_s) {
+  if (period_s % 86'400 == 0) return quantity(period_s / 86'400, "day");
+  if (period_s % 3'600 == 0) return quantity(period_s / 3'600, "hour");
+  return period_s % 60 == 0 ? quantity(period_s / 60, "minute") : quantity(period_s, "second");
+}
+
+void add_field(Table& table, const char* label, const std::string& value) {
+  if (!value.empty()) table.add({label, value});
+}
+
+void print_account_devices(const json::object& account) {
+  const bool is_bot = flag_at(account, "is_bot");
+  const std::vector<json::object> devices = objects_at(account, "devices");
+  if (!devices.empty()) std::puts("");
+  Table table(is_bot ? Table::Row{"TOKEN", "CREATED", "ACCESS", "NAME"}
+                     : Table::Row{"DEVICE", "CREATED", "LAST SEEN", "NETWORK", "NAME"});
+  for (const json::object& device : devices) {
+    Table::Row row{absl::StrCat(number_at(device, "id")), time_cell(device, "created_ms")};
+    if (!is_bot) {
+      row.insert(row.end(), {time_cell(device, "last_seen_ms"), string_at(device, "network")});
+    } else if (device.contains("hook_conversation")) {
+      row.push_back("incoming webhook to " + string_at(device, "hook_conversation"));
+    } else {
+      row.push_back(absl::StrJoin(strings_at(device, "scopes"), ","));
+    }
+    row.push_back(string_at(device, "name"));
+    table.add(std::move(row));
+  }
+  table.flush();
+}
+
+void print_account(const json::object& account, Table& table) {
+  add_field(table, "Username:", string_at(account, "handle"));
+  add_field(table, "Name:", string_at(account, "name"));
+  add_field(table, "ID:", string_at(account, "id"));
+  add_field(table, "Role:", role_cell(account));
+  add_field(table, "Status:", status_cell(account));
+  if (!flag_at(account, "is_bot")) add_field(table, "Login:", login_cell(account));
+  add_field(table, "Created:", time_cell(account, "created_ms"));
+  if (account.contains("password_reset_ms")) {
+    add_field(table, "Password reset:",
+              time_cell(account, "password_reset_ms") + " by " + actor_cell(account, "password_reset_by"));
+  }
+  if (const json::object* webhook = object_at(account, "webhook")) {
+    add_field(table, "Webhook:", string_at(*webhook, "url"));
+    add_field(table, "Last delivery:", time_cell(*webhook, "last_success_ms"));
+    const std::string error = string_at(*webhook, "last_error");
+    if (!error.empty()) add_field(table, "Last error:", time_cell(*webhook, "last_error_ms") + " " + error);
+  }
+  table.flush();
+  print_account_devices(account);
+}
+
+// Each field is one line, so that reported text cannot imitate another field or report.
+void print_report(const json::object& item, Table& table) {
+  add_field(table, "Report:", string_at(item, "id"));
+  add_field(table, "Filed:", time_cell(item, "created_ms") + " by " + user_cell(item, "reporter"));
+  add_field(table, "About:", user_cell(item, "user"));
+  add_field(table, "Reason:", string_at(item, "reason"));
+  const json::object message = object_or_empty(item, "message");
+  add_field(table, "Message:", string_at(message, "text"));
+  add_field(table, "Original:", string_at(item, "original_text"));
+  add_field(table, "Location:", string_at(message, "location"));
+  for (const std::string& option : strings_at(message, "options")) add_field(table, "Option:", option);
+  for (const json::object& file : objects_at(message, "attachments")) {
+    add_field(table, "File:",
+              absl::StrCat(string_at(file, "name"), " (", size_words(number_at(file, "size_bytes")), ") ",
+                           string_at(file, "url")));
+  }
+  if (item.contains("resolution")) {
+    add_field(table, "Resolved:", string_at(item, "resolution") + " by " + actor_cell(item, "resolved_by"));
+  }
+  table.add({});
+  table.flush();
+}
+
+void print_secret(const std::string& explanation, const std::string& secret) {
+  print_notice(explanation);
+  std::puts(printable(secret, " ").c_str());
+}
+
+void print_expiring_link(const std::string& purpose, const json::object& link) {
+  print_secret(absl::StrCat(purpose, " until ", time_cell(link, "expires_ms"), ":"), string_at(link, "url"));
+}
+
+void print_created_user(const json::object& response) {
+  const std::string handle = string_at(object_or_empty(response, "account"), "handle");
+  if (const json::object* link = object_at(response, "link")) {
+    return print_expiring_link(absl::StrCat(handle, " is created, and can choose a password with this link"), *link);
+  }
+  print_notice(absl::StrCat(handle, " is created. Password login is off, so run: chasqui admin user link-sso ", handle,
+                            " SUBJECT"));
+}
+
+void print_retention(std::uint64_t period_s) {
+  if (period_s == 0) {
+    std::puts("Retention is off: messages and files are kept.");
+  } else {
+    std::printf("Messages and files are erased from the server after %s.\n", period_text(period_s).c_str());
+  }
+}
+
+}  // namespace
+
+Table admin_table_for(AdminView view) {
+  if (view == AdminView::Users) return Table({"USERNAME", "ROLE", "STATUS", "LOGIN", "CREATED", "NAME"});
+  if (view == AdminView::Invitations) return Table({"ID", "USED", "EXPIRES", "CREATED BY", "NOTE"});
+  if (view == AdminView::AuditEntries) return Table({"TIME", "ACTOR", "NETWORK", "ACTION", "TARGET", "DETAIL"});
+  return Table();
+}
+
+std::string retention_preview_text(const json::object& totals) {
+  const std::uint64_t period_s = number_at(totals, "period_s");
+  if (period_s == 0) return "With retention off, nothing is erased.";
+  return absl::StrCat(quantity(number_at(totals, "messages"), "message"), " and ",
+                      quantity(number_at(totals, "files"), "file"), " (", size_words(number_at(totals, "file_bytes")),
+                      ") are older than ", period_text(period_s), ".");
+}
+
+void print_admin_view(AdminView view, const json::object& object, Table& table) {
+  switch (view) {
+    case AdminView::Users:
+      return table.add({string_at(object, "handle"), role_cell(object), status_cell(object), login_cell(object),
+                        time_cell(object, "created_ms"), string_at(object, "name")});
+    case AdminView::Invitations:
+      return table.add({string_at(object, "id"),
+                        absl::StrCat(number_at(object, "uses"), "/", number_at(object, "max_uses")),
+                        time_cell(object, "expires_ms"), actor_cell(object, "created_by"), string_at(object, "note")});
+    case AdminView::AuditEntries:
+      return table.add({time_cell(object, "time_ms"), actor_cell(object, "actor"), string_at(object, "network"),
+                        string_at(object, "action"), string_at(object, "target"), string_at(object, "detail")});
+    case AdminView::Reports: return print_report(object, table);
+    case AdminView::Account: return print_account(object, table);
+    case AdminView::CreatedUser: return print_created_user(object);
+    case AdminView::ResetLink:
+      return print_expiring_link("Anyone who has this link can set the account's password once", object);
+    case AdminView::Invitation:
+      return print_expiring_link("This link can create " + quantity(number_at(object, "max_uses"), "account"),
+                                 object_or_empty(object, "link"));
+    case AdminView::Token:
+      return print_secret(
+          absl::StrCat("Token ", number_at(object, "id"), " is created. Keep it secret; it is shown only once:"),
+          string_at(object, object.contains("url") ? "url" : "token"));
+    case AdminView::Webhook:
+      return print_secret("The webhook is set. Its signing secret is shown only once:", string_at(object, "secret"));
+    case AdminView::Retention: return print_retention(number_at(object, "period_s"));
+    case AdminView::RetentionPreview: std::puts(retention_preview_text(object).c_str()); return;
+    case AdminView::Health: return print_cluster_status(object_or_empty(object, "cluster"));
+    case AdminView::Result: return;  // the text depends on the request, so the caller prints it
+  }
+}
+
+}  // namespace chasqui::cli
