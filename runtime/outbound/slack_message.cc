@@ -25,7 +25,7 @@ std::string link_text(const std::string& label, const std::string& url) {
 std::optional<std::string> reference_text(std::string_view inside) {
   const std::size_t bar = inside.find('|');
   const std::string target(inside.substr(0, bar));
-  const std::string label(bar == std::string_view::npos ? "" : inside.substr(bar + 1));
+  std::string label(bar == std::string_view::npos ? "" : inside.substr(bar + 1));
   if (target == "!here" || target == "!channel" || target == "!everyone") return absl::StrCat("@", target.substr(1));
   if (target.starts_with('!') && !label.empty()) return label;  // A date or a user group.
   if (target.starts_with('@') || target.starts_with('#')) return label.empty() ? target : target.front() + label;
