@@ -1,5 +1,5 @@
-# The four languages. Generated code is compiled once, without our warnings, and included as "proto/NAME.pb.h".
-set(protos client peer log state)
+# Generated code is compiled once, without our warnings, and included as "proto/NAME.pb.h".
+set(protos client peer log state records)
 set(generated)
 foreach(name ${protos})
   add_custom_command(
@@ -18,10 +18,15 @@ endif()
 target_link_libraries(proto PUBLIC chasqui_options protobuf::libprotobuf)
 target_include_directories(proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 
-# A library of its own, so that only the server links it.
-set(backup ${CMAKE_BINARY_DIR}/proto/backup.pb)
-add_custom_command(OUTPUT ${backup}.cc ${backup}.h
-  COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR} proto/backup.proto
-  DEPENDS backup.proto state.proto COMMENT "protoc backup.proto")
-add_library(backup_proto STATIC ${backup}.cc)
-target_link_libraries(backup_proto PUBLIC proto)
+# Libraries of their own, so that only the server links them.
+foreach(name api backup)
+  set(output ${CMAKE_BINARY_DIR}/proto/${name}.pb)
+  add_custom_command(OUTPUT ${output}.cc ${output}.h
+    COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR} proto/${name}.proto
+    DEPENDS ${name}.proto state.proto COMMENT "protoc ${name}.proto")
+  add_library(${name}_proto STATIC ${output}.cc)
+  target_link_libraries(${name}_proto PUBLIC proto)
+  if(CHASQUI_SANITIZE MATCHES address)
+    set_source_files_properties(${output}.cc PROPERTIES COMPILE_OPTIONS -fno-sanitize=address,undefined)
+  endif()
+endforeach()

@@ -179,6 +179,14 @@
     "Length of an HTTP request's path and query. Above it, the server returns 414 and closes the connection.")         \
   X(http_body_bytes_max, 16384, 16384, "bytes",                                                                        \
     "Size of an account request's JSON body. Above it, the server returns 413 and closes the connection.")             \
+  X(api_body_bytes_max, 524288, 524288, "bytes",                                                                       \
+    "Size of an HTTP API request's body. Above it, the server returns 413 and closes the connection.")                 \
+  X(api_token_burst, 200, 1000000, "requests",                                                                         \
+    "Burst of HTTP API requests per token and node, or per IP address without a valid token. Excess requests get "     \
+    "429.")                                                                                                            \
+  X(api_token_refill_ms, 50, 1, "ms per request", "Refill interval of `api_token_burst`.")                             \
+  X(report_user_burst, 20, 1000000, "reports", "Burst of abuse reports per user and node. Excess requests get 429.")   \
+  X(report_user_refill_ms, 600000, 1, "ms per report", "Refill interval of `report_user_burst`.")                      \
   X(http_header_ms, 10000, 10000, "ms",                                                                                \
     "Time to receive a request's headers, from the start of the connection or the previous response. The connection "  \
     "is then closed.")                                                                                                 \

@@ -190,6 +190,19 @@ std::string parked(ShardId shard, ShardId destination, UserId user, const Conver
   key.append(conversation.bytes());
   return key;
 }
+std::string record(ShardId shard, char table, std::string_view name) {
+  std::string key = tagged(shard, 'A');
+  key.push_back(table);
+  key.append(name);
+  return key;
+}
+
+std::string prefix_end(std::string prefix) {
+  while (prefix.back() == '\xff') prefix.pop_back();
+  prefix.back() = static_cast<char>(static_cast<unsigned char>(prefix.back()) + 1);
+  return prefix;
+}
+
 std::string numbers(ShardId shard) {
   return tagged(shard, 'R');
 }
@@ -278,6 +291,12 @@ std::optional<Parsed> parse(std::string_view key) {
       return std::nullopt;
     }
     parsed.number = get(rest);
+    return parsed;
+  }
+  if (tag == 'A' && !rest.empty()) {
+    parsed.kind = Kind::Record;
+    parsed.table = take(1)[0];
+    parsed.name = std::string(rest);
     return parsed;
   }
   if (tag == 'H') {

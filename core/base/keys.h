@@ -52,6 +52,10 @@ namespace chasqui::keys {
 [[nodiscard]] std::string parked(ShardId shard, ShardId destination, UserId user, const ConversationId& conversation);
 // At or below every such key of this destination or a later one; of the shard count: above all of them.
 [[nodiscard]] std::string parked_begin(ShardId shard, std::uint64_t destination);
+// A table name: a record (core/shard/records.h).
+[[nodiscard]] std::string record(ShardId shard, char table, std::string_view name);
+// The first key after all keys that start with `prefix`, which includes a tag.
+[[nodiscard]] std::string prefix_end(std::string prefix);
 [[nodiscard]] std::string numbers(ShardId shard);      // R state
 [[nodiscard]] std::string cluster_map(ShardId shard);  // M map
 // Of this replica alone: neither hashed nor sent to another.
@@ -81,7 +85,8 @@ enum class Kind : std::uint8_t {
   UnnamedBlob,
   Picture,
   ClusterMap,
-  Revocations
+  Revocations,
+  Record
 };
 
 struct Parsed {
@@ -95,6 +100,8 @@ struct Parsed {
   std::int64_t expires_ms = 0;  // Expiry, UnnamedBlob
   std::string handle;           // Handle
   std::string hash;             // Blob, UnnamedBlob
+  char table = 0;               // Record
+  std::string name;             // Record
 };
 [[nodiscard]] std::optional<Parsed> parse(std::string_view key);
 // Of a key, or of where a range begins.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/shard/blobs.h"
+#include "core/shard/records.h"
 
 namespace chasqui::restore {
 
@@ -32,6 +33,8 @@ void Editor::apply(ShardId shard, const Change& change) {
   shard::Effects effects;
   change(view, effects);
   shard::count_namings(view, effects);
+  shard::index_changed_accounts(view, effects);
+  if (shard::writes_records(effects)) numbers.set_has_records(true);
   for (shard::Effects::Change& row : effects.changes) {
     row.row ? overlay.put(std::move(row.key), *std::move(row.row)) : overlay.remove(row.key);
   }

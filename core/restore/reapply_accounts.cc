@@ -4,6 +4,7 @@
 #include "core/restore/steps.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
+#include "core/shard/records.h"
 
 namespace chasqui::restore {
 
@@ -11,11 +12,16 @@ void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& c
   const ShardId shard = shard_of(user, editor.state().shards);
   const auto latest = plan.latest->get<state::Account>(keys::account(shard, user));
   editor.apply(shard, [&](const shard::ShardView& view, shard::Effects& effects) {
-    if (view.account(user) == nullptr) return;
+    if (view.account(user) == nullptr) {
+      if (!latest || !latest->security().is_suspended()) return;
+      log::AccountChange::Create create;  // otherwise single sign-on would create the account again, unsuspended
+      create.set_handle(latest->handle());
+      *create.mutable_security() = latest->security();
+      effects = shard::create_managed_account(view, user, create);
+      return;
+    }
     if (!latest && !plan.skips_deletions) {
-      log::DeleteAccount deletion;
-      deletion.set_user(user.value());
-      effects = shard::delete_account(view, deletion);
+      effects = shard::erase_account(view, user, true);
       ++counts.deletions;
       return;
     }
@@ -25,6 +31,13 @@ void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& c
       effects.remove(keys::device(shard, user, DeviceId(device)));
     }
     account.clear_devices();
+    if (!latest && account.has_security()) {  // the deletion is undone, but it may hide earlier restrictions
+      account.mutable_security()->clear_is_admin();
+      account.mutable_security()->clear_reset_link();
+      account.mutable_security()->clear_webhook();
+    }
+    const auto tombstone = plan.latest->get<records::Record>(shard::deleted_key(shard, user));
+    if (!latest && tombstone && tombstone->was_suspended()) account.mutable_security()->set_is_suspended(true);
     if (latest) {
       // The later devices come too, because a device that has replaced its token is one of them.
       for (const std::uint32_t device : latest->devices()) {
@@ -36,6 +49,8 @@ void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& c
       }
       if (account.credential() != latest->credential()) ++counts.passwords;
       account.set_credential(latest->credential());
+      account.clear_security();
+      if (latest->has_security()) *account.mutable_security() = latest->security();
       account.set_last_device(std::max(account.last_device(), latest->last_device()));
       account.set_presence(latest->presence());
       account.set_adds(latest->adds());

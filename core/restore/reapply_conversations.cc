@@ -181,6 +181,7 @@ void reapply_deletion(Editor& editor, const Plan& plan, const keys::Parsed& key,
     state::Header header = *view.header(id);
     client::Event event = shard::next_event(view, command, header);
     event.set_withheld(original.withheld());
+    event.set_by_moderator(original.by_moderator());
     if (!id.is_group()) shard::note_withheld(id, false, event, header);
     shard::carry_out(view, id, command, std::move(target), event, header, effects);
     effects.put(keys::event(key.shard, id, Seq(event.seq())), shard::serialize(event));

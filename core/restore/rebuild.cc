@@ -5,10 +5,12 @@
 
 #include "core/base/seq_ranges.h"
 #include "core/restore/steps.h"
+#include "core/shard/access.h"
 #include "core/shard/counts.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
 #include "core/shard/group.h"
+#include "core/shard/records.h"
 #include "core/shard/versions.h"
 
 namespace chasqui::restore {
@@ -79,6 +81,10 @@ class Rebuild {
     editor_.apply(shard_of(user, state_.shards), [&](const shard::ShardView& view, shard::Effects& effects) {
       if (view.account(user) == nullptr) return;
       const state::Index* old = view.index_entry(user, id);
+      const Seq known(old == nullptr ? 0 : old->head());
+      if (shard::has_active_webhook(*view.account(user)) && known < Seq(marks.head)) {
+        shard::add_pending_work(view, user, id.bytes(), known, Seq(marks.head), effects);
+      }
       if (old != nullptr && old->version() >= editor_.first_index()) {  // a former member who is invited again
         entry.set_invited(old->invited());
         entry.set_version(old->version());

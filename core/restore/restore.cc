@@ -83,8 +83,34 @@ Reapplied reapply_restrictions(Editor& editor, const Plan& plan) {
   return counts;
 }
 
+// What these commands expect may have been written in the gap before them.
+void drop_preconditions(const State& latest, ShardId shard, log::Command& command) {
+  if (command.has_set_credential()) command.mutable_set_credential()->clear_verified_credential();
+  if (command.has_delete_account()) command.mutable_delete_account()->clear_verified_credential();
+  if (!command.has_transaction()) return;
+  log::Transaction& transaction = *command.mutable_transaction();
+  for (log::RecordWrite& write : *transaction.mutable_writes()) {
+    if (write.value().empty() || latest.store.get(write.key())) write.clear_expected();
+  }
+  if (transaction.account().has_add_token()) transaction.clear_account();  // the token would get another ID here
+  if (!transaction.account().has_redeem_reset()) return;
+  const std::string key = keys::account(shard, UserId(transaction.account().user()));
+  auto account = latest.get<state::Account>(key);
+  if (!account || account->security().has_reset_link()) return;
+  state::ResetLink& link = *account->mutable_security()->mutable_reset_link();
+  link.set_secret_hash(transaction.account().redeem_reset().secret_hash());
+  link.set_expires_ms(INT64_MAX);
+  if (std::ranges::any_of(transaction.writes(),
+                          [&](const log::RecordWrite& write) { return latest.store.get(write.key()).has_value(); }))
+    return;  // a retry
+  WriteBatch batch;
+  batch.put(key, shard::serialize(*account));
+  latest.store.write(batch);
+}
+
 // A send needs the number that its conversation expects now.
 bool renumber(shard::Machine& machine, log::Send& send) {
+  if (send.has_key()) return true;
   const auto conversation = ConversationId::parse(send.conversation());
   const UserId user(send.sender());
   const DeviceId device(send.device());
@@ -112,6 +138,8 @@ Reapplied begin_new_history(const State& state, const Plan& plan) {
   for (const std::string& key : plan.lost_files) forget_file(editor, keys::parse(key).value());
   if (!plan.lost_files.empty()) state.for_each(true, std::bind_front(drop_dangling_references, std::ref(editor)));
   const Reapplied counts = plan.latest != nullptr ? reapply_restrictions(editor, plan) : Reapplied();
+  if (plan.latest != nullptr) reapply_records(editor, plan);
+  rewind_pending_work(editor);
   rebuild_derived_rows(editor);
   state.for_each(false, [&](const keys::Parsed& key, const Row& row) {
     if (key.kind != Account) return;
@@ -138,9 +166,11 @@ void apply_restrictions(const State& latest, ShardId shard, const log::Entry& en
     }
     const bool is_send = command.send().about_kind() == client::About::DELETION || !command.send().change().empty();
     if (!is_send && !command.has_remove_device() && !command.has_renew_device() && !command.has_set_credential() &&
-        !command.has_delete_account() && !command.has_set_gate() && !command.has_set_privacy() && !command.has_hide()) {
+        !command.has_delete_account() && !command.has_set_gate() && !command.has_set_privacy() && !command.has_hide() &&
+        !command.has_transaction()) {
       continue;
     }
+    drop_preconditions(latest, shard, command);
     shard::Machine machine(shard, latest.shards, latest.store);
     if (is_send && !renumber(machine, *command.mutable_send())) continue;
     log::Entry single;

@@ -14,6 +14,10 @@ void reapply_deletion(Editor& editor, const Plan& plan, const keys::Parsed& key,
 void reapply_group(Editor& editor, const Plan& plan, const keys::Parsed& key, const state::Group& latest,
                    Reapplied& counts);
 
+void reapply_records(Editor& editor, const Plan& plan);
+// Makes pending work consistent with the restored conversations. Call it before the indexes are rebuilt.
+void rewind_pending_work(Editor& editor);
+
 // Returns false if the block already exists or the account does not.
 bool block(Editor& editor, UserId user, UserId other);
 

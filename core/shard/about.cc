@@ -194,4 +194,10 @@ void carry_out(const ShardView& view, const ConversationId& conversation, const 
   if (target) carry_out_about(view, conversation, event, *std::move(target), header, effects);
 }
 
+bool has_erasable_payload(const client::Event& event) {
+  const About::Kind kind = event.about().kind();
+  if (kind == About::EDIT || kind == About::DELETION || kind == About::PIN || kind == About::UNPIN) return false;
+  return !event.has_change() && event.erased_by() == 0 && !event.expired();
+}
+
 }  // namespace chasqui::shard

@@ -32,4 +32,7 @@ void carry_out(const ShardView& view, const ConversationId& conversation, const 
 void erase_message(const ShardView& view, const ConversationId& conversation, client::Event message, Seq by,
                    state::Header& header, Effects& effects);
 
+// Edits are erased with their message. Deletions, pins and group changes are kept, as with disappearing messages.
+[[nodiscard]] bool has_erasable_payload(const client::Event& event);
+
 }  // namespace chasqui::shard

@@ -17,6 +17,7 @@
 #include "core/shard/effects.h"
 #include "core/shard/feed.h"
 #include "core/shard/overlay.h"
+#include "core/shard/records.h"
 #include "core/shard/view.h"
 #include "core/wire/row_checksums.h"
 
@@ -149,6 +150,8 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
   for (const log::Command& command : entry.commands()) {
     Effects effects = run(view, command);
     count_namings(view, effects);
+    index_changed_accounts(view, effects);
+    if (writes_records(effects)) numbers_.set_has_records(true);
     for (const Effects::Change& change : effects.changes) {
       CHASQUI_ASSERT(keys::shard_of(change.key) == shard_, "a command writes rows of its own shard only");
     }
@@ -199,6 +202,10 @@ const state::Blob* Machine::blob(const ConversationId& conversation, std::string
 
 const state::SenderRow* Machine::sender(const ConversationId& conversation, UserId user, DeviceId device) {
   return overlay_->find<state::SenderRow>(keys::sender(shard_, conversation, user, device));
+}
+
+std::optional<std::string> Machine::peek(const std::string& key) const {
+  return overlay_->peek(key);
 }
 
 bool Machine::is_ahead_in(std::string_view begin, std::string_view end) const {

@@ -47,6 +47,7 @@ struct Refused {
   OutboxSeq next;            // of a Send: the number that is taken next; 0: not said
   Seq known_seq{};           // of a Send: it must say this one; 0: not said
   std::string details = {};  // a serialized client.ErrorDetails, or empty
+  std::uint32_t retry_after_ms = 0;
 };
 struct HiddenNow {  // what the user has hidden in that conversation
   std::uint64_t hides = 0;
@@ -137,8 +138,13 @@ struct ScrubApplied {  // every replica acts on this, whoever leads
 struct ErasureScheduled {  // of a deleted group
   std::int64_t expires_ms = 0;
 };
-using Consequence = std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved,
-                                 PresenceMoved, BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled>;
+struct WorkPending {  // for a bot's webhook, or for a deleted user's groups
+  UserId user;
+};
+struct RetentionChanged {};
+using Consequence =
+    std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved, PresenceMoved,
+                 BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled, WorkPending, RetentionChanged>;
 
 // A CheckHash that does not fit: this replica's state is not what the leader's was at that index.
 struct HashDiffers {
@@ -191,6 +197,8 @@ class Machine {
   [[nodiscard]] const state::ClusterMap* cluster_map();
   // Of a group, likewise.
   [[nodiscard]] const state::SenderRow* sender(const ConversationId& conversation, UserId user, DeviceId device);
+  // Any row as of the last applied entry. The row is not cached.
+  [[nodiscard]] std::optional<std::string> peek(const std::string& key) const;
 
   [[nodiscard]] RaftIndex applied_index() const { return RaftIndex(numbers_.applied_index()); }
   [[nodiscard]] LogTime log_time() const { return {numbers_.log_time_ms()}; }

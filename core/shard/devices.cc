@@ -25,14 +25,13 @@ bool stands(const state::Account& account, DeviceId device) {
 }
 
 DeviceId put_new_device(const ShardView& view, UserId user, state::Account& account, std::string name,
-                        std::string secret_hash, Effects& effects) {
+                        std::string secret_hash, Effects& effects, state::Device device) {
   // 2^32 logins of one user are more than a century of ten a second, and the count is in a field of 32 bits.
   CHASQUI_ASSERT(account.last_device() < std::numeric_limits<std::uint32_t>::max(), "device ids are never used up");
   CHASQUI_ASSERT(secret_hash.size() == bounds::digest_bytes, "a malformed secret was refused");
   account.set_last_device(account.last_device() + 1);
   account.add_devices(account.last_device());  // the highest: the list stays ascending
   const DeviceId id(account.last_device());
-  state::Device device;
   device.set_name(std::move(name));
   device.set_secret_hash(std::move(secret_hash));
   device.set_created_ms(view.time().ms);

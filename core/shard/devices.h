@@ -24,8 +24,9 @@ namespace chasqui::shard {
 [[nodiscard]] bool stands(const state::Account& account, DeviceId device);
 
 // Adds a device under the next id to `account` (which the caller puts) and puts its row; returns the id. There is room.
+// `device` provides the other fields of the row.
 DeviceId put_new_device(const ShardView& view, UserId user, state::Account& account, std::string name,
-                        std::string secret_hash, Effects& effects);
+                        std::string secret_hash, Effects& effects, state::Device device = {});
 // Takes a device that stands out of `account` (which the caller puts), removes its row and ends its sessions.
 void drop_device(const ShardView& view, UserId user, state::Account& account, DeviceId device, Effects& effects);
 // Like drop_device(), but also records the token as revoked, which makes the client erase its data.

@@ -46,12 +46,14 @@ Seq joined(const state::Member& member) {
 // number, and this be a copy of it that a broken connection held: nobody waits for its answer. Once the group has taken
 // a number of the device, the number tells.
 bool is_of_a_stranger(const Changer& by, const log::Send& command) {
-  return by.member != nullptr && Seq(command.known_seq()) < joined(*by.member);
+  return !command.has_key() && by.member != nullptr && Seq(command.known_seq()) < joined(*by.member);
 }
 
 // Of a message, which is no change.
 std::optional<std::uint32_t> refuse_message(const Changer& by, const state::Header& header, const log::Send& command,
                                             std::optional<client::Event>& target) {
+  if (command.key().by_moderator() && by.group != nullptr)
+    return refuse_about(by.view, by.conversation, header, command, target);
   if (by.member == nullptr) return client::PERMISSION_DENIED;
   const bool is_muted = by.member->muted_until_ms() > by.view.time().ms;
   if (is_muted || by.member->role() < by.group->permissions().send()) {
@@ -107,7 +109,8 @@ void count(const Changer& by, const log::Send& command, const state::Header& hea
 void store_message(const Changer& by, const log::Send& command, std::optional<client::Event> target,
                    state::Header& header, Effects& effects) {
   client::Event event = next_event(by.view, command, header);
-  CHASQUI_ASSERT(by.group != nullptr && by.member != nullptr, "only a member writes into a group");
+  CHASQUI_ASSERT(by.group != nullptr && (by.member != nullptr || event.by_moderator()),
+                 "only a member writes into a group");
   count(by, command, header, effects);
   carry_out(by.view, by.conversation, command, std::move(target), event, header, effects);
   store_event(by.view, by.conversation, event, audience_of(*by.group, {}), effects);
@@ -139,7 +142,8 @@ void set_end(const ShardView& view, std::uint64_t lasts_ms, client::GroupChange&
 
 Effects send_to_group(const ShardView& view, const ConversationId& conversation, const log::Send& command) {
   CHASQUI_ASSERT(conversation.is_group(), "a direct conversation takes the other path");
-  CHASQUI_ASSERT(command.device() != 0 && command.outbox_seq() != 0, "a malformed send was refused");
+  CHASQUI_ASSERT(command.has_key() || (command.device() != 0 && command.outbox_seq() != 0),
+                 "a malformed send was refused");
   const UserId user(command.sender());
   const DeviceId device(command.device());
   const OutboxSeq number(command.outbox_seq());
@@ -154,7 +158,7 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
   by.not_added = {command.not_added().data(), static_cast<std::size_t>(command.not_added_size())};
   by.invitations = {command.invitations().data(), static_cast<std::size_t>(command.invitations_size())};
   const state::FormerMember* former = by.member == nullptr ? view.former(conversation, user) : nullptr;
-  const state::SenderRow* row = view.sender(conversation, user, device);
+  const state::SenderRow* row = command.has_key() ? nullptr : view.sender(conversation, user, device);
   if (!is_valid(user) || !may_know(by, former, row, wanted)) {
     return Effects::refused(client::PERMISSION_DENIED, not_a_member(conversation));
   }
@@ -164,7 +168,7 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
   }
 
   const std::uint64_t digest = command_digest("send", conversation, command.digest());
-  const OutboxSeq next = next_outbox_seq(row);
+  const OutboxSeq next = command.has_key() ? number : next_outbox_seq(row);
   if (number < next) {
     const state::Sent* first = answered(*row, number);
     const std::string why = first == nullptr ? "" : refusal_words(first->code(), wanted);
@@ -203,6 +207,7 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
     effects.reply = Accepted{seq, view.time(), false};
     effects.put(keys::header(view.shard(), conversation), std::move(header));
   }
+  if (command.has_key()) return effects;
   state::SenderRow after = row == nullptr ? state::SenderRow() : *row;
   after.set_device(static_cast<std::uint32_t>(device.value()));
   take(after, std::move(answer));

@@ -72,6 +72,13 @@ bool Overlay::has(const std::string& key) const {
   return cell.parsed ? cell.row.has_value() : cell.bytes.has_value();
 }
 
+std::optional<std::string> Overlay::peek(const std::string& key) const {
+  const Cells::iterator* found = index_.find(key);
+  if (found == nullptr) return store_->get(key);
+  const Cell& cell = **found;
+  return cell.row && !cell.bytes ? to_bytes(*cell.row) : cell.bytes;
+}
+
 void Overlay::put(std::string key, RowValue row, bool is_new) {
   Cell& cell = cell_of(std::move(key));
   if (is_new && cell.stored == Stored::Unknown) cell.stored = Stored::No;

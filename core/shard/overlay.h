@@ -65,6 +65,8 @@ class Overlay {
   [[nodiscard]] const std::string* find_bytes(const std::string& key);
   // Whether there is such a row; keeps nothing of it.
   [[nodiscard]] bool has(const std::string& key) const;
+  // Returns a copy of the row, and does not cache it.
+  [[nodiscard]] std::optional<std::string> peek(const std::string& key) const;
 
   // `is_new`: the store certainly has no row under this key, nor ever had under this name.
   void put(std::string key, RowValue row, bool is_new = false);

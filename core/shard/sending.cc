@@ -92,6 +92,7 @@ client::Event next_event(const ShardView& view, const log::Send& command, state:
   event.set_device(command.device());
   event.set_outbox_seq(command.outbox_seq());
   event.set_digest(command.digest());
+  event.set_by_moderator(command.key().by_moderator());
   if (command.about_kind() != 0) {
     event.mutable_about()->set_kind(static_cast<client::About::Kind>(command.about_kind()));
     event.mutable_about()->set_seq(command.about_seq());

@@ -118,6 +118,7 @@ class ShardView {
   [[nodiscard]] const state::ClusterMap* cluster_map() const {
     return overlay_.find<state::ClusterMap>(keys::cluster_map(shard()));
   }
+  [[nodiscard]] const std::string* record(const std::string& key) const { return overlay_.find_bytes(key); }
   [[nodiscard]] const state::Parked* parked(const std::string& key) const { return overlay_.find<state::Parked>(key); }
   [[nodiscard]] bool has_feed_row(RaftIndex index) const { return overlay_.has(keys::feed(shard(), index)); }
 

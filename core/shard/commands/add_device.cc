@@ -8,6 +8,7 @@
 #include "core/base/bounds.h"
 #include "core/base/few.h"
 #include "core/base/levels.h"
+#include "core/shard/access.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
 
@@ -47,17 +48,33 @@ Effects add_device(const ShardView& view, const log::AddDevice& command) {
   const UserId user(command.user());
   const state::Account* stored = view.account(user);
   if (stored == nullptr) return no_such_user(user);
+  if (auto refused = refuse_login(*stored, command.verified_credential(), view.level()))
+    return Effects::only(*std::move(refused));
   if (const auto known = device_by_secret(view, user, *stored, command.secret_hash())) {
     return Effects::only(AccountCreated{user, *known});
+  }
+  state::Device inherited;
+  if (view.level() >= levels::administration && command.linked_by() != 0) {
+    const state::Device* parent = view.device(user, DeviceId(command.linked_by()));
+    if (parent == nullptr)
+      return Effects::refused(client::PERMISSION_DENIED, "this device has been logged out: log in again");
+    inherited.set_login_ms(login_time_ms(*parent));
   }
   const DeviceId ended(view.level() >= levels::blobs ? command.ends_device() : 0);
   Effects effects;
   state::Account account = *stored;
   if (ended && stands(account, ended)) revoke_device(view, user, account, ended, effects);
   const int devices_max = static_cast<int>(CHASQUI_FEW(Limits{}.devices_max));
+  if (account.devices_size() >= devices_max && view.level() >= levels::administration &&
+      command.expired_before_ms() != 0) {
+    const auto login_ms = [&](std::uint32_t id) { return login_time_ms(*view.device(user, DeviceId(id))); };
+    const std::uint32_t oldest = std::ranges::min(account.devices(), {}, login_ms);
+    if (login_ms(oldest) < command.expired_before_ms()) drop_device(view, user, account, DeviceId(oldest), effects);
+  }
   if (account.devices_size() >= devices_max) return Effects::only(device_limit(view, user, account));
 
-  const DeviceId device = put_new_device(view, user, account, command.device_name(), command.secret_hash(), effects);
+  const DeviceId device =
+      put_new_device(view, user, account, command.device_name(), command.secret_hash(), effects, inherited);
   effects.put(keys::account(view.shard(), user), std::move(account));
   effects.reply = AccountCreated{user, device};
   return effects;

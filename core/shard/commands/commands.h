@@ -39,11 +39,20 @@ inline constexpr int marks_max = 1'024;  // in one command, so that an entry of 
   X(ReplaceStores, replace_stores) \
   X(RaiseLevel, raise_level)       \
   X(Scrub, scrub)                  \
-  X(EraseGroup, erase_group)
+  X(EraseGroup, erase_group)       \
+  X(Transaction, transaction)      \
+  X(FinishWork, finish_work)       \
+  X(ApplyRetention, apply_retention)
 
 #define CHASQUI_COMMAND(Message, name) [[nodiscard]] Effects name(const ShardView& view, const log::Message& command);
 CHASQUI_COMMANDS(CHASQUI_COMMAND)
 #undef CHASQUI_COMMAND
+
+// Creates an account that has neither a password nor a device.
+[[nodiscard]] Effects create_managed_account(const ShardView& view, UserId user,
+                                             const log::AccountChange::Create& create);
+// Deletes an existing account, even a suspended one.
+[[nodiscard]] Effects erase_account(const ShardView& view, UserId user, bool leaves_groups);
 
 // Schedules the erasure of a deleted group's messages. The caller writes `group`.
 void schedule_erasure(const ShardView& view, const ConversationId& conversation, state::Group& group, Effects& effects);

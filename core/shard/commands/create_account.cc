@@ -36,7 +36,7 @@ std::string fault(const ShardView& view, const log::CreateAccount& command) {
     return absl::StrCat("handle ", command.handle(), " and user ", user.value(), " do not both belong to shard ",
                         view.shard().value(), ": generate a user ID that maps to the handle's shard");
   }
-  return device_fault(command.device_name(), command.secret_hash());
+  return "";
 }
 
 // The handle is taken: by an earlier copy of this very command, or by somebody else.
@@ -50,31 +50,59 @@ Effects repeat(const ShardView& view, const log::CreateAccount& command, UserId 
                           absl::StrCat("handle ", command.handle(), " is taken: choose another, or log in"));
 }
 
-}  // namespace
+Effects id_is_taken(UserId user) {
+  return Effects::refused(client::ALREADY_EXISTS,
+                          absl::StrCat("user ID ", user.value(), " is taken: generate another and try again"));
+}
 
-Effects create_account(const ShardView& view, const log::CreateAccount& command) {
-  if (std::string why = fault(view, command); !why.empty()) {
-    return Effects::refused(client::INVALID_ARGUMENT, std::move(why));
-  }
-  const UserId user(command.user());
-  if (const state::Handle* taken = view.handle(command.handle())) return repeat(view, command, UserId(taken->user()));
-  if (view.account(user) != nullptr) {
-    return Effects::refused(client::ALREADY_EXISTS,
-                            absl::StrCat("user ID ", user.value(), " is taken: generate another and try again"));
-  }
-
-  Effects effects;
+// Returns the new account, which the caller writes.
+state::Account claim_handle(const ShardView& view, const log::CreateAccount& command, Effects& effects) {
   state::Handle handle;
-  handle.set_user(user.value());
+  handle.set_user(command.user());
   handle.set_claim(view.index().value());
   effects.put(keys::handle(view.shard(), command.handle()), std::move(handle));
   state::Account account;
   account.set_handle(command.handle());
   account.set_credential(command.credential());
   account.set_created_ms(view.time().ms);
+  return account;
+}
+
+}  // namespace
+
+Effects create_account(const ShardView& view, const log::CreateAccount& command) {
+  std::string why = fault(view, command);
+  if (why.empty()) why = device_fault(command.device_name(), command.secret_hash());
+  if (!why.empty()) return Effects::refused(client::INVALID_ARGUMENT, std::move(why));
+  const UserId user(command.user());
+  if (const state::Handle* taken = view.handle(command.handle())) return repeat(view, command, UserId(taken->user()));
+  if (view.account(user) != nullptr) return id_is_taken(user);
+
+  Effects effects;
+  state::Account account = claim_handle(view, command, effects);
   const DeviceId device = put_new_device(view, user, account, command.device_name(), command.secret_hash(), effects);
   effects.put(keys::account(view.shard(), user), std::move(account));
   effects.reply = AccountCreated{user, device};
+  return effects;
+}
+
+Effects create_managed_account(const ShardView& view, UserId user, const log::AccountChange::Create& create) {
+  if (view.handle(create.handle()) != nullptr) {
+    return Effects::refused(client::ALREADY_EXISTS,
+                            absl::StrCat("the handle ", create.handle(), " is taken: choose another"));
+  }
+  log::CreateAccount command;
+  command.set_handle(create.handle());
+  command.set_user(user.value());
+  command.set_credential("!");
+  if (std::string why = fault(view, command); !why.empty())
+    return Effects::refused(client::INVALID_ARGUMENT, std::move(why));
+  if (view.account(user) != nullptr) return id_is_taken(user);
+  Effects effects;
+  state::Account account = claim_handle(view, command, effects);
+  account.set_name(create.name());
+  if (create.security().ByteSizeLong() > 0) *account.mutable_security() = create.security();
+  effects.put(keys::account(view.shard(), user), std::move(account));
   return effects;
 }
 

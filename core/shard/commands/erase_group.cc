@@ -8,17 +8,6 @@
 #include "core/shard/commands/commands.h"
 
 namespace chasqui::shard {
-namespace {
-
-// Edits are erased with their message. Deletions, pins and group changes are kept, as with disappearing messages.
-bool has_erasable_payload(const client::Event& event) {
-  using client::About;
-  const About::Kind kind = event.about().kind();
-  if (kind == About::EDIT || kind == About::DELETION || kind == About::PIN || kind == About::UNPIN) return false;
-  return !event.has_change() && event.erased_by() == 0 && !event.expired();
-}
-
-}  // namespace
 
 void schedule_erasure(const ShardView& view, const ConversationId& conversation, state::Group& group,
                       Effects& effects) {

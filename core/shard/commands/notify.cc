@@ -15,9 +15,11 @@
 #include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/base/owed.h"
+#include "core/shard/access.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
+#include "core/shard/records.h"
 #include "core/shard/versions.h"
 
 namespace chasqui::shard {
@@ -86,6 +88,20 @@ void merge_into_index(const ShardView& view, UserId user, const ByConversation& 
   if (!joining.empty()) move_versions(view, user, now, leaving, joining, effects);
 }
 
+// A bot's new events await its webhook. A deleted user must also leave a group that the index did not list yet.
+void add_work(const ShardView& view, UserId user, const state::Account* account, const ByConversation& updates,
+              Effects& effects) {
+  const bool has_work =
+      account != nullptr ? has_active_webhook(*account) : view.record(deleted_key(view.shard(), user)) != nullptr;
+  if (!has_work) return;
+  for (const auto& [conversation, update] : updates) {
+    const state::Index* entry = view.index_entry(user, conversation);
+    const Seq known(entry == nullptr ? 0 : entry->head());
+    if (Seq(update.head) <= known || (account == nullptr && !conversation.is_group())) continue;
+    add_pending_work(view, user, conversation.bytes(), known, Seq(update.head), effects);
+  }
+}
+
 // What a user says of another goes to the shard of their conversation, which may be new there.
 void merge_into_header(const ShardView& view, UserId user, const ConversationId& conversation, const Owed& owed,
                        std::map<ConversationId, state::Header>& headers, Effects& effects) {
@@ -112,7 +128,9 @@ Effects notify(const ShardView& view, const log::Notify& command) {
   Effects effects;
   std::map<ConversationId, state::Header> headers;  // both members of one may say something
   for (const auto& [user, told] : merged(command)) {
-    if (view.account(user) != nullptr) merge_into_index(view, user, told, effects);
+    const state::Account* account = view.account(user);
+    add_work(view, user, account, told, effects);
+    if (account != nullptr) merge_into_index(view, user, told, effects);
     for (const auto& [conversation, owed] : told) {
       if (owed.is_stance()) merge_into_header(view, user, conversation, owed, headers, effects);
     }

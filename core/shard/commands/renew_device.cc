@@ -1,5 +1,6 @@
 // A new device in place of one whose numbers cannot be trusted any more (a restored backup, a clone), in one step:
 // there is no moment with both or with neither. Told by the new secret's hash, so that a retry is the same device.
+#include "core/shard/access.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
 
@@ -25,8 +26,11 @@ Effects renew_device(const ShardView& view, const log::RenewDevice& command) {
   Effects effects;
   state::Account account = *stored;
   std::string name = view.device(user, old)->name();
+  state::Device inherited;
+  if (view.level() >= levels::administration) inherited.set_login_ms(login_time_ms(*view.device(user, old)));
   drop_device(view, user, account, old, effects);
-  const DeviceId device = put_new_device(view, user, account, std::move(name), command.secret_hash(), effects);
+  const DeviceId device =
+      put_new_device(view, user, account, std::move(name), command.secret_hash(), effects, inherited);
   effects.put(keys::account(view.shard(), user), std::move(account));
   effects.reply = AccountCreated{user, device};
   return effects;

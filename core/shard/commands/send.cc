@@ -24,6 +24,7 @@
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
 #include "core/shard/group_send.h"
+#include "core/shard/keyed_send.h"
 #include "core/shard/sender_row.h"
 #include "core/shard/sending.h"
 
@@ -59,6 +60,7 @@ bool goes_with_withheld(const client::Event& event, const std::optional<client::
 // Rules 2 and 3. nullopt: the command has the next number.
 std::optional<Effects> out_of_turn(const ShardView& view, const ConversationId& conversation, const log::Send& command,
                                    std::uint64_t digest) {
+  if (command.has_key()) return std::nullopt;
   const OutboxSeq number(command.outbox_seq());
   const state::Header* stored = view.header(conversation);
   const state::DirectMember* before = member(stored, conversation, UserId(command.sender()));
@@ -78,6 +80,8 @@ void store(const ShardView& view, const ConversationId& conversation, const log:
   client::Event event = next_event(view, command, header);
   const Seq seq(event.seq());
   event.set_withheld(is_withheld(header, conversation, sender) || goes_with_withheld(event, target));
+  if (event.by_moderator() && target)
+    event.set_withheld(target->withheld());  // the reporter may have blocked the author
   if (event.withheld()) CHASQUI_MARK("event_withheld");
   note_withheld(conversation, is_message(command), event, header);
   carry_out(view, conversation, command, std::move(target), event, header, effects);
@@ -94,31 +98,21 @@ void store(const ShardView& view, const ConversationId& conversation, const log:
   effects.reply = Accepted{seq, view.time(), false};
 }
 
-}  // namespace
-
-Effects send(const ShardView& view, const log::Send& command) {
-  const auto conversation = ConversationId::parse(command.conversation());
-  if (!conversation || command.digest().size() != bounds::digest_bytes || command.device() == 0 ||
-      command.outbox_seq() == 0) {
-    return Effects::refused(
-        client::INVALID_ARGUMENT,
-        "a send requires a 16-byte conversation ID, a non-zero device and outbox_seq, and a 32-byte digest");
-  }
-  if (conversation->is_group()) return send_to_group(view, *conversation, command);
+Effects send_direct(const ShardView& view, const ConversationId& conversation, const log::Send& command) {
   const UserId sender(command.sender());
-  if (!conversation->has_direct_member(sender)) {
-    return Effects::refused(client::PERMISSION_DENIED, not_a_member(*conversation));
+  if (!conversation.has_direct_member(sender)) {
+    return Effects::refused(client::PERMISSION_DENIED, not_a_member(conversation));
   }
   const DeviceId device(command.device());
   const OutboxSeq number(command.outbox_seq());
-  const std::uint64_t digest = command_digest("send", *conversation, command.digest());
-  if (auto early = out_of_turn(view, *conversation, command, digest)) return std::move(*early);
+  const std::uint64_t digest = command_digest("send", conversation, command.digest());
+  if (auto early = out_of_turn(view, conversation, command, digest)) return std::move(*early);
 
   Effects effects;
-  std::optional<state::Header> stored = view.borrow_header(*conversation);
-  state::Header header = stored ? std::move(*stored) : new_header(*conversation);
+  std::optional<state::Header> stored = view.borrow_header(conversation);
+  state::Header header = stored ? std::move(*stored) : new_header(conversation);
   if (command.has_recipient()) {
-    learn_stance(view, header, *conversation, conversation->other_than(sender), command.recipient().stance(),
+    learn_stance(view, header, conversation, conversation.other_than(sender), command.recipient().stance(),
                  command.recipient().version(), effects);
   }
   state::Sent answer;
@@ -127,19 +121,33 @@ Effects send(const ShardView& view, const log::Send& command) {
   std::optional<client::Event> target;
   std::optional<std::uint32_t> refused;
   if (command.refused() != 0) refused = known_code(command.refused());
-  if (!refused) refused = refuse_about(view, *conversation, header, command, target);
-  if (!refused) refused = refuse_blobs(view, *conversation, command);
+  if (!refused) refused = refuse_about(view, conversation, header, command, target);
+  if (!refused) refused = refuse_blobs(view, conversation, command);
   if (refused) {
     CHASQUI_MARK("content_turned_down");
     answer.set_code(*refused);
     effects.reply = kept_refusal(answer.code(), number.next(), {});
   } else {
-    store(view, *conversation, command, std::move(target), header, effects);
+    store(view, conversation, command, std::move(target), header, effects);
     answer.set_seq(header.head());
   }
-  take(member(header, *conversation, sender), device, std::move(answer));
-  effects.put(keys::header(view.shard(), *conversation), std::move(header));
+  if (!command.has_key()) take(member(header, conversation, sender), device, std::move(answer));
+  effects.put(keys::header(view.shard(), conversation), std::move(header));
   return effects;
+}
+
+}  // namespace
+
+Effects send(const ShardView& view, const log::Send& command) {
+  const auto conversation = ConversationId::parse(command.conversation());
+  const bool is_numbered = command.device() != 0 && command.outbox_seq() != 0;
+  if (!conversation || command.digest().size() != bounds::digest_bytes || is_numbered == command.has_key()) {
+    return Effects::refused(
+        client::INVALID_ARGUMENT,
+        "a send requires a 16-byte conversation ID, a non-zero device and outbox_seq, and a 32-byte digest");
+  }
+  const AppendEvent append = conversation->is_group() ? send_to_group : send_direct;
+  return command.has_key() ? send_with_key(view, *conversation, command, append) : append(view, *conversation, command);
 }
 
 }  // namespace chasqui::shard

@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/shard/access.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
 
@@ -16,10 +17,14 @@ Effects set_credential(const ShardView& view, const log::SetCredential& command)
   const UserId user(command.user());
   const state::Account* stored = view.account(user);
   if (stored == nullptr) return no_such_user(user);
+  const bool is_retry = stored->credential() == command.credential();
+  if (auto refused = refuse_login(*stored, is_retry ? 0 : command.verified_credential(), view.level()))
+    return Effects::only(*std::move(refused));
 
   Effects effects;
   state::Account account = *stored;
   account.set_credential(command.credential());
+  if (account.has_security()) account.mutable_security()->clear_reset_link();
   const std::vector<std::uint32_t> devices(account.devices().begin(), account.devices().end());
   for (const std::uint32_t device : devices) {
     const bool goes = command.keeps_device() != 0 && device != command.keeps_device();

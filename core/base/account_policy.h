@@ -1,0 +1,28 @@
+// Who may register and log in. All nodes of a cluster should have the same policy.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/base/now.h"
+
+namespace chasqui {
+
+struct AccountPolicy {
+  enum class Registration : std::uint8_t { Open, Invite, Closed };
+
+  Registration registration = Registration::Open;
+  bool password_login = true;
+  bool directory = false;
+  std::uint64_t max_login_age_s = 0;  // 0: no limit
+  std::string sso_issuer;             // empty: no single sign-on
+  std::string sso_name;
+  bool sso_creates_accounts = true;
+
+  // Logins from before this time have expired. 0: none has.
+  [[nodiscard]] std::int64_t expired_before_ms(WallTime now) const {
+    return max_login_age_s == 0 ? 0 : now.ms - static_cast<std::int64_t>(max_login_age_s) * 1'000;
+  }
+};
+
+}  // namespace chasqui

@@ -1,0 +1,60 @@
+// Carries administrative records over from the latest state, and rewinds pending work.
+#include <algorithm>
+
+#include "core/base/digest.h"
+#include "core/restore/steps.h"
+#include "core/shard/group.h"
+#include "core/shard/records.h"
+
+namespace chasqui::restore {
+namespace {
+
+// These records keep their latest known state, so that a restore shortens no audit log and revives no invitation.
+bool follows_latest(const keys::Parsed& key, const Plan& plan) {
+  using enum shard::Table;
+  if (key.kind != keys::Kind::Record) return false;
+  const auto table = static_cast<shard::Table>(key.table);
+  // A retention period that was set by mistake would erase the restored messages again.
+  if (table == Settings) return key.name != shard::name_index_setting && !plan.skips_deletions;
+  return table == Audit || table == Invitations || table == Identities || table == Reports || table == ResolvedReports;
+}
+
+void rewind_record(Editor& editor, const keys::Parsed& key, const Row& row) {
+  const auto conversation = ConversationId::parse(key.name.substr(sizeof(std::uint64_t)));
+  if (!conversation) return;
+  const State& state = editor.state();
+  const auto header = state.get<state::Header>(keys::header(shard_of(*conversation, state.shards), *conversation));
+  const std::uint64_t kept = header && !header->restore_points().empty() ? header->restore_points().rbegin()->seq() : 0;
+  auto record = State::decode<records::Record>(row.value);
+  record.mutable_pending()->set_done(std::min(record.pending().done(), kept));
+  record.mutable_pending()->set_head(std::min(record.pending().head(), kept));
+  editor.put(row.key, shard::serialize(record));
+}
+
+}  // namespace
+
+void reapply_records(Editor& editor, const Plan& plan) {
+  editor.state().for_each(false, [&](const keys::Parsed& key, const Row& row) {
+    if (follows_latest(key, plan) && !plan.latest->store.get(row.key)) editor.remove(row.key);
+  });
+  plan.latest->for_each(false, [&](const keys::Parsed& key, const Row& row) {
+    if (follows_latest(key, plan) && editor.state().store.get(row.key) != row.value) editor.put(row.key, row.value);
+  });
+}
+
+void rewind_pending_work(Editor& editor) {
+  editor.state().for_each(false, [&](const keys::Parsed& key, const Row& row) {
+    if (key.table == static_cast<char>(shard::Table::Pending)) rewind_record(editor, key, row);
+    if (key.table == static_cast<char>(shard::Table::FileGrants)) editor.remove(row.key);  // its seq may be reused
+    if (key.kind != keys::Kind::Group) return;
+    for (const UserId user : shard::member_users(State::decode<state::Group>(row.value))) {
+      const ShardId home = shard_of(user, editor.state().shards);
+      if (!editor.state().store.get(shard::deleted_key(home, user))) continue;
+      editor.apply(home, [&](const shard::ShardView& view, shard::Effects& effects) {
+        shard::add_pending_work(view, user, key.conversation.bytes(), Seq(), Seq(), effects);
+      });
+    }
+  });
+}
+
+}  // namespace chasqui::restore

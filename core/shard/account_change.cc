@@ -1,0 +1,209 @@
+#include "core/shard/account_change.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/bounds.h"
+#include "core/base/digest.h"
+#include "core/shard/access.h"
+#include "core/shard/commands/commands.h"
+#include "core/shard/devices.h"
+#include "core/shard/records.h"
+#include "core/shard/totp.h"
+
+namespace chasqui::shard {
+namespace {
+
+// Changes a copy of an existing account.
+class AccountEditor {
+ public:
+  AccountEditor(const ShardView& view, UserId user) : view_(view), user_(user), account_(*view.account(user)) {}
+
+  Effects apply(const log::AccountChange& change) && {
+    effects_.reply = edit(change);
+    if (account_.security().ByteSizeLong() == 0) account_.clear_security();
+    if (serialize(account_) != serialize(*view_.account(user_)))
+      effects_.put(keys::account(view_.shard(), user_), std::move(account_));
+    return std::move(effects_);
+  }
+
+ private:
+  using Change = log::AccountChange;
+
+  state::Security& security() { return *account_.mutable_security(); }
+
+  [[nodiscard]] Refused unsuitable(const char* why) const {
+    return {client::FAILED_PRECONDITION, absl::StrCat(account_.handle(), " ", why), {}};
+  }
+
+  Reply edit(const Change& change) {
+    const bool needs_bot = change.has_add_token() || change.has_set_webhook();
+    const bool needs_person =
+        change.set_admin() || change.has_set_identity() || change.has_issue_reset() || change.has_begin_totp();
+    if (needs_bot && !security().is_bot()) return unsuitable("is not a bot: create a bot for tokens and webhooks");
+    if (needs_person && security().is_bot())
+      return unsuitable("is a bot, which has no login or role: create a token instead");
+    if ((change.has_add_token() || change.has_issue_reset()) && security().is_suspended())
+      return unsuitable("is suspended: restore the account first");
+    switch (change.what_case()) {
+      case Change::kSetSuspended: set_suspended(change.set_suspended()); break;
+      case Change::kSetAdmin: security().set_is_admin(change.set_admin()); break;
+      case Change::kSetIdentity: security().set_identity(change.set_identity()); break;
+      case Change::kIssueReset: return issue_reset(change.issue_reset());
+      case Change::kRedeemReset: return redeem_reset(change.redeem_reset());
+      case Change::kBeginTotp: return begin_totp(change.begin_totp());
+      case Change::kTotpCode: return use_totp_code(change.totp_code());
+      case Change::kRemoveTotp: security().clear_totp(); break;
+      case Change::kAddToken: return add_token(change.add_token());
+      case Change::kRevokeDevice: return revoke(DeviceId(change.revoke_device()));
+      case Change::kSetWebhook:
+        *security().mutable_webhook() = change.set_webhook();
+        if (change.set_webhook().url().empty()) security().clear_webhook();
+        effects_.consequences.emplace_back(WorkPending{user_});
+        break;
+      case Change::kIndexName: index_account(view_, user_, effects_); break;
+      case Change::kCreate:
+      case Change::kDeleteAccount:
+      case Change::WHAT_NOT_SET: return unknown_command().reply;
+    }
+    return Done{};
+  }
+
+  Reply revoke(DeviceId device) {
+    if (!stands(account_, device)) {
+      return Refused{
+          client::NOT_FOUND,
+          absl::StrCat(account_.handle(), " has no device or token ", device.value(), ": it may already be revoked"),
+          {}};
+    }
+    revoke_device(view_, user_, account_, device, effects_);
+    return Done{};
+  }
+
+  void revoke_all_access() {
+    while (!account_.devices().empty()) revoke_device(view_, user_, account_, DeviceId(account_.devices(0)), effects_);
+    security().clear_reset_link();
+  }
+
+  void set_suspended(bool is_suspended) {
+    security().set_is_suspended(is_suspended);
+    if (is_suspended) revoke_all_access();
+    if (security().has_webhook()) effects_.consequences.emplace_back(WorkPending{user_});
+  }
+
+  Reply issue_reset(const state::ResetLink& link) {
+    if (!security().identity().empty() && !has_password(account_))
+      return unsuitable("uses single sign-on: reset the password at the identity provider");
+    *security().mutable_reset_link() = link;
+    return Done{};
+  }
+
+  Reply redeem_reset(const Change::RedeemReset& reset) {
+    const state::ResetLink& link = security().reset_link();
+    if (link.expires_ms() <= view_.time().ms || !equal_in_constant_time(link.secret_hash(), reset.secret_hash()))
+      return reset_link_invalid();
+    if (std::string why = credential_fault(reset.credential()); !why.empty())
+      return Refused{client::INVALID_ARGUMENT, std::move(why), {}};
+    const bool is_first_password = !has_password(account_) && account_.last_device() == 0;
+    if (!is_first_password) {
+      security().set_reset_ms(view_.time().ms);
+      security().set_reset_by(link.issued_by());
+    }
+    account_.set_credential(reset.credential());
+    revoke_all_access();
+    return Done{};
+  }
+
+  Reply add_token(const state::Device& token) {
+    if (std::string why = device_fault(token.name(), token.secret_hash()); !why.empty())
+      return Refused{client::INVALID_ARGUMENT, std::move(why), {}};
+    if (token.scopes().empty()) return Refused{client::INVALID_ARGUMENT, "a token requires at least one scope", {}};
+    if (static_cast<std::uint64_t>(account_.devices_size()) >= Limits{}.devices_max) {
+      return unsuitable("has 10 tokens and incoming webhooks, which is the limit: revoke one, or create another bot");
+    }
+    put_new_device(view_, user_, account_, token.name(), token.secret_hash(), effects_, token);
+    return Done{};
+  }
+
+  Reply begin_totp(const std::string& secret) {
+    if (security().totp().is_confirmed()) return unsuitable("already has TOTP: turn it off before you set it up again");
+    security().mutable_totp()->Clear();
+    security().mutable_totp()->set_secret(secret);
+    return Done{};
+  }
+
+  // Replicated state counts the wrong codes, so that using many nodes or IP addresses gives no extra guesses.
+  Reply use_totp_code(const Change::TotpCode& code) {
+    constexpr std::uint32_t free_failures = 5;
+    constexpr std::int64_t retry_window_ms = 300'000;
+    const std::int64_t now_ms = view_.time().ms;
+    const bool confirms = code.purpose() == Change::TotpCode::CONFIRM;
+    if (!confirms && !security().totp().is_confirmed()) return Done{};
+    if (!security().has_totp()) return unsuitable("has not begun to set up TOTP: begin the setup first");
+    state::Totp& totp = *security().mutable_totp();
+    if (code.request() == totp.used_request() && now_ms - totp.used_ms() < retry_window_ms) return Done{};
+    if (confirms && totp.is_confirmed()) return unsuitable("already has TOTP: there is nothing to confirm");
+    if (totp.failures() >= free_failures && now_ms >= totp.failed_ms()) {
+      const std::int64_t wait_ms =
+          (totp_step_ms << std::min(totp.failures() - free_failures, 7U)) - (now_ms - totp.failed_ms());
+      Refused locked{client::RESOURCE_EXHAUSTED,
+                     absl::StrCat("too many wrong codes: try again in ", wait_ms / 1'000 + 1, " s"),
+                     {}};
+      locked.retry_after_ms = static_cast<std::uint32_t>(wait_ms);
+      if (wait_ms > 0) return locked;
+    }
+    state::Totp used = totp;
+    if (!consume(code.code_hash(), used)) {
+      totp.set_failures(totp.failures() + 1);
+      totp.set_failed_ms(now_ms);
+      const bool has_token = confirms || code.purpose() == Change::TotpCode::DISABLE;
+      return refused_for(client::ErrorDetails::TOTP_INVALID,
+                         has_token ? client::PERMISSION_DENIED : client::UNAUTHENTICATED,
+                         "the code is wrong or already used: enter the next code from your authenticator app");
+    }
+    if (code.purpose() == Change::TotpCode::DRY_RUN) return Done{};
+    totp = std::move(used);
+    totp.clear_failures();
+    totp.set_used_request(code.request());
+    totp.set_used_ms(now_ms);
+    totp.set_is_confirmed(true);
+    if (confirms) *totp.mutable_recovery_hashes() = code.recovery_hashes();
+    if (code.purpose() == Change::TotpCode::DISABLE) security().clear_totp();
+    return Done{};
+  }
+
+  bool consume(const std::string& code_hash, state::Totp& totp) const {
+    const auto current = static_cast<std::uint64_t>(view_.time().ms / totp_step_ms);
+    if (totp.used_step() > current + 1) totp.clear_used_step();  // a wrong clock has been corrected
+    for (const std::uint64_t step : {current - 1, current, current + 1}) {
+      if (step <= totp.used_step() ||
+          !equal_in_constant_time(totp_code_hash(totp_code(totp.secret(), step)), code_hash))
+        continue;
+      totp.set_used_step(step);
+      return true;
+    }
+    const auto recovery = std::ranges::find(totp.recovery_hashes(), code_hash);
+    if (recovery == totp.recovery_hashes().end()) return false;
+    totp.mutable_recovery_hashes()->erase(recovery);
+    return true;
+  }
+
+  const ShardView& view_;
+  UserId user_;
+  state::Account account_;
+  Effects effects_;
+};
+
+}  // namespace
+
+Effects change_account(const ShardView& view, const log::AccountChange& change) {
+  const UserId user(change.user());
+  if (change.has_create()) return create_managed_account(view, user, change.create());
+  const state::Account* account = view.account(user);
+  if (account == nullptr)
+    return Effects::refused(client::NOT_FOUND, absl::StrCat("there is no user with the ID ", user.value()));
+  if (change.has_delete_account()) return erase_account(view, user, true);
+  return AccountEditor(view, user).apply(change);
+}
+
+}  // namespace chasqui::shard

@@ -1,0 +1,114 @@
+#include "core/shard/records.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/base/digest.h"
+#include "core/base/keys.h"
+#include "core/shard/effects.h"
+#include "core/shard/search_words.h"
+#include "core/shard/view.h"
+#include "core/wire/big_endian.h"
+
+namespace chasqui::shard {
+namespace {
+
+constexpr std::size_t key_tag_offset = 2;
+
+std::set<std::string> derived_keys(const ShardView& view, UserId user, const state::Account* account) {
+  std::set<std::string> derived;
+  if (account == nullptr) return derived;
+  const auto add = [&](Flag flag) {
+    derived.insert(record_key(view.shard(), Table::Flags, static_cast<char>(flag) + account->handle()));
+  };
+  if (account->security().is_admin()) add(Flag::Admin);
+  if (account->security().is_bot()) add(Flag::Bot);
+  if (account->security().is_suspended()) add(Flag::Suspended);
+  if (view.record(record_key(view.shard(), Table::Settings, name_index_setting)) == nullptr) return derived;
+  for (const std::string& word : indexed_words(*account)) {
+    derived.insert(record_key(view.shard(), Table::Names, word + '\0' + big_endian_64(user.value())));
+  }
+  return derived;
+}
+
+void reindex(const ShardView& view, UserId user, const state::Account* before, const state::Account* after,
+             Effects& effects) {
+  std::set<std::string> stale = derived_keys(view, user, before);
+  records::Record record;
+  record.set_user(user.value());
+  for (const std::string& key : derived_keys(view, user, after)) {
+    if (stale.erase(key) == 0) effects.put(key, serialize(record));
+  }
+  for (const std::string& key : stale) effects.remove(key);
+}
+
+}  // namespace
+
+std::string big_endian_64(std::uint64_t value) {
+  std::string bytes;
+  wire::append_u32(static_cast<std::uint32_t>(value >> 32), bytes);
+  wire::append_u32(static_cast<std::uint32_t>(value), bytes);
+  return bytes;
+}
+
+std::string record_key(ShardId shard, Table table, std::string_view name) {
+  return keys::record(shard, static_cast<char>(table), name);
+}
+
+std::string hashed_record_key(ShardCount shards, Table table, std::string_view name) {
+  return record_key(ShardId(xxh3_64(name) % shards.value), table, name);
+}
+
+std::string deleted_key(ShardId shard, UserId user) {
+  return record_key(shard, Table::Deleted, big_endian_64(user.value()));
+}
+
+std::string pending_key(ShardId shard, UserId user, std::string_view conversation) {
+  return record_key(shard, Table::Pending, big_endian_64(user.value()).append(conversation));
+}
+
+std::string file_grant_key(ShardId shard, const ConversationId& conversation, Seq seq, UserId user) {
+  return record_key(shard, Table::FileGrants,
+                    conversation.str() + big_endian_64(seq.value()) + big_endian_64(user.value()));
+}
+
+std::optional<records::Record> find_record(const ShardView& view, const std::string& key) {
+  const std::string* bytes = view.record(key);
+  records::Record record;
+  if (bytes == nullptr || !record.ParseFromString(*bytes)) return std::nullopt;
+  return record;
+}
+
+void add_pending_work(const ShardView& view, UserId user, std::string_view conversation, Seq done, Seq head,
+                      Effects& effects) {
+  std::string key = pending_key(view.shard(), user, conversation);
+  records::Record record = find_record(view, key).value_or(records::Record());
+  if (!record.has_pending()) record.mutable_pending()->set_done(done.value());
+  record.mutable_pending()->set_head(std::max(record.pending().head(), head.value()));
+  effects.put(std::move(key), serialize(record));
+  effects.consequences.emplace_back(WorkPending{user});
+}
+
+void index_changed_accounts(const ShardView& view, Effects& effects) {
+  if (view.level() < levels::administration) return;
+  constexpr std::size_t account_key_bytes = 12;
+  for (std::size_t i = 0, count = effects.changes.size(); i < count; ++i) {
+    const Effects::Change& change = effects.changes[i];
+    if (change.key.size() != account_key_bytes) continue;  // most commands parse no key
+    const auto key = keys::parse(change.key);
+    if (!key || key->kind != keys::Kind::Account) continue;
+    reindex(view, key->user, view.account(key->user), change.row ? &std::get<state::Account>(*change.row) : nullptr,
+            effects);
+  }
+}
+
+void index_account(const ShardView& view, UserId user, Effects& effects) {
+  reindex(view, user, nullptr, view.account(user), effects);
+}
+
+bool writes_records(const Effects& effects) {
+  return std::ranges::any_of(
+      effects.changes, [](const Effects::Change& change) { return change.row && change.key[key_tag_offset] == 'A'; });
+}
+
+}  // namespace chasqui::shard

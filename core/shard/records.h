@@ -1,0 +1,68 @@
+// Records hold the state of administration and the HTTP API (docs/internals/api.md).
+//
+// A record is the row `A table name`, and its value is a records.Record. Records are spread over the ordinary shards,
+// so they are replicated, verified and backed up like all other rows, and chat depends on no central shard (R16).
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/base/ids.h"
+#include "proto/records.pb.h"
+
+namespace chasqui::shard {
+
+class ShardView;
+struct Effects;
+
+// The comments give the name of a record, and its shard.
+enum class Table : char {
+  Audit = 'a',        // a time-ordered ID; the shard that the action changed. Append-only.
+  Deleted = 'd',      // user; the user's shard
+  Flags = 'f',        // Flag, handle; the user's shard. Derived from accounts.
+  FileGrants = 'g',   // conversation, seq, user; the conversation's shard
+  Invitations = 'i',  // a time-ordered ID; by hash
+  Requests = 'k',     // log.SendKey.id; the conversation's shard
+  Names = 'n',        // word, NUL, user; the user's shard. Derived from accounts.
+  Identities = 'o',   // the hash of issuer and subject; by hash
+  Pending = 'p',      // user, conversation; the user's shard
+  Reports = 'r',      // a time-ordered ID; by hash
+  ResolvedReports = 'R',
+  Settings = 's'
+};
+
+enum class Flag : char { Admin = 'a', Bot = 'b', Suspended = 's' };
+
+inline constexpr std::string_view name_index_setting = "names";     // in each shard
+inline constexpr std::string_view retention_setting = "retention";  // in shard 0
+inline constexpr std::string_view sweep_setting = "sweep";          // in each shard: a retention period may be set
+
+inline constexpr int transaction_writes_max = 256;
+inline constexpr char no_administration_yet[] =
+    "this request requires all nodes of the cluster to run this version: try again after the upgrade";
+
+[[nodiscard]] std::string big_endian_64(std::uint64_t value);
+
+[[nodiscard]] std::string record_key(ShardId shard, Table table, std::string_view name);
+// For the tables that are placed by hash. A name has the same shard in each of them.
+[[nodiscard]] std::string hashed_record_key(ShardCount shards, Table table, std::string_view name);
+[[nodiscard]] std::string deleted_key(ShardId shard, UserId user);
+[[nodiscard]] std::string pending_key(ShardId shard, UserId user, std::string_view conversation);
+[[nodiscard]] std::string file_grant_key(ShardId shard, const ConversationId& conversation, Seq seq, UserId user);
+
+[[nodiscard]] std::optional<records::Record> find_record(const ShardView& view, const std::string& key);
+
+// Extends the user's pending work in the conversation up to `head`. If there was none, it begins after `done`.
+void add_pending_work(const ShardView& view, UserId user, std::string_view conversation, Seq done, Seq head,
+                      Effects& effects);
+
+// Adds the changes to the derived tables that follow from the accounts in `effects`.
+void index_changed_accounts(const ShardView& view, Effects& effects);
+// Adds all of the account's records to the derived tables.
+void index_account(const ShardView& view, UserId user, Effects& effects);
+
+[[nodiscard]] bool writes_records(const Effects& effects);
+
+}  // namespace chasqui::shard
