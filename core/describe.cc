@@ -105,6 +105,10 @@ struct InputLine {
     return absl::StrCat("disk_checked damaged=", in.is_store_damaged ? 1 : 0);
   }
   std::string operator()(const TrimLogs&) const { return "trim_logs"; }
+  std::string operator()(const ApiCall& in) const {
+    return absl::StrCat("api call=", in.call.value(), " operation=", int{in.operation});
+  }
+  std::string operator()(const ExternalDone& in) const { return absl::StrCat("external_done id=", in.id); }
 };
 
 struct OutputLine {
@@ -173,6 +177,10 @@ struct OutputLine {
   }
   std::string operator()(const FlushStore& /*out*/) const { return "flush_store"; }
   std::string operator()(const CheckDisk&) const { return "check_disk"; }
+  std::string operator()(const ApiAnswer& out) const {
+    return absl::StrCat("api call=", out.call.value(), " code=", out.code);
+  }
+  std::string operator()(const ExternalWork& out) const { return absl::StrCat("external_work id=", out.id); }
   std::string operator()(const LogsTrimmed& out) const {
     return absl::StrCat("logs_trimmed complete=", out.is_complete ? 1 : 0);
   }

@@ -7,6 +7,8 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -17,6 +19,10 @@
 #include "core/log_image.h"
 #include "core/note.h"
 #include "core/store.h"
+
+namespace google::protobuf {
+class Message;
+}
 
 namespace chasqui {
 
@@ -71,6 +77,8 @@ struct HttpCall {
   CallId call;
   Address address{};
   std::variant<CreateAccountCall, LoginCall, ProvisionCall, ChangePasswordCall, DeleteAccountCall> body;
+  std::string invitation = {};  // its token, as pasted
+  std::string totp = {};        // a TOTP code or a recovery code, as typed
 };
 // An HTTP request about a file, whose bytes are its owner's matter. Who asks shows the secret of a device.
 struct DeviceProof {
@@ -207,12 +215,29 @@ struct DiskChecked {
 // LogsTrimmed.
 struct TrimLogs {};
 
+// A request to the HTTP API. It gets exactly one ApiAnswer, even if it is abandoned. As in an HttpCall, a password
+// stays with the owner until PasswordWork asks for it.
+struct ApiCall {
+  CallId call;
+  Address address{};
+  std::uint8_t operation = 0;                                // an api::Operation (core/api/routes.h)
+  std::shared_ptr<const google::protobuf::Message> request;  // of the route's type; all strings are UTF-8
+  std::optional<DeviceProof> token;
+  bool is_operator = false;  // it came through the local admin socket
+  std::string idempotency_key;
+  std::string base_url;  // for links
+};
+struct ExternalDone {
+  std::uint64_t id = 0;
+  std::string response;  // an api.ExternalResponse
+};
+
 using Input =
     std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, SessionClosed, HttpCall, PasswordHashed,
                  CallAbandoned, PeerFrame, PeerReachable, PeerUnreachable, LogAppended, ReadDone, StoreFlushed,
                  Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested, OlderRefused, FileCall, BlobHere,
                  BlobsHere, ReplaceStoresCall, ClusterMapKept, ChangeMapCall, RaiseLevelCall, VerifyCall,
-                 ConfirmClockCall, RepairRequested, DiskChecked, TrimLogs>;
+                 ConfirmClockCall, RepairRequested, DiskChecked, TrimLogs, ApiCall, ExternalDone>;
 
 // --------------------------------------------------------------------------------------------------------- outputs
 
@@ -335,10 +360,24 @@ struct LogsTrimmed {
   bool is_complete = true;  // false: some replica was not ready in time, so try again later
 };
 
-using Output =
-    std::variant<SessionSend, SessionClose, SessionRead, PasswordWork, HttpAnswer, PeerSend, LogAppend, Read, Note,
-                 StreamOpen, StreamRead, StreamWrite, StreamIngest, StreamClose, RefuseOlder, FileAnswer, BlobWanted,
-                 CompareBlobs, BlobFrame, KeepClusterMap, MapAnswer, FlushStore, CheckDisk, LogsTrimmed>;
+struct ApiAnswer {
+  CallId call;
+  std::uint32_t code = 0;  // a client.Code; 0: `response` is set
+  std::string message;
+  std::uint32_t retry_after_ms = 0;
+  std::string details;  // a serialized client.ErrorDetails, or empty
+  std::shared_ptr<const google::protobuf::Message> response;
+};
+// Work outside the core, such as a webhook delivery. The response is ExternalDone; the core waits for at most a minute.
+struct ExternalWork {
+  std::uint64_t id = 0;
+  std::string request;  // an api.ExternalRequest
+};
+
+using Output = std::variant<SessionSend, SessionClose, SessionRead, PasswordWork, HttpAnswer, PeerSend, LogAppend, Read,
+                            Note, StreamOpen, StreamRead, StreamWrite, StreamIngest, StreamClose, RefuseOlder,
+                            FileAnswer, BlobWanted, CompareBlobs, BlobFrame, KeepClusterMap, MapAnswer, FlushStore,
+                            CheckDisk, LogsTrimmed, ApiAnswer, ExternalWork>;
 using Outputs = std::vector<Output>;
 
 }  // namespace chasqui

@@ -13,6 +13,7 @@
 #include <memory>
 #include <vector>
 
+#include "core/base/account_policy.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/levels.h"
@@ -42,6 +43,7 @@ struct NodeConfig {
   bool repairs = true;        // a damaged store is replaced without an operator (core/node/integrity/repair.h)
   std::string rebuilt_store;  // the ID of this node's store if it replaces a quarantined one; otherwise empty
   bool is_new_store = false;  // created by this start, so the feature level rises as soon as all nodes are connected
+  AccountPolicy accounts = {};
 };
 
 struct AppliedEntry {

@@ -121,6 +121,7 @@ void Gateway::forget(SessionId id) {
   }
   if (session->behind) behind_.erase({session->progress_at, id});
   if (session->recount_due) recounts_.erase({*session->recount_due, id});
+  expiring_.erase({session->login_expires_at, id});
   CHASQUI_ASSERT(missed_ >= session->missed.size() + session->recounted.size(),
                  "the heads kept for a session are counted");
   missed_ -= session->missed.size() + session->recounted.size();
@@ -374,6 +375,10 @@ std::optional<Gateway::OfShard> Gateway::greet(Now now, SessionId id, std::uint6
   session->state = Session::State::Live;
   session->version = std::max(session->version, Version(answer_frame.hello().sync().top_version()));
   const client::HelloAnswer& hello = answer_frame.hello();
+  if (hello.login_expires_in_ms() != 0) {
+    session->login_expires_at = now.mono + limit_ms(hello.login_expires_in_ms());
+    expiring_.emplace(session->login_expires_at, id);
+  }
   if (hello.privacy_changes() >= session->privacy_changes) {
     session->privacy_changes = hello.privacy_changes();
     session->reads_private = hello.reads_private();
@@ -734,6 +739,10 @@ void Gateway::tick(Now now, Outputs& out) {
     out.push_back(SessionClose{id, close_policy, "timed out waiting for Hello"});
     forget(id);
   }
+  while (!expiring_.empty() && expiring_.begin()->first <= now.mono) {
+    // REVOKED would make the client erase its data. It reconnects instead, and its Hello is refused.
+    end(expiring_.begin()->second, client::GoAway::SHUTTING_DOWN, "this login has expired", out);
+  }
   recount_due(now, out);
   const Duration behind_most = milliseconds(static_cast<std::int64_t>(limits_.session_behind_ms_max));
   while (!behind_.empty() && behind_.begin()->first + behind_most <= now.mono) {
@@ -745,6 +754,7 @@ MonoTime Gateway::next_deadline() const {
   MonoTime next = MonoTime::never();
   if (!leaving_.empty()) next = leaving_.begin()->first;
   if (!recounts_.empty()) next = earlier(next, recounts_.begin()->first);
+  if (!expiring_.empty()) next = earlier(next, expiring_.begin()->first);
   if (!not_logged_in_.empty()) {
     next = earlier(next,
                    not_logged_in_.begin()->first + milliseconds(static_cast<std::int64_t>(limits_.hello_timeout_ms)));

@@ -174,6 +174,7 @@ class Gateway {
   absl::btree_set<std::pair<MonoTime, SessionId>> behind_;         // by last progress
   absl::btree_set<std::pair<MonoTime, SessionId>> leaving_;        // when a drained session is closed
   absl::btree_set<std::pair<MonoTime, SessionId>> recounts_;       // when what is unread is told
+  absl::btree_set<std::pair<MonoTime, SessionId>> expiring_;       // by Session::login_expires_at
   absl::btree_set<SessionId> all_;                                 // the keys of sessions_, in order
   std::uint64_t missed_ = 0;                                       // heads kept for all sessions
   Bucket hellos_;

@@ -113,6 +113,7 @@ struct Session {
   State state = State::Opened;
   Address address{};
   MonoTime opened_at;
+  MonoTime login_expires_at = MonoTime::never();
   UserId user;
   DeviceId device;
   std::uint64_t generation = 0;

@@ -44,6 +44,8 @@ void put(const AskedOfShard& wants, peer::Ask& ask) {
     *ask.mutable_file() = file->query;
   } else if (const auto* wish = std::get_if<peer::MapWish>(&wants)) {
     *ask.mutable_map_wish() = *wish;
+  } else if (const auto* api = std::get_if<peer::ApiQuery>(&wants)) {
+    *ask.mutable_api() = *api;
   } else {
     ask.set_command(std::get<log::Command>(wants).SerializeAsString());
   }
@@ -66,6 +68,10 @@ void put(Outcome what, peer::Answer& answer) {
     answer.set_user(owner->user.value());
   } else if (auto* credential = std::get_if<Credential>(&what)) {
     answer.set_credential(std::move(credential->credential));
+    answer.set_has_totp(credential->has_totp);
+    answer.set_is_suspended(credential->is_suspended);
+  } else if (auto* rows = std::get_if<peer::ApiRows>(&what)) {
+    answer.mutable_rows()->Swap(rows);
   } else if (const auto* created = std::get_if<shard::AccountCreated>(&what)) {
     answer.mutable_created()->set_user(created->user.value());
     answer.mutable_created()->set_device(static_cast<std::uint32_t>(created->device.value()));
@@ -93,7 +99,8 @@ std::optional<Outcome> outcome_of(const peer::Answer& answer) {
       return Moved{NodeId(answer.moved().leader()), RaftTerm(answer.moved().term()), answer.moved().unknown()};
     case peer::Answer::kRegistered: return SessionRegistered{};
     case peer::Answer::kUser: return HandleOwner{UserId(answer.user())};
-    case peer::Answer::kCredential: return Credential{answer.credential()};
+    case peer::Answer::kCredential: return Credential{answer.credential(), answer.has_totp(), answer.is_suspended()};
+    case peer::Answer::kRows: return answer.rows();
     case peer::Answer::kCreated:
       return shard::AccountCreated{UserId(answer.created().user()), DeviceId(answer.created().device())};
     case peer::Answer::kGates: return answer.gates();

@@ -29,6 +29,8 @@
 #include "core/node.h"
 #include "core/node/accounts/accounts.h"
 #include "core/node/accounts/sessions.h"
+#include "core/node/api/scheduler.h"
+#include "core/node/api/shard_jobs.h"
 #include "core/node/asks.h"
 #include "core/node/cluster/feature_level.h"
 #include "core/node/cluster/holdings.h"
@@ -93,6 +95,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void input(Now now, SessionClosed& in, Outputs& out);
   void input(Now now, HttpCall& in, Outputs& out);
   void input(Now now, PasswordHashed& in, Outputs& out);
+  void input(Now, ApiCall& in, Outputs& out) { tasks_.serve(in, out); }
+  void input(Now, ExternalDone& in, Outputs&) { tasks_.take(in); }
   void input(Now now, CallAbandoned& in, Outputs& out);
   void input(Now now, FileCall& in, Outputs& out);
   void input(Now now, BlobHere& in, Outputs& out);
@@ -196,6 +200,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
     asks_.ask(now, shard, deadline, std::move(what), out);
   }
   [[nodiscard]] const Limits& limits() const override { return config_.limits; }
+  [[nodiscard]] const AccountPolicy& policy() const override { return config_.accounts; }
   [[nodiscard]] const router::Router& router() const override { return router_; }
   [[nodiscard]] const ClockGuard& clock() const override { return clock_; }
 
@@ -247,6 +252,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   FeedExchange feed_;
   Expiry expiry_;
   Files files_;
+  TaskScheduler tasks_{config_, random_, *this};
+  ShardJobs jobs_{config_, tasks_};
   Accounts accounts_;
   Scrub scrub_;
   Verifications verifications_;

@@ -122,7 +122,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       feed_(config_, shards_, router_, sessions_, peers_, *this),
       expiry_(shards_, *this),
       files_(config_, placement_, shards_, peers_, *this),
-      accounts_(*this, random_, config.limits.rate_entries_max),
+      accounts_(*this, tasks_, random_, config.limits.rate_entries_max),
       scrub_(config_, leadership_, feature_level_, shards_, rows_, state_transfer_, peers_, *this,
              [this](Shard& shard, bool is_outvoted, Outputs& out) { replica_is_damaged(shard, is_outvoted, out); }),
       verifications_(config.node, router_, shards_, scrub_, peers_, first_8(view(blake2b_256(view(seed)))) >> 1),
@@ -235,12 +235,12 @@ MonoTime Node::Impl::next_deadline() const {
   return std::min({of_shards, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, moves_due_,
                    leadership_.disk_due(), state_transfer_.next_deadline(), state_check_.next_deadline(),
                    rows_.next_deadline(), news_.next_deadline(), scrub_.next_deadline(), verifications_.next_deadline(),
-                   repair_.next_deadline(), log_trim_.next_deadline()});
+                   repair_.next_deadline(), log_trim_.next_deadline(), tasks_.next_deadline()});
 }
 
 std::uint64_t Node::Impl::memory_bytes() const {
   std::uint64_t bytes = gateway_.memory_bytes() + proposals_.bytes_in_flight() + accounts_.memory_bytes() +
-                        files_.memory_bytes() + asks_.size() * 400 + rows_.memory_bytes();
+                        files_.memory_bytes() + asks_.size() * 400 + rows_.memory_bytes() + tasks_.memory_bytes();
   for (const Shard* shard : shards_.held()) {
     bytes += shard->replica.memory_bytes() + shard->machine.memory_bytes();
     if (!shard->led()) continue;
@@ -271,7 +271,7 @@ void Node::Impl::input(Now now, HttpCall& in, Outputs& out) {
   accounts_.asked(now, in, out);
 }
 void Node::Impl::input(Now now, PasswordHashed& in, Outputs& out) {
-  accounts_.hashed(now, in, out);
+  if (!tasks_.take(in)) accounts_.hashed(now, in, out);
 }
 void Node::Impl::input(Now, CallAbandoned& in, Outputs&) {
   accounts_.abandoned(in.call);

@@ -30,7 +30,8 @@ struct ShardRequest {
   MonoTime asked_at;  // there
   MonoTime deadline;
   client::ClientFrame frame;
-  std::string network;  // as gateway::Request has it
+  std::string network;                     // as gateway::Request has it
+  std::unique_ptr<log::SendKey> send_key;  // of a send without a session
 };
 using RequestPtr = std::shared_ptr<const ShardRequest>;
 
@@ -58,14 +59,22 @@ struct HandleOwner {
 };
 struct Credential {
   std::string credential;  // empty: no such account
+  bool has_totp = false;
+  bool is_suspended = false;
 };
 struct CommandTaken {};  // of a log.Command that has nothing to say in return
 struct DeviceProven {};
 struct FileGranted {
   std::uint64_t size_bytes = 0;  // of a download
 };
-using Outcome = std::variant<client::ServerFrame, gateway::Refusal, Moved, SessionRegistered, HandleOwner, Credential,
-                             shard::AccountCreated, peer::GateAnswers, CommandTaken, DeviceProven, FileGranted>;
+using Outcome =
+    std::variant<client::ServerFrame, gateway::Refusal, Moved, SessionRegistered, HandleOwner, Credential,
+                 shard::AccountCreated, peer::GateAnswers, CommandTaken, DeviceProven, FileGranted, peer::ApiRows>;
+
+[[nodiscard]] inline gateway::Refusal as_refusal(const shard::Refused& refused) {
+  return {refused.code,      refused.message, refused.retry_after_ms, refused.next,
+          refused.known_seq, DeviceId(),      refused.details};
+}
 
 // What became of a command: what `apply` replied to it, which is no Refused, or why it was not applied, or not here.
 using Fate = std::variant<const shard::Reply*, Outcome>;
@@ -83,8 +92,8 @@ struct FileAsk {
   UserId user;
   peer::FileQuery query;
 };
-using AskedOfShard =
-    std::variant<peer::GateQuery, log::Command, OwnerOf, CredentialOf, DeviceProof, FileAsk, peer::MapWish>;
+using AskedOfShard = std::variant<peer::GateQuery, log::Command, OwnerOf, CredentialOf, DeviceProof, FileAsk,
+                                  peer::MapWish, peer::ApiQuery>;
 struct ShardAsk {
   AskedOfShard wants;
   std::function<void(Now, Outcome&, Outputs&)> then;

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/account_policy.h"
 #include "core/node/answers.h"
 #include "core/node/integrity/clock_guard.h"
 #include "core/node/outcome.h"
@@ -61,6 +62,7 @@ class Service {
   virtual void ask_shard(Now now, ShardId shard, MonoTime deadline, ShardAsk what, Outputs& out) = 0;
 
   [[nodiscard]] virtual const Limits& limits() const = 0;
+  [[nodiscard]] virtual const AccountPolicy& policy() const = 0;
   [[nodiscard]] virtual const router::Router& router() const = 0;
   [[nodiscard]] virtual const ClockGuard& clock() const = 0;
 

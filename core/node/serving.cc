@@ -8,6 +8,27 @@
 #include "core/node/requests/requests.h"
 
 namespace chasqui {
+namespace {
+
+// Returns null unless the query has a frame that can be served without a session.
+RequestPtr request_of(const peer::ApiQuery& query, const Asker& asker, MonoTime deadline) {
+  auto request = std::make_shared<ShardRequest>();
+  request->asker = asker;
+  request->user = UserId(query.user());
+  request->deadline = deadline;
+  if (query.has_send_key()) request->send_key = std::make_unique<log::SendKey>(query.send_key());
+  client::ClientFrame& frame = request->frame;
+  if (!frame.ParseFromString(query.frame()) || !is_valid(request->user)) return nullptr;
+  return frame.has_send() || frame.has_set_profile() || wire::effect_of(frame) == wire::RequestEffect::Reads ? request
+                                                                                                             : nullptr;
+}
+
+bool is_api_command(const log::Command& command) {
+  return command.has_transaction() || command.has_finish_work() || command.has_apply_retention() ||
+         command.has_mark() || command.has_add_device() || command.has_touch_device();
+}
+
+}  // namespace
 
 void Node::Impl::serve(Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   CHASQUI_ASSERT(shard.led(), "requests are served by a leader");
@@ -41,7 +62,14 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
   }
   if (const auto* file = std::get_if<FileAsk>(&what)) return files_.serve(now, shard, asker, *file, out);
   if (const auto* wish = std::get_if<peer::MapWish>(&what)) return map_changes_.serve(now, shard, asker, *wish, out);
-  const auto& command = std::get<log::Command>(what);
+  const auto* api = std::get_if<peer::ApiQuery>(&what);
+  if (api != nullptr && api->has_get()) return requests::get_rows(*this, now, shard, asker, api->get(), out);
+  if (api != nullptr && api->has_scan()) return requests::scan_rows(*this, now, shard, asker, api->scan(), out);
+  if (const RequestPtr request = api != nullptr ? request_of(*api, asker, deadline) : nullptr)
+    return serve(now, shard, request, out);
+  if (api != nullptr && !is_api_command(api->command()))
+    return refuse(now, asker, client::UNIMPLEMENTED, "this node does not support this request type", out);
+  const auto& command = api != nullptr ? api->command() : std::get<log::Command>(what);
   const bool gives_device = command.has_create_account() || command.has_add_device();
   const auto answer = [gives_device](const shard::Reply& reply) -> Outcome {
     if (!gives_device) return CommandTaken{};
@@ -103,6 +131,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::Ask& ask, Outputs& out) 
     case peer::Ask::kSecretHash: return served(DeviceProof{user, device, ask.secret_hash(), ask.signed_text()});
     case peer::Ask::kFile: return served(FileAsk{user, ask.file()});
     case peer::Ask::kMapWish: return served(ask.map_wish());
+    case peer::Ask::kApi: return served(ask.api());
     case peer::Ask::kTyping: return ephemeral_.tell_group_typing(now, *shard, user, ask.typing(), out);
     case peer::Ask::WHAT_NOT_SET: break;
   }

@@ -117,6 +117,10 @@ struct Leading {
   std::map<NodeId, FilesAt> files_at;
   MonoTime settle_due;  // then the map may be told (again) that the shard's move is over (membership.h)
 
+  // Which background jobs have been started (api/shard_jobs.h).
+  bool has_record_jobs = false;
+  bool has_index_job = false;
+
   // To whom this leadership goes (leadership.h).
   MonoTime transfer_due;  // then, if another should have it
   NodeId handing_to;      // it is being handed over: nothing is proposed meanwhile

@@ -33,6 +33,7 @@ void Node::Impl::settle(Now now, Outputs& out) {
   verifications_.move(now, out);
   scrub_.move(now, out);
   log_trim_.move(now, out);
+  tasks_.run(now, out);
   const auto pump_touched = [&] {
     while (shards_.any_touched()) {
       Shard& shard = shards_.take_touched();
@@ -80,6 +81,7 @@ void Node::Impl::pump(Shard& shard, Now now, Outputs& out) {
   ephemeral_.tell_presence(now, shard, out);
   receipts_.tell_due(now, shard, out);
   feed_.look(shard, now);
+  jobs_.start_due(shard);
 }
 
 // Commands of the shard's own join those that wait: what is due, and all of it if an entry is about to leave anyway.
@@ -127,6 +129,7 @@ void Node::Impl::follows(Shard& shard, Now now, Outputs& out) {
   CHASQUI_ASSERT(former->feed.last_batch() >= shard.last_feed_batch, "no id of a batch is used twice");
   shard.last_feed_batch = former->feed.last_batch();
   if (router_.of(shard.id).here) router_.leads(shard.id, NodeId(), router_.term(shard.id));
+  jobs_.stop(shard.id);
   // Whoever waits is sent elsewhere.
   files_.follows(now, shard.id, out);
   map_changes_.follows(now, out);
@@ -210,6 +213,10 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       sessions_.tell_device_gone(shard, gone->user, gone->device, out);
     } else if (auto* privacy = std::get_if<shard::PrivacyMoved>(&consequence)) {
       sessions_.tell_privacy(shard, *privacy);
+    } else if (auto* work = std::get_if<shard::WorkPending>(&consequence)) {
+      jobs_.work_pending(work->user);
+    } else if (std::holds_alternative<shard::RetentionChanged>(consequence)) {
+      jobs_.retention_changed(shard.id);
     }
   }
 }

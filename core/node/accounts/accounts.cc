@@ -4,12 +4,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/api/entry_points.h"
 #include "core/base/address.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/base/text.h"
 #include "core/gateway/content.h"
+#include "core/shard/access.h"
 
 namespace chasqui {
 namespace {
@@ -119,12 +121,15 @@ void Accounts::asked(Now now, HttpCall& in, Outputs& out) {
   Call call;
   call.address = in.address;
   call.body = std::move(in.body);
+  call.invitation = std::move(in.invitation);
+  call.totp = std::move(in.totp);
   calls_.insert(in.call, call);
   if (calls_.size() > node_.limits().calls_max) {
     out.push_back(limit_reached(LimitId::calls_max));
 
     return refuse_call(in.call, client::RESOURCE_EXHAUSTED, "too many requests are in flight: try again", out, 1'000);
   }
+  if (const auto refused = refuse_by_policy(call)) return refuse_call(in.call, *refused, out);
   const auto handle = gateway::fold_handle(handle_of(call.body), node_.limits());
   const absl::Status name = gateway::check_device_name(name_of(call.body), node_.limits());
   if (!handle.ok() || !name.ok()) {
@@ -192,6 +197,9 @@ void Accounts::answered(Now now, CallId id, bool is_question, Outcome& what, Out
   }
   if (const auto* owner = std::get_if<HandleOwner>(&what)) return handle_found(now, id, *call, owner->user, out);
   if (auto* found = std::get_if<Credential>(&what)) {
+    call->verified_credential = shard::credential_hash(found->credential);
+    call->needs_totp = found->has_totp;
+    call->is_suspended = found->is_suspended;
     // Without an account: as long as a real one takes.
     call->is_hashed = true;
     out.push_back(PasswordWork{id, PasswordWork::Kind::Verify, std::move(found->credential)});
@@ -208,6 +216,8 @@ void Accounts::answered(Now now, CallId id, bool is_question, Outcome& what, Out
     done.device = created->device;
     return answer_call(id, std::move(done), out);
   }
+  if (std::holds_alternative<CommandTaken>(what) && std::exchange(call->needs_totp, false))
+    return authenticated(now, id, *call, out);
   if (std::holds_alternative<CommandTaken>(what) && call->is_proven) return answer_proven(id, *call, out);
   refuse_call(id, client::INTERNAL, "another node sent an unexpected response", out);
 }
@@ -231,19 +241,9 @@ void Accounts::handle_found(Now now, CallId id, Call& call, UserId owner, Output
   // command decides whether it is one, by the same device; no credential is needed for that.
   call.is_taken = bool{owner};
   if (owner) return propose_account(now, id, call, no_password, out);
-  call.user = draw_user(call.handle);
+  call.user = api::new_user_id(random_, call.handle, tasks_.context().config.shards);
   if (std::holds_alternative<ProvisionCall>(call.body)) return propose_account(now, id, call, no_password, out);
-  out.push_back(PasswordWork{id, PasswordWork::Kind::Hash, ""});
-}
-
-// Drawn until user and handle share a shard: then handle, user and first device are one command.
-UserId Accounts::draw_user(std::string_view handle) {
-  constexpr std::uint64_t random_bits = (std::uint64_t{1} << 53) - 1;  // home 0
-  const ShardId wanted = router().of_handle(handle).shard;
-  for (;;) {
-    const UserId drawn(random_.next_64() & random_bits);
-    if (is_valid(drawn) && router().of_user(drawn).shard == wanted) return drawn;
-  }
+  admit_registration(id, call, out);
 }
 
 void Accounts::propose_account(Now now, CallId id, Call& call, std::string credential, Outputs& out) {
@@ -286,12 +286,19 @@ void Accounts::hashed(Now now, PasswordHashed& in, Outputs& out) {
   }
   const bool is_wrong = in.result == PasswordHashed::Result::Wrong;
   if (is_wrong || !call->user) return refuse_call(in.call, client::UNAUTHENTICATED, wrong_login, out);
-  if (std::holds_alternative<LoginCall>(call->body)) return propose_device(now, in.call, *call, out);
-  call->is_proven = true;
-  const auto* deletion = std::get_if<DeleteAccountCall>(&call->body);
-  if (deletion != nullptr && deletion->is_trial) return answer_proven(in.call, *call, out);
-  if (deletion != nullptr) return delete_account(now, in.call, *call, out);
-  out.push_back(PasswordWork{in.call, PasswordWork::Kind::Hash, ""});
+  // Wrong codes have their own limit.
+  if (call->needs_totp && std::exchange(call->is_guess, false))
+    login_failures_.at(failures_key(call->handle, call->address)).give_back(failure_rate());
+  check_second_factor(now, in.call, *call, out);
+}
+
+void Accounts::authenticated(Now now, CallId id, Call& call, Outputs& out) {
+  if (std::holds_alternative<LoginCall>(call.body)) return propose_device(now, id, call, out);
+  call.is_proven = true;
+  const auto* deletion = std::get_if<DeleteAccountCall>(&call.body);
+  if (deletion != nullptr && deletion->is_trial) return answer_proven(id, call, out);
+  if (deletion != nullptr) return delete_account(now, id, call, out);
+  out.push_back(PasswordWork{id, PasswordWork::Kind::Hash, ""});
 }
 
 Rate Accounts::failure_rate() const {
@@ -305,6 +312,8 @@ void Accounts::propose_device(Now now, CallId id, Call& call, Outputs& out) {
   add.set_user(call.user.value());
   add.set_device_name(std::string(name_of(call.body)));
   add.set_secret_hash(*secret_hash_of(call.body));
+  add.set_verified_credential(call.verified_credential);
+  add.set_expired_before_ms(node_.policy().expired_before_ms(now.wall));
   add.set_ends_device(static_cast<std::uint32_t>(std::get<LoginCall>(call.body).ends_device.value()));
   ask(now, id, router().of_user(call.user).shard, std::move(command), out);
 }
@@ -322,6 +331,7 @@ void Accounts::change_password(Now now, CallId id, const Call& call, std::string
   log::SetCredential& change = *command.mutable_set_credential();
   change.set_user(call.user.value());
   change.set_credential(std::move(credential));
+  change.set_verified_credential(call.verified_credential);
   change.set_keeps_device(static_cast<std::uint32_t>(std::get<ChangePasswordCall>(call.body).keeps_device.value()));
   ask(now, id, router().of_user(call.user).shard, std::move(command), out);
 }
@@ -330,6 +340,8 @@ void Accounts::delete_account(Now now, CallId id, const Call& call, Outputs& out
   CHASQUI_ASSERT(call.is_proven, "only its password ends an account");
   log::Command command;
   command.mutable_delete_account()->set_user(call.user.value());
+  command.mutable_delete_account()->set_verified_credential(call.verified_credential);
+  command.mutable_delete_account()->set_leaves_groups(true);
   ask(now, id, router().of_user(call.user).shard, std::move(command), out);
 }
 

@@ -8,14 +8,16 @@
 #include "core/base/hash_index.h"
 #include "core/base/random.h"
 #include "core/gateway/gateway.h"
+#include "core/node/api/scheduler.h"
 #include "core/node/service.h"
 
 namespace chasqui {
 
 class Accounts {
  public:
-  Accounts(Service& node, Random& random, std::size_t rate_entries_max)
+  Accounts(Service& node, TaskScheduler& tasks, Random& random, std::size_t rate_entries_max)
       : node_(node),
+        tasks_(tasks),
         random_(random),
         registrations_(rate_entries_max),
         logins_(rate_entries_max),
@@ -43,6 +45,11 @@ class Accounts {
     bool is_guess = false;   // counted as one, until its password is found to be right
     bool is_hashed = false;  // just now: it is being found out
     bool is_proven = false;  // the password was right, and what it allows is under way
+    std::string invitation;
+    std::string totp;
+    std::uint64_t verified_credential = 0;  // see log.AddDevice
+    bool needs_totp = false;                // until the code has been accepted
+    bool is_suspended = false;
   };
 
   // The answer comes to answered(). `is_question`: nothing was to be stored.
@@ -59,10 +66,18 @@ class Accounts {
   void refuse_call(CallId id, client::Code code, std::string message, Outputs& out, std::uint32_t retry_after_ms = 0,
                    std::string details = {});
   [[nodiscard]] gateway::Rate failure_rate() const;
-  UserId draw_user(std::string_view handle);
+
+  // admission.cc: the checks of the account policy, invitations and TOTP.
+  [[nodiscard]] std::optional<shard::Refused> refuse_by_policy(const Call& call) const;
+  void admit_registration(CallId id, const Call& call, Outputs& out);
+  void check_second_factor(Now now, CallId id, Call& call, Outputs& out);
+  void refuse_call(CallId id, const shard::Refused& refused, Outputs& out);
+
+  void authenticated(Now now, CallId id, Call& call, Outputs& out);
   [[nodiscard]] const router::Router& router() const { return node_.router(); }
 
   Service& node_;
+  TaskScheduler& tasks_;
   Random& random_;
   HashIndex<CallId, Call> calls_;
   gateway::BucketTable<Address> registrations_;

@@ -10,6 +10,7 @@
 #include "core/node/accounts/sessions.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/requests/requests.h"
+#include "core/shard/access.h"
 #include "core/shard/devices.h"
 
 namespace chasqui {
@@ -62,6 +63,10 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   if (!there || !good || revoked || hello.secret().size() != bounds::secret_bytes) {
     return refuse_hello(now, shard, request, out);
   }
+  if (auto refused = shard::refuse_token(row, "", config_.accounts.max_login_age_s, now.wall)) {
+    refused->code = client::UNAUTHENTICATED;  // the code at which clients stop reconnecting
+    return node_.respond(now, request->asker, as_refusal(*refused), out);
+  }
   if (const char* conflict = epoch_conflict(hello, shard.machine.history_epoch())) {
     return node_.refuse(now, request->asker, client::UNAUTHENTICATED, conflict, out);
   }
@@ -88,6 +93,8 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   const Version since = same_history ? Version(hello.synced_version()) : Version();
   client::HelloAnswer answer;
   answer.set_server(config_.version);
+  const std::int64_t expiry_ms = shard::login_expiry_ms(row, config_.accounts.max_login_age_s);
+  if (expiry_ms != 0) answer.set_login_expires_in_ms(static_cast<std::uint64_t>(expiry_ms - now.wall.ms));
   requests::sync_since(node_, now, shard, request, since, Version(), std::move(answer), out);
 }
 

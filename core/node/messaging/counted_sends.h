@@ -37,7 +37,7 @@ class CountedSends {
  private:
   static std::uint64_t hash_of(const log::Send& send) {
     return xxh3_64(absl::StrCat(send.conversation(), send.sender(), " ", send.device(), " ", send.outbox_seq(), " ",
-                                send.change()));
+                                send.change(), send.key().id()));
   }
 
   HashIndex<std::uint64_t, std::uint32_t> repeats_left_;

@@ -42,14 +42,14 @@ bool Sends::needs_gates(Shard& shard, const log::Send& send) {
   const auto conversation = ConversationId::parse(send.conversation());
   const UserId sender(send.sender());
   const DeviceId device(send.device());
-  if (!conversation || send.refused() != 0) return false;
+  if (!conversation || send.refused() != 0 || send.key().by_moderator()) return false;
   if (conversation->is_group()) {
     if (added_by(send).empty()) return false;
-    return OutboxSeq(send.outbox_seq()) >= next_number(shard, *conversation, sender, device);
+    return send.has_key() || OutboxSeq(send.outbox_seq()) >= next_number(shard, *conversation, sender, device);
   }
   const UserId other = conversation->other_than(sender);
   if (other == sender) return false;
-  if (OutboxSeq(send.outbox_seq()) < next_number(shard, *conversation, sender, device)) return false;
+  if (!send.has_key() && OutboxSeq(send.outbox_seq()) < next_number(shard, *conversation, sender, device)) return false;
   const state::Header* header = shard.machine.header(*conversation);
   if (header == nullptr) return true;
   const state::DirectMember& own = *shard::member(header, *conversation, sender);
@@ -218,7 +218,8 @@ void Sends::direct_answered(Now now, Shard& shard, const Gated::Key& key, Output
   const bool is_let_in = answer.stance() == state::ACCEPTED || (recipient != nullptr && recipient->opened());
   const bool has_written = own != nullptr && own->opened();
   const bool counts = !gated.is_charged && !has_written && (!is_let_in || answer.stance() == state::BLOCKED);
-  if (counts && !counted_.take_repeat(gated.sends.front().command.send())) {
+  const log::Send& send = gated.sends.front().command.send();
+  if (counts && !send.key().by_bot() && !counted_.take_repeat(send)) {
     peer::GateQuery query;
     query.set_first_messages(1);
     return charge(now, shard, key, std::move(query), out);

@@ -27,7 +27,7 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   if (!conversation->may_have_member(request->user)) {
     return node_.refuse(now, request->asker, client::PERMISSION_DENIED, not_a_member, out);
   }
-  if (send.outbox_seq() == 0)
+  if (send.outbox_seq() == 0 && !request->send_key)
     return node_.refuse(now, request->asker, client::INVALID_ARGUMENT, "outbox_seq must be 1 or greater", out);
   if (!takes_turn(now, shard, *conversation, *request, out)) return;
   log::Command command;
@@ -36,6 +36,7 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   entry.set_sender(request->user.value());
   entry.set_device(static_cast<std::uint32_t>(request->device.value()));
   entry.set_outbox_seq(send.outbox_seq());
+  if (request->send_key) *entry.mutable_key() = *request->send_key;
   if (conversation->is_group()) entry.set_known_seq(send.known_seq());
   const Digest digest = blake2b_256(send.payload());
   entry.set_digest(std::string(view(digest)));
@@ -72,7 +73,8 @@ bool Sends::takes_turn(Now now, Shard& shard, const ConversationId& conversation
     members = static_cast<std::uint64_t>(group->members_size());
   }
   const OutboxSeq number(request.frame.send().outbox_seq());
-  if (number < next_number(shard, conversation, request.user, request.device)) return true;  // a retry stores nothing
+  if (!request.send_key && number < next_number(shard, conversation, request.user, request.device))
+    return true;  // a retry stores nothing
   const Limits& limits = node_.limits();
   constexpr std::uint64_t second_ns = 1'000'000'000;
   gateway::Rate rate = gateway::Rate::per_token_ms(limits.send_conversation_burst, limits.send_conversation_refill_ms);

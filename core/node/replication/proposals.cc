@@ -268,9 +268,7 @@ void Proposals::check_invariants() const {
 
 void Proposals::tell(const Proposer& proposer, const shard::Reply& reply, Now now, Outputs& out) {
   if (const auto* refused = std::get_if<shard::Refused>(&reply)) {
-    const gateway::Refusal refusal{refused->code, refused->message, 0, refused->next, refused->known_seq,
-                                   DeviceId(),    refused->details};
-    return tell(proposer, refusal, now, out);
+    return tell(proposer, as_refusal(*refused), now, out);
   }
   if (!proposer) return;
   Fate fate = &reply;

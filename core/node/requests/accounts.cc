@@ -17,7 +17,11 @@ void credential_of(Service& node, Now now, Shard& shard, const Asker& asker, Use
   node.read_fresh(
       now, shard, asker, {RangeRead::row(keys::account(shard.id, user))},
       [&node, asker](Now then, ReadDone& done, Outputs& more) {
-        node.respond(then, asker, Credential{parsed_or_empty<state::Account>(done, 0).credential()}, more);
+        const auto account = parsed_or_empty<state::Account>(done, 0);
+        node.respond(then, asker,
+                     Credential{account.credential(), account.security().totp().is_confirmed(),
+                                account.security().is_suspended()},
+                     more);
       },
       out);
 }

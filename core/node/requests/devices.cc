@@ -100,6 +100,8 @@ void add_device(Service& node, Now now, Shard& shard, const RequestPtr& request,
   add.set_user(request->user.value());
   add.set_device_name(wanted.name());
   add.set_secret_hash(wanted.secret_hash());
+  add.set_linked_by(static_cast<std::uint32_t>(request->device.value()));
+  add.set_expired_before_ms(node.policy().expired_before_ms(now.wall));
   const auto answer = [](const shard::Reply& reply) -> Outcome {
     client::ServerFrame frame;
     frame.mutable_device_added()->set_device(device_of(reply));

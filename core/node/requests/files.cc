@@ -6,8 +6,10 @@
 #include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/node/requests/requests.h"
+#include "core/shard/access.h"
 #include "core/shard/gates.h"
 #include "core/shard/group.h"
+#include "core/shard/records.h"
 
 namespace chasqui::requests {
 namespace {
@@ -44,6 +46,10 @@ void prove_device(Service& node, Now now, Shard& shard, const Asker& asker, cons
         if (!equal_in_constant_time(shown, right) || !device) {
           return node.refuse(then, asker, client::UNAUTHENTICATED, "the token is not valid: log in again", more);
         }
+        if (const auto refused =
+                shard::refuse_token(*device, shard::files_scope, node.policy().max_login_age_s, then.wall)) {
+          return node.respond(then, asker, as_refusal(*refused), more);
+        }
         node.respond(then, asker, DeviceProven{}, more);
       },
       out);
@@ -67,7 +73,7 @@ void with_member(Service& node, Now now, Shard& shard, const Asker& asker, UserI
 
 void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out) {
   const auto conversation = ConversationId::parse(ask.query.conversation());
-  if (!conversation || !conversation->may_have_member(ask.user)) {
+  if (!conversation) {
     return node.refuse(now, asker, client::PERMISSION_DENIED, not_a_member, out);
   }
   const Seq seq(ask.query.seq());
@@ -78,10 +84,16 @@ void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const F
     rows.push_back(RangeRead::row(keys::group(shard.id, *conversation)));
     rows.push_back(RangeRead::row(keys::former(shard.id, *conversation, ask.user)));
   }
+  rows.push_back(RangeRead::row(shard::file_grant_key(shard.id, *conversation, seq, ask.user)));
   node.read_fresh(
       now, shard, asker, std::move(rows),
-      [&node, asker, ask, seq, is_group = conversation->is_group()](Now then, ReadDone& done, Outputs& more) {
-        const std::optional<bool> sees = is_group ? sees_in_group(done, 2, ask.user, seq) : std::optional(true);
+      [&node, asker, ask, seq, is_group = conversation->is_group(),
+       is_member = conversation->has_direct_member(ask.user)](Now then, ReadDone& done, Outputs& more) {
+        // An administrator who reviews a report has a grant for the reported message.
+        const bool is_granted = parsed_or_empty<records::Record>(done, is_group ? 5 : 2).expires_ms() >
+                                std::max<std::int64_t>(then.wall.ms, 0);
+        std::optional<bool> sees = is_group ? sees_in_group(done, 2, ask.user, seq) : std::nullopt;
+        if (is_member || is_granted) sees = true;
         if (!sees) return node.refuse(then, asker, client::PERMISSION_DENIED, not_a_member, more);
         const auto blob = parsed<state::Blob>(done, 1);
         const client::Event event = shard::as_seen(parsed_or_empty<client::Event>(done, 0), ask.user);

@@ -27,6 +27,7 @@ void tell_profile(Service& node, Now now, Shard& shard, const RequestPtr& reques
         client::Profile& profile = *frame.mutable_profile();
         profile.set_user(user.value());
         profile.set_handle(account->handle());
+        profile.set_is_bot(account->security().is_bot());
         const client::Gate gate = shard::gate_of(parsed_or_empty<state::Index>(done, 1), both);
         if (user == request->user || shard::shows_profile(*account, gate)) {
           profile.set_name(account->name());

@@ -29,5 +29,9 @@ void prove_device(Service& node, Now now, Shard& shard, const Asker& asker, cons
 void with_member(Service& node, Now now, Shard& shard, const Asker& asker, UserId user,
                  const ConversationId& conversation, std::function<void(Now, Outputs&)> then, Outputs& out);
 void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out);
+void get_rows(Service& node, Now now, Shard& shard, const Asker& asker, const peer::ApiQuery::Keys& query,
+              Outputs& out);
+void scan_rows(Service& node, Now now, Shard& shard, const Asker& asker, const peer::ApiQuery::Range& query,
+               Outputs& out);
 
 }  // namespace chasqui::requests

@@ -1,0 +1,167 @@
+// The routes by which administrators manage accounts, and read the audit log and the cluster's health.
+
+#include "absl/strings/str_cat.h"
+#include "core/api/handlers.h"
+#include "core/api/rows.h"
+#include "core/api/users.h"
+#include "core/client/mentions.h"
+#include "core/gateway/name_text.h"
+#include "core/shard/access.h"
+
+namespace chasqui::api {
+namespace {
+
+constexpr std::int64_t reset_link_ms = std::int64_t{24} * 3'600'000;
+
+state::ResetLink new_reset_link(const Call& call, const std::string& secret, std::int64_t valid_ms) {
+  state::ResetLink link;
+  link.set_secret_hash(secret_hash(secret));
+  link.set_expires_ms(call.now().wall.ms + valid_ms);
+  link.set_issued_by(call.caller.row.handle());
+  return link;
+}
+
+// Keeps the last administrator from locking everyone out by mistake.
+Task<StoredAccount> resolve_other_user(Call& call, const std::string& name) {
+  StoredAccount account = co_await resolve_user(call, name);
+  if (account.id == call.caller.id)
+    co_await call.fail(client::FAILED_PRECONDITION,
+                       "you cannot do this to your own account: ask another administrator");
+  co_return account;
+}
+
+std::string user_list_prefix(const ListUsersRequest& request) {
+  const std::string start = client::fold_handle(gateway::without_blanks_around(request.q()));
+  if (!request.has_filter()) return keys::handle(ShardId(), start);
+  shard::Flag flag = shard::Flag::Bot;
+  if (request.filter() == ListUsersRequest::ADMINS) flag = shard::Flag::Admin;
+  if (request.filter() == ListUsersRequest::SUSPENDED) flag = shard::Flag::Suspended;
+  return shard::record_key(ShardId(), Table::Flags, static_cast<char>(flag) + start);
+}
+
+}  // namespace
+
+Task<> list_users(Call& call, const ListUsersRequest& request, AccountPage& response) {
+  const std::string prefix = user_list_prefix(request);
+  const bool by_name = call.policy().directory && !request.has_filter();
+  Task<AccountListing> listing = by_name ? search_accounts(call, request.q(), request.cursor(), request.limit())
+                                         : list_accounts(call, prefix, request.cursor(), request.limit());
+  const AccountListing page = co_await listing;
+  for (const StoredAccount& account : page.accounts) describe_account(account, *response.add_items());
+  if (!page.next_cursor.empty()) response.set_next_cursor(page.next_cursor);
+}
+
+Task<> create_user(Call& call, const CreateUserRequest& request, CreatedUser& response) {
+  const std::string secret = call.random().bytes(16);
+  state::Security security;
+  security.set_is_admin(request.is_admin());
+  if (call.policy().password_login) *security.mutable_reset_link() = new_reset_link(call, secret, 7 * reset_link_ms);
+  const StoredAccount account = co_await create_account(call, request.handle(), request.name(), security);
+  describe_account(account, *response.mutable_account());
+  if (security.has_reset_link())
+    make_link(call, "reset", shard::big_endian_64(account.id.value()) + secret, security.reset_link().expires_ms(),
+              *response.mutable_link());
+}
+
+Task<> get_user(Call& call, const UserRequest& request, Account& response) {
+  const StoredAccount account = co_await resolve_user(call, request.user());
+  describe_account(account, response);
+  const DeviceMap devices = co_await get_devices(call, account);
+  for (const auto& [id, row] : devices) {
+    Device& device = *response.add_devices();
+    device.set_id(id);
+    device.set_name(row.name());
+    device.set_created_ms(row.created_ms());
+    device.set_last_seen_ms(row.last_seen_ms());
+    *device.mutable_scopes() = row.scopes();
+    if (!row.network().empty()) device.set_network(row.network());
+    if (!row.hook_conversation().empty()) device.set_hook_conversation(row.hook_conversation());
+  }
+  if (!account.row.security().has_webhook()) co_return;
+  const state::Webhook& stored = account.row.security().webhook();
+  Webhook& webhook = *response.mutable_webhook();
+  webhook.set_url(stored.url());
+  if (stored.last_success_ms() != 0) webhook.set_last_success_ms(stored.last_success_ms());
+  if (stored.last_error().empty()) co_return;
+  webhook.set_last_error(stored.last_error());
+  webhook.set_last_error_ms(stored.last_error_ms());
+}
+
+Task<> delete_user(Call& call, const UserRequest& request, Empty&) {
+  const StoredAccount account = co_await resolve_other_user(call, request.user());
+  AccountEdit edit(call, account, "user.delete");
+  edit->set_delete_account(true);
+  co_await call.ask(edit.query);
+}
+
+Task<> suspend_user(Call& call, const SuspendRequest& request, Empty&) {
+  co_await check_size(call, "reason", request.reason(), 2'000);
+  const StoredAccount account = co_await resolve_other_user(call, request.user());
+  AccountEdit edit(call, account, "user.suspend", request.reason());
+  edit->set_set_suspended(true);
+  co_await call.ask(edit.query);
+}
+
+Task<> restore_user(Call& call, const UserRequest& request, Empty&) {
+  const StoredAccount account = co_await resolve_other_user(call, request.user());
+  AccountEdit edit(call, account, "user.restore");
+  edit->set_set_suspended(false);
+  co_await call.ask(edit.query);
+}
+
+Task<> set_admin(Call& call, const SetAdminRequest& request, Empty&) {
+  const StoredAccount account = co_await resolve_other_user(call, request.user());
+  AccountEdit edit(call, account, "user.role", request.is_admin() ? "administrator" : "user");
+  edit->set_set_admin(request.is_admin());
+  co_await call.ask(edit.query);
+}
+
+Task<> issue_reset(Call& call, const UserRequest& request, Link& response) {
+  const std::string secret = call.random().bytes(16);
+  if (!call.policy().password_login) co_await call.fail(shard::passwords_disabled());
+  const StoredAccount account = co_await resolve_user(call, request.user());
+  AccountEdit edit(call, account, "password_reset.issue");
+  *edit->mutable_issue_reset() = new_reset_link(call, secret, reset_link_ms);
+  make_link(call, "reset", shard::big_endian_64(account.id.value()) + secret, edit->issue_reset().expires_ms(),
+            response);
+  co_await call.ask(edit.query);
+}
+
+Task<> remove_totp(Call& call, const UserRequest& request, Empty&) {
+  const StoredAccount account = co_await resolve_user(call, request.user());
+  AccountEdit edit(call, account, "totp.remove");
+  edit->set_remove_totp(true);
+  co_await call.ask(edit.query);
+}
+
+Task<> revoke_device(Call& call, const DeviceRequest& request, Empty&) {
+  const StoredAccount account = co_await resolve_user(call, request.user());
+  AccountEdit edit(call, account, "device.revoke", absl::StrCat("device ", request.device()));
+  edit->set_revoke_device(request.device());
+  co_await call.ask(edit.query);
+}
+
+Task<> list_audit(Call& call, const PageRequest& request, AuditPage& response) {
+  const Listing listing = co_await list_table(call, Table::Audit, request.cursor(), request.limit());
+  for (const auto& [id, value] : listing.rows) {
+    const records::Audit stored = decode<records::Record>(value).audit();
+    AuditEntry& entry = *response.add_items();
+    entry.set_id(id);
+    entry.set_time_ms(stored.time_ms());
+    entry.set_action(stored.action());
+    entry.set_target(stored.target());
+    entry.set_detail(stored.detail());
+    if (!stored.actor().empty()) entry.set_actor(stored.actor());
+    if (!stored.network().empty()) entry.set_network(stored.network());
+  }
+  if (!listing.next_cursor.empty()) response.set_next_cursor(listing.next_cursor);
+}
+
+Task<> get_health(Call& call, const Empty&, Health& response) {
+  ExternalRequest work;
+  work.mutable_health();
+  const ExternalResponse done = co_await external(call, work);
+  response = done.health();
+}
+
+}  // namespace chasqui::api

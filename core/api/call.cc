@@ -1,0 +1,115 @@
+#include "core/api/call.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "absl/strings/str_cat.h"
+
+namespace chasqui::api {
+
+Call::Suspension Call::suspend(Wait next) {
+  wait = std::move(next);
+  return Suspension(*this);
+}
+
+Call::Suspension Call::fail(client::Error error) {
+  return suspend(std::move(error));
+}
+
+Call::Suspension Call::fail(client::Code code, std::string message) {
+  return fail(shard::Refused{code, std::move(message), {}});
+}
+
+Call::Suspension Call::fail(const shard::Refused& refused) {
+  client::Error error;
+  error.set_code(refused.code);
+  error.set_message(refused.message);
+  error.set_retry_after_ms(refused.retry_after_ms);
+  (void)error.mutable_details()->ParseFromString(refused.details);
+  return fail(std::move(error));
+}
+
+Call::Suspension Call::fail(const absl::Status& status) {
+  return fail(static_cast<client::Code>(status.code()), std::string(status.message()));
+}
+
+Task<std::vector<Result>> Call::try_ask_all(std::vector<Query> queries, std::int64_t timeout_ms) {
+  constexpr std::size_t concurrent_max = 256;
+  std::vector<Result> all;
+  while (all.size() < queries.size()) {
+    const std::size_t end = std::min(queries.size(), all.size() + concurrent_max);
+    Queries batch{{}, timeout_ms > 0 ? milliseconds(timeout_ms) : limit_ms(limits().deadline_ms_max)};
+    for (std::size_t i = all.size(); i < end; ++i) batch.list.push_back(std::move(queries[i]));
+    co_await suspend(std::move(batch));
+    std::ranges::move(results, std::back_inserter(all));
+  }
+  co_return all;
+}
+
+Task<std::vector<Result>> Call::ask_all(std::vector<Query> queries) {
+  std::vector<Result> all = co_await try_ask_all(std::move(queries));
+  const auto failed = std::ranges::find_if_not(all, &Result::ok);
+  if (failed != all.end()) co_await fail(failed->frame.error());
+  co_return all;
+}
+
+Call::Suspension Call::dispatch(Query query) {
+  Queries one{{}, limit_ms(limits().deadline_ms_max)};
+  one.list.push_back(std::move(query));
+  return suspend(std::move(one));
+}
+
+Task<Result> Call::try_ask(Query query) {
+  co_await dispatch(std::move(query));
+  co_return std::move(results.front());
+}
+
+Task<Result> Call::ask(Query query) {
+  co_await dispatch(std::move(query));
+  Result& result = results.front();
+  if (!result.ok()) co_await fail(result.frame.error());
+  co_return std::move(result);
+}
+
+Call::Suspension Call::sleep(std::int64_t ms) {
+  return suspend(Sleep{now().mono + milliseconds(ms), false});
+}
+
+Call::Suspension Call::sleep_until_woken(MonoTime at_most) {
+  return suspend(Sleep{at_most, true});
+}
+
+gateway::Bucket& Call::bucket(LimitId limit, const std::string& key) {
+  return context.rates.at(absl::StrCat(static_cast<int>(limit), " ", key));
+}
+
+Task<> Call::charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what, std::uint64_t tokens) {
+  gateway::Bucket& tracked = bucket(limit, key);
+  if (tracked.take(now().mono, rate, tokens)) co_return;
+  context.limits_reached.push_back(limit);
+  client::Error error;
+  error.set_code(client::RESOURCE_EXHAUSTED);
+  error.set_retry_after_ms(tracked.wait_ms(now().mono, rate, tokens));
+  error.set_message(absl::StrCat("too many ", what, ": the limit is a burst of ", rate.burst, ", so try again in ",
+                                 (error.retry_after_ms() + 999) / 1'000, " s"));
+  co_await fail(std::move(error));
+}
+
+void Call::refund(LimitId limit, const std::string& key, gateway::Rate rate) {
+  bucket(limit, key).give_back(rate);
+}
+
+Task<PasswordHashed> Call::password_work(PasswordWork::Kind kind, std::string credential) {
+  PasswordWork work{input.call, kind, std::move(credential)};
+  co_await suspend(std::move(work));
+  if (password_result.result == PasswordHashed::Result::Overloaded)
+    co_await fail(client::RESOURCE_EXHAUSTED, "too many passwords are being checked: try again");
+  co_return password_result;
+}
+
+Call::Suspension Call::external_work(std::string request) {
+  external_response.reset();
+  return suspend(ExternalWork{0, std::move(request)});
+}
+
+}  // namespace chasqui::api

@@ -1,0 +1,135 @@
+// One running API request or background job.
+//
+// A handler is a coroutine that awaits the functions of its Call. Each records what the handler waits for and suspends
+// it. The node (core/node/api/scheduler.h) does the work, stores the result and resumes the handler. A call that has
+// failed is destroyed instead, so handlers do not propagate errors.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "core/api/task.h"
+#include "core/base/random.h"
+#include "core/gateway/bucket.h"
+#include "core/io.h"
+#include "core/node.h"
+#include "core/shard/apply.h"
+#include "proto/client.pb.h"
+#include "proto/peer.pb.h"
+#include "proto/state.pb.h"
+
+namespace chasqui::api {
+
+// What all calls on a node share.
+struct Context {
+  const NodeConfig& config;
+  Random& random;
+  gateway::BucketTable<std::string> rates;
+  Now now{};
+  WallTime erasure_time{};  // see ClockGuard
+  std::uint64_t last_id_time = 0;
+  std::vector<LimitId> limits_reached = {};
+  // Starts or wakes the job that does a user's pending work. Returns false if the shard has too many jobs.
+  std::function<bool(UserId)> start_worker = {};
+};
+
+struct Query {
+  explicit Query(ShardId to) : shard(to) {}
+
+  ShardId shard;
+  peer::ApiQuery body;
+};
+
+struct Result {
+  [[nodiscard]] bool ok() const { return !frame.has_error(); }
+  [[nodiscard]] client::Code code() const { return frame.error().code(); }
+
+  client::ServerFrame frame;
+  peer::ApiRows rows;
+  DeviceId device;  // of an AddDevice
+};
+
+struct StoredAccount {
+  UserId id;
+  state::Account row;
+};
+
+class Call {
+ public:
+  struct Queries {
+    std::vector<Query> list;
+    Duration timeout;
+  };
+  struct Sleep {
+    MonoTime until;
+    bool is_wakeable = false;
+  };
+  // monostate: the call has succeeded. client::Error: it has failed.
+  using Wait = std::variant<std::monostate, client::Error, Queries, Sleep, PasswordWork, ExternalWork>;
+
+  class [[nodiscard]] Suspension : public std::suspend_always {
+   public:
+    explicit Suspension(Call& call) : call_(&call) {}
+    void await_suspend(std::coroutine_handle<> frame) const { call_->resume_at = frame; }
+
+   private:
+    Call* call_;
+  };
+
+  explicit Call(Context& shared) : context(shared) {}
+
+  [[nodiscard]] Now now() const { return context.now; }
+  [[nodiscard]] const Limits& limits() const { return context.config.limits; }
+  [[nodiscard]] const AccountPolicy& policy() const { return context.config.accounts; }
+  [[nodiscard]] ShardCount shards() const { return context.config.shards; }
+  [[nodiscard]] Random& random() const { return context.random; }
+  [[nodiscard]] bool is_bot() const { return caller.row.security().is_bot(); }
+
+  // Awaiting one of these never returns.
+  Suspension fail(client::Error error);
+  Suspension fail(client::Code code, std::string message);
+  Suspension fail(const shard::Refused& refused);
+  Suspension fail(const absl::Status& status);
+  Suspension invalid(std::string message) { return fail(client::INVALID_ARGUMENT, std::move(message)); }
+
+  // Runs the queries concurrently at their shards' leaders. A query is repeated after a leader change, so it must be
+  // idempotent. The functions without "try" fail the call if a query fails. Timeout 0 means deadline_ms_max.
+  Task<std::vector<Result>> try_ask_all(std::vector<Query> queries, std::int64_t timeout_ms = 0);
+  Task<std::vector<Result>> ask_all(std::vector<Query> queries);
+  Task<Result> try_ask(Query query);
+  Task<Result> ask(Query query);
+
+  Suspension sleep(std::int64_t ms);
+  Suspension sleep_until_woken(MonoTime at_most);
+
+  // Takes tokens from the bucket `key` of a limit, or fails the call with RESOURCE_EXHAUSTED.
+  Task<> charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what, std::uint64_t tokens = 1);
+  void refund(LimitId limit, const std::string& key, gateway::Rate rate);
+
+  // Hashes or verifies the request's password, which the node's owner holds.
+  Task<PasswordHashed> password_work(PasswordWork::Kind kind, std::string credential);
+  Suspension external_work(std::string request);
+
+  Context& context;
+  ApiCall input;
+  StoredAccount caller;  // the ID is 0 for an anonymous caller and for the operator
+  state::Device token;
+
+  // Between the handler and the scheduler.
+  Wait wait;
+  std::coroutine_handle<> resume_at;
+  std::vector<Result> results;
+  PasswordHashed password_result;
+  std::optional<std::string> external_response;  // nullopt: it timed out
+  std::shared_ptr<google::protobuf::Message> response;
+
+ private:
+  Suspension suspend(Wait next);
+  Suspension dispatch(Query query);
+  [[nodiscard]] gateway::Bucket& bucket(LimitId limit, const std::string& key);
+};
+
+}  // namespace chasqui::api

@@ -1,0 +1,164 @@
+// The routes that list conversations and manage groups.
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/api/events.h"
+#include "core/api/handlers.h"
+#include "core/api/rows.h"
+#include "core/api/users.h"
+#include "core/base/digest.h"
+
+namespace chasqui::api {
+namespace {
+
+Task<ConversationId> resolve_group(Call& call, const std::string& name) {
+  const auto id =
+      ConversationId::from_hex(absl::AsciiStrToLower(absl::StripAsciiWhitespace(name))).value_or(ConversationId());
+  if (!id.is_group())
+    co_await call.invalid("the conversation must be a group: pass the 32 hexadecimal digits of its ID");
+  co_return id;
+}
+
+Task<> change_group(Call& call, const std::string& name, client::GroupChange change, Accepted& response) {
+  const ConversationId group = co_await resolve_group(call, name);
+  client::Payload payload;
+  *payload.mutable_change() = std::move(change);
+  co_await append_event(call, group, std::move(payload), response);
+}
+
+Task<> resolve_members(Call& call, const google::protobuf::RepeatedPtrField<std::string>& names,
+                       google::protobuf::RepeatedField<std::uint64_t>& users) {
+  const auto count = static_cast<std::uint64_t>(names.size());
+  if (count >= bounds::group_members_max)
+    co_await call.invalid(
+        absl::StrCat("the request names ", count, " users, but the limit is ", bounds::group_members_max - 1));
+  for (const std::string& name : names) {
+    const UserId user = co_await resolve_id(call, name);
+    if (std::ranges::count(users, user.value()) == 0) users.Add(user.value());
+  }
+}
+
+void describe_entry(const ConversationId& id, const client::IndexEntry& entry, UserId self, Conversation& out) {
+  out.set_id(id.str());
+  out.set_is_group(id.is_group());
+  if (!id.is_group()) out.mutable_peer()->set_id(id.other_than(self).value());
+  out.set_last_seq(entry.head());
+  out.set_read_seq(entry.read());
+  out.set_unread(entry.messages() - std::min(entry.messages(), entry.messages_read()));
+  out.set_is_request(entry.gate() == client::REQUEST || entry.is_invitation());
+  out.set_is_blocked(entry.gate() == client::BLOCKED);
+}
+
+}  // namespace
+
+// The cursor is the index version and the ID of the last conversation. Several conversations can share a version.
+Task<> list_conversations(Call& call, const PageRequest& request, ConversationPage& response) {
+  co_await check_limit(call, request.limit());
+  const std::string position = co_await decode_cursor(call, request.cursor());
+  if (!position.empty() && position.size() < 8) co_await call.invalid("the cursor belongs to another list");
+  const std::uint64_t version = position.empty() ? 0 : first_8(position);
+  const std::string last_id = position.substr(std::min<std::size_t>(position.size(), 8));
+  client::ClientFrame frame;
+  frame.mutable_sync()->set_below_version(last_id.empty() ? version : version + 1);
+  const Result result = co_await call.ask(frame_query(call, shard_of(call.caller.id, call.shards()), frame));
+  const client::SyncPage& page = result.frame.sync();
+  if (page.next_below() != 0) response.set_next_cursor(encode_cursor(shard::big_endian_64(page.next_below())));
+  std::vector<Query> groups;
+  std::string listed;
+  for (const client::IndexEntry& entry : page.entries()) {
+    const auto id = ConversationId::parse(entry.conversation());
+    const bool has_moved_up = version != 0 && entry.version() > version;
+    if (!id || entry.version() == 0 || has_moved_up || (entry.version() == version && entry.conversation() <= last_id))
+      continue;
+    if (static_cast<std::uint32_t>(response.items_size()) == request.limit()) {
+      response.set_next_cursor(encode_cursor(listed));
+      break;
+    }
+    describe_entry(*id, entry, call.caller.id, *response.add_items());
+    if (id->is_group()) groups.push_back(group_query(call, *id));
+    listed = shard::big_endian_64(entry.version()) + entry.conversation();
+  }
+  const std::vector<Result> described = co_await call.try_ask_all(std::move(groups), 1'000);
+  auto group = described.begin();
+  for (Conversation& item : *response.mutable_items()) {
+    if (!item.is_group()) continue;
+    if (group->ok()) item.set_title(group->frame.group().title());
+    ++group;
+  }
+}
+
+Task<> create_group(Call& call, const CreateGroupRequest& request, Accepted& response) {
+  client::Payload payload;
+  client::CreateGroup& create = *payload.mutable_change()->mutable_create();
+  create.set_title(request.title());
+  create.set_description(request.description());
+  auto& members = *create.mutable_members();
+  co_await resolve_members(call, request.members(), members);
+  members.erase(std::remove(members.begin(), members.end(), call.caller.id.value()), members.end());
+  const std::string& key = call.input.idempotency_key;  // a retry must name the same group
+  const ConversationId id =
+      ConversationId::group(call.caller.id, key.empty() ? call.random().next_64() : first_8(secret_hash(key)));
+  co_await append_event(call, id, std::move(payload), response);
+}
+
+Task<> get_group(Call& call, const ConversationRequest& request, Group& response) {
+  const ConversationId id = co_await resolve_group(call, request.conversation());
+  const Result result = co_await call.ask(group_query(call, id));
+  const client::GroupDescription& group = result.frame.group();
+  response.set_id(id.str());
+  response.set_title(group.title());
+  response.set_description(group.description());
+  response.set_created_ms(group.created_ms());
+  for (const client::GroupMember& member : group.members()) {
+    Member& listed = *response.add_members();
+    listed.mutable_user()->set_id(member.user());
+    if (Role_IsValid(member.role())) listed.set_role(static_cast<Role>(member.role()));
+  }
+}
+
+Task<> edit_group(Call& call, const EditGroupRequest& request, Accepted& response) {
+  client::GroupChange change;
+  client::EditGroup& edit = *change.mutable_edit();
+  if (request.has_title()) edit.set_title(request.title());
+  if (request.has_description()) edit.set_description(request.description());
+  return change_group(call, request.conversation(), std::move(change), response);
+}
+
+Task<> delete_group(Call& call, const ConversationRequest& request, Accepted& response) {
+  client::GroupChange change;
+  change.mutable_delete_group();
+  return change_group(call, request.conversation(), std::move(change), response);
+}
+
+Task<> join_group(Call& call, const ConversationRequest& request, Accepted& response) {
+  client::GroupChange change;
+  change.mutable_join();
+  return change_group(call, request.conversation(), std::move(change), response);
+}
+
+Task<> add_members(Call& call, const AddMembersRequest& request, Accepted& response) {
+  client::GroupChange change;
+  auto& users = *change.mutable_add()->mutable_users();
+  co_await resolve_members(call, request.users(), users);
+  co_await change_group(call, request.conversation(), std::move(change), response);
+}
+
+Task<> set_member_role(Call& call, const SetRoleRequest& request, Accepted& response) {
+  const UserId user = co_await resolve_id(call, request.user());
+  client::GroupChange change;
+  change.mutable_set_role()->set_user(user.value());
+  change.mutable_set_role()->set_role(static_cast<client::GroupRole>(request.role()));
+  co_await change_group(call, request.conversation(), std::move(change), response);
+}
+
+Task<> remove_member(Call& call, const RemoveMemberRequest& request, Accepted& response) {
+  const UserId user = co_await resolve_id(call, request.user());
+  client::GroupChange change;
+  change.mutable_remove()->set_user(user.value());
+  change.mutable_remove()->set_ban(request.ban());
+  if (user == call.caller.id) change.mutable_leave();
+  co_await change_group(call, request.conversation(), std::move(change), response);
+}
+
+}  // namespace chasqui::api

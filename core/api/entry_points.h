@@ -1,0 +1,27 @@
+// The tasks that a node starts.
+#pragma once
+
+#include <string>
+
+#include "core/api/call.h"
+
+namespace chasqui::api {
+
+// Authorizes `call.input`, runs its handler and sets `call.response`.
+Task<> serve(Call& call);
+
+// Counts a registration against an invitation. Repeating it for the same handle counts once.
+Task<> redeem_invitation(Call& call, std::string token, std::string handle);
+
+// The background jobs of a shard's leader. They keep their progress in replicated state or can start over, so a job can
+// be cancelled whenever it is suspended.
+Task<> find_pending_work(Call& call, ShardId shard);
+Task<> do_pending_work(Call& call, UserId user);
+Task<> remove_expired_records(Call& call, ShardId shard);
+Task<> build_name_index(Call& call, ShardId shard);
+Task<> enforce_retention(Call& call, ShardId shard);
+
+// A new user ID that is on the shard of `handle`.
+[[nodiscard]] UserId new_user_id(Random& random, std::string_view handle, ShardCount shards);
+
+}  // namespace chasqui::api

@@ -1,0 +1,150 @@
+#include "core/api/events.h"
+
+#include <cstdlib>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/api/routes.h"
+#include "core/api/rows.h"
+#include "core/base/digest.h"
+#include "core/base/text.h"
+
+namespace chasqui::api {
+namespace {
+
+std::string degrees(std::int64_t e7) {
+  return absl::StrCat(e7 < 0 ? "-" : "", std::abs(e7) / 10'000'000, ".",
+                      absl::Dec(std::abs(e7) % 10'000'000, absl::kZeroPad7));
+}
+
+void describe_change(const client::GroupChange& change, Event& out) {
+  out.set_type(Event::GROUP_CHANGE);
+  if (const auto* kind = client::GroupChange::descriptor()->FindFieldByNumber(change.what_case()))
+    out.set_change(kind->name());
+  for (const std::uint64_t user : change.has_create() ? change.create().members() : change.add().users())
+    out.add_users()->set_id(user);
+  for (const std::uint64_t user : {change.remove().user(), change.set_role().user(), change.mute().user(),
+                                   change.lift_ban().user(), change.answer().user()}) {
+    if (user != 0) out.add_users()->set_id(user);
+  }
+  if (change.has_create()) out.set_text(change.create().title());
+  if (change.edit().has_title()) out.set_text(change.edit().title());
+}
+
+void describe_content(const ConversationId& conversation, const client::Event& event, Event& out) {
+  const auto payload = decode<client::Payload>(event.payload());
+  if (payload.has_text()) out.set_text(payload.text());
+  if (!payload.files().caption().empty()) out.set_text(payload.files().caption());
+  if (payload.has_poll()) out.set_text(payload.poll().question());
+  if (payload.has_contact()) out.set_text(absl::StrCat(payload.contact().name(), " ", payload.contact().phone()));
+  if (payload.has_location()) {
+    out.set_text(payload.location().name());
+    out.set_location(absl::StrCat("geo:", degrees(payload.location().latitude_e7()), ",",
+                                  degrees(payload.location().longitude_e7())));
+  }
+  if (payload.has_timer()) {
+    out.set_type(Event::TIMER);
+    out.set_timer_s(payload.timer().seconds());
+  }
+  *out.mutable_options() = payload.poll().options();
+  *out.mutable_votes() = payload.votes();
+  for (const std::uint64_t user : payload.mentions()) out.add_users()->set_id(user);
+  for (const client::Attachment& file : payload.files().attachments()) {
+    Attachment& attachment = *out.add_attachments();
+    attachment.set_hash(file.hash());
+    attachment.set_size_bytes(file.size_bytes());
+    attachment.set_type(file.type());
+    attachment.set_name(file.name());
+    if (file.width() != 0) attachment.set_width(file.width());
+    if (file.height() != 0) attachment.set_height(file.height());
+    attachment.set_url(
+        absl::StrCat("/v1/files/", conversation.hex(), "/", event.seq(), "/", absl::BytesToHexString(file.hash())));
+  }
+}
+
+}  // namespace
+
+Query history_query(const Call& call, const ConversationId& conversation, Seq after, std::uint32_t limit, bool newest) {
+  client::ClientFrame frame;
+  frame.mutable_history()->set_conversation(conversation.str());
+  frame.mutable_history()->set_after_seq(after.value());
+  frame.mutable_history()->set_limit(limit);
+  frame.mutable_history()->set_newest(newest);
+  return frame_query(call, shard_of(conversation, call.shards()), frame);
+}
+
+Query group_query(const Call& call, const ConversationId& conversation) {
+  client::ClientFrame frame;
+  frame.mutable_describe_group()->set_conversation(conversation.str());
+  return frame_query(call, shard_of(conversation, call.shards()), frame);
+}
+
+Query send_query(Call& call, const ConversationId& conversation, client::Payload payload) {
+  payload.set_nonce(call.random().bytes(bounds::nonce_bytes));
+  client::ClientFrame frame;
+  frame.mutable_send()->set_conversation(conversation.str());
+  frame.mutable_send()->set_payload(payload.SerializeAsString());
+  Query query = frame_query(call, shard_of(conversation, call.shards()), frame);
+  query.body.mutable_send_key()->set_id(call.random().bytes(16));
+  query.body.mutable_send_key()->set_by_bot(call.is_bot());
+  return query;
+}
+
+Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response) {
+  const Limits& limits = call.limits();
+  const auto sends = gateway::Rate::per_token_ms(limits.send_device_burst, limits.send_device_refill_ms);
+  const auto bytes = gateway::Rate::per_second(limits.send_bytes_user_burst, limits.send_bytes_user_per_ms * 1'000);
+  co_await call.charge(LimitId::send_device_burst, call.token.secret_hash(), sends, "messages with this token");
+  Query query = send_query(call, conversation, std::move(payload));
+  co_await call.charge(LimitId::send_bytes_user_burst, call.token.secret_hash(), bytes, "bytes with this token",
+                       query.body.frame().size());
+  if (const std::string& key = call.input.idempotency_key; !key.empty()) {
+    const Digest digest = blake2b_256(shard::big_endian_64(call.caller.id.value()) + conversation.str(), key);
+    // The half that is not stored salts the fingerprint, which outlives a deleted message.
+    const std::string salt = absl::StrCat(text(view(digest).substr(16)), text(routes()[call.input.operation].name));
+    query.body.mutable_send_key()->set_id(std::string(view(digest).substr(0, 16)));
+    query.body.mutable_send_key()->set_fingerprint(
+        first_8(view(blake2b_256(salt, call.input.request->SerializePartialAsString()))));
+  }
+  const Result result = co_await call.ask(std::move(query));
+  response.set_conversation(conversation.str());
+  response.set_seq(result.frame.accepted().seq());
+  response.set_time_ms(result.frame.accepted().time_ms());
+  response.set_is_replay(result.frame.accepted().again());
+}
+
+Task<EditedEvent> fetch_event(Call& call, const ConversationId& conversation, Seq seq) {
+  const auto find = [](const Result& result, std::uint64_t wanted) {
+    const auto& events = result.frame.history().events();
+    return !events.empty() && events[0].seq() == wanted && !events[0].withheld() ? events[0] : client::Event();
+  };
+  const Result page = co_await call.ask(history_query(call, conversation, Seq(seq.value() - 1), 1));
+  EditedEvent found{find(page, seq.value()), {}};
+  if (found.event.seq() == 0)
+    co_await call.fail(client::NOT_FOUND, absl::StrCat("message ", seq.value(), " was not found in this conversation"));
+  if (found.event.edited_by() != 0) {
+    const Result edits = co_await call.ask(history_query(call, conversation, Seq(found.event.edited_by() - 1), 1));
+    found.edit = find(edits, found.event.edited_by());
+  }
+  co_return found;
+}
+
+void describe_event(const ConversationId& conversation, const client::Event& event, const client::Event& edit,
+                    Event& out) {
+  out.set_conversation(conversation.str());
+  out.set_seq(event.seq());
+  out.set_time_ms(event.time_ms());
+  out.mutable_sender()->set_id(event.sender());
+  out.set_is_edited(event.edits() > 0);
+  out.set_is_erased(event.erased_by() != 0 || event.expired());
+  if (event.by_moderator()) out.set_by_moderator(true);
+  if (event.about().kind() == client::About::REPLY) out.set_reply_to(event.about().seq());
+  if (Event::Type type{}; Event::Type_Parse(client::About::Kind_Name(event.about().kind()), &type)) {
+    out.set_type(type);
+    out.set_target_seq(event.about().seq());
+  }
+  if (event.has_change()) return describe_change(event.change(), out);
+  describe_content(conversation, edit.seq() != 0 ? edit : event, out);
+}
+
+}  // namespace chasqui::api

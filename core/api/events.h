@@ -1,0 +1,31 @@
+// Reads and appends the events of a conversation through the same requests as a WebSocket session.
+#pragma once
+
+#include <optional>
+
+#include "core/api/call.h"
+#include "proto/api.pb.h"
+
+namespace chasqui::api {
+
+[[nodiscard]] Query history_query(const Call& call, const ConversationId& conversation, Seq after, std::uint32_t limit,
+                                  bool newest = false);
+[[nodiscard]] Query group_query(const Call& call, const ConversationId& conversation);
+// A send with a random key. The caller may change the key and the user.
+[[nodiscard]] Query send_query(Call& call, const ConversationId& conversation, client::Payload payload);
+
+// Sends for the caller, within the caller's rate limits and under the request's Idempotency-Key.
+Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response);
+
+struct EditedEvent {
+  client::Event event;
+  client::Event edit;  // the latest; its seq is 0 if there is none
+};
+// Fails the call with NOT_FOUND if the caller cannot see the event.
+Task<EditedEvent> fetch_event(Call& call, const ConversationId& conversation, Seq seq);
+
+// The content comes from `edit` unless its seq is 0.
+void describe_event(const ConversationId& conversation, const client::Event& event, const client::Event& edit,
+                    Event& out);
+
+}  // namespace chasqui::api

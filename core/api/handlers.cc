@@ -1,0 +1,55 @@
+#include "core/api/handlers.h"
+
+#include <algorithm>
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/api/rows.h"
+#include "core/base/digest.h"
+#include "core/gateway/content.h"
+
+namespace chasqui::api {
+
+Task<ExternalResponse> try_external(Call& call, const ExternalRequest& request) {
+  co_await call.external_work(request.SerializePartialAsString());
+  ExternalResponse response;
+  if (!call.external_response || !response.ParsePartialFromString(*call.external_response)) {
+    response.set_code(client::UNAVAILABLE);
+    response.set_error("the other server did not respond in time: try again");
+  }
+  if (response.error().size() > 1'000 || !gateway::is_utf8(response.error()))
+    response.set_error("the other server sent an invalid response");
+  co_return response;
+}
+
+Task<ExternalResponse> external(Call& call, const ExternalRequest& request) {
+  ExternalResponse response = co_await try_external(call, request);
+  if (response.code() != 0) co_await call.fail(static_cast<client::Code>(response.code()), response.error());
+  co_return response;
+}
+
+Task<> check_size(Call& call, const char* name, const std::string& value, std::size_t bytes_max) {
+  const std::size_t size = value.size();
+  if (size > bytes_max)
+    co_await call.invalid(absl::StrCat(name, " has ", size, " bytes, but the limit is ", bytes_max, ": shorten it"));
+}
+
+// Hexadecimal, so that a token never starts with "-" and a double click selects all of it.
+void make_link(const Call& call, const char* kind, const std::string& bytes, std::int64_t expires_ms, Link& link) {
+  link.set_token(absl::BytesToHexString(bytes));
+  link.set_url(absl::StrCat(call.input.base_url, "/#", kind, "=", link.token()));
+  link.set_expires_ms(expires_ms);
+}
+
+std::string link_bytes(std::string pasted) {
+  pasted.erase(0, pasted.rfind('=') + 1);
+  std::erase_if(pasted, [](unsigned char c) { return !absl::ascii_isalnum(c); });
+  const bool is_hex = pasted.size() % 2 == 0 && std::ranges::all_of(pasted, absl::ascii_isxdigit);
+  return is_hex ? absl::HexStringToBytes(pasted) : std::string();
+}
+
+std::string secret_hash(std::string_view secret) {
+  return std::string(view(blake2b_256(secret)));
+}
+
+}  // namespace chasqui::api

@@ -1,0 +1,30 @@
+// The handlers of the routes in routes.h. Each runs after the caller has been authorized.
+#pragma once
+
+#include <string>
+
+#include "core/api/call.h"
+#include "core/api/routes.h"
+#include "proto/api.pb.h"
+
+namespace chasqui::api {
+
+#define CHASQUI_API_ROUTE(name, method, path, access, Request, Response, ...) \
+  Task<> name(Call& call, const Request& request, Response& response);  // NOLINT(bugprone-macro-parentheses): types
+CHASQUI_API_ROUTES(CHASQUI_API_ROUTE)
+#undef CHASQUI_API_ROUTE
+
+// Has the node's owner do something. The second function fails the call if that fails.
+Task<ExternalResponse> try_external(Call& call, const ExternalRequest& request);
+Task<ExternalResponse> external(Call& call, const ExternalRequest& request);
+
+// Fails the call if the field `name` is too long.
+Task<> check_size(Call& call, const char* name, const std::string& value, std::size_t bytes_max);
+
+// A link that carries `bytes` in its fragment, where they reach no server log.
+void make_link(const Call& call, const char* kind, const std::string& bytes, std::int64_t expires_ms, Link& link);
+// The bytes of a pasted token or link; empty if it is malformed.
+[[nodiscard]] std::string link_bytes(std::string pasted);
+[[nodiscard]] std::string secret_hash(std::string_view secret);
+
+}  // namespace chasqui::api

@@ -1,0 +1,116 @@
+// The routes for TOTP and password resets.
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "core/api/handlers.h"
+#include "core/api/rows.h"
+#include "core/api/users.h"
+#include "core/base/digest.h"
+#include "core/shard/access.h"
+#include "core/shard/totp.h"
+
+namespace chasqui::api {
+namespace {
+
+using TotpCode = log::AccountChange::TotpCode;
+
+// RFC 4648. The size is a multiple of 5, so there is no padding.
+std::string base32(std::string_view bytes) {
+  constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
+  std::string encoded;
+  std::uint32_t buffer = 0;
+  int bits = 0;
+  for (const char byte : bytes) {
+    buffer = buffer << 8 | static_cast<std::uint8_t>(byte);
+    for (bits += 8; bits >= 5; bits -= 5) encoded.push_back(alphabet[buffer >> (bits - 5) & 31]);
+  }
+  return encoded;
+}
+
+// A stolen token must not be enough to change the second factor, or to guess the password quickly.
+Task<> verify_password(Call& call) {
+  const auto rate =
+      gateway::Rate::per_token_ms(call.limits().login_failure_burst, call.limits().login_failure_refill_ms);
+  const state::Account& account = call.caller.row;
+  if (!shard::has_password(account))
+    co_await call.fail(client::FAILED_PRECONDITION,
+                       "this account has no password: set up a second factor at your identity provider");
+  co_await call.charge(LimitId::login_failure_burst, account.handle(), rate, "wrong passwords");
+  const PasswordHashed verified = co_await call.password_work(PasswordWork::Kind::Verify, account.credential());
+  if (verified.result != PasswordHashed::Result::Done) {
+    co_await call.fail(
+        shard::refused_for(client::ErrorDetails::WRONG_PASSWORD, client::PERMISSION_DENIED, "the password is wrong"));
+  }
+  call.refund(LimitId::login_failure_burst, account.handle(), rate);
+}
+
+AccountEdit use_code(Call& call, TotpCode::Purpose purpose, const std::string& code) {
+  AccountEdit edit(call, call.caller.id);
+  edit->mutable_totp_code()->set_purpose(purpose);
+  edit->mutable_totp_code()->set_code_hash(shard::totp_code_hash(code));
+  edit->mutable_totp_code()->set_request(call.random().next_64());
+  return edit;
+}
+
+}  // namespace
+
+Task<> get_settings(Call& call, const Empty&, ServerSettings& response) {
+  const AccountPolicy& policy = call.policy();
+  response.set_registration(static_cast<ServerSettings::Registration>(policy.registration));
+  response.set_password_login(policy.password_login);
+  response.set_directory(policy.directory);
+  if (!policy.sso_issuer.empty()) response.set_sso_name(policy.sso_name);
+  co_return;
+}
+
+Task<> begin_totp(Call& call, const BeginTotpRequest&, TotpSetup& response) {
+  co_await verify_password(call);
+  AccountEdit edit(call, call.caller.id);
+  edit->set_begin_totp(call.random().bytes(shard::totp_secret_bytes));
+  response.set_secret(base32(edit->begin_totp()));
+  response.set_uri(absl::StrCat("otpauth://totp/Chasqui:", call.caller.row.handle(), "?secret=", response.secret(),
+                                "&issuer=Chasqui"));
+  co_await call.ask(edit.query);
+}
+
+Task<> confirm_totp(Call& call, const ConfirmTotpRequest& request, RecoveryCodes& response) {
+  constexpr int recovery_codes = 10;
+  AccountEdit edit = use_code(call, TotpCode::CONFIRM, request.code());
+  for (int i = 0; i < recovery_codes; ++i) {
+    std::string code = absl::AsciiStrToLower(base32(call.random().bytes(10)));
+    edit->mutable_totp_code()->add_recovery_hashes(shard::totp_code_hash(code));
+    response.add_codes(code.insert(12, 1, '-').insert(8, 1, '-').insert(4, 1, '-'));
+  }
+  co_await call.ask(edit.query);
+}
+
+Task<> disable_totp(Call& call, const DisableTotpRequest& request, Empty&) {
+  co_await verify_password(call);
+  const AccountEdit edit = use_code(call, TotpCode::DISABLE, request.code());
+  co_await call.ask(edit.query);
+}
+
+// The token is the user ID followed by the secret.
+Task<> reset_password(Call& call, const ResetPasswordRequest& request, User& response) {
+  const std::string token = link_bytes(request.token());
+  if (!call.policy().password_login) co_await call.fail(shard::passwords_disabled());
+  if (token.size() <= 8 || !is_valid(UserId(first_8(token)))) co_await call.fail(shard::reset_link_invalid());
+  const StoredAccount account = co_await find_account(call, UserId(first_8(token)));
+  const state::ResetLink& link = account.row.security().reset_link();
+  // The command checks the link again. This check keeps strangers from making the server hash passwords.
+  if (!equal_in_constant_time(link.secret_hash(), secret_hash(token.substr(8))) ||
+      link.expires_ms() <= call.now().wall.ms)
+    co_await call.fail(shard::reset_link_invalid());
+  const PasswordHashed hashed = co_await call.password_work(PasswordWork::Kind::Hash, "");
+  if (hashed.credential.empty()) co_await call.fail(client::INTERNAL, "the password could not be hashed: try again");
+  call.caller = account;
+  AccountEdit edit(call, account, "password_reset.redeem",
+                   link.issued_by().empty() ? "issued through the admin socket" : "issued by " + link.issued_by());
+  edit->mutable_redeem_reset()->set_secret_hash(link.secret_hash());
+  edit->mutable_redeem_reset()->set_credential(hashed.credential);
+  co_await call.ask(edit.query);
+  response.set_id(account.id.value());
+  response.set_handle(account.row.handle());
+}
+
+}  // namespace chasqui::api

@@ -1,0 +1,168 @@
+// The routes that send, change and read messages.
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "core/api/events.h"
+#include "core/api/handlers.h"
+#include "core/api/rows.h"
+#include "core/api/users.h"
+#include "core/base/digest.h"
+#include "core/base/seq_ranges.h"
+#include "core/client/mentions.h"
+
+namespace chasqui::api {
+namespace {
+
+client::Payload payload_about(client::About::Kind kind, std::uint64_t seq) {
+  client::Payload payload;
+  payload.mutable_about()->set_kind(kind);
+  payload.mutable_about()->set_seq(seq);
+  return payload;
+}
+
+// Only members are mentioned, so that mentions do not reveal which handles exist.
+Task<> add_mentions(Call& call, const ConversationId& conversation, const std::string& text, client::Payload& payload) {
+  constexpr std::size_t mentions_max = 50;
+  std::vector<client::PossibleHandles> places = client::named_in(text);
+  if (places.empty()) co_return;
+  places.resize(std::min(places.size(), mentions_max));
+  std::vector<std::string> wanted;
+  for (const auto& handles : places) {
+    for (const std::string& handle : handles) wanted.push_back(handle_key(call, handle));
+  }
+  RowMap rows = co_await get_rows(call, wanted, true);
+  client::GroupDescription group;
+  if (conversation.is_group()) {
+    const Result described = co_await call.try_ask(group_query(call, conversation));
+    group = described.frame.group();
+  }
+  for (const auto& handles : places) {
+    for (const std::string& handle : handles) {
+      const std::uint64_t user = decode<state::Handle>(rows[handle_key(call, handle)]).user();
+      if (!conversation.has_direct_member(UserId(user)) &&
+          std::ranges::count(group.members(), user, &client::GroupMember::user) == 0)
+        continue;
+      if (std::ranges::count(payload.mentions(), user) == 0) payload.add_mentions(user);
+      break;
+    }
+  }
+}
+
+Task<> send_text(Call& call, const ConversationId& conversation, const std::string& text, client::Payload payload,
+                 Accepted& response) {
+  const bool has_files = payload.has_files();
+  if (text.empty() && !has_files) co_await call.invalid("the message is empty: pass a text");
+  has_files ? payload.mutable_files()->set_caption(text) : payload.set_text(text);
+  co_await add_mentions(call, conversation, text, payload);
+  co_await append_event(call, conversation, std::move(payload), response);
+}
+
+Task<> append_to(Call& call, const std::string& name, client::Payload payload, Accepted& response) {
+  const ConversationId conversation = co_await resolve_conversation(call, name, call.caller.id);
+  co_await append_event(call, conversation, std::move(payload), response);
+}
+
+}  // namespace
+
+Task<> send_message(Call& call, const SendRequest& request, Accepted& response) {
+  const ConversationId conversation = co_await resolve_conversation(call, request.to(), call.caller.id);
+  client::Payload payload =
+      request.has_reply_to() ? payload_about(client::About::REPLY, request.reply_to()) : client::Payload();
+  for (const Attachment& attachment : request.attachments()) {
+    client::Attachment& file = *payload.mutable_files()->add_attachments();
+    file.set_hash(attachment.hash());
+    file.set_size_bytes(attachment.size_bytes());
+    file.set_type(attachment.has_type() ? attachment.type() : "application/octet-stream");
+    file.set_name(attachment.name());
+    file.set_width(attachment.width());
+    file.set_height(attachment.height());
+  }
+  co_await send_text(call, conversation, request.text(), std::move(payload), response);
+}
+
+Task<> post_hook(Call& call, const HookRequest& request, Empty&) {
+  const ConversationId conversation = ConversationId::parse(call.token.hook_conversation()).value_or(ConversationId());
+  Accepted accepted;
+  co_await send_text(call, conversation, request.text(), client::Payload(), accepted);
+}
+
+Task<> edit_message(Call& call, const TextRequest& request, Accepted& response) {
+  const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
+  const EditedEvent target = co_await fetch_event(call, conversation, Seq(request.seq()));
+  const auto current = decode<client::Payload>((target.edit.seq() != 0 ? target.edit : target.event).payload());
+  client::Payload payload = payload_about(client::About::EDIT, request.seq());
+  if (current.has_files()) *payload.mutable_files() = current.files();  // the edit changes only the caption
+  co_await send_text(call, conversation, request.text(), std::move(payload), response);
+}
+
+Task<> delete_message(Call& call, const MessageRequest& request, Accepted& response) {
+  return append_to(call, request.conversation(), payload_about(client::About::DELETION, request.seq()), response);
+}
+
+Task<> set_reaction(Call& call, const TextRequest& request, Accepted& response) {
+  client::Payload payload = payload_about(client::About::REACTION, request.seq());
+  payload.set_text(request.text());
+  return append_to(call, request.conversation(), std::move(payload), response);
+}
+
+Task<> delete_reaction(Call& call, const MessageRequest& request, Accepted& response) {
+  return append_to(call, request.conversation(), payload_about(client::About::REACTION, request.seq()), response);
+}
+
+Task<> mark_read(Call& call, const MessageRequest& request, Empty&) {
+  const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
+  Query query(shard_of(conversation, call.shards()));
+  log::Mark& mark = *query.body.mutable_command()->mutable_mark();
+  mark.set_conversation(conversation.str());
+  mark.set_user(call.caller.id.value());
+  mark.set_read(request.seq());
+  mark.set_read_is_private(call.caller.row.reads_private());
+  co_await call.ask(std::move(query));
+}
+
+Task<> get_message(Call& call, const MessageRequest& request, Event& response) {
+  const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
+  const EditedEvent found = co_await fetch_event(call, conversation, Seq(request.seq()));
+  describe_event(conversation, found.event, found.edit, response);
+}
+
+// The cursor is "<" or ">" for the direction, and the seq at which the previous page ended.
+Task<> list_messages(Call& call, const HistoryRequest& request, EventPage& response) {
+  co_await check_limit(call, request.limit());
+  const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
+  const std::string position = co_await decode_cursor(call, request.cursor());
+  if (!position.empty() && position.size() != 9) co_await call.invalid("the cursor belongs to another list");
+  const bool newest = position.empty() ? !request.has_after() : position[0] == '<';
+  const Seq bound(position.empty() ? request.after() : first_8(position.substr(1)));
+  client::ClientFrame ask_hidden;
+  ask_hidden.mutable_ask_hidden()->set_conversation(conversation.str());
+  std::vector<Query> queries;
+  queries.push_back(history_query(call, conversation, bound, request.limit(), newest));
+  queries.push_back(frame_query(call, shard_of(call.caller.id, call.shards()), ask_hidden));
+  std::vector<Result> results = co_await call.ask_all(std::move(queries));
+  auto& events = *results[0].frame.mutable_history()->mutable_events();
+  if (events.empty()) co_return;
+  if (newest) std::reverse(events.begin(), events.end());
+  const std::uint64_t last = events.rbegin()->seq();
+  if (newest ? last > 1 : last < results[0].frame.history().head())
+    response.set_next_cursor(encode_cursor((newest ? "<" : ">") + shard::big_endian_64(last)));
+
+  std::vector<Query> edit_queries;
+  for (const client::Event& event : events) {
+    if (event.edited_by() != 0)
+      edit_queries.push_back(history_query(call, conversation, Seq(event.edited_by() - 1), 1));
+  }
+  const std::vector<Result> edit_pages = co_await call.ask_all(std::move(edit_queries));
+  std::map<std::uint64_t, client::Event> edits;
+  for (const Result& page : edit_pages) {
+    for (const client::Event& edit : page.frame.history().events()) edits[edit.seq()] = edit;
+  }
+  const SeqRanges hidden = SeqRanges::from(results[1].frame.hidden().ranges()).value_or(SeqRanges());
+  for (const client::Event& event : events) {
+    const Seq message(event.about().kind() == client::About::EDIT ? event.about().seq() : event.seq());
+    if (!event.withheld() && !hidden.contains(message))
+      describe_event(conversation, event, edits[event.edited_by()], *response.add_items());
+  }
+}
+
+}  // namespace chasqui::api

@@ -1,0 +1,107 @@
+// The routes for profiles and the user directory, and the job that builds the directory's index.
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/api/entry_points.h"
+#include "core/api/handlers.h"
+#include "core/api/rows.h"
+#include "core/api/users.h"
+#include "core/shard/access.h"
+#include "core/shard/gates.h"
+#include "core/shard/profile.h"
+
+namespace chasqui::api {
+
+Task<> get_me(Call& call, const Empty&, Account& response) {
+  describe_account(call.caller, response);
+  const std::int64_t expiry_ms = shard::login_expiry_ms(call.token, call.policy().max_login_age_s);
+  if (expiry_ms != 0) response.set_login_expires_ms(expiry_ms);
+  co_return;
+}
+
+Task<> edit_profile(Call& call, const EditProfileRequest& request, Empty&) {
+  const auto rate =
+      gateway::Rate::per_token_ms(call.limits().setting_device_burst, call.limits().setting_device_refill_ms);
+  co_await call.charge(LimitId::setting_device_burst, call.token.secret_hash(), rate, "profile changes");
+  client::ClientFrame frame;
+  client::SetProfile& profile = *frame.mutable_set_profile();
+  if (request.has_name()) profile.set_name(request.name());
+  if (request.has_picture() && !absl::Base64Unescape(request.picture(), profile.mutable_picture()))
+    co_await call.invalid("picture must be Base64");
+  co_await call.ask(frame_query(call, shard_of(call.caller.id, call.shards()), frame));
+}
+
+Task<> get_profile(Call& call, const UserRequest& request, Profile& response) {
+  const UserId user = co_await resolve_id(call, request.user());
+  client::ClientFrame frame;
+  frame.mutable_lookup()->set_user(user.value());
+  frame.mutable_lookup()->set_picture(true);
+  const Result result = co_await call.ask(frame_query(call, shard_of(user, call.shards()), frame));
+  const client::Profile& profile = result.frame.profile();
+  response.set_id(user.value());
+  response.set_handle(profile.handle());
+  response.set_is_bot(profile.is_bot());
+  response.set_conversation(ConversationId::direct(user, call.caller.id).str());
+  if (!profile.name().empty()) response.set_name(profile.name());
+  if (!profile.picture().empty()) response.set_picture(absl::Base64Escape(profile.picture()));
+}
+
+Task<> search_directory(Call& call, const SearchRequest& request, ProfilePage& response) {
+  const bool is_enabled = call.policy().directory;
+  if (!is_enabled)
+    co_await call.fail(client::PERMISSION_DENIED,
+                       "the user directory is off: the operator can set accounts.directory = true");
+  const AccountListing page = co_await search_accounts(call, request.q(), request.cursor(), request.limit());
+  std::vector<std::string> gates;
+  gates.reserve(page.accounts.size());
+  for (const StoredAccount& account : page.accounts) {
+    gates.push_back(keys::index(shard_of(account.id, call.shards()), account.id,
+                                ConversationId::direct(account.id, call.caller.id)));
+  }
+  RowMap rows = co_await get_rows(call, gates);
+  for (std::size_t i = 0; i < gates.size(); ++i) {
+    const auto& [id, account] = page.accounts[i];
+    if (account.security().is_suspended()) continue;
+    const ConversationId conversation = ConversationId::direct(id, call.caller.id);
+    const client::Gate gate = shard::gate_of(decode<state::Index>(rows[gates[i]]), conversation);
+    Profile& profile = *response.add_items();
+    profile.set_id(id.value());
+    profile.set_handle(account.handle());
+    profile.set_is_bot(account.security().is_bot());
+    profile.set_conversation(conversation.str());
+    if (!account.name().empty() && (id == call.caller.id || shard::shows_profile(account, gate)))
+      profile.set_name(account.name());
+  }
+  if (!page.next_cursor.empty()) response.set_next_cursor(page.next_cursor);
+}
+
+// Once the setting exists, every change to an account updates the index. This job adds the older accounts.
+Task<> build_name_index(Call& call, ShardId shard) {
+  const std::string key = shard::record_key(shard, Table::Settings, shard::name_index_setting);
+  const std::string stored = co_await get_row(call, key);
+  auto record = decode<records::Record>(stored);
+  records::NameIndex& progress = *record.mutable_name_index();
+  if (stored.empty()) co_await call.ask(write_record(key, record.SerializeAsString()));
+  const std::string prefix = keys::handle(shard, "");
+  Scan scan(prefix, 64);
+  scan.skip_to(prefix + progress.backfilled_to() + '\0');
+  while (!progress.is_complete()) {
+    const peer::ApiRows page = co_await scan.next(call);
+    std::vector<Query> edits;
+    for (const peer::StateRow& row : page.rows()) {
+      AccountEdit edit(call, UserId(decode<state::Handle>(row.value()).user()));
+      edit->set_index_name(true);
+      edits.push_back(std::move(edit.query));
+      progress.set_backfilled_to(row.key().substr(prefix.size()));
+    }
+    const std::vector<Result> results = co_await call.try_ask_all(std::move(edits));
+    for (const Result& result : results) {
+      if (!result.ok() && result.code() != client::NOT_FOUND) co_await call.fail(result.frame.error());
+    }
+    progress.set_is_complete(scan.is_done());
+    co_await call.ask(write_record(key, record.SerializeAsString()));
+    co_await call.sleep(200);
+  }
+}
+
+}  // namespace chasqui::api

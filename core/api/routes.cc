@@ -1,0 +1,44 @@
+#include "core/api/routes.h"
+
+#include <cstddef>
+
+#include "proto/api.pb.h"
+
+namespace chasqui::api {
+
+bool Route::appends_event() const {
+  return response == &Accepted::default_instance() || operation == Operation::post_hook;
+}
+
+std::span<const Route> routes() {
+  static const Route table[] = {
+#define CHASQUI_API_ROUTE(name, method, path, access, Request, Response, status, summary)                              \
+  {Operation::name, #name,  method, path, Access::access, &Request::default_instance(), &Response::default_instance(), \
+   status,          summary},
+      CHASQUI_API_ROUTES(CHASQUI_API_ROUTE)
+#undef CHASQUI_API_ROUTE
+  };
+  return table;
+}
+
+const Route& route_of(Operation operation) {
+  return routes()[static_cast<std::size_t>(operation)];
+}
+
+std::string_view scope_of(Access access) {
+  switch (access) {
+    case Access::MessagesRead: return "messages:read";
+    case Access::MessagesWrite: return "messages:write";
+    case Access::Groups: return "groups";
+    case Access::Profiles: return "profiles";
+    case Access::Hook: return "hook";
+    case Access::Admin: return "admin";
+    case Access::Anonymous:
+    case Access::AnyToken:
+    case Access::Person:
+    case Access::Operator: break;
+  }
+  return {};
+}
+
+}  // namespace chasqui::api

@@ -1,0 +1,173 @@
+#include "core/api/rows.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "core/base/address.h"
+#include "core/base/digest.h"
+
+namespace chasqui::api {
+namespace {
+
+ShardId shard_of_key(const std::string& key) {
+  return keys::shard_of(key).value_or(ShardId());
+}
+
+Query range_query(const std::string& begin, const std::string& end, std::uint32_t rows_max) {
+  Query query(shard_of_key(begin));
+  query.body.mutable_scan()->set_begin(begin);
+  query.body.mutable_scan()->set_end(end);
+  query.body.mutable_scan()->set_rows_max(rows_max);
+  return query;
+}
+
+}  // namespace
+
+Task<std::string> get_row(Call& call, const std::string& key) {
+  Query query(shard_of_key(key));
+  query.body.mutable_get()->add_keys(key);
+  Result result = co_await call.ask(std::move(query));
+  if (result.rows.rows().empty()) co_return std::string();
+  co_return std::move(*result.rows.mutable_rows(0)->mutable_value());
+}
+
+Task<RowMap> get_rows(Call& call, const std::vector<std::string>& keys, bool is_optional) {
+  constexpr int keys_per_query = 64;
+  std::vector<std::string> sorted = keys;
+  std::ranges::sort(sorted);
+  sorted.erase(std::unique(sorted.begin(), sorted.end()), sorted.end());
+  std::vector<Query> queries;
+  for (std::string& key : sorted) {
+    const ShardId shard = shard_of_key(key);
+    if (queries.empty() || queries.back().shard != shard || queries.back().body.get().keys_size() == keys_per_query)
+      queries.emplace_back(shard);
+    queries.back().body.mutable_get()->add_keys(std::move(key));
+  }
+  const std::int64_t timeout_ms = is_optional ? 1'000 : 0;
+  std::vector<Result> results = co_await call.try_ask_all(std::move(queries), timeout_ms);
+  RowMap rows;
+  for (Result& result : results) {
+    if (!result.ok() && !is_optional) co_await call.fail(result.frame.error());
+    for (peer::StateRow& row : *result.rows.mutable_rows()) rows[row.key()] = std::move(*row.mutable_value());
+  }
+  co_return rows;
+}
+
+void Scan::skip_to(const std::string& key) {
+  from_ = std::max(from_, key);
+  is_done_ = is_done_ || from_ >= end_;
+}
+
+Task<peer::ApiRows> Scan::next(Call& call) {
+  Result result = co_await call.ask(range_query(from_, end_, page_rows_));
+  is_done_ = !result.rows.more() || result.rows.rows().empty();
+  if (!is_done_) skip_to(result.rows.rows().rbegin()->key() + '\0');
+  co_return std::move(result.rows);
+}
+
+Task<Listing> list_rows(Call& call, const std::string& prefix, const std::string& cursor, std::uint32_t limit) {
+  co_await check_limit(call, limit);
+  const std::string start = co_await decode_cursor(call, cursor);
+  std::map<std::uint32_t, std::string> unread;  // for each shard that may have more rows, where they begin
+  for (std::uint32_t shard = 0; shard < call.shards().value; ++shard) unread[shard] = start;
+  Listing listing;
+  std::optional<std::string> next;  // the page ends before this
+  const auto end_before = [&](const std::string& name) {
+    if (!next || name < *next) next = name;
+    listing.rows.erase(listing.rows.lower_bound(*next), listing.rows.end());
+  };
+  // The first round suffices if the rows are spread evenly. The second reads on in the shards that have more.
+  for (int round = 0; round < 2; ++round) {
+    const std::uint32_t rows_max = round == 0 ? std::min(limit, 2 * limit / call.shards().value + 4) : limit;
+    std::vector<Query> queries;
+    std::vector<std::uint32_t> shards;
+    for (const auto& [shard, from] : unread) {
+      if (next && from >= *next) continue;
+      const std::string own = keys::shard_begin(ShardId(shard)) + prefix.substr(2);
+      queries.push_back(range_query(own + from, keys::prefix_end(own), rows_max));
+      shards.push_back(shard);
+    }
+    const std::vector<Result> results = co_await call.ask_all(std::move(queries));
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      for (const peer::StateRow& row : results[i].rows.rows()) {
+        const std::string name = row.key().substr(std::min(prefix.size(), row.key().size()));
+        if (!next || name < *next) listing.rows[name] = row.value();
+        unread[shards[i]] = name + '\0';
+      }
+      if (!results[i].rows.more()) unread.erase(shards[i]);
+    }
+    if (listing.rows.size() > limit) end_before(std::next(listing.rows.begin(), limit - 1)->first + '\0');
+  }
+  for (const auto& [shard, from] : unread) end_before(from);
+  if (next) listing.next_cursor = encode_cursor(*next);
+  co_return listing;
+}
+
+Task<Listing> list_table(Call& call, Table table, const std::string& cursor, std::uint32_t limit) {
+  Listing listing = co_await list_rows(call, shard::record_key(ShardId(), table, ""), cursor, limit);
+  co_return listing;
+}
+
+Task<> check_limit(Call& call, std::uint32_t limit) {
+  const bool is_valid = limit >= 1 && limit <= 200;
+  if (!is_valid) co_await call.invalid(absl::StrCat("limit is ", limit, ", but it must be from 1 to 200"));
+}
+
+// A checksum tells a damaged cursor from a position that has no rows after it.
+std::string encode_cursor(const std::string& position) {
+  return absl::WebSafeBase64Escape(shard::big_endian_64(xxh3_64(position)).substr(0, 3) + position);
+}
+
+Task<std::string> decode_cursor(Call& call, const std::string& cursor) {
+  std::string position;
+  if (cursor.empty()) co_return position;
+  if (!absl::WebSafeBase64Unescape(cursor, &position) || encode_cursor(position.erase(0, 3)) != cursor) {
+    co_await call.invalid("the cursor is not valid: pass the next_cursor of the previous page");
+  }
+  co_return position;
+}
+
+std::string new_record_id(Call& call) {
+  const std::uint64_t time = static_cast<std::uint64_t>(call.now().wall.ms) << 16;
+  std::uint64_t& last = call.context.last_id_time;
+  last = last >> 16 == time >> 16 ? last + 1 : time;  // keeps the order within a millisecond
+  return shard::big_endian_64(~last) + call.random().bytes(8);
+}
+
+Query write_record(const std::string& key, const std::string& value, const std::string* expected) {
+  Query transaction(shard_of_key(key));
+  add_write(transaction, key, value, expected);
+  return transaction;
+}
+
+void add_write(Query& transaction, const std::string& key, const std::string& value, const std::string* expected) {
+  log::RecordWrite& write = *transaction.body.mutable_command()->mutable_transaction()->add_writes();
+  write.set_key(key);
+  write.set_value(value);
+  if (expected != nullptr) write.set_expected(*expected);
+}
+
+void add_audit(Call& call, Query& transaction, const char* action, const std::string& target,
+               const std::string& detail) {
+  records::Record record;
+  records::Audit& entry = *record.mutable_audit();
+  entry.set_time_ms(call.now().wall.ms);
+  entry.set_actor(call.caller.row.handle());
+  entry.set_action(action);
+  entry.set_target(target);
+  entry.set_detail(detail);
+  if (!call.input.is_operator) entry.set_network(network_of(call.input.address));
+  add_write(transaction, shard::record_key(transaction.shard, Table::Audit, new_record_id(call)),
+            record.SerializeAsString());
+}
+
+Query frame_query(const Call& call, ShardId shard, const client::ClientFrame& frame) {
+  Query query(shard);
+  query.body.set_user(call.caller.id.value());
+  query.body.set_frame(frame.SerializeAsString());
+  return query;
+}
+
+}  // namespace chasqui::api

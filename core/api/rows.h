@@ -1,0 +1,79 @@
+// How handlers read rows and write records, on any shard.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/api/call.h"
+#include "core/base/keys.h"
+#include "core/shard/records.h"
+
+namespace chasqui::api {
+
+using shard::Table;
+
+// Returns an empty message if the bytes do not parse.
+template <class Message>
+[[nodiscard]] Message decode(const std::string& bytes) {
+  Message message;
+  if (!message.ParseFromString(bytes)) message.Clear();
+  return message;
+}
+
+// Returns an empty string if the row does not exist.
+Task<std::string> get_row(Call& call, const std::string& key);
+
+// Returns the rows that exist. With `is_optional`, it also omits those whose shard does not respond within a second.
+using RowMap = std::map<std::string, std::string>;
+Task<RowMap> get_rows(Call& call, const std::vector<std::string>& keys, bool is_optional = false);
+
+// Reads the rows with a common prefix in one shard, a page at a time.
+class Scan {
+ public:
+  Scan(std::string prefix, std::uint32_t page_rows)
+      : from_(prefix), end_(keys::prefix_end(std::move(prefix))), page_rows_(page_rows) {}
+
+  [[nodiscard]] bool is_done() const { return is_done_; }
+  [[nodiscard]] const std::string& position() const { return from_; }
+  void skip_to(const std::string& key);
+  Task<peer::ApiRows> next(Call& call);
+
+ private:
+  std::string from_;
+  std::string end_;
+  std::uint32_t page_rows_;
+  bool is_done_ = false;
+};
+
+struct Listing {
+  RowMap rows;              // by the part of the key after the prefix
+  std::string next_cursor;  // empty on the last page
+};
+
+// One page of the rows of all shards that start with `prefix`, a key of shard 0. The cost depends on the number of
+// shards and on `limit`, but not on the number of rows.
+Task<Listing> list_rows(Call& call, const std::string& prefix, const std::string& cursor, std::uint32_t limit);
+Task<Listing> list_table(Call& call, Table table, const std::string& cursor, std::uint32_t limit);
+
+Task<> check_limit(Call& call, std::uint32_t limit);
+[[nodiscard]] std::string encode_cursor(const std::string& position);
+Task<std::string> decode_cursor(Call& call, const std::string& cursor);
+
+// 16 unique bytes that sort newest first.
+[[nodiscard]] std::string new_record_id(Call& call);
+
+// A transaction that writes one record. An empty `value` removes it.
+[[nodiscard]] Query write_record(const std::string& key, const std::string& value,
+                                 const std::string* expected = nullptr);
+void add_write(Query& transaction, const std::string& key, const std::string& value,
+               const std::string* expected = nullptr);
+// Adds an audit entry, which also makes the transaction idempotent.
+void add_audit(Call& call, Query& transaction, const char* action, const std::string& target,
+               const std::string& detail = {});
+
+// A request of the WebSocket protocol, on behalf of the caller.
+[[nodiscard]] Query frame_query(const Call& call, ShardId shard, const client::ClientFrame& frame);
+
+}  // namespace chasqui::api

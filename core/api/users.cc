@@ -1,0 +1,237 @@
+#include "core/api/users.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "core/api/entry_points.h"
+#include "core/api/rows.h"
+#include "core/gateway/content.h"
+#include "core/gateway/name_text.h"
+#include "core/gateway/profile_content.h"
+#include "core/shard/access.h"
+#include "core/shard/search_words.h"
+
+namespace chasqui::api {
+namespace {
+
+// Keeps people from enumerating handles. Only unknown ones count, since a script names its recipient in every request.
+Task<> charge_lookup(Call& call, bool is_known) {
+  const std::string key = shard::big_endian_64(call.caller.id.value());
+  if (!call.caller.id || call.is_bot() || call.caller.row.security().is_admin() || call.policy().directory) co_return;
+  const auto rate = gateway::Rate::per_token_ms(call.limits().lookup_user_burst, call.limits().lookup_user_refill_ms);
+  co_await call.charge(LimitId::lookup_user_burst, key, rate, "unknown handles");
+  if (is_known) call.refund(LimitId::lookup_user_burst, key, rate);
+}
+
+void collect_users(google::protobuf::Message& root, std::vector<User*>& users) {
+  for (std::vector<google::protobuf::Message*> open{&root}; !open.empty();) {
+    google::protobuf::Message* message = open.back();
+    open.pop_back();
+    if (message->GetDescriptor() == User::descriptor()) users.push_back(static_cast<User*>(message));
+    const auto& reflection = *message->GetReflection();
+    std::vector<const google::protobuf::FieldDescriptor*> fields;
+    reflection.ListFields(*message, &fields);
+    for (const auto* field : fields) {
+      if (field->message_type() == nullptr) continue;
+      if (!field->is_repeated()) open.push_back(reflection.MutableMessage(message, field));
+      for (int i = 0; field->is_repeated() && i < reflection.FieldSize(*message, field); ++i)
+        open.push_back(reflection.MutableRepeatedMessage(message, field, i));
+    }
+  }
+}
+
+// One account for each row, in order. Its ID is 0 if it has been deleted.
+Task<std::vector<StoredAccount>> accounts_of(Call& call, const Listing& listing, bool are_handles) {
+  std::vector<StoredAccount> accounts;
+  std::vector<std::string> wanted;
+  for (const auto& [name, value] : listing.rows) {
+    accounts.emplace_back().id =
+        UserId(are_handles ? decode<state::Handle>(value).user() : decode<records::Record>(value).user());
+    wanted.push_back(account_key(call, accounts.back().id));
+  }
+  RowMap rows = co_await get_rows(call, wanted);
+  for (std::size_t i = 0; i < accounts.size(); ++i) {
+    accounts[i].row = decode<state::Account>(rows[wanted[i]]);
+    if (accounts[i].row.handle().empty()) accounts[i].id = UserId();
+  }
+  co_return accounts;
+}
+
+// The first of `words` that starts with `prefix`; empty if none does.
+std::string first_match(const std::set<std::string>& words, const std::string& prefix) {
+  const auto word = words.lower_bound(prefix);
+  return word != words.end() && word->starts_with(prefix) ? *word : std::string();
+}
+
+}  // namespace
+
+std::string account_key(const Call& call, UserId user) {
+  return keys::account(shard_of(user, call.shards()), user);
+}
+
+std::string handle_key(const Call& call, const std::string& handle) {
+  return keys::handle(shard_of_handle(handle, call.shards()), handle);
+}
+
+UserId new_user_id(Random& random, std::string_view handle, ShardCount shards) {
+  constexpr std::uint64_t random_bits = (std::uint64_t{1} << 53) - 1;  // home 0
+  const ShardId wanted = shard_of_handle(handle, shards);
+  for (;;) {
+    const UserId user(random.next_64() & random_bits);
+    if (is_valid(user) && shard_of(user, shards) == wanted) return user;
+  }
+}
+
+Task<StoredAccount> find_account(Call& call, UserId user) {
+  const std::string row = co_await get_row(call, account_key(call, user));
+  StoredAccount account{row.empty() ? UserId() : user, decode<state::Account>(row)};
+  co_return account;
+}
+
+Task<DeviceMap> get_devices(Call& call, const StoredAccount& account) {
+  std::vector<std::string> wanted;
+  for (const std::uint32_t id : account.row.devices())
+    wanted.push_back(keys::device(shard_of(account.id, call.shards()), account.id, DeviceId(id)));
+  const RowMap rows = co_await get_rows(call, wanted);
+  DeviceMap devices;
+  for (const auto& [key, value] : rows)
+    devices[static_cast<std::uint32_t>(keys::parse(key).value_or(keys::Parsed()).number)] =
+        decode<state::Device>(value);
+  co_return devices;
+}
+
+Task<UserId> resolve_id(Call& call, const std::string& name) {
+  const std::string trimmed(gateway::without_blanks_around(name));
+  if (trimmed.starts_with("id:")) {
+    std::uint64_t id = 0;
+    if (!absl::SimpleAtoi(trimmed.substr(3), &id) || !is_valid(UserId(id)))
+      co_await call.invalid("\"id:\" must be followed by a decimal user ID");
+    co_return UserId(id);
+  }
+  const absl::StatusOr<std::string> handle = gateway::fold_handle(trimmed, call.limits());
+  if (!handle.ok()) co_await call.fail(handle.status());
+  const std::string row = co_await get_row(call, handle_key(call, *handle));
+  co_await charge_lookup(call, !row.empty());
+  if (row.empty()) co_await call.fail(client::NOT_FOUND, "no user has the handle " + *handle + ": check the spelling");
+  co_return UserId(decode<state::Handle>(row).user());
+}
+
+Task<StoredAccount> resolve_user(Call& call, const std::string& name) {
+  const UserId id = co_await resolve_id(call, name);
+  StoredAccount account = co_await find_account(call, id);
+  if (!account.id) co_await call.fail(client::NOT_FOUND, "that user does not exist or has been deleted");
+  co_return account;
+}
+
+Task<ConversationId> resolve_conversation(Call& call, const std::string& name, UserId self) {
+  const auto id = ConversationId::from_hex(absl::AsciiStrToLower(std::string(gateway::without_blanks_around(name))));
+  if (id) co_return *id;
+  const StoredAccount other = co_await resolve_user(call, name);
+  co_return ConversationId::direct(self, other.id);
+}
+
+Task<AccountListing> list_accounts(Call& call, const std::string& prefix, const std::string& cursor,
+                                   std::uint32_t limit) {
+  const Listing listing = co_await list_rows(call, prefix, cursor, limit);
+  const bool are_handles = prefix.starts_with(keys::handle(ShardId(), ""));
+  std::vector<StoredAccount> accounts = co_await accounts_of(call, listing, are_handles);
+  std::erase_if(accounts, [](const StoredAccount& account) { return !account.id; });
+  AccountListing page{std::move(accounts), listing.next_cursor};
+  co_return page;
+}
+
+Task<AccountListing> search_accounts(Call& call, const std::string& query, const std::string& cursor,
+                                     std::uint32_t limit) {
+  constexpr int empty_pages_max = 16;
+  const std::set<std::string> wanted = shard::search_words(query);
+  AccountListing page{{}, cursor};
+  if (gateway::without_blanks_around(query).empty()) {
+    AccountListing all = co_await list_accounts(call, keys::handle(ShardId(), ""), cursor, limit);
+    co_return all;
+  }
+  if (wanted.empty()) co_return AccountListing();
+  const std::string longest = std::ranges::max(wanted, {}, &std::string::size);
+  const std::string prefix = shard::record_key(ShardId(), Table::Names, longest);
+  for (int pages = 0; pages < empty_pages_max && page.accounts.empty(); ++pages) {
+    const Listing listing = co_await list_rows(call, prefix, page.next_cursor, limit);
+    std::vector<StoredAccount> accounts = co_await accounts_of(call, listing, false);
+    auto row = listing.rows.begin();
+    for (StoredAccount& account : accounts) {
+      const std::set<std::string> words = shard::indexed_words(account.row);
+      // An account with several matching words is listed at the first.
+      const bool is_first = (longest + (row++)->first).starts_with(first_match(words, longest) + '\0');
+      const auto matches = [&](const std::string& word) { return !first_match(words, word).empty(); };
+      if (is_first && std::ranges::all_of(wanted, matches)) page.accounts.push_back(std::move(account));
+    }
+    page.next_cursor = listing.next_cursor;
+    if (page.next_cursor.empty()) break;
+  }
+  co_return page;
+}
+
+Task<> fill_handles(Call& call, google::protobuf::Message& message) {
+  std::vector<User*> users;
+  collect_users(message, users);
+  std::vector<std::string> wanted;
+  wanted.reserve(users.size());
+  for (const User* user : users) wanted.push_back(account_key(call, UserId(user->id())));
+  RowMap rows = co_await get_rows(call, wanted, true);
+  for (std::size_t i = 0; i < users.size(); ++i) {
+    const auto account = decode<state::Account>(rows[wanted[i]]);
+    if (account.handle().empty()) continue;
+    users[i]->set_handle(account.handle());
+    users[i]->set_is_bot(account.security().is_bot());
+  }
+}
+
+void describe_account(const StoredAccount& account, Account& out) {
+  const state::Security& security = account.row.security();
+  out.set_id(account.id.value());
+  out.set_handle(account.row.handle());
+  if (!account.row.name().empty()) out.set_name(account.row.name());
+  out.set_created_ms(account.row.created_ms());
+  out.set_is_admin(security.is_admin());
+  out.set_is_bot(security.is_bot());
+  out.set_is_suspended(security.is_suspended());
+  out.set_has_password(shard::has_password(account.row));
+  out.set_has_sso(!security.identity().empty());
+  out.set_has_totp(security.totp().is_confirmed());
+  if (security.totp().is_confirmed())
+    out.set_recovery_codes_left(static_cast<std::uint32_t>(security.totp().recovery_hashes_size()));
+  if (security.reset_ms() != 0) out.set_password_reset_ms(security.reset_ms());
+  if (!security.reset_by().empty()) out.set_password_reset_by(security.reset_by());
+}
+
+AccountEdit::AccountEdit(const Call& call, UserId user) : query(shard_of(user, call.shards())) {
+  (*this)->set_user(user.value());
+}
+
+AccountEdit::AccountEdit(Call& call, const StoredAccount& account, const char* action, const std::string& detail)
+    : AccountEdit(call, account.id) {
+  add_audit(call, query, action, account.row.handle(), detail);
+}
+
+Task<StoredAccount> create_account(Call& call, const std::string& handle, const std::string& name,
+                                   const state::Security& security) {
+  const absl::StatusOr<std::string> folded =
+      gateway::fold_handle(gateway::without_blanks_around(handle), call.limits());
+  if (!folded.ok()) co_await call.fail(folded.status());
+  client::SetProfile profile;
+  profile.set_name(name);
+  const absl::Status name_status = gateway::tidy_profile(profile);
+  if (!name_status.ok()) co_await call.fail(name_status);
+  StoredAccount account{new_user_id(call.random(), *folded, call.shards()), {}};
+  account.row.set_handle(*folded);
+  AccountEdit edit(call, account, security.is_bot() ? "bot.create" : "user.create",
+                   security.is_admin() ? "administrator" : "");
+  edit->mutable_create()->set_handle(*folded);
+  edit->mutable_create()->set_name(profile.name());
+  *edit->mutable_create()->mutable_security() = security;
+  co_await call.ask(edit.query);
+  StoredAccount created = co_await find_account(call, account.id);
+  co_return created;
+}
+
+}  // namespace chasqui::api

@@ -1,0 +1,161 @@
+#include "core/node/api/scheduler.h"
+
+#include <utility>
+
+#include "core/api/entry_points.h"
+#include "core/shard/records.h"
+
+namespace chasqui {
+namespace {
+
+void store_result(Outcome& outcome, bool is_read, api::Result& result) {
+  if (auto* refusal = std::get_if<gateway::Refusal>(&outcome)) {
+    if (refusal->code == client::ABORTED && is_read)
+      *refusal = {client::UNAVAILABLE, "a shard has no leader right now: try again", 200, OutboxSeq()};
+    if (refusal->code == client::UNIMPLEMENTED)
+      *refusal = {client::UNAVAILABLE, shard::no_administration_yet, 0, OutboxSeq()};
+    *result.frame.mutable_error() = gateway::error_of(*refusal);
+  } else if (auto* frame = std::get_if<client::ServerFrame>(&outcome)) {
+    result.frame = std::move(*frame);
+  } else if (auto* rows = std::get_if<peer::ApiRows>(&outcome)) {
+    result.rows = std::move(*rows);
+  } else if (const auto* created = std::get_if<shard::AccountCreated>(&outcome)) {
+    result.device = created->device;
+  }
+}
+
+}  // namespace
+
+TaskScheduler::TaskId TaskScheduler::start(const Body& body, Done done) {
+  const TaskId id = ++last_id_;
+  Running& running = tasks_.try_emplace(id, context_).first->second;
+  running.task = body(running.call);
+  running.call.resume_at = running.task.frame();
+  running.done = std::move(done);
+  ready_.push_back(id);
+  return id;
+}
+
+void TaskScheduler::cancel(TaskId id) {
+  stop_waiting(id, tasks_.at(id));
+  tasks_.erase(id);
+}
+
+void TaskScheduler::wake(TaskId id) {
+  Running& running = tasks_.at(id);
+  running.is_woken = !running.is_wakeable;
+  if (running.is_wakeable) make_ready(id);
+}
+
+void TaskScheduler::serve(ApiCall& request, Outputs& out) {
+  if (requests_ >= node_.limits().calls_max) {
+    out.emplace_back(limit_reached(LimitId::calls_max));
+    out.emplace_back(ApiAnswer{
+        request.call, client::RESOURCE_EXHAUSTED, "too many requests are in flight: try again", 1'000, {}, {}});
+    return;
+  }
+  ++requests_;
+  const TaskId id = start(api::serve, [this](Now, api::Call& call, const client::Error* error, Outputs& more) {
+    --requests_;
+    if (error == nullptr) return more.push_back(ApiAnswer{call.input.call, 0, {}, 0, {}, std::move(call.response)});
+    more.emplace_back(ApiAnswer{call.input.call,
+                                static_cast<std::uint32_t>(error->code()),
+                                error->message(),
+                                error->retry_after_ms(),
+                                error->details().SerializeAsString(),
+                                {}});
+  });
+  tasks_.at(id).call.input = std::move(request);
+}
+
+bool TaskScheduler::take(PasswordHashed& result) {
+  const auto waiting = passwords_.extract(result.call);
+  if (!waiting) return false;
+  tasks_.at(waiting.mapped()).call.password_result = std::move(result);
+  make_ready(waiting.mapped());
+  return true;
+}
+
+void TaskScheduler::take(ExternalDone& result) {
+  const auto waiting = externals_.extract(result.id);
+  if (!waiting) return;
+  tasks_.at(waiting.mapped()).call.external_response = std::move(result.response);
+  make_ready(waiting.mapped());
+}
+
+void TaskScheduler::run(Now now, Outputs& out) {
+  constexpr int resumptions_per_step_max = 64;
+  context_.now = now;
+  while (!timers_.empty() && timers_.begin()->first <= now.mono) make_ready(timers_.begin()->second);
+  if (ready_.empty()) return;
+  context_.erasure_time = node_.clock().erasure_time(now);
+  for (int i = 0; i < resumptions_per_step_max && !ready_.empty(); ++i) {
+    const auto task = tasks_.find(ready_.front());
+    ready_.pop_front();
+    if (task != tasks_.end()) resume(now, task->first, task->second, out);
+  }
+  for (const LimitId limit : std::exchange(context_.limits_reached, {})) out.emplace_back(limit_reached(limit));
+}
+
+MonoTime TaskScheduler::next_deadline() const {
+  if (!ready_.empty()) return context_.now.mono;
+  return timers_.empty() ? MonoTime::never() : timers_.begin()->first;
+}
+
+void TaskScheduler::resume(Now now, TaskId id, Running& running, Outputs& out) {
+  running.call.resume_at.resume();
+  api::Call::Wait wait = std::exchange(running.call.wait, {});
+  if (auto* queries = std::get_if<api::Call::Queries>(&wait)) {
+    ask(now, id, running, *queries, out);
+  } else if (const auto* sleep = std::get_if<api::Call::Sleep>(&wait)) {
+    running.is_wakeable = sleep->is_wakeable;
+    const bool was_woken = sleep->is_wakeable && std::exchange(running.is_woken, false);
+    was_woken || sleep->until <= now.mono ? make_ready(id) : set_timer(id, running, sleep->until);
+  } else if (auto* password = std::get_if<PasswordWork>(&wait)) {
+    passwords_[password->call] = id;
+    out.emplace_back(std::move(*password));
+  } else if (auto* work = std::get_if<ExternalWork>(&wait)) {
+    running.external = work->id = ++last_id_;
+    externals_[work->id] = id;
+    set_timer(id, running, now.mono + seconds(60));
+    out.emplace_back(std::move(*work));
+  } else {
+    const auto finished = tasks_.extract(id);
+    finished.mapped().done(now, finished.mapped().call, std::get_if<client::Error>(&wait), out);
+  }
+}
+
+void TaskScheduler::ask(Now now, TaskId id, Running& running, api::Call::Queries& queries, Outputs& out) {
+  running.open_queries = queries.list.size();
+  running.call.results.clear();
+  running.call.results.resize(queries.list.size());
+  for (std::uint32_t i = 0; i < queries.list.size(); ++i) {
+    api::Query& query = queries.list[i];
+    const bool is_read = !query.body.has_command() && !query.body.has_send_key();
+    const auto then = [this, id, i, is_read](Now, Outcome& outcome, Outputs&) {
+      const auto task = tasks_.find(id);
+      if (task == tasks_.end()) return;
+      store_result(outcome, is_read, task->second.call.results[i]);
+      if (--task->second.open_queries == 0) ready_.push_back(id);
+    };
+    node_.ask_shard(now, query.shard, now.mono + queries.timeout, ShardAsk{std::move(query.body), then}, out);
+  }
+}
+
+void TaskScheduler::set_timer(TaskId id, Running& running, MonoTime time) {
+  running.timer = time;
+  timers_.emplace(time, id);
+}
+
+void TaskScheduler::stop_waiting(TaskId id, Running& running) {
+  timers_.erase({std::exchange(running.timer, MonoTime::never()), id});
+  externals_.erase(std::exchange(running.external, 0));
+  running.is_wakeable = false;
+}
+
+void TaskScheduler::make_ready(TaskId id) {
+  stop_waiting(id, tasks_.at(id));
+  ready_.push_back(id);
+}
+
+}  // namespace chasqui

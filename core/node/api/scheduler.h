@@ -1,0 +1,75 @@
+// Runs the coroutines of core/api/ on a node: it carries out what they wait for, and resumes them in a fixed order.
+//
+// A task is resumed only from run(), never from inside the code that delivers its result.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+
+#include "core/api/call.h"
+#include "core/node/service.h"
+
+namespace chasqui {
+
+class TaskScheduler {
+ public:
+  using TaskId = std::uint64_t;
+  using Body = std::function<api::Task<>(api::Call&)>;
+  // `error` is null if the task succeeded.
+  using Done = std::function<void(Now, api::Call&, const client::Error* error, Outputs&)>;
+
+  TaskScheduler(const NodeConfig& config, Random& random, Service& node)
+      : context_{config, random, gateway::BucketTable<std::string>(config.limits.rate_entries_max)}, node_(node) {}
+
+  // `body` is called immediately, and its task starts in the next run(). `done` is called once, unless it is cancelled.
+  TaskId start(const Body& body, Done done);
+  void cancel(TaskId id);
+  // Ends the task's current or next sleep_until_woken().
+  void wake(TaskId id);
+
+  void serve(ApiCall& request, Outputs& out);
+  // Returns false if no task waits for this result.
+  bool take(PasswordHashed& result);
+  void take(ExternalDone& result);
+
+  void run(Now now, Outputs& out);
+  [[nodiscard]] MonoTime next_deadline() const;
+  [[nodiscard]] std::uint64_t memory_bytes() const { return tasks_.size() * 4'096; }
+  [[nodiscard]] api::Context& context() { return context_; }
+
+ private:
+  struct Running {
+    explicit Running(api::Context& context) : call(context) {}
+
+    api::Call call;
+    api::Task<> task;
+    Done done;
+    std::size_t open_queries = 0;
+    MonoTime timer = MonoTime::never();
+    std::uint64_t external = 0;
+    bool is_wakeable = false;
+    bool is_woken = false;
+  };
+
+  void resume(Now now, TaskId id, Running& running, Outputs& out);
+  void ask(Now now, TaskId id, Running& running, api::Call::Queries& queries, Outputs& out);
+  void set_timer(TaskId id, Running& running, MonoTime time);
+  void stop_waiting(TaskId id, Running& running);
+  void make_ready(TaskId id);
+
+  api::Context context_;
+  Service& node_;
+  std::map<TaskId, Running> tasks_;
+  std::deque<TaskId> ready_;
+  std::set<std::pair<MonoTime, TaskId>> timers_;
+  std::map<CallId, TaskId> passwords_;
+  std::map<std::uint64_t, TaskId> externals_;
+  std::uint64_t last_id_ = 0;  // of tasks and of external work
+  std::size_t requests_ = 0;   // the tasks that serve an ApiCall
+};
+
+}  // namespace chasqui

@@ -1,0 +1,42 @@
+// The background jobs of the shards that a node leads. A shard that has never had a record runs none.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "core/node/api/scheduler.h"
+#include "core/node/shard.h"
+
+namespace chasqui {
+
+class ShardJobs {
+ public:
+  ShardJobs(const NodeConfig& config, TaskScheduler& tasks);
+
+  // Starts the jobs that the shard's state calls for, once per leadership.
+  void start_due(Shard& shard);
+  void stop(ShardId shard);
+
+  void work_pending(UserId user);
+  void retention_changed(ShardId shard);
+
+ private:
+  enum class Kind : std::uint8_t { FindWork, Worker, ExpiredRecords, NameIndex, Retention };
+  using Key = std::pair<Kind, UserId>;
+  struct Job {
+    TaskScheduler::TaskId task = 0;
+    bool runs_again = false;  // work has arrived that the current run may miss
+  };
+
+  // Starts a job, or wakes it if it is running. A job that fails starts again after a second.
+  void trigger(ShardId shard, Key key, std::int64_t delay_ms = 0);
+  bool start_worker(UserId user);
+  static api::Task<> body_of(api::Call& call, ShardId shard, Key key);
+
+  const NodeConfig& config_;
+  TaskScheduler& tasks_;
+  std::map<ShardId, std::map<Key, Job>> jobs_;
+};
+
+}  // namespace chasqui
