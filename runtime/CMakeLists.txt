@@ -8,9 +8,11 @@ pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-pull)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)
 pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
-chasqui_library(runtime SUBDIRS admin api auth backup base cluster config maintenance media media/s3 process reactor telemetry
+add_subdirectory(json_api)
+add_subdirectory(outbound)
+chasqui_library(runtime SUBDIRS admin api auth backup base cluster config json_api maintenance media media/s3 process reactor telemetry
   TEST_LABELS threads DEPS core_node core_restore backup_proto PkgConfig::ZSTD storage net web_files spdlog::spdlog tomlplusplus::tomlplusplus
-  ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml)
+  ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml runtime_outbound absl::time)
 target_precompile_headers(runtime PRIVATE base/pch.h)
 
 add_subdirectory(restore)

@@ -104,6 +104,12 @@ absl::StatusOr<AccountRequest> parse(AccountWish wish, const std::string& body) 
   const auto password = member(object, "password");
   if (!password.ok()) return password.status();
   AccountRequest request{wish, std::string(*handle), Secret(*password)};
+  const bool creates = wish == AccountWish::Create;
+  const json::value* extra = object.if_contains(creates ? "invitation" : "totp");
+  if (extra != nullptr && !extra->is_null()) {
+    if (!extra->is_string()) return missing(creates ? "invitation" : "totp", "a string");
+    (creates ? request.invitation : request.totp) = std::string(extra->get_string());
+  }
   if (wish == AccountWish::Create || wish == AccountWish::Login) {
     if (absl::Status fault = parse_device(object, request); !fault.ok()) return fault;
   }

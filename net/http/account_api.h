@@ -37,6 +37,8 @@ struct AccountRequest {
   std::uint32_t ends_device = 0;   // of Login
   std::uint32_t keeps_device = 0;  // of ChangePassword
   bool is_trial = false;           // of Delete
+  std::string invitation = {};     // of Create
+  std::string totp = {};           // of the others
 };
 
 // Which one is answered at this path, if any.

@@ -32,9 +32,10 @@ std::string_view std_text(boost::beast::string_view s) {
   return {s.data(), s.size()};
 }
 
-HttpLimits http_limits(const Limits& limits, bool has_files) {
+HttpLimits http_limits(const ServerConfig& config) {
+  const Limits& limits = config.limits;
   return {limits.http_header_bytes_max, limits.http_fields_max, limits.http_target_bytes_max,
-          limits.http_body_bytes_max, has_files};
+          limits.http_body_bytes_max,   config.has_files,       config.has_api ? limits.api_body_bytes_max : 0};
 }
 
 bool is_plain_http(const ErrorCode& handshake) {
@@ -55,18 +56,10 @@ HttpResponse ready_response(const std::vector<std::string>& reasons) {
   return {reasons.empty() ? 200U : 503U, "application/json", boost::json::serialize(body), {}, false};
 }
 
-HttpResponse method_not_allowed(std::string_view allowed) {
-  HttpResponse response = http_problem(405, "this method is not allowed for this path: see the Allow header");
-  response.fields.emplace_back("Allow", std::string(allowed));
-  return response;
-}
-
 }  // namespace
 
 HttpConnection::HttpConnection(Server& server, std::uint64_t number, const Address& address, Stream stream)
-    : Connection(server, number, address),
-      stream_(std::move(stream)),
-      reader_(http_limits(server.config_.limits, server.config_.has_files)) {}
+    : Connection(server, number, address), stream_(std::move(stream)), reader_(http_limits(server.config_)) {}
 
 void HttpConnection::start(Duration wait) {
   enter(Phase::Handshake, ms(server_.config_.limits.http_header_ms));
@@ -161,6 +154,7 @@ void HttpConnection::on_request(HttpRequest request) {
   const bool is_get = request.method() == http::verb::get;
   foreign_page_.clear();
   if (const std::optional<RouteMatch> match = match_route(path)) return serve(*match->route, std::move(request));
+  if (server_.config_.has_api && is_api_path(path)) return on_api_request(std::move(request));
   if (auto file = answer_web_file(server_.config_.web, path, std_text(request[http::field::accept_encoding]),
                                   std_text(request[http::field::if_none_match]))) {
     if (!is_get && !is_head_) return respond(method_not_allowed("GET, HEAD"));

@@ -71,6 +71,7 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   void on_request(HttpRequest request);
   void serve(const HttpRoute& route, HttpRequest request);
   void on_account_request(HttpRequest request, AccountWish wish);
+  void on_api_request(HttpRequest request);  // http_api.cc
   void begin_exchange(HttpRequest request);
   void on_body_read(ErrorCode error, std::size_t bytes);
   void give_body(std::string bytes);

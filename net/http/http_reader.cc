@@ -6,6 +6,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "net/http/routes.h"
 
 namespace chasqui {
 
@@ -89,13 +90,15 @@ HttpReader::State HttpReader::parse() {
     parser_->skip(has_header_alone_);
     parser_->eager(true);
     parser_->header_limit(static_cast<std::uint32_t>(limits_.header_bytes + 4));
-    parser_->body_limit(limits_.body_bytes);
+    body_limit_ =
+        limits_.api_body_bytes != 0 && is_api_path(path_of(target)) ? limits_.api_body_bytes : limits_.body_bytes;
+    parser_->body_limit(body_limit_);
   }
   while (!parser_->is_done() && !in_.empty()) {
     boost::system::error_code code;
     const std::size_t used = parser_->put(asio::buffer(in_), code);
     if (code == http::error::body_limit) {
-      return fail({413, absl::StrCat("the request body exceeds ", limits_.body_bytes, " bytes")});
+      return fail({413, absl::StrCat("the request body exceeds ", body_limit_, " bytes")});
     }
     if (code && code != http::error::need_more) {
       return fail({400, absl::StrCat("not an HTTP/1.1 request: ", code.message())});

@@ -59,6 +59,7 @@ class HttpReader {
   std::string in_;
   std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;  // from the header on
   bool has_header_alone_ = false;
+  std::size_t body_limit_ = 0;  // of the current request
   HttpRefusal refusal_;
 };
 

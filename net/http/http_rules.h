@@ -16,7 +16,8 @@ struct HttpLimits {
   std::size_t fields = 64;
   std::size_t target_bytes = 4096;
   std::size_t body_bytes = 16384;
-  bool has_files = false;  // requests under the paths of files have bodies of any length
+  bool has_files = false;          // requests under the paths of files have bodies of any length
+  std::size_t api_body_bytes = 0;  // 0: there is no HTTP API
 };
 
 struct HttpRefusal {

@@ -113,6 +113,7 @@ std::string_view reason_phrase(unsigned status) {
     case 201: return "Created";
     case 204: return "No Content";
     case 206: return "Partial Content";
+    case 303: return "See Other";
     case 304: return "Not Modified";
     case 400: return "Bad Request";
     case 401: return "Unauthorized";
@@ -128,6 +129,7 @@ std::string_view reason_phrase(unsigned status) {
     case 415: return "Unsupported Media Type";
     case 416: return "Range Not Satisfiable";
     case 417: return "Expectation Failed";
+    case 422: return "Unprocessable Content";
     case 426: return "Upgrade Required";
     case 429: return "Too Many Requests";
     case 460: return "Checksum Mismatch";  // of tus
@@ -143,8 +145,8 @@ std::string_view reason_phrase(unsigned status) {
 }
 
 HttpResponse problem(std::uint32_t code, std::string_view detail, std::uint32_t retry_after_ms,
-                     const std::string& details) {
-  return make(http_status(code), code, detail, retry_after_ms, members_of_details(details));
+                     const std::string& details, unsigned status) {
+  return make(status != 0 ? status : http_status(code), code, detail, retry_after_ms, members_of_details(details));
 }
 
 HttpResponse crowded(std::uint32_t come_after_ms) {
@@ -155,6 +157,12 @@ HttpResponse crowded(std::uint32_t come_after_ms) {
 
 HttpResponse http_problem(unsigned status, std::string_view detail) {
   return make(status, code_of_status(status), detail, 0);
+}
+
+HttpResponse method_not_allowed(std::string_view allowed) {
+  HttpResponse response = http_problem(405, "this method is not allowed for this path: see the Allow header");
+  response.fields.emplace_back("Allow", std::string(allowed));
+  return response;
 }
 
 std::string serialized(const HttpResponse& response, bool keep_alive, bool is_to_head) {

@@ -32,14 +32,16 @@ struct HttpResponse {
 // "Sun, 06 Nov 1994 08:49:37 GMT", in English whatever the locale is.
 [[nodiscard]] std::string http_date(std::time_t time);
 
-// A refusal by a canonical code: the status follows from it. `details` is a serialized client.ErrorDetails.
+// A refusal by a canonical code: the status follows from it, unless one is given. `details` is a serialized
+// client.ErrorDetails.
 [[nodiscard]] HttpResponse problem(std::uint32_t code, std::string_view detail, std::uint32_t retry_after_ms = 0,
-                                   const std::string& details = {});
+                                   const std::string& details = {}, unsigned status = 0);
 // To a device that comes back together with too many others. `crowded` tells it that other servers of the cluster have
 // the same to say, so that it need not ask them before its time.
 [[nodiscard]] HttpResponse crowded(std::uint32_t come_after_ms);
 // A refusal of the request as HTTP: the status is what says most; `code` its nearest canonical one.
 [[nodiscard]] HttpResponse http_problem(unsigned status, std::string_view detail);
+[[nodiscard]] HttpResponse method_not_allowed(std::string_view allowed);
 
 // As bytes, with the security fields that every answer has (architecture.md, Security). To HEAD: all but the body.
 [[nodiscard]] std::string serialized(const HttpResponse& response, bool keep_alive, bool is_to_head = false);

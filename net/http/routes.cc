@@ -41,4 +41,8 @@ std::optional<RouteMatch> match_route(std::string_view path) {
   return std::nullopt;
 }
 
+bool is_api_path(std::string_view path) {
+  return path.starts_with("/v1/") && !match_route(path);
+}
+
 }  // namespace chasqui

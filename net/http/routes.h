@@ -1,4 +1,5 @@
-// The table of all HTTP routes. Any other path is a file of the web client, or is not found.
+// The routes that this layer serves itself. Any other path belongs to the HTTP API, is a file of the web client, or is
+// not found.
 #pragma once
 
 #include <cstdint>
@@ -42,5 +43,8 @@ struct RouteMatch {
 
 // `path` has no query.
 [[nodiscard]] std::optional<RouteMatch> match_route(std::string_view path);
+
+// Whether the path belongs to the HTTP API, whose routes are in core/api/routes.h.
+[[nodiscard]] bool is_api_path(std::string_view path);
 
 }  // namespace chasqui

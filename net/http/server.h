@@ -25,6 +25,7 @@
 #include "core/base/turns.h"
 #include "net/address.h"
 #include "net/http/account_api.h"
+#include "net/http/api_request.h"
 #include "net/http/exchange.h"
 #include "net/http/problem.h"
 #include "net/http/trusted_proxies.h"
@@ -53,6 +54,8 @@ class ServerOwner {
   // Answered by Server::answer(), unless abandoned before.
   virtual void on_account_call(CallId call, const Address& address, AccountRequest request) = 0;
   virtual void on_call_abandoned(CallId call) = 0;
+  // Only where the server `has_api`. Answered by Server::answer().
+  virtual void on_api_request(CallId /*call*/, ApiRequest /*request*/) {}
   // exchange.h. Only where the server `has_files`.
   virtual void on_exchange(CallId /*call*/, ExchangeRequest /*request*/) {}
   virtual void on_exchange_bytes(CallId /*call*/, std::string /*bytes*/) {}
@@ -84,6 +87,7 @@ struct ServerConfig {
   std::vector<std::string> addresses = {};
   TrustedProxies trusted_proxies = {};
   bool proxy_protocol = false;  // connections from trusted proxies start with a PROXY header
+  bool has_api = false;
 };
 
 class Connection;

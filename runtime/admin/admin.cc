@@ -31,7 +31,7 @@ using ErrorCode = boost::system::error_code;
 namespace {
 
 constexpr std::size_t connections_max = 8;
-constexpr std::size_t line_bytes_max = 1024;
+constexpr std::size_t line_bytes_max = 16'384;
 constexpr std::uint64_t users_under_way_max = 64;
 constexpr std::uint64_t provision_max = 10'000'000;
 constexpr std::size_t output_bytes_max = 1 << 20;  // above it no user is begun until the reader has read
@@ -162,6 +162,9 @@ class AdminConnection : public std::enable_shared_from_this<AdminConnection> {
       return admin_.owner_.on_stats(answer_line());
     } else if (words.size() == 1 && words[0] == "cluster") {
       return admin_.owner_.on_cluster(answer_line());
+    } else if (words.size() >= 3 && words[0] == "api") {
+      const std::string body = line.substr(line.find(words[2]) + words[2].size());
+      return admin_.owner_.on_operator_request({words[1], words[2], body}, answer_line());
     } else if (const auto order = replace_order(words)) {
       return admin_.owner_.on_replace(*order, answer_line());
     } else if (const auto change = change_order(words)) {
@@ -183,7 +186,7 @@ class AdminConnection : public std::enable_shared_from_this<AdminConnection> {
       out_ +=
           "error the commands are: provision N PREFIX, stats, why CONVERSATION [SEQ], cluster, "
           "replace N [dry-run], invite, drain N, undrain N, remove N, move SHARD FROM TO, upgrade, rescue, verify, "
-          "verify-status, confirm-clock\n";
+          "verify-status, confirm-clock, api METHOD TARGET [JSON]\n";
     }
     write();
     read();

@@ -14,7 +14,8 @@
 //   verify, verify-status  starts a verification of the cluster, or only reports its progress: one JSON object
 //   confirm-clock        confirms that the clock of this machine is right: one JSON object
 //   backup-info, checkpoint  what `chasquid backup create` needs; the second also makes checkpoints: one JSON object
-// Anything else: "error ...". Bounded: 8 connections, lines of 1 KiB, 64 users under way for each.
+//   api METHOD TARGET [JSON]  an administrative route of the HTTP API: one JSON object with "status" and "body"
+// Anything else: "error ...". Bounded: 8 connections, lines of 16 KiB, 64 users under way for each.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -30,6 +31,7 @@
 #include "absl/status/status.h"
 #include "core/io.h"
 #include "net/http/account_api.h"
+#include "net/http/api_request.h"
 #include "net/peer/peer_hello.h"
 #include "runtime/admin/why.h"
 
@@ -67,6 +69,7 @@ class AdminOwner {
  public:
   [[nodiscard]] virtual CallId new_admin_call() = 0;
   virtual void on_provision(CallId call, ProvisionCall body) = 0;
+  virtual void on_operator_request(ApiRequest request, std::function<void(std::string)> done) = 0;
   virtual void on_stats(std::function<void(std::string)> done) = 0;  // one JSON object, now or later
   virtual void on_why(Why why, std::function<void(std::string)> done) = 0;
   virtual void on_cluster(std::function<void(std::string)> done) = 0;  // these three: likewise

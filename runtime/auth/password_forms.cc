@@ -1,4 +1,5 @@
 #include "runtime/auth/password_forms.h"
+#include "absl/strings/str_cat.h"
 
 #include <utf8proc.h>
 
@@ -45,6 +46,14 @@ Secret other_form(const Secret& password) {
   if (canonical.reveal() != password.reveal()) return canonical;
   Secret apart = mapped(password, UTF8PROC_DECOMPOSE, nullptr);
   return apart.reveal() != password.reveal() ? std::move(apart) : Secret("");
+}
+
+std::string password_length_fault(std::string_view password, bool is_new, const Limits& limits) {
+  if (password.size() > limits.password_bytes_max)
+    return absl::StrCat("the password is longer than ", limits.password_bytes_max, " bytes: choose a shorter one");
+  if (!is_new || password.size() >= limits.password_bytes_min) return "";
+  return absl::StrCat("the password is shorter than ", limits.password_bytes_min,
+                      " bytes: choose a longer one, such as a sentence");
 }
 
 }  // namespace chasqui

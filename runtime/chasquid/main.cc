@@ -28,6 +28,7 @@
 #include "runtime/config/config_reference.h"
 #include "runtime/config/config_text.h"
 #include "runtime/config/limits_text.h"
+#include "runtime/json_api/integrations.h"
 #include "runtime/media/s3/open_object_store.h"
 #include "runtime/process/offline_check.h"
 #include "runtime/process/process.h"
@@ -89,8 +90,11 @@ absl::StatusOr<Config> load(Options& options, const ConfigEnvironment& environme
   if (!content.ok()) {
     return content.status();
   }
-  absl::StatusOr<Config> config = parse_config(*content, file.empty() ? "chasquid.toml" : file,
-                                               options.limits ? options.limits : environment.limits_profile());
+  const absl::StatusOr<Config> defaults = environment.defaults();
+  if (!defaults.ok()) return defaults.status();
+  absl::StatusOr<Config> config =
+      parse_config(*content, file.empty() ? "chasquid.toml" : file,
+                   options.limits ? options.limits : environment.limits_profile(), *defaults);
   if (!config.ok()) {
     return config.status();
   }
@@ -187,6 +191,8 @@ int run(Options& options) {
   if (absl::Status status = check_exposure(*config); !status.ok()) {
     return refuse(2, status);
   }
+  if (const auto integrations = Integrations::open(*config); !integrations.ok())
+    return refuse(2, integrations.status());
   const auto member = read_member(config->data_dir);
   const bool has_own_key = member.ok() && !member->is_plain();  // it uses TLS without cluster.certificate
   if (absl::Status status = check_peer_exposure(*config); !status.ok() && !has_own_key) {

@@ -55,7 +55,8 @@ class Reader {
  public:
   Reader(std::string_view file, std::optional<std::string> profile) : file_(file), profile_(std::move(profile)) {}
 
-  absl::StatusOr<Config> read(const toml::table& document) {
+  absl::StatusOr<Config> read(const toml::table& document, Config defaults) {
+    config_ = std::move(defaults);
     // The profile first: single limits stand above it, wherever they are written.
     if (absl::Status status = read_profile(document); !status.ok()) {
       return status;
@@ -135,7 +136,8 @@ void print_row(const KeyRow& row, std::string_view key, std::string& out) {
 
 }  // namespace
 
-absl::StatusOr<Config> parse_config(std::string_view toml, std::string_view name, std::optional<std::string> profile) {
+absl::StatusOr<Config> parse_config(std::string_view toml, std::string_view name, std::optional<std::string> profile,
+                                    Config defaults) {
   if (profile && *profile != "default" && *profile != "bench") {
     return absl::InvalidArgumentError(absl::StrCat("unknown limits profile \"", *profile, "\": use default or bench"));
   }
@@ -145,7 +147,7 @@ absl::StatusOr<Config> parse_config(std::string_view toml, std::string_view name
   }
   try {
     const toml::table document = toml::parse(*clean, name);
-    return Reader(name, std::move(profile)).read(document);
+    return Reader(name, std::move(profile)).read(document, std::move(defaults));
   } catch (const toml::parse_error& error) {
     const std::string_view what = error.description();
     return absl::InvalidArgumentError(absl::StrCat(text(name), ":", error.source().begin.line, ": ", text(what)));

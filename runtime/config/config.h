@@ -74,6 +74,24 @@ struct Config {
   std::uint64_t backup_keep_days = 7;
   std::uint64_t backup_bytes_per_s = 16 << 20;
 
+  std::string registration = "open";
+  bool password_login = true;
+  bool directory = false;
+  std::uint64_t max_login_age_s = 0;
+
+  std::string oidc_issuer;  // empty: no single sign-on
+  std::string oidc_client_id;
+  std::string oidc_client_secret_file;
+  std::string oidc_name = "SSO";
+  std::string oidc_scopes = "openid profile email";
+  std::string oidc_username_claim = "preferred_username";
+  std::string oidc_required_claim;
+  bool oidc_create_accounts = true;
+
+  std::vector<std::string> outbound_allow;
+  std::string outbound_ca;
+  std::string outbound_proxy;
+
   std::string metrics_listen;  // empty: nowhere
 
   std::string log_format = "auto";  // auto, text, json
@@ -85,7 +103,8 @@ struct Config {
 
 // `profile`: overrides the file's, if given. `name`: of the file, for messages. InvalidArgument: line, what and why.
 [[nodiscard]] absl::StatusOr<Config> parse_config(std::string_view toml, std::string_view name,
-                                                  std::optional<std::string> profile = std::nullopt);
+                                                  std::optional<std::string> profile = std::nullopt,
+                                                  Config defaults = {});
 
 // What no single key can say: values that do not go together. Looks at no file and no system.
 [[nodiscard]] absl::Status check_config(const Config& config);

@@ -1,6 +1,7 @@
 #include "runtime/config/config_environment.h"
 
 #include <unistd.h>
+#include <algorithm>
 #include <set>
 #include <utility>
 
@@ -57,7 +58,7 @@ toml::table typed_value(const std::string& value, std::string_view example) {
 }  // namespace
 
 absl::StatusOr<ConfigEnvironment> ConfigEnvironment::read(const char* const* entries) {
-  std::set<std::string> known{variable_for(limits_profile_row().path)};
+  std::set<std::string> known{variable_for(limits_profile_row().path), variable_for("default_registration")};
   for (const KeyRow& row : config_key_rows()) known.insert(variable_for(row.path));
   for (const LimitRow& row : limit_rows()) known.insert(variable_for(key_of_limit(row)));
 
@@ -95,6 +96,16 @@ std::optional<std::string> ConfigEnvironment::limits_profile() const {
   return value == nullptr ? std::nullopt : typed_value(*value, "\"\"")["value"].value<std::string>();
 }
 
+absl::StatusOr<Config> ConfigEnvironment::defaults() const {
+  Config config;
+  const std::string* value = find("default_registration");
+  if (value == nullptr) return config;
+  const KeyRow& row = *std::ranges::find(config_key_rows(), std::string_view("accounts.registration"), &KeyRow::path);
+  const absl::Status status = row.set(config, typed_value(*value, row.show(config)).at("value"));
+  if (!status.ok()) return invalid_variable("default_registration", *value, status);
+  return config;
+}
+
 absl::Status ConfigEnvironment::apply(Config& config) const {
   for (const KeyRow& row : config_key_rows()) {
     const std::string* value = find(row.path);
@@ -116,10 +127,10 @@ absl::Status ConfigEnvironment::normalize(Config& config) const {
   for (std::vector<std::string>* origins : {&config.http_origins, &config.http_public}) {
     for (std::string& origin : *origins) origin = normalized_origin(origin);
   }
-  for (std::string* path :
-       {&config.data_dir, &config.tls_certificate, &config.tls_key, &config.peer_certificate, &config.peer_key,
-        &config.peer_ca, &config.object_store_keys, &config.object_store_ca, &config.backup_destination,
-        &config.backup_key_file, &config.backup_s3_keys, &config.backup_s3_ca}) {
+  for (std::string* path : {&config.data_dir, &config.tls_certificate, &config.tls_key, &config.peer_certificate,
+                            &config.peer_key, &config.peer_ca, &config.object_store_keys, &config.object_store_ca,
+                            &config.backup_destination, &config.backup_key_file, &config.backup_s3_keys,
+                            &config.backup_s3_ca, &config.oidc_client_secret_file, &config.outbound_ca}) {
     // Earlier versions created a directory that is literally named ~, and its data must still be found.
     if (!path->starts_with('~') || ::access(path->c_str(), F_OK) == 0) continue;
     if (home_.empty() || !(*path == "~" || path->starts_with("~/"))) {

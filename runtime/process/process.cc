@@ -51,6 +51,13 @@ absl::Status check_exposure(const Config& config) {
         "refusing to serve plain text on ", config.listen,
         ", which is not a loopback address: set tls.certificate and tls.key to enable TLS, or pass --insecure"));
   }
+  if ((!is_local || !config.http_public.empty()) && config.registration == "open" && config.password_login) {
+    logging::log(logging::Level::Warn,
+                 "anyone who reaches this server can register: set accounts.registration to invite or closed");
+  }
+  if (!config.password_login && config.oidc_issuer.empty()) {
+    logging::log(logging::Level::Warn, "nobody can log in: set oidc.issuer, or set accounts.password_login to true");
+  }
   if (geteuid() == 0) {
     if (!is_local && !config.allow_root) {
       return absl::FailedPreconditionError(

@@ -28,11 +28,15 @@ ProcessNodes::ProcessNodes(const Config& config, std::shared_ptr<TlsContext> tls
 
 // The links go before the reactors on whose loop they live.
 ProcessNodes::~ProcessNodes() {
+  integrations_.reset();  // its thread posts to the reactors
   exchange_.reset();
   reactors_.clear();
 }
 
 absl::Status ProcessNodes::open() {
+  auto integrations = Integrations::open(config_);
+  if (!integrations.ok()) return integrations.status();
+  integrations_ = *std::move(integrations);
   if (absl::Status status = storage::make_directory(config_.data_dir); !status.ok()) {
     return status;
   }

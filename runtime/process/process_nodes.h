@@ -26,6 +26,7 @@
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/config.h"
+#include "runtime/json_api/integrations.h"
 #include "runtime/media/file_keeper.h"
 #include "runtime/media/file_mover.h"
 #include "runtime/media/file_rows.h"
@@ -71,6 +72,7 @@ class ProcessNodes final : private ReactorOwner {
   [[nodiscard]] bool are_others_done() const override { return done_ + 1 >= reactors_.size(); }
   void on_signal_stop() override;
   void on_reload() override;
+  void on_external_work(const std::string& request, std::function<void(std::string)> done) override;
   void on_stats(std::function<void(std::string)> done) override;
   void on_why(Why why, std::function<void(std::string)> done) override;
   void look(std::shared_ptr<Why> why, int pass, std::function<void(std::string)> done);
@@ -150,6 +152,7 @@ class ProcessNodes final : private ReactorOwner {
   std::unique_ptr<FileRows> file_rows_;
   std::vector<std::unique_ptr<Reactor>> reactors_;
   std::unique_ptr<PeerExchange> exchange_;
+  std::unique_ptr<Integrations> integrations_;
   std::shared_ptr<Metrics> metrics_;  // none: nobody is to ask
   std::unique_ptr<Watchdog> watchdog_;
   std::unique_ptr<FileMover> file_mover_;  // none: there is no object store

@@ -11,6 +11,7 @@
 #include "net/clock.h"
 #include "runtime/base/logging.h"
 #include "runtime/cluster/peer_exchange.h"
+#include "runtime/json_api/integrations.h"
 #include "storage/quarantine.h"
 
 namespace chasqui {
@@ -44,6 +45,7 @@ NodeConfig node_config(const Config& config, const NodeSeat& seat, const storage
   node.clock = saved_clock(store);
   node.repairs = config.auto_repair;
   node.is_new_store = seat.is_new_store;
+  node.accounts = account_policy(config);
 
   if (storage::quarantined_store(store.directory())) node.rebuilt_store = store.format().store;
   return node;
@@ -65,7 +67,7 @@ Reactor::Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store,
       server_(io_,
               ServerConfig{config.limits, config.http_origins, "chasqui/0.1.0", std::move(tls), true,
                            config.http_web ? embedded_web_files() : std::span<const WebFile>(), config.http_public,
-                           TrustedProxies::parse(config.trusted_proxies).value(), config.proxy_protocol},
+                           TrustedProxies::parse(config.trusted_proxies).value(), config.proxy_protocol, true},
               *this),
       admin_(io_, *this),
       started_(mono_now()),
@@ -159,66 +161,6 @@ void Reactor::on_session_closed(SessionId session) {
   inputs_.emplace_back(SessionClosed{session});
 }
 
-std::optional<AccountAnswer> Reactor::refuse_password(const AccountRequest& request) const {
-  const Limits& limits = config_.limits;
-  const bool is_change = request.wish == AccountWish::ChangePassword;
-  const bool is_new = is_change || request.wish == AccountWish::Create;
-  const std::string_view password = (is_change ? request.new_password : request.password).reveal();
-  AccountAnswer refused;
-  refused.code = 3;
-  if (std::max(password.size(), request.password.reveal().size()) > limits.password_bytes_max) {
-    refused.message =
-        absl::StrCat("the password is longer than ", limits.password_bytes_max, " bytes: choose a shorter one");
-    return refused;
-  }
-  if (is_new && password.size() < limits.password_bytes_min) {
-    refused.message = absl::StrCat("the password is shorter than ", limits.password_bytes_min,
-                                   " bytes: choose a longer one, such as a sentence");
-    return refused;
-  }
-  if (is_new && absl::AsciiStrToLower(text(password)) == absl::AsciiStrToLower(request.handle)) {
-    refused.message = "the password is the same as the username: choose a different password";
-    return refused;
-  }
-  return std::nullopt;
-}
-
-void Reactor::on_account_call(CallId call, const Address& address, AccountRequest request) {
-  if (auto refused = refuse_password(request)) {
-    asio::post(io_, [this, call, answer = *std::move(refused)] { server_.answer(call, answer); });
-    return;
-  }
-  std::deque<Secret>& passwords = passwords_[call.value()];
-  passwords.push_back(std::move(request.password));
-  HttpCall input{call, address, {}};
-  switch (request.wish) {
-    case AccountWish::Create:
-      input.body =
-          CreateAccountCall{std::move(request.handle), std::move(request.device_name), std::move(request.secret_hash)};
-      break;
-    case AccountWish::Login:
-      input.body = LoginCall{std::move(request.handle), std::move(request.device_name), std::move(request.secret_hash),
-                             DeviceId(request.ends_device)};
-      break;
-    case AccountWish::ChangePassword:
-      passwords.push_back(std::move(request.new_password));
-      input.body = ChangePasswordCall{std::move(request.handle), DeviceId(request.keeps_device)};
-      break;
-    case AccountWish::Delete: input.body = DeleteAccountCall{std::move(request.handle), request.is_trial}; break;
-  }
-  inputs_.emplace_back(std::move(input));
-}
-
-void Reactor::on_call_abandoned(CallId call) {
-  passwords_.erase(call.value());
-  file_requests_.abandoned(call);
-  inputs_.emplace_back(CallAbandoned{call});
-}
-
-void Reactor::on_provision(CallId call, ProvisionCall body) {
-  inputs_.emplace_back(HttpCall{call, Address{}, std::move(body)});
-}
-
 void Reactor::on_net_event(std::string what) {
   logging::log(Level::Info, what);
 }
@@ -285,7 +227,7 @@ void Reactor::carry_out(Now now) {
             [this](SessionClose& close) { server_.close(close.session, close.code, std::move(close.reason)); },
             [this](const SessionRead& read) { server_.set_reading(read.session, read.on); },
             [this](const PasswordWork& work) {
-              Secret password;
+              Secret password = api_.take_password(work.call);
               const auto found = passwords_.find(work.call.value());
               if (found != passwords_.end() && !found->second.empty()) {
                 password = std::move(found->second.front());
@@ -301,6 +243,12 @@ void Reactor::carry_out(Now now) {
               if (!admin_.answer(answer.call, told)) {
                 server_.answer(answer.call, std::move(told));
               }
+            },
+            [this](const ApiAnswer& answer) { api_.finish(answer); },
+            [this](const ExternalWork& work) {
+              owner_.on_external_work(work.request, [this, id = work.id](std::string response) {
+                post(ExternalDone{id, std::move(response)});
+              });
             },
             [this](const FileAnswer& answer) { file_requests_.answered(answer); },
             [this](BlobWanted& wanted) { blob_puller_.want(std::move(wanted)); },

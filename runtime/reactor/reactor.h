@@ -30,6 +30,7 @@
 #include "runtime/auth/password.h"
 #include "runtime/base/worker.h"
 #include "runtime/config/config.h"
+#include "runtime/json_api/api_server.h"
 #include "runtime/maintenance/store_maintenance.h"
 #include "runtime/media/blob_puller.h"
 #include "runtime/reactor/log_thread.h"
@@ -68,6 +69,8 @@ class ReactorOwner {
   [[nodiscard]] virtual bool are_all_ready() const = 0;    // any thread
   virtual void on_signal_stop() = 0;
   virtual void on_reload() = 0;
+  // Any thread, and so is `done`. See ExternalWork.
+  virtual void on_external_work(const std::string& request, std::function<void(std::string)> done) = 0;
   virtual void on_stats(std::function<void(std::string)> done) = 0;
   virtual void on_why(Why why, std::function<void(std::string)> done) = 0;
   virtual void on_cluster(std::function<void(std::string)> done) = 0;
@@ -127,6 +130,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void on_session_closed(SessionId session) override;
   void on_account_call(CallId call, const Address& address, AccountRequest request) override;
   void on_call_abandoned(CallId call) override;
+  void on_api_request(CallId call, ApiRequest request) override;
+  void on_operator_request(ApiRequest request, std::function<void(std::string)> done) override;
   void on_exchange(CallId call, ExchangeRequest request) override { file_requests_.begin(call, std::move(request)); }
   void on_exchange_bytes(CallId call, std::string bytes) override {
     pressure_watch_.wrote(0);  // to the log, but files fill the disk too
@@ -193,6 +198,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   Node node_;
   Server server_;
   AdminSocket admin_;
+  ApiServer api_{config_};
   NoteLog notes_;
   std::unordered_map<std::uint64_t, std::deque<Secret>> passwords_;  // of calls under way, in the order of their work
   std::unordered_map<std::uint64_t, std::function<void(const MapAnswer&)>> map_calls_;  // by call

@@ -1,0 +1,124 @@
+#include "runtime/json_api/integrations.h"
+
+#include <algorithm>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
+#include "absl/time/time.h"
+#include "net/clock.h"
+#include "proto/api.pb.h"
+#include "runtime/config/config_text.h"
+#include "runtime/json_api/json_codec.h"
+#include "runtime/outbound/webhook_signature.h"
+
+namespace chasqui {
+namespace {
+
+std::string with_status(const absl::Status& status, api::ExternalResponse response = {}) {
+  response.set_code(static_cast<std::uint32_t>(status.code()));
+  response.set_error(std::string(status.message()));
+  return response.SerializePartialAsString();
+}
+
+absl::StatusOr<std::string> read_client_secret(const std::string& path) {
+  if (path.empty()) return std::string();
+  const absl::StatusOr<std::string> file = read_config_file(path);
+  if (!file.ok()) return absl::InvalidArgumentError(absl::StrCat("oidc.client_secret_file: ", file.status().message()));
+  std::string secret(absl::StripAsciiWhitespace(absl::StripPrefix(*file, "\xEF\xBB\xBF")));
+  if (!secret.empty() && std::ranges::all_of(secret, absl::ascii_isprint)) return secret;
+  return absl::InvalidArgumentError(absl::StrCat("oidc.client_secret_file: ", path,
+                                                 " must contain the secret on one line: save it as ASCII or UTF-8"));
+}
+
+void deliver_webhook(outbound::HttpSender& sender, const api::ExternalRequest::Delivery& delivery,
+                     const Integrations::Done& done) {
+  api::WebhookEvent body;
+  body.set_type("conversation." + absl::AsciiStrToLower(api::Event::Type_Name(delivery.event().type())));
+  body.set_timestamp(
+      absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(delivery.event().time_ms()), absl::UTCTimeZone()));
+  *body.mutable_data() = delivery.event();
+  const auto sent = [done](const absl::StatusOr<outbound::Response>& result) {
+    if (!result.ok() || result->status / 100 == 2) return done(with_status(result.status()));
+    api::ExternalResponse response;
+    response.set_retry_after_ms(result->retry_after_ms);
+    const char* advice = result->status / 100 == 3 ? ": redirects are not followed, so set the final URL" : "";
+    done(with_status(absl::UnavailableError(absl::StrCat("the endpoint responded with HTTP ", result->status, advice)),
+                     response));
+  };
+  sender.send(outbound::signed_webhook(delivery.url(), delivery.secret(), delivery.id(), now().wall.ms / 1'000,
+                                       boost::json::serialize(api::to_json(body))),
+              sent);
+}
+
+void sign_on(outbound::OidcClient& oidc, const std::string& redirect_uri, const api::ExternalRequest& work,
+             const Integrations::Done& done) {
+  if (work.has_sso_start()) {
+    return oidc.login_url(redirect_uri, work.sso_start().state(), work.sso_start().code_challenge(),
+                          [done](const absl::StatusOr<std::string>& url) {
+                            api::ExternalResponse response;
+                            response.set_url(url.value_or(""));
+                            done(with_status(url.status(), response));
+                          });
+  }
+  oidc.redeem(redirect_uri, work.sso_login().code(), work.sso_login().code_verifier(),
+              [done](const absl::StatusOr<outbound::Claims>& claims) {
+                if (!claims.ok()) return done(with_status(claims.status()));
+                api::ExternalResponse response;
+                response.set_subject(claims->subject);
+                response.set_username(claims->username);
+                response.set_name(claims->name);
+                done(response.SerializePartialAsString());
+              });
+}
+
+}  // namespace
+
+AccountPolicy account_policy(const Config& config) {
+  using enum AccountPolicy::Registration;
+  const auto registration = config.registration == "open" ? Open : config.registration == "invite" ? Invite : Closed;
+  return {registration,       config.password_login, config.directory,           config.max_login_age_s,
+          config.oidc_issuer, config.oidc_name,      config.oidc_create_accounts};
+}
+
+absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& config) {
+  if (!config.oidc_issuer.empty() && config.http_public.empty()) {
+    return absl::InvalidArgumentError(
+        "oidc.issuer is set, but http.public is empty: list the URL to which the identity provider redirects");
+  }
+  const absl::StatusOr<std::string> secret = read_client_secret(config.oidc_client_secret_file);
+  if (!secret.ok()) return secret.status();
+  outbound::SenderConfig sender{config.outbound_allow, config.outbound_ca, config.outbound_proxy};
+  outbound::OidcConfig oidc{config.oidc_issuer, config.oidc_client_id,      *secret,
+                            config.oidc_scopes, config.oidc_username_claim, config.oidc_required_claim};
+  absl::Status status = outbound::check_sender_config(sender);
+  status.Update(outbound::check_oidc_config(oidc));
+  if (!status.ok()) return status;
+  return std::make_unique<Integrations>(std::move(sender), std::move(oidc), config.http_public);
+}
+
+void Integrations::run(const std::string& request, const HealthSource& health, const Done& done) {
+  api::ExternalRequest work;
+  (void)work.ParsePartialFromString(request);
+  if (work.has_delivery()) return deliver_webhook(sender_, work.delivery(), done);
+  if (work.has_check_url()) {
+    const absl::Status status = sender_.check_url(work.check_url());
+    return done(with_status(status.ok() ? status : absl::InvalidArgumentError(status.message())));
+  }
+  if (work.has_health()) {
+    return health([done](const std::string& cluster, const std::string& stats) {
+      api::ExternalResponse response;
+      response.mutable_health()->mutable_cluster()->set_text(cluster);
+      response.mutable_health()->mutable_stats()->set_text(stats);
+      done(response.SerializePartialAsString());
+    });
+  }
+  const std::string& wanted = work.has_sso_start() ? work.sso_start().origin() : work.sso_login().origin();
+  const auto origin = wanted.empty() ? origins_.begin() : std::ranges::find(origins_, wanted);
+  if (origin == origins_.end())
+    return done(with_status(
+        absl::InvalidArgumentError("this origin is not in http.public: open the server by its public URL")));
+  sign_on(oidc_, *origin + "/v1/sso/callback", work, done);
+}
+
+}  // namespace chasqui

@@ -1,0 +1,183 @@
+#include "runtime/json_api/openapi.h"
+
+#include <openapi_sources.h>
+#include <boost/json.hpp>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "core/api/routes.h"
+#include "core/base/check.h"
+#include "google/protobuf/descriptor.pb.h"
+#include "proto/api.pb.h"
+#include "runtime/json_api/json_codec.h"
+#include "runtime/json_api/request_parser.h"
+
+namespace chasqui::api {
+namespace json = boost::json;
+namespace {
+
+json::object single(json::string_view name, json::value value) {
+  json::object object;
+  object[name] = std::move(value);
+  return object;
+}
+
+class OpenApiBuilder {
+ public:
+  // Generated descriptors have no comments, so the build embeds a copy that has them.
+  OpenApiBuilder() : document_(json::parse(openapi_base_json).as_object()) {
+    google::protobuf::FileDescriptorSet files;
+    const bool is_valid = files.ParseFromString(absl::HexStringToBytes(api_descriptors_hex)) &&
+                          commented_.BuildFile(files.file(0)) != nullptr;
+    CHASQUI_ASSERT(is_valid, "protoc wrote these descriptors");
+  }
+
+  void add(const Route& route) {
+    const bool needs_token = route.access != Access::Anonymous && route.access != Access::Hook;
+    json::object operation{{"operationId", route.name}, {"summary", route.summary}};
+    operation["tags"].emplace_array().emplace_back(tag_of(route));
+    json::array scopes;
+    if (!scope_of(route.access).empty()) scopes.emplace_back(scope_of(route.access));
+    json::array& security = operation["security"].emplace_array();
+    if (needs_token) security.emplace_back(single("bearer", scopes));
+    if (route.access == Access::Operator) operation["description"] = "Available only through the local admin socket.";
+    if (route.access == Access::Person) operation["description"] = "Not available to bots.";
+    add_request(route, operation);
+    json::object success = single(
+        "description", route.appends_event() ? "The event is stored on a majority of its replicas." : "Success.");
+    if (route.access == Access::Hook) {
+      success["content"] = single("text/plain", single("schema", single("type", "string")));
+    } else if (route.status != 204) {
+      success["content"] = single("application/json", single("schema", reference(*route.response->GetDescriptor())));
+    }
+    operation["responses"] = single(absl::StrCat(route.status), success);
+    json::value& path = document_["paths"].as_object()[route.path];
+    (path.is_null() ? path.emplace_object() : path.as_object())[absl::AsciiStrToLower(std::string(route.method))] =
+        operation;
+  }
+
+  std::string finish() {
+    (void)reference(*WebhookEvent::descriptor());
+    for (auto& path : document_["paths"].as_object()) {
+      for (auto& operation : path.value().as_object()) {
+        json::object& responses = operation.value().as_object()["responses"].as_object();
+        for (const char* status : {"4XX", "5XX"}) responses[status] = single("$ref", "#/components/responses/Problem");
+      }
+    }
+    return json::serialize(document_);
+  }
+
+ private:
+  using Descriptor = google::protobuf::Descriptor;
+
+  static const char* tag_of(const Route& route) {
+    if (route.path.starts_with("/v1/admin/")) return "Administration";
+    if (route.access == Access::Groups) return "Groups";
+    return route.appends_event() || route.access == Access::MessagesRead ? "Messages" : "Accounts";
+  }
+
+  static bool is_in_path(const FieldDescriptor& field, std::string_view path) {
+    return path.find("{" + field.name() + "}") != std::string_view::npos;
+  }
+
+  void add_request(const Route& route, json::object& operation) {
+    const Descriptor& type = *route.request->GetDescriptor();
+    json::array parameters;
+    for (int i = 0; i < type.field_count(); ++i) {
+      const FieldDescriptor& field = *type.field(i);
+      const bool in_path = is_in_path(field, route.path);
+      if (!in_path && has_body(route)) continue;
+      parameters.emplace_back(json::object{{"name", field.name()},
+                                           {"in", in_path ? "path" : "query"},
+                                           {"required", field.is_required()},
+                                           {"schema", schema_of(field)}});
+    }
+    if (static_cast<int>(parameters.size()) < type.field_count()) {
+      json::object body = schema_of(type, route.path, false);
+      body["additionalProperties"] = route.access == Access::Hook;
+      operation["requestBody"] = json::object{{"required", body.contains("required")},
+                                              {"content", single("application/json", single("schema", body))}};
+    }
+    if (route.appends_event()) {
+      parameters.emplace_back(json::object{
+          {"name", "Idempotency-Key"},
+          {"in", "header"},
+          {"schema", single("type", "string")},
+          {"description", "For at least 24 hours, your requests with this key store one event in the conversation."}});
+    }
+    if (!parameters.empty()) operation["parameters"] = std::move(parameters);
+  }
+
+  json::object reference(const Descriptor& type) {
+    if (&type == JsonObject::descriptor()) return {{"type", "object"}, {"additionalProperties", true}};
+    json::object schema = schema_of(type, "", true);
+    document_["components"].as_object()["schemas"].as_object()[type.name()] = std::move(schema);
+    return single("$ref", json::string("#/components/schemas/" + type.name()));
+  }
+
+  json::object schema_of(const Descriptor& type, std::string_view path, bool is_response) {
+    json::object properties;
+    json::array required;
+    for (int i = 0; i < type.field_count(); ++i) {
+      const FieldDescriptor& field = *type.field(i);
+      if (is_in_path(field, path)) continue;
+      properties[field.name()] = schema_of(field);
+      if (field.is_required() || (is_response && field.is_repeated())) required.emplace_back(field.name());
+    }
+    json::object schema{{"type", "object"}, {"properties", std::move(properties)}};
+    if (!required.empty()) schema["required"] = std::move(required);
+    return schema;
+  }
+
+  json::object schema_of(const FieldDescriptor& field) {
+    json::object schema = single("type", "string");
+    if (field.message_type() != nullptr) {
+      schema = reference(*field.message_type());
+    } else if (const auto* choices = field.enum_type()) {
+      json::array& names = schema["enum"].emplace_array();
+      for (int i = 0; i < choices->value_count(); ++i)
+        names.emplace_back(absl::AsciiStrToLower(choices->value(i)->name()));
+    } else if (field.type() == FieldDescriptor::TYPE_BYTES || field.type() == FieldDescriptor::TYPE_FIXED64) {
+      schema["pattern"] = field.type() == FieldDescriptor::TYPE_BYTES ? "^([0-9a-fA-F]{2})*$" : "^[0-9]+$";
+    } else if (field.type() == FieldDescriptor::TYPE_BOOL) {
+      schema["type"] = "boolean";
+    } else if (field.type() != FieldDescriptor::TYPE_STRING) {
+      schema = json::object{{"type", "integer"}, {"format", "int64"}};
+    }
+    if (field.is_repeated()) schema = json::object{{"type", "array"}, {"items", schema}};
+    google::protobuf::SourceLocation location;
+    commented_.FindFieldByName(field.full_name())->GetSourceLocation(&location);
+    std::string description = absl::StrReplaceAll(location.trailing_comments, {{"\n", ""}});
+    if (field.has_default_value()) absl::StrAppend(&description, " The default is ", field.default_value_uint32(), ".");
+    if (!description.empty()) schema["description"] = description.substr(1);
+    return schema;
+  }
+
+  json::object document_;
+  google::protobuf::DescriptorPool commented_;
+};
+
+std::string build_document() {
+  OpenApiBuilder builder;
+  for (const Route& route : routes()) builder.add(route);
+  const auto add_account_route = [&](const char* name, const char* path, const Message& request, unsigned status,
+                                     const char* summary) {
+    builder.add({{}, name, "POST", path, Access::Anonymous, &request, &Login::default_instance(), status, summary});
+  };
+  add_account_route("register", "/v1/accounts", RegisterRequest(), 201, "Register an account");
+  add_account_route("log_in", "/v1/login", LoginRequest(), 200, "Log in with a password");
+  add_account_route("change_password", "/v1/password", ChangePasswordRequest(), 200, "Change your password");
+  add_account_route("delete_account", "/v1/deletion", DeleteAccountRequest(), 200, "Delete your account");
+  return builder.finish();
+}
+
+}  // namespace
+
+const std::string& openapi_document() {
+  static const std::string document = build_document();
+  return document;
+}
+
+}  // namespace chasqui::api

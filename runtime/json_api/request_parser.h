@@ -1,0 +1,24 @@
+// Finds the route of an HTTP request, and builds its message from the path, the query and the body.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "absl/status/statusor.h"
+#include "core/api/routes.h"
+#include "google/protobuf/message.h"
+
+namespace chasqui::api {
+
+// Returns null if no route matches. `allowed` then lists the methods of the path, if it has any.
+[[nodiscard]] const Route* find_route(std::string_view method, std::string_view target, std::string& allowed);
+
+// `target` matches the route. Returns InvalidArgument unless the message is complete and all its strings are UTF-8.
+[[nodiscard]] absl::StatusOr<std::unique_ptr<google::protobuf::Message>> parse_request(const Route& route,
+                                                                                       std::string_view target,
+                                                                                       std::string_view body);
+
+[[nodiscard]] bool has_body(const Route& route);
+
+}  // namespace chasqui::api
