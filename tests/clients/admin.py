@@ -1,0 +1,191 @@
+#!/usr/bin/env python3
+"""Tests of `chasqui admin`. Usage: admin.py BIN_DIR SCENARIO"""
+
+import json
+import pathlib
+import re
+import shlex
+import subprocess
+
+from organization import PASSWORD, Organization, run_scenario, wait_for
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+
+
+def wait_for_handles(site: Organization, expected: list[str], *command: str) -> None:
+    wait_for(f"{command} lists {expected}", lambda: [user["handle"] for user in site.admin_objects(*command)] == expected)
+
+
+def users(site: Organization) -> None:
+    site.open("beto")
+    assert "PERMISSION_DENIED" in site.cli("beto", "admin", "user", "list", code=1).stderr
+    site.as_operator("user", "promote", " @beto\n")
+    wait_for_handles(site, ["ana", "beto"], "user", "list", "--filter", "admins")
+    [beto] = site.objects("beto", "admin", "user", "show", "beto")
+    site.as_admin("user", "demote", f"id:{beto['id']}")
+    assert re.search(r"Role: +user\n(.*\n)+1 .*chasqui on", site.as_admin("user", "show", "beto").stdout)
+    wait_for_handles(site, ["beto"], "user", "find", "be")
+    assert "NOT_FOUND" in site.as_admin("user", "show", "nobody", code=1).stderr
+    assert "oidc" in site.as_admin("user", "link-sso", "beto", "7f3a91", "--yes", code=1).stderr
+
+    assert "--yes" in site.as_admin("user", "suspend", "beto", text="y\n", code=2).stderr
+    site.on_terminal("ana", "admin", "user", "delete", "beto", prompt="[y/N]", answer=lambda _: "", code=1)
+    site.as_operator("user", "delete", "beto/devices/1", "--yes", code=1)
+    site.as_admin("user", "delete", "", "--yes", code=2)
+    site.cli("beto", "inbox")
+
+    site.as_admin("user", "revoke-device", "beto", 1, "-y")
+    assert "logged out" in site.cli("beto", "inbox", code=1).stderr
+    site.on_terminal("ana", "admin", "user", "suspend", "beto", "--reason", "[spam, ads]", prompt="[y/N]", answer=lambda _: "y")
+    assert "suspended" in site.cli("laptop", "login", "beto", *PASSWORD, code=1).stderr
+    site.as_admin("user", "restore", "beto")
+    site.cli("laptop", "login", "beto", *PASSWORD)
+    site.as_admin("user", "delete", "beto", "--yes")
+    wait_for_handles(site, ["ana"], "user", "list")
+    for entry in (r" ana .*user.suspend .*beto .*\[spam, ads\]", r"\(admin socket\) .*user.create .*ana"):
+        wait_for(f"the audit log has {entry}", lambda: re.search(entry, site.as_admin("audit").stdout))
+
+
+def paging(site: Organization) -> None:
+    site.open()
+    handles = ["ana"] + [f"bot{number:03}" for number in range(204)]
+    for handle in handles[1:]:
+        assert site.admin(1, f"api POST /v1/admin/bots {json.dumps({'handle': handle})}")["status"] == 201
+    wait_for_handles(site, handles, "user", "list", "--all")
+    first = site.as_admin("user", "list")
+    header, *rows = first.stdout.splitlines()
+    assert [row.split()[0] for row in rows] == handles[:50]
+    assert {row.index("active") for row in rows} == {header.index("STATUS")}
+    wait_for_handles(site, handles[50:53], "user", "list", "--limit", "3", "--cursor", first.stderr.split()[-1])
+    assert len(site.as_operator("user", "list", "--limit", 203).stdout.splitlines()) == 1 + 203
+    assert site.as_admin("user", "find", "z&limit=0").stderr == "No results.\n"
+
+
+def invitations(site: Organization) -> None:
+    site.open(config='[accounts]\nregistration = "invite"')
+    assert "--invitation" in site.cli("beto", "register", "beto", *PASSWORD, code=1).stderr
+    link = site.as_admin("invitation", "create", "--uses", 3, "--expires", "2d", "--note", "Sales team").stdout.strip()
+    assert link.startswith(site.url + "/#invite=")
+    site.run("chasqui", "--home", "beto", "register", "beto", "--invitation", f" <{link[:-9]}\r\n {link[-9:]}>\u200b", *PASSWORD)
+    site.cli("carla", "register", "carla", "--invitation", link.split("=")[1], *PASSWORD)
+    assert re.search("2/3 .* ana +Sales team", site.as_admin("invitation", "list").stdout)
+    [invitation] = site.admin_objects("invitation", "list")
+    assert round((invitation["expires_ms"] - invitation["created_ms"]) / 3_600_000) == 48
+    site.as_admin("invitation", "revoke", invitation["id"], "--yes")
+    site.cli("dora", "register", "dora", "--invitation", link, *PASSWORD, code=1)
+    assert "#reset=" in site.cli("dora", "reset-password", link, *PASSWORD, code=2).stderr
+    for arguments in (("--uses", "-1"), ("--expires", "7"), ("--note", "\udcff")):
+        site.as_admin("invitation", "create", *arguments, code=2)
+
+
+def bots(site: Organization) -> None:
+    site.open(config=f'[outbound]\nallow = ["{site.url}"]')
+    site.as_admin("bot", "create", "alerts", "--name", "Alerts")
+    wait_for_handles(site, ["alerts"], "bot", "list")
+    assert "(alerts) [bot]" in site.cli("ana", "profile", "alerts").stdout
+    assert "is_bot" not in site.objects("ana", "profile")[0]
+    token = site.as_admin("bot", "token", "--scope", "messages:write", "alerts", "--scope", "files,groups").stdout
+    assert site.http("/v1/messages", token, {"to": "ana", "text": "by token"})[0] == 201
+    hook = site.as_admin("bot", "hook", "alerts", "ana").stdout.strip()
+    assert site.http(hook.removeprefix(site.url), body={"text": "by hook"}) == (200, b"ok")
+    assert [event["text"] for event in site.objects("ana", "history", "alerts")] == ["by token", "by hook"]
+
+    assert site.as_admin("bot", "set-webhook", "alerts", site.url + "/v1/missing").stdout.startswith("whsec_")
+    site.cli("ana", "send", "alerts", "hello")
+    wait_for("the failed delivery is shown", lambda: re.search("Last error:.*404", site.as_admin("bot", "show", "alerts").stdout))
+    site.as_admin("bot", "delete-webhook", "alerts", "--yes")
+    [bot] = site.admin_objects("bot", "show", "alerts")
+    assert "webhook" not in bot and sorted(bot["devices"][0]["scopes"]) == ["files", "groups", "messages:write"]
+    site.as_admin("bot", "revoke", "alerts", bot["devices"][0]["id"], "--yes")
+    wait_for("the token is refused", lambda: site.http("/v1/me", token)[0] == 401)
+    assert "not a bot" in site.as_operator("bot", "delete", "ana", "--yes", code=1).stderr
+    site.as_admin("bot", "delete", "alerts", "--yes")
+    wait_for_handles(site, [], "bot", "list")
+
+
+def reports(site: Organization) -> None:
+    site.open("beto", "carla")
+    pathlib.Path("ad.txt").write_text("buy now")
+    site.cli("beto", "group", "create", "Sunday football", "carla")
+    [sent] = site.objects("beto", "send", "sunday", "--file", "ad.txt", "spam\x1b[2J\nAbout: ana")
+    wait_for("carla has the message", lambda: "spam" in site.cli("carla", "inbox").stdout)
+    [report] = site.objects("carla", "report", "sunday", sent["seq"], "--reason", "advertising")
+    listed = wait_for("the report is listed", lambda: site.as_admin("report", "list").stdout)
+    assert re.findall(r"^About: +(\w+)", listed, re.M) == ["beto"] and "\x1b" not in listed
+    assert re.search("by carla.*advertising.*spam.*ad.txt", listed, re.S)
+    [path], token = re.findall(r"/v1/files/\S+", listed), site.cli("ana", "token").stdout
+    assert site.http(path, token)[0] in (403, 404)
+    site.as_admin("report", "file-access", report["id"])
+    assert site.http(path, token) == (200, b"buy now")
+
+    site.as_admin("report", "delete-message", report["id"], "--yes")
+    for user in ("beto", "carla"):
+        for command in ("history", "chat"):
+            wait_for(f"{user}'s {command} shows the deletion",
+                     lambda: f"[a moderator deleted message {sent['seq']}]" in site.cli(user, command, "sunday").stdout)
+    assert site.objects("carla", "history", "sunday")[-1]["by_moderator"]
+    for action, code in (("dismiss", 0), ("suspend-user", 1)):
+        [report] = site.objects("carla", "report", "@beto")
+        site.as_admin("report", action, report["id"], "--yes")
+        site.cli("beto", "inbox", code=code)
+    resolved = site.as_admin("report", "list", "--resolved").stdout
+    assert sorted(re.findall(r"Resolved: +(\w+) by ana", resolved)) == ["deleted", "dismissed", "suspended"]
+
+
+def retention(site: Organization) -> None:
+    site.open("beto")
+    site.cli("ana", "send", "beto", "-", text="one\ntwo\n")
+    site.cli("ana", "send", "ana", "--file", "password")
+    preview = "3 messages and 1 file (29 bytes) are older than 1 second."
+    wait_for("the preview counts all messages", lambda: preview in site.as_admin("retention", "preview", "1s").stdout)
+    asked = site.on_terminal("ana", "admin", "retention", "set", "1s", prompt="[y/N]", answer=lambda _: "n", code=1)
+    assert asked.index(preview) < asked.index("[y/N]")
+    assert "6 minutes" in site.as_admin("retention", "set", "6m", code=2).stderr
+    assert "is off" in site.as_admin("retention", "show").stdout
+    assert "after 2555 days" in site.as_admin("retention", "set", "2555d", "--yes").stdout
+    site.as_operator("retention", "set", "1s", "--yes")
+    wait_for("the messages are erased", lambda: not any(event["text"] for event in site.objects("beto", "history", "ana")))
+    assert site.admin_objects("retention", "set", "off") == [{"period_s": 0}]
+
+
+def connections(site: Organization) -> None:
+    site.open()
+    assert site.as_admin("health").stdout == site.cluster(1, "status").stdout
+    assert "not logged in" in site.cli("empty", "admin", "audit", code=2).stderr
+    assert "admin.sock" in site.run("chasqui", "admin", "--data-dir", "empty", "audit", code=3).stderr
+    site.run("chasqui", "--home", "ana", "--server", f"http://{site.host}:7402,{site.url}", "admin", "invitation", "create")
+    assert len(site.admin_objects("invitation", "list")) == 1
+    site.stop(1)
+    site.as_admin("audit", code=3)
+
+
+def help_and_completion(site: Organization) -> None:
+    routes = re.findall(r'"(\w+)",[\s\\]+"(\S+)",[\s\\]+(?:Admin|Operator),', (TOP / "core/api/routes.h").read_text())
+    actions = re.findall(r'(?:\.method = "(\w+)",\s+)?\.path = "(\S+)"', (TOP / "cli/args/admin_actions.cc").read_text())
+    assert routes and set(routes) == {(method or "GET", path) for method, path in actions}, "each admin route needs an action"
+
+    script = site.run("chasqui", "completion", "bash").stdout
+
+    def complete(line: str) -> list[str]:
+        words = ["chasqui", *line.split(" ")]
+        call = f'COMP_WORDS=({shlex.join(words)}); COMP_CWORD={len(words) - 1}; _chasqui; echo "${{COMPREPLY[@]}}"'
+        return subprocess.check_output(["bash"], input=script + call, text=True).split()
+
+    def subcommands(line: str) -> list[str]:
+        return [word for word in complete(line + " ") if not word.startswith("-")]
+
+    assert subcommands("backup") == ["create", "list", "verify", "prune", "restore"]
+    assert complete("--home admin --json admin --data-dir bot user res") == ["restore", "reset-password"]
+    assert complete("admin bot token alerts --sc") == ["--scope"]
+    assert subcommands("admin") == ["user", "invitation", "bot", "report", "retention", "audit", "health"]
+    for topic in subcommands("admin"):
+        for action in subcommands(f"admin {topic}") or [""]:
+            example = site.run("chasqui", "help", "admin", topic, action).stdout.split("Example:")[1].split("--data-dir")[0]
+            # Exit code 3 shows that the example was accepted, and only the server is missing.
+            site.run(*shlex.split(example), "--yes", "--data-dir", site.root, code=3)
+    for incomplete in ((), ("user",), ("user", "show"), ("bot", "token", "alerts")):
+        assert "required" in site.as_operator(*incomplete, code=2).stderr
+
+
+if __name__ == "__main__":
+    run_scenario(globals())
