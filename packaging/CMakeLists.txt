@@ -78,9 +78,9 @@ set(CPACK_DEBIAN_CLIENT_PACKAGE_NAME chasqui)
 set(CPACK_DEBIAN_SIM_PACKAGE_NAME chasqui-sim)
 # postinst runs systemd-sysusers, and the unit's ExecReload runs /bin/kill from procps.
 set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "systemd-standalone-sysusers | systemd | systemd-sysusers, procps")
-set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS ca-certificates)
+set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS "ca-certificates, chasqui")  # `chasqui admin` creates the first administrator
 set(CPACK_DEBIAN_CLIENT_PACKAGE_RECOMMENDS ca-certificates)
-set(CPACK_DEBIAN_CLIENT_PACKAGE_SUGGESTS "libvips-tools, ffmpeg")  # for previews
+set(CPACK_DEBIAN_CLIENT_PACKAGE_SUGGESTS "libvips-tools, ffmpeg, qrencode, xdg-utils")  # for previews, QR codes and `login --sso`
 set(CPACK_COMPONENT_SERVER_DESCRIPTION "chat server with durable, replicated message storage
 chasquid runs on one machine or as a cluster. This package includes a systemd
 unit, Prometheus alerts and example configurations for reverse proxies.")

@@ -27,6 +27,11 @@ class Release:
         self.objects = {(item["kind"], item["metadata"]["name"]): item for item in yaml.safe_load_all(release["manifest"])}
         self.spec = self.objects["StatefulSet", "chat-chasqui"]["spec"]
 
+    def environment(self) -> dict[str, str]:
+        """The server's variables that have a fixed value."""
+        [server] = self.spec["template"]["spec"]["containers"]
+        return {item["name"]: item["value"] for item in server["env"] if "value" in item}
+
     def command_in_notes(self, text):
         """Returns the command that the matching `kubectl exec` line runs."""
         return next(shlex.split(line.split(" -- ")[1]) for line in self.notes.splitlines() if text in line)

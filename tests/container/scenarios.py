@@ -17,11 +17,11 @@ INGRESS = {"host": "chat.example.org", "trustedProxies": [CLIENT_ADDRESS, "10.1.
 class Chat:
     """Two users. Each exchange sends a file and checks that every message so far has arrived exactly once."""
 
-    def __init__(self, url, *options):
+    def __init__(self, url, *options, invitation=""):
         self.url, self.options, self.sent = url, options, []
         pathlib.Path("password").write_text("correct horse battery staple\n")
         for user in ("ana", "beto"):
-            self.call(user, url, "register", user, "--password-file", "password")
+            self.call(user, url, "register", user, "--password-file", "password", "--invitation", invitation)
 
     def call(self, user, url, *arguments):
         return run("chasqui", "--home", user, "--server", url or self.url, "--timeout", 120, *self.options, *arguments)
@@ -82,7 +82,8 @@ def install_chart(bin_dir):
     for pod in pods[1:]:
         pod.start()
     wait_for("ready pods", lambda: all(pod.probe("readinessProbe") for pod in pods))
-    chat = Chat(",".join(pod.url() for pod in pods))
+    invitation = pods[0].execute("chasqui", "admin", "invitation", "create", "--uses", 2)
+    chat = Chat(",".join(pod.url() for pod in pods), invitation=invitation)
     chat.exchange(pods[0].url(), pods[2].url())
     return pods, chat
 
@@ -93,6 +94,14 @@ def helm_first_start(bin_dir):
     assert "192.0.2.7" in run("curl", "--header", "X-Forwarded-For: 192.0.2.7", pod.url() + "/v1/diagnostics")
     run("openssl", "x509", "-checkend", 9 * 365 * 86400, stdin=pod.execute("cat", "/tls/node-1.pem"))
     assert not succeeds(*pod.prefix, "cat", "/tls/ca.key"), "the server can read the CA's key"
+
+    carla, password = ["chasqui", "--home", "carla", "--server", pod.url()], ["--password-file", "password"]
+    assert "--invitation" in run(*carla, "register", "carla", *password, fails=True)
+    link = pod.execute(*(word.replace("USERNAME", "carla") for word in pod.release.command_in_notes("--admin")))
+    assert link.startswith("https://chat.example.org/#reset=")
+    run(*carla, "reset-password", link, *password)
+    run(*carla, "login", "carla", *password)
+    assert "beto" in run(*carla, "admin", "user", "show", "beto")
 
 
 def helm_restarts(bin_dir):
@@ -159,6 +168,35 @@ def helm_values(_):
     assert Release(replicas=0).spec["replicas"] == 0
     assert Release(cluster={"initialNodes": 5}, peerCaSecret="own").spec["replicas"] == 5
     assert helm("template", peerCaSecret="own") == helm("template", peerCaSecret="own")
+
+
+def helm_accounts(_: str) -> None:
+    assert Release().environment()["CHASQUID_ACCOUNTS_REGISTRATION"] == "invite"
+    assert Release(env={"CHASQUID_ACCOUNTS_REGISTRATION": "open"}).environment()["CHASQUID_ACCOUNTS_REGISTRATION"] == "open"
+    oidc = {"issuer": "https://id.example.org", "clientId": "0123", "clientSecret": {"name": "sso"}, "name": 'Ana\'s: "ID" #1',
+            "requiredClaim": "groups=staff", "createAccounts": False}
+    for values, error in [({"accounts": {"registration": "invited"}}, "registration"), ({"oidc": oidc}, "set host"),
+                          ({"accounts": {"passwordLogin": False}}, "nobody could log in"),
+                          ({**INGRESS, "oidc": {**oidc, "clientId": ""}}, "clientId is empty")]:
+        assert error in helm("template", fails=True, **values), values
+
+    release = Release(**INGRESS, oidc=oidc, accounts={"passwordLogin": False, "directory": True, "maxLoginAgeSeconds": 2_592_000})
+    pod, environment = release.spec["template"]["spec"], release.environment()
+    assert {"name": "oidc", "secret": {"secretName": "sso", "defaultMode": 0o440}} in pod["volumes"]
+    assert {"name": "oidc", "mountPath": "/oidc", "readOnly": True} in pod["containers"][0]["volumeMounts"]
+    assert environment["CHASQUID_OIDC_CLIENT_SECRET_FILE"] == "/oidc/client-secret"
+    assert "promote" in release.command_in_notes("chasqui admin")
+
+    # A real server must understand every variable.
+    secret = pathlib.Path("client-secret")
+    secret.write_text("a client secret")
+    secret.chmod(0o440)
+    environment["CHASQUID_OIDC_CLIENT_SECRET_FILE"] = str(secret)
+    start("server", "env", *map("=".join, environment.items()), "chasquid", "--data-dir", "data", "--listen", "127.0.0.1:8080")
+    wait_for("the server", lambda: responds("http://127.0.0.1:8080/readyz"))
+    assert "CHASQUID_" not in pathlib.Path("server.log").read_text()
+    settings = json.loads(run("curl", "http://127.0.0.1:8080/v1/settings"))
+    assert settings == {"registration": "invite", "password_login": False, "directory": True, "sso_name": oidc["name"]}
 
 
 def helm_api_server(_):

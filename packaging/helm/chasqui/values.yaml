@@ -33,6 +33,30 @@ ingress:
   # Secret with the certificate for `host`. If empty, the controller chooses the certificate.
   tlsSecret: ""
 
+# See docs/operating/accounts.md.
+accounts:
+  # Who can register: open, invite or closed.
+  registration: invite
+  passwordLogin: true
+  # Whether users can search for each other by name.
+  directory: false
+  # Users must log in again after this time. 0 means never.
+  maxLoginAgeSeconds: 0
+
+# Single sign-on, which is off while `issuer` is empty. It requires `host`. See docs/operating/sso.md.
+oidc:
+  issuer: ""
+  clientId: ""
+  # An existing Secret, and its key that contains the client secret. Leave the name empty for a public client.
+  clientSecret: {name: "", key: client-secret}
+  # Name of the provider on the login button.
+  name: SSO
+  scopes: openid profile email
+  usernameClaim: preferred_username
+  # NAME=VALUE of a claim that users must have, such as groups=staff.
+  requiredClaim: ""
+  createAccounts: true
+
 # Secret with the CA for TLS between nodes, as tls.crt and tls.key. If empty, the chart creates one and keeps it.
 # Set this if you deploy the output of `helm template`, which would contain a different CA each time. Create the CA
 # with `chasqui cluster init-certs`, and pass the name of the StatefulSet as --cluster.

@@ -35,6 +35,37 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 [{{ join ", " $peers }}]
 {{- end -}}
 
+{{/* The environment variables for the `accounts` and `oidc` values, as a YAML map. */}}
+{{- define "chasqui.accountEnv" -}}
+{{- with .Values.accounts }}
+CHASQUID_ACCOUNTS_REGISTRATION: {{ toJson .registration }}
+CHASQUID_ACCOUNTS_PASSWORD_LOGIN: {{ toJson .passwordLogin }}
+CHASQUID_ACCOUNTS_DIRECTORY: {{ toJson .directory }}
+CHASQUID_ACCOUNTS_MAX_LOGIN_AGE_S: {{ toJson .maxLoginAgeSeconds }}
+{{- end }}
+{{- if .Values.oidc.issuer }}
+{{- if not (or .Values.host .Values.env.CHASQUID_HTTP_PUBLIC) }}
+{{- fail "oidc.issuer is set, but the provider has no address to redirect to: set host" }}
+{{- end }}
+{{- with .Values.oidc }}
+CHASQUID_OIDC_ISSUER: {{ toJson .issuer }}
+CHASQUID_OIDC_CLIENT_ID: {{ required "oidc.clientId is empty: set it to the ID from your provider" .clientId | toJson }}
+CHASQUID_OIDC_NAME: {{ toJson .name }}
+CHASQUID_OIDC_SCOPES: {{ toJson .scopes }}
+CHASQUID_OIDC_USERNAME_CLAIM: {{ toJson .usernameClaim }}
+CHASQUID_OIDC_CREATE_ACCOUNTS: {{ toJson .createAccounts }}
+{{- with .requiredClaim }}
+CHASQUID_OIDC_REQUIRED_CLAIM: {{ toJson . }}
+{{- end }}
+{{- if .clientSecret.name }}
+CHASQUID_OIDC_CLIENT_SECRET_FILE: {{ print "/oidc/" .clientSecret.key | toJson }}
+{{- end }}
+{{- end }}
+{{- else if not .Values.accounts.passwordLogin }}
+{{- fail "accounts.passwordLogin is false, so nobody could log in: set oidc.issuer" }}
+{{- end }}
+{{- end -}}
+
 {{/* The fields that both containers of a pod share. */}}
 {{- define "chasqui.container" -}}
 image: {{ required "image is not set: build and push the image, and pass --set image=REPOSITORY:TAG" .Values.image | quote }}

@@ -95,7 +95,7 @@ spec:
             {{- $env := dict "CHASQUID_INSECURE" "true" "CHASQUID_METRICS_LISTEN" "0.0.0.0:9464" }}
             {{- with .Values.host }}{{ $_ := set $env "CHASQUID_HTTP_PUBLIC" (print "https://" .) }}{{ end }}
             {{- with .Values.trustedProxies }}{{ $_ := set $env "CHASQUID_HTTP_TRUSTED_PROXIES" . }}{{ end }}
-            {{- range $key, $value := mergeOverwrite $env .Values.env }}
+            {{- range $key, $value := mergeOverwrite $env (include "chasqui.accountEnv" . | fromYaml) .Values.env }}
             {{- /* Without toJson, Helm prints a large number with an exponent. */}}
             - {name: {{ $key | quote }}, value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}}
             {{- end }}
@@ -129,6 +129,9 @@ spec:
             - {name: data, mountPath: /var/lib/chasqui}
             - {name: peer-tls, mountPath: /tls, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- if .Values.oidc.clientSecret.name }}
+            - {name: oidc, mountPath: /oidc, readOnly: true}
+            {{- end }}
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
@@ -139,6 +142,9 @@ spec:
             defaultMode: 0440
         - {name: peer-tls, emptyDir: {medium: Memory}}
         - {name: tmp, emptyDir: {}}
+        {{- with .Values.oidc.clientSecret.name }}
+        - {name: oidc, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+        {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}
