@@ -16,6 +16,19 @@
 namespace chasqui::outbound {
 namespace {
 
+// Bounds the work that a request causes before its token is checked.
+constexpr std::size_t kJsonValuesMax = 10'000;
+
+std::size_t count_values(const json::value& value) {
+  std::size_t count = 1;
+  if (value.is_array()) {
+    for (const json::value& item : value.get_array()) count += count_values(item);
+  } else if (value.is_object()) {
+    for (const auto& entry : value.get_object()) count += count_values(entry.value());
+  }
+  return count;
+}
+
 std::string link_text(const std::string& label, const std::string& url) {
   if (label.empty() || label == url) return url;
   return url.empty() ? label : absl::StrCat(label, " (", url, ")");
@@ -152,6 +165,10 @@ absl::StatusOr<std::string> slack_text(std::string_view body) {
     return absl::InvalidArgumentError(
         R"(the body is not a JSON object in UTF-8: send {"text": "Hello"}, directly or in the form field "payload")");
   }
+  if (const std::size_t count = count_values(*message); count > kJsonValuesMax) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the message has ", count, " JSON values, but the limit is ", kJsonValuesMax, ": split it"));
+  }
   std::string output;
   for (const json::value& block : array_member(*message, "blocks")) append_block(output, block);
   // As in Slack, the text is only a fallback if there are blocks.
@@ -159,6 +176,7 @@ absl::StatusOr<std::string> slack_text(std::string_view body) {
   for (const json::value& attachment : array_member(*message, "attachments")) {
     append_line(output, attachment_text(attachment));
   }
+  std::erase(output, '\0');  // A quoted log line can contain one, and the alert must not be refused for it.
   if (output.empty())
     return absl::InvalidArgumentError(R"(the message has no text: set "text", "blocks" or "attachments")");
   return output;

@@ -12,7 +12,7 @@ namespace chasqui::outbound {
 // blocks and attachments, with links written as "label (URL)". Other members, such as `channel`, are ignored.
 //
 // The result is non-empty UTF-8, and can exceed the size limit of a message. Returns INVALID_ARGUMENT if the body is
-// malformed or contains no text.
+// malformed, contains no text or has more than 10,000 JSON values.
 [[nodiscard]] absl::StatusOr<std::string> slack_text(std::string_view body);
 
 }  // namespace chasqui::outbound

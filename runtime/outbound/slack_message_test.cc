@@ -61,6 +61,17 @@ TEST(SlackMessage, malformed_and_empty_bodies_are_refused) {
   EXPECT_FALSE(slack_text(R"({"blocks":)" + std::string(100'000, '[')).ok());
 }
 
+TEST(SlackMessage, nul_characters_are_dropped) {
+  EXPECT_EQ(rendered(R"(a\u0000b)"), "ab");
+}
+
+TEST(SlackMessage, the_number_of_values_is_limited) {
+  std::string body = R"({"text":"Hello","attachments":[{})";
+  for (int values = 4; values < 10'000; ++values) body += ",{}";
+  EXPECT_EQ(slack_text(body + "]}").value(), "Hello");
+  EXPECT_THAT(slack_text(body + ",{}]}").status().ToString(), ::testing::HasSubstr("10001 JSON values"));
+}
+
 TEST(SlackMessage, a_body_full_of_unmatched_markup_is_preserved) {
   for (const char c : {'<', '>', '&'}) {
     const std::string markup(500'000, c);

@@ -31,7 +31,11 @@ template <typename T>
 absl::StatusOr<T> await_result(const auto& start) {
   const auto promise = std::make_shared<std::promise<absl::StatusOr<T>>>();
   auto future = promise->get_future();
-  start([promise](absl::StatusOr<T> result) { promise->set_value(std::move(result)); });
+  start([promise](absl::StatusOr<T> result) {
+    // Copies the text, because ThreadSanitizer cannot see the reference count inside the prebuilt Abseil.
+    if (!result.ok()) result = absl::Status(result.status().code(), result.status().message());
+    promise->set_value(std::move(result));
+  });
   return future.get();
 }
 
