@@ -30,6 +30,25 @@ Task<StoredAccount> resolve_other_user(Call& call, const std::string& name) {
   co_return account;
 }
 
+// An account that was deleted below feature level 9 may still be a member of groups.
+Task<bool> complete_old_deletion(Call& call, const std::string& name) {
+  const UserId user = co_await resolve_id(call, name);
+  const ShardId home = shard_of(user, call.shards());
+  const StoredAccount account = co_await find_account(call, user);
+  const bool has_existed = name.find(':') == std::string::npos;  // a handle proves it, but an ID does not
+  if (account.id || !has_existed) co_return false;
+  const std::string tombstone = co_await get_row(call, shard::deleted_key(home, user));
+  if (!tombstone.empty()) co_return false;
+  records::Record record;
+  record.set_was_suspended(false);
+  Query query = write_record(shard::deleted_key(home, user), record.SerializeAsString());
+  record.mutable_pending();
+  add_write(query, shard::pending_key(home, user, ""), record.SerializeAsString());
+  add_audit(call, query, "user.delete", client::fold_handle(gateway::without_blanks_around(name)));
+  co_await call.ask(std::move(query));
+  co_return true;
+}
+
 std::string user_list_prefix(const ListUsersRequest& request) {
   const std::string start = client::fold_handle(gateway::without_blanks_around(request.q()));
   if (!request.has_filter()) return keys::handle(ShardId(), start);
@@ -88,6 +107,8 @@ Task<> get_user(Call& call, const UserRequest& request, Account& response) {
 }
 
 Task<> delete_user(Call& call, const UserRequest& request, Empty&) {
+  const bool was_incomplete = co_await complete_old_deletion(call, request.user());
+  if (was_incomplete) co_return;
   const StoredAccount account = co_await resolve_other_user(call, request.user());
   AccountEdit edit(call, account, "user.delete");
   edit->set_delete_account(true);

@@ -31,6 +31,7 @@ struct Context {
   Now now{};
   WallTime erasure_time{};  // see ClockGuard
   std::uint64_t last_id_time = 0;
+  int listings = 0;  // the running calls of list_rows()
   std::vector<LimitId> limits_reached = {};
   // Starts or wakes the job that does a user's pending work. Returns false if the shard has too many jobs.
   std::function<bool(UserId)> start_worker = {};

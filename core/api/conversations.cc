@@ -39,6 +39,22 @@ Task<> resolve_members(Call& call, const google::protobuf::RepeatedPtrField<std:
   }
 }
 
+// Index updates are committed in batches. Waiting for the current batch lets a caller see what it has just sent.
+Task<client::SyncPage> read_index(Call& call, Version below) {
+  constexpr int attempts_max = 12;
+  client::ClientFrame frame;
+  frame.mutable_sync()->set_below_version(below.value());
+  std::uint64_t first_top = 0;
+  for (int attempt = 1;; ++attempt) {
+    const Result result = co_await call.ask(frame_query(call, shard_of(call.caller.id, call.shards()), frame));
+    const client::SyncPage& page = result.frame.sync();
+    if (attempt == 1) first_top = page.top_version();
+    const bool has_uncommitted = !page.entries().empty() && page.entries().rbegin()->version() == 0;
+    if (!has_uncommitted || page.top_version() != first_top || attempt == attempts_max) co_return page;
+    co_await call.sleep(std::int64_t{20} * attempt);
+  }
+}
+
 void describe_entry(const ConversationId& id, const client::IndexEntry& entry, UserId self, Conversation& out) {
   out.set_id(id.str());
   out.set_is_group(id.is_group());
@@ -59,10 +75,8 @@ Task<> list_conversations(Call& call, const PageRequest& request, ConversationPa
   if (!position.empty() && position.size() < 8) co_await call.invalid("the cursor belongs to another list");
   const std::uint64_t version = position.empty() ? 0 : first_8(position);
   const std::string last_id = position.substr(std::min<std::size_t>(position.size(), 8));
-  client::ClientFrame frame;
-  frame.mutable_sync()->set_below_version(last_id.empty() ? version : version + 1);
-  const Result result = co_await call.ask(frame_query(call, shard_of(call.caller.id, call.shards()), frame));
-  const client::SyncPage& page = result.frame.sync();
+  const Version below(last_id.empty() ? version : version + 1);
+  const client::SyncPage page = co_await read_index(call, below);
   if (page.next_below() != 0) response.set_next_cursor(encode_cursor(shard::big_endian_64(page.next_below())));
   std::vector<Query> groups;
   std::string listed;

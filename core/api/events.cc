@@ -113,19 +113,21 @@ Task<> append_event(Call& call, const ConversationId& conversation, client::Payl
   response.set_is_replay(result.frame.accepted().again());
 }
 
-Task<EditedEvent> fetch_event(Call& call, const ConversationId& conversation, Seq seq) {
-  const auto find = [](const Result& result, std::uint64_t wanted) {
-    const auto& events = result.frame.history().events();
-    return !events.empty() && events[0].seq() == wanted && !events[0].withheld() ? events[0] : client::Event();
-  };
+Task<client::Event> find_event(Call& call, const ConversationId& conversation, Seq seq) {
+  client::Event event;
+  if (!seq) co_return event;
   const Result page = co_await call.ask(history_query(call, conversation, Seq(seq.value() - 1), 1));
-  EditedEvent found{find(page, seq.value()), {}};
-  if (found.event.seq() == 0)
+  const auto& events = page.frame.history().events();
+  if (!events.empty() && Seq(events[0].seq()) == seq && !events[0].withheld()) event = events[0];
+  co_return event;
+}
+
+Task<EditedEvent> fetch_event(Call& call, const ConversationId& conversation, Seq seq) {
+  client::Event event = co_await find_event(call, conversation, seq);
+  if (event.seq() == 0)
     co_await call.fail(client::NOT_FOUND, absl::StrCat("message ", seq.value(), " was not found in this conversation"));
-  if (found.event.edited_by() != 0) {
-    const Result edits = co_await call.ask(history_query(call, conversation, Seq(found.event.edited_by() - 1), 1));
-    found.edit = find(edits, found.event.edited_by());
-  }
+  client::Event edit = co_await find_event(call, conversation, Seq(event.edited_by()));
+  EditedEvent found{std::move(event), std::move(edit)};
   co_return found;
 }
 

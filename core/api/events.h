@@ -17,6 +17,9 @@ namespace chasqui::api {
 // Sends for the caller, within the caller's rate limits and under the request's Idempotency-Key.
 Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response);
 
+// Returns an event with seq 0 if `seq` is 0 or the caller cannot see it.
+Task<client::Event> find_event(Call& call, const ConversationId& conversation, Seq seq);
+
 struct EditedEvent {
   client::Event event;
   client::Event edit;  // the latest; its seq is 0 if there is none

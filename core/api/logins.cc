@@ -44,6 +44,15 @@ Task<> verify_password(Call& call) {
   call.refund(LimitId::login_failure_burst, account.handle(), rate);
 }
 
+// A link stops working when the administrator who issued it loses access.
+Task<> check_issuer(Call& call, const std::string& handle) {
+  const UserId user = co_await resolve_id(call, handle);
+  const StoredAccount issuer = co_await find_account(call, user);
+  const state::Security& security = issuer.row.security();
+  if (security.is_suspended() || (!security.is_admin() && !security.is_bot()))
+    co_await call.fail(shard::reset_link_invalid());
+}
+
 AccountEdit use_code(Call& call, TotpCode::Purpose purpose, const std::string& code) {
   AccountEdit edit(call, call.caller.id);
   edit->mutable_totp_code()->set_purpose(purpose);
@@ -101,6 +110,7 @@ Task<> reset_password(Call& call, const ResetPasswordRequest& request, User& res
   if (!equal_in_constant_time(link.secret_hash(), secret_hash(token.substr(8))) ||
       link.expires_ms() <= call.now().wall.ms)
     co_await call.fail(shard::reset_link_invalid());
+  if (!link.issued_by().empty()) co_await check_issuer(call, link.issued_by());
   const PasswordHashed hashed = co_await call.password_work(PasswordWork::Kind::Hash, "");
   if (hashed.credential.empty()) co_await call.fail(client::INTERNAL, "the password could not be hashed: try again");
   call.caller = account;

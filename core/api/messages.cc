@@ -143,26 +143,20 @@ Task<> list_messages(Call& call, const HistoryRequest& request, EventPage& respo
   auto& events = *results[0].frame.mutable_history()->mutable_events();
   if (events.empty()) co_return;
   if (newest) std::reverse(events.begin(), events.end());
-  const std::uint64_t last = events.rbegin()->seq();
+  const SeqRanges hidden = SeqRanges::from(results[1].frame.hidden().ranges()).value_or(SeqRanges());
+  std::uint64_t last = 0;
+  std::uint64_t edit_bytes = 0;
+  for (const client::Event& event : events) {
+    last = event.seq();
+    const Seq message(event.about().kind() == client::About::EDIT ? event.about().seq() : event.seq());
+    if (event.withheld() || hidden.contains(message)) continue;
+    const client::Event edit = co_await find_event(call, conversation, Seq(event.edited_by()));
+    describe_event(conversation, event, edit, *response.add_items());
+    edit_bytes += edit.payload().size();
+    if (edit_bytes >= call.limits().page_bytes_max) break;
+  }
   if (newest ? last > 1 : last < results[0].frame.history().head())
     response.set_next_cursor(encode_cursor((newest ? "<" : ">") + shard::big_endian_64(last)));
-
-  std::vector<Query> edit_queries;
-  for (const client::Event& event : events) {
-    if (event.edited_by() != 0)
-      edit_queries.push_back(history_query(call, conversation, Seq(event.edited_by() - 1), 1));
-  }
-  const std::vector<Result> edit_pages = co_await call.ask_all(std::move(edit_queries));
-  std::map<std::uint64_t, client::Event> edits;
-  for (const Result& page : edit_pages) {
-    for (const client::Event& edit : page.frame.history().events()) edits[edit.seq()] = edit;
-  }
-  const SeqRanges hidden = SeqRanges::from(results[1].frame.hidden().ranges()).value_or(SeqRanges());
-  for (const client::Event& event : events) {
-    const Seq message(event.about().kind() == client::About::EDIT ? event.about().seq() : event.seq());
-    if (!event.withheld() && !hidden.contains(message))
-      describe_event(conversation, event, edits[event.edited_by()], *response.add_items());
-  }
 }
 
 }  // namespace chasqui::api

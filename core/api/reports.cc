@@ -45,8 +45,8 @@ Task<ConversationId> reported_conversation(Call& call, const records::Report& re
 }
 
 // A send cannot carry an audit entry, so the entry is written first.
-Task<> delete_reported_message(Call& call, const ConversationId& conversation, const records::Report& report,
-                               const std::string& label) {
+Task<> delete_reported_message(Call& call, const records::Report& report, const std::string& label) {
+  const ConversationId conversation = co_await reported_conversation(call, report);
   const auto reported = decode<client::Event>(report.event());
   Query audit(shard_of(conversation, call.shards()));
   const std::string row = co_await get_row(call, keys::event(audit.shard, conversation, Seq(reported.seq())));
@@ -136,18 +136,18 @@ Task<> resolve_report(Call& call, const ResolveReportRequest& request, Empty& re
   auto record = decode<records::Record>(stored);
   records::Report& report = *record.mutable_report();
   const std::string hex_id = absl::BytesToHexString(request.id());
-  report.set_resolution("dismissed");
-  if (request.delete_message()) {
-    const ConversationId conversation = co_await reported_conversation(call, report);
-    co_await delete_reported_message(call, conversation, report, "report " + hex_id);
-    report.set_resolution("deleted");
-  }
-  if (request.suspend_user()) {
+  if (request.delete_message()) co_await reported_conversation(call, report);  // fails before anything changes
+  if (request.suspend_user()) {  // first, because it is the more urgent action
+    const StoredAccount account = co_await find_account(call, UserId(report.user()));
     SuspendRequest suspension;
     suspension.set_user(absl::StrCat("id:", report.user()));
     suspension.set_reason("report " + hex_id);
-    co_await suspend_user(call, suspension, response);
-    report.set_resolution(request.delete_message() ? "deleted_and_suspended" : "suspended");
+    if (account.id) co_await suspend_user(call, suspension, response);
+  }
+  report.set_resolution(request.suspend_user() ? "suspended" : "dismissed");
+  if (request.delete_message()) {
+    co_await delete_reported_message(call, report, "report " + hex_id);
+    report.set_resolution(request.suspend_user() ? "deleted_and_suspended" : "deleted");
   }
   report.set_resolved_by(call.caller.row.handle());
   report.clear_conversation();

@@ -87,6 +87,8 @@ enum class Access : std::uint8_t {
     "Issue a single-use password reset link")                                                                          \
   X(link_identity, "PUT", "/v1/admin/users/{user}/identity", Admin, LinkIdentityRequest, Empty, 204,                   \
     "Link an account to a single sign-on identity")                                                                    \
+  X(unlink_identity, "DELETE", "/v1/admin/users/{user}/identity", Admin, UserRequest, Empty, 204,                      \
+    "Unlink an account from single sign-on, and revoke its devices")                                                   \
   X(remove_totp, "DELETE", "/v1/admin/users/{user}/totp", Operator, UserRequest, Empty, 204, "Remove a user's TOTP")   \
   X(revoke_device, "DELETE", "/v1/admin/users/{user}/devices/{device}", Admin, DeviceRequest, Empty, 204,              \
     "Revoke a device, a bot token or an incoming webhook")                                                             \

@@ -23,6 +23,28 @@ Query range_query(const std::string& begin, const std::string& end, std::uint32_
   return query;
 }
 
+class ListingSlot {
+ public:
+  explicit ListingSlot(Context& context) : context_(context) { ++context_.listings; }
+  ListingSlot(const ListingSlot&) = delete;
+  ListingSlot& operator=(const ListingSlot&) = delete;
+  ~ListingSlot() { --context_.listings; }
+
+ private:
+  Context& context_;
+};
+
+// A listing reads every shard. Many at once would use up the reads that chat needs.
+Task<> wait_for_listing_slot(Call& call) {
+  constexpr int listings_max = 4;
+  const MonoTime deadline = call.now().mono + seconds(2);
+  while (call.context.listings >= listings_max) {
+    if (call.now().mono >= deadline)
+      co_await call.fail(client::UNAVAILABLE, "too many lists are being read: try again");
+    co_await call.sleep(10);
+  }
+}
+
 }  // namespace
 
 Task<std::string> get_row(Call& call, const std::string& key) {
@@ -70,6 +92,8 @@ Task<peer::ApiRows> Scan::next(Call& call) {
 Task<Listing> list_rows(Call& call, const std::string& prefix, const std::string& cursor, std::uint32_t limit) {
   co_await check_limit(call, limit);
   const std::string start = co_await decode_cursor(call, cursor);
+  co_await wait_for_listing_slot(call);
+  const ListingSlot slot(call.context);
   std::map<std::uint32_t, std::string> unread;  // for each shard that may have more rows, where they begin
   for (std::uint32_t shard = 0; shard < call.shards().value; ++shard) unread[shard] = start;
   Listing listing;

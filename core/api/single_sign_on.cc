@@ -193,4 +193,11 @@ Task<> link_identity(Call& call, const LinkIdentityRequest& request, Empty&) {
   co_await call.ask(write_record(key, identity_record(account.id, account.row.handle()), &stored));
 }
 
+Task<> unlink_identity(Call& call, const UserRequest& request, Empty&) {
+  const StoredAccount account = co_await resolve_user(call, request.user());
+  AccountEdit edit(call, account, "user.identity", "unlinked");
+  edit->set_set_identity("");
+  co_await call.ask(edit.query);
+}
+
 }  // namespace chasqui::api

@@ -12,7 +12,7 @@ namespace {
 // These records keep their latest known state, so that a restore shortens no audit log and revives no invitation.
 bool follows_latest(const keys::Parsed& key, const Plan& plan) {
   using enum shard::Table;
-  if (key.kind != keys::Kind::Record) return false;
+  if (key.kind != keys::Kind::Record || !plan.latest->store.get(keys::numbers(key.shard))) return false;
   const auto table = static_cast<shard::Table>(key.table);
   // A retention period that was set by mistake would erase the restored messages again.
   if (table == Settings) return key.name != shard::name_index_setting && !plan.skips_deletions;

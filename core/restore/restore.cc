@@ -96,7 +96,8 @@ void drop_preconditions(const State& latest, ShardId shard, log::Command& comman
   if (!transaction.account().has_redeem_reset()) return;
   const std::string key = keys::account(shard, UserId(transaction.account().user()));
   auto account = latest.get<state::Account>(key);
-  if (!account || account->security().has_reset_link()) return;
+  if (!account || account->security().reset_link().secret_hash() == transaction.account().redeem_reset().secret_hash())
+    return;
   state::ResetLink& link = *account->mutable_security()->mutable_reset_link();
   link.set_secret_hash(transaction.account().redeem_reset().secret_hash());
   link.set_expires_ms(INT64_MAX);

@@ -48,7 +48,7 @@ class AccountEditor {
     switch (change.what_case()) {
       case Change::kSetSuspended: set_suspended(change.set_suspended()); break;
       case Change::kSetAdmin: security().set_is_admin(change.set_admin()); break;
-      case Change::kSetIdentity: security().set_identity(change.set_identity()); break;
+      case Change::kSetIdentity: set_identity(change.set_identity()); break;
       case Change::kIssueReset: return issue_reset(change.issue_reset());
       case Change::kRedeemReset: return redeem_reset(change.redeem_reset());
       case Change::kBeginTotp: return begin_totp(change.begin_totp());
@@ -89,6 +89,13 @@ class AccountEditor {
     security().set_is_suspended(is_suspended);
     if (is_suspended) revoke_all_access();
     if (security().has_webhook()) effects_.consequences.emplace_back(WorkPending{user_});
+  }
+
+  void set_identity(const std::string& identity) {
+    if (identity == security().identity()) return;
+    if (!security().identity().empty()) revoke_all_access();  // the previous identity's logins
+    security().clear_reset_link();
+    security().set_identity(identity);
   }
 
   Reply issue_reset(const state::ResetLink& link) {

@@ -140,8 +140,8 @@ void HttpConnection::on_read(ErrorCode error, std::size_t bytes) {
 
 void HttpConnection::await_small_body() {
   const Limits& limits = server_.config_.limits;
-  const std::uint64_t announced =
-      std::clamp<std::uint64_t>(reader_.body_bytes_announced(), 1, limits.http_body_bytes_max);
+  const std::uint64_t announced = std::clamp<std::uint64_t>(
+      reader_.body_bytes_announced(), 1, std::max(limits.http_body_bytes_max, limits.api_body_bytes_max));
   enter(Phase::Body,
         ms(limits.http_header_ms + announced * 1'000 / std::max<std::uint64_t>(limits.http_body_bytes_per_s_min, 1)));
   read();
@@ -293,7 +293,8 @@ void HttpConnection::respond(const HttpResponse& response) {
   }
   const std::string_view rest = is_head_ ? std::string_view() : response.lasting_body;
   const Limits& limits = server_.config_.limits;
-  enter(Phase::Writing, ms(rest.empty() ? limits.close_ms_max : limits.exchange_idle_ms));
+  const bool is_small = rest.empty() && response.body.size() <= limits.http_body_bytes_max;
+  enter(Phase::Writing, ms(is_small ? limits.close_ms_max : limits.exchange_idle_ms));
   asio::async_write(stream_, std::array<asio::const_buffer, 2>{asio::buffer(out_), asio::buffer(rest)},
                     [self = shared_from_this()](ErrorCode error, std::size_t) { self->on_written(error); });
 }
@@ -314,7 +315,7 @@ void HttpConnection::on_written(ErrorCode error) {
   if (!keep_alive_) {
     return shut_down();
   }
-  is_head_ = false;
+  is_head_ = is_api_call_ = false;
   enter(Phase::Header, ms(server_.config_.limits.http_header_ms));
   switch (reader_.next()) {
     case HttpReader::State::Done: return on_request(reader_.take_request());
@@ -338,7 +339,10 @@ MonoTime HttpConnection::check(MonoTime now) {
   if (phase_ == Phase::Answering) {
     keep_alive_ = false;
     server_.abandon(std::exchange(call_, CallId()));
-    respond(http_problem(504, "the request timed out and may have been applied: retry the same request"));
+    respond(is_api_call_
+                ? problem(14, "the request timed out and may have been applied: retry it with the same Idempotency-Key",
+                          1'000)
+                : http_problem(504, "the request timed out and may have been applied: retry the same request"));
     return deadline_;
   }
   if ((phase_ == Phase::Header && has_begun) || phase_ == Phase::Body) {

@@ -106,6 +106,7 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
 
   bool reading_ = false;
   bool creates_ = false;  // the call under way is of /v1/accounts
+  bool is_api_call_ = false;
   bool is_exchanging_ = false;
   std::string body_;               // of an exchange, being read
   std::size_t body_have_ = 0;      // so many of its bytes

@@ -27,6 +27,7 @@ void HttpConnection::on_api_request(HttpRequest request) {
   if (const auto key = request.find("Idempotency-Key"); key != request.end()) api.idempotency_key.emplace(key->value());
   api.origin = (stream_.is_tls() ? "https://" : "http://") + std::string(request[field::host]);
   api.address = client_of(request).for_limits();
+  is_api_call_ = true;
   call_ = server_.new_call();
   server_.calls_.emplace(call_.value(), number());
   enter(Phase::Answering, ms(server_.config_.limits.http_answer_ms));

@@ -287,13 +287,13 @@ const std::vector<KeyRow>& config_key_rows() {
                "Create an account at an identity's first login, regardless of accounts.registration.",
                &Config::oidc_create_accounts),
       list_row("outbound.allow",
-               "Origins that webhooks may reach in addition to public HTTPS servers on port 443, such as "
-               "\"http://bot.internal:9000\".",
+               "Origins that webhooks and single sign-on may reach besides public HTTPS servers on port 443, such as "
+               "\"http://bot.internal:9000\". They bypass outbound.proxy.",
                &Config::outbound_allow),
-      string_row("outbound.ca",
-                 "PEM file with the certificate authorities for webhooks and the identity provider. If empty, the "
-                 "system's are used.",
-                 &Config::outbound_ca),
+      string_row(
+          "outbound.ca",
+          "PEM file with certificate authorities for webhooks and the identity provider, in addition to the system's.",
+          &Config::outbound_ca),
       string_row("outbound.proxy",
                  "URL of an HTTP proxy for webhooks and the identity provider. The proxy must then block private "
                  "addresses itself.",

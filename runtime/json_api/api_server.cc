@@ -44,6 +44,15 @@ HttpResponse success_response(const api::Route& route, const api::Message& messa
   return response;
 }
 
+// An incoming webhook shortens a long text, because monitoring tools drop an alert that is rejected.
+void truncate_text(std::string& message, std::size_t bytes_max) {
+  constexpr std::string_view notice = "\n[truncated]";
+  if (message.size() <= std::max(bytes_max, notice.size())) return;
+  std::size_t end = bytes_max - std::min(bytes_max, notice.size());
+  while (end > 0 && (message[end] & 0xC0) == 0x80) --end;
+  message.erase(end).append(notice);
+}
+
 // The core never sees a password.
 Secret extract_password(api::Message& message) {
   const api::FieldDescriptor* field = message.GetDescriptor()->FindFieldByName("password");
@@ -68,16 +77,23 @@ std::optional<HttpResponse> ApiServer::prepare(const ApiRequest& request, ApiCal
     return allowed.empty() ? http_problem(404, "this path was not found") : method_not_allowed(allowed);
   const api::Route& route = *pending.route;
 
-  input.token = proof_of(request.authorization);
-  if (!input.token && !request.is_operator && route.access != api::Access::Anonymous &&
-      route.access != api::Access::Hook) {
+  const bool is_hook = route.access == api::Access::Hook;
+  const std::size_t token_at = route.path.find('{');
+  input.token = proof_of(
+      is_hook ? "Bearer " + request.target.substr(token_at, request.target.find_first_of("/?", token_at) - token_at)
+              : request.authorization);
+  if (!input.token && is_hook) return http_problem(401, "the webhook's token is malformed: copy the whole URL");
+  if (route.access == api::Access::Anonymous && request.body.size() > config_.limits.http_body_bytes_max) {
+    return http_problem(413, absl::StrCat("the request body exceeds ", config_.limits.http_body_bytes_max, " bytes"));
+  }
+  if (!input.token && !request.is_operator && route.access != api::Access::Anonymous) {
     return with_bearer_challenge(
         http_problem(401, "missing or malformed credentials: send Authorization: Bearer USER.DEVICE.SECRET"));
   }
   auto message = api::parse_request(route, request.target, request.body);
   if (!message.ok()) return http_problem(400, std_view(message.status().message()));
-  if (route.access == api::Access::Hook)
-    input.token = proof_of("Bearer " + dynamic_cast<const api::HookRequest&>(**message).token());
+  if (is_hook)
+    truncate_text(*dynamic_cast<api::HookRequest&>(**message).mutable_text(), config_.limits.message_bytes_max);
 
   if (request.idempotency_key) {
     std::string_view key = *request.idempotency_key;

@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "net/clock.h"
 #include "proto/api.pb.h"
+#include "runtime/base/logging.h"
 #include "runtime/config/config_text.h"
 #include "runtime/json_api/json_codec.h"
 #include "runtime/outbound/webhook_signature.h"
@@ -118,7 +119,15 @@ void Integrations::run(const std::string& request, const HealthSource& health, c
   if (origin == origins_.end())
     return done(with_status(
         absl::InvalidArgumentError("this origin is not in http.public: open the server by its public URL")));
-  sign_on(oidc_, *origin + "/v1/sso/callback", work, done);
+  sign_on(oidc_, *origin + "/v1/sso/callback", work, [this, done](std::string bytes) {
+    api::ExternalResponse response;
+    const std::int64_t minute = now().wall.ms / 60'000;
+    const bool has_failed = response.ParsePartialFromString(bytes) &&
+                            response.code() == static_cast<std::uint32_t>(absl::StatusCode::kUnavailable);
+    if (has_failed && logged_minute_.exchange(minute) != minute)
+      logging::log(logging::Level::Warn, "single sign-on failed", {{"reason", response.error()}});
+    done(std::move(bytes));
+  });
 }
 
 }  // namespace chasqui

@@ -1,6 +1,7 @@
 // Carries out the ExternalWork of a process's nodes: webhook deliveries, single sign-on and the health report.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -38,7 +39,8 @@ class Integrations {
  private:
   outbound::HttpSender sender_;
   outbound::OidcClient oidc_;
-  std::vector<std::string> origins_;  // http.public
+  std::vector<std::string> origins_;            // http.public
+  std::atomic<std::int64_t> logged_minute_{0};  // of the last logged failure of the identity provider
 };
 
 }  // namespace chasqui

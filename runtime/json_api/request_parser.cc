@@ -7,7 +7,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "core/base/bounds.h"
 #include "core/base/text.h"
 #include "core/gateway/content.h"
 #include "runtime/json_api/json_codec.h"
@@ -67,17 +66,9 @@ absl::Status read_body(std::string_view body, Message& message) {
                            : absl::InvalidArgumentError("the body must be a JSON object");
 }
 
-// A long text is shortened, as in Slack, because monitoring tools drop an alert that is rejected.
 absl::Status read_slack_body(std::string_view body, Message& message) {
-  constexpr std::string_view ellipsis = "\n[truncated]";
-  absl::StatusOr<std::string> converted = outbound::slack_text(body);
-  if (!converted.ok()) return converted.status();
-  if (converted->size() > Limits{}.message_bytes_max) {
-    std::size_t end = Limits{}.message_bytes_max - ellipsis.size();
-    while (end > 0 && ((*converted)[end] & 0xC0) == 0x80) --end;
-    converted->erase(end).append(ellipsis);
-  }
-  return set_from_text("text", *converted, message);
+  const absl::StatusOr<std::string> converted = outbound::slack_text(body);
+  return converted.ok() ? set_from_text("text", *converted, message) : converted.status();
 }
 
 }  // namespace

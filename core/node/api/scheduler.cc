@@ -132,13 +132,19 @@ void TaskScheduler::ask(Now now, TaskId id, Running& running, api::Call::Queries
   for (std::uint32_t i = 0; i < queries.list.size(); ++i) {
     api::Query& query = queries.list[i];
     const bool is_read = !query.body.has_command() && !query.body.has_send_key();
-    const auto then = [this, id, i, is_read](Now, Outcome& outcome, Outputs&) {
+    const bool waits = !node_.router().of(query.shard).leader;
+    if (waits) ++awaiting_leader_;
+    const auto then = [this, id, i, is_read, waits](Now, Outcome& outcome, Outputs&) {
+      if (waits) --awaiting_leader_;
       const auto task = tasks_.find(id);
       if (task == tasks_.end()) return;
       store_result(outcome, is_read, task->second.call.results[i]);
       if (--task->second.open_queries == 0) ready_.push_back(id);
     };
-    node_.ask_shard(now, query.shard, now.mono + queries.timeout, ShardAsk{std::move(query.body), then}, out);
+    // Requests for a shard that is down must leave room for those of the other shards (R16).
+    const bool fails_fast = waits && awaiting_leader_ > node_.limits().calls_max / 2;
+    node_.ask_shard(now, query.shard, fails_fast ? now.mono : now.mono + queries.timeout,
+                    ShardAsk{std::move(query.body), then}, out);
   }
 }
 

@@ -68,8 +68,9 @@ class TaskScheduler {
   std::set<std::pair<MonoTime, TaskId>> timers_;
   std::map<CallId, TaskId> passwords_;
   std::map<std::uint64_t, TaskId> externals_;
-  std::uint64_t last_id_ = 0;  // of tasks and of external work
-  std::size_t requests_ = 0;   // the tasks that serve an ApiCall
+  std::uint64_t last_id_ = 0;        // of tasks and of external work
+  std::size_t requests_ = 0;         // the tasks that serve an ApiCall
+  std::size_t awaiting_leader_ = 0;  // the open queries whose shard had no leader
 };
 
 }  // namespace chasqui

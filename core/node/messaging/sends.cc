@@ -65,6 +65,7 @@ OutboxSeq Sends::next_number(Shard& shard, const ConversationId& conversation, U
 
 bool Sends::takes_turn(Now now, Shard& shard, const ConversationId& conversation, const ShardRequest& request,
                        Outputs& out) {
+  if (request.send_key && request.send_key->by_moderator()) return true;
   std::uint64_t members = 2;
   if (conversation.is_group()) {
     const state::Group* group = shard.machine.group(conversation);

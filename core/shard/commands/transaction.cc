@@ -1,6 +1,7 @@
 // A compare-and-swap of records, together with a change to one account. An action and its audit entry commit as one.
 #include <algorithm>
 
+#include "core/base/digest.h"
 #include "core/shard/account_change.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/records.h"
@@ -44,6 +45,10 @@ Effects transaction(const ShardView& view, const log::Transaction& command) {
     write.value().empty() ? effects.remove(write.key()) : effects.put(write.key(), write.value());
     if (write.key() == record_key(view.shard(), Table::Settings, sweep_setting))
       effects.consequences.emplace_back(RetentionChanged{});
+    const std::string pending = record_key(view.shard(), Table::Pending, {});
+    if (write.key().starts_with(pending) && write.key().size() == pending.size() + sizeof(std::uint64_t)) {
+      effects.consequences.emplace_back(WorkPending{UserId(first_8(write.key().substr(pending.size())))});
+    }
   }
   return effects;
 }
