@@ -54,7 +54,7 @@ Made any_key() {
                                 Kind::Handle, Kind::Feed, Kind::Numbers, Kind::Ingested, Kind::Parked, Kind::Hidden,
                                 Kind::Expiry, Kind::Group, Kind::GroupMarks, Kind::Former, Kind::Sender, Kind::Gate,
                                 Kind::MemberCounts, Kind::Blob, Kind::UnnamedBlob, Kind::Picture, Kind::ClusterMap,
-                                Kind::Revocations);
+                                Kind::Revocations, Kind::Record);
   switch (made.kind) {
     case Kind::Header:
       made.conversation = any_conversation();
@@ -69,6 +69,7 @@ Made any_key() {
       made.user = any_user();
       made.key = account(made.shard, made.user);
       break;
+    case Kind::Record: made.key = record(made.shard, 'a', "name"); break;
     case Kind::Revocations:
       made.user = any_user();
       made.key = revocations(made.shard, made.user);

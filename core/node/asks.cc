@@ -146,6 +146,7 @@ void ShardAsks::told(const std::vector<SessionId>& sessions, const client::Prese
 }
 
 void ShardAsks::ask(Now now, ShardId shard, MonoTime deadline, ShardAsk what, Outputs& out) {
+  what.asked_at = now.mono;
   add(now, shard, deadline, std::move(what), out);
 }
 
@@ -288,6 +289,8 @@ void ShardAsks::outcome(Now now, std::uint64_t id, Outcome what, Outputs& out) {
     }
   }
   if (auto* of_shard = std::get_if<ShardAsk>(&asked->body)) {
+    const auto* frame = std::get_if<client::ServerFrame>(&what);
+    if (frame != nullptr && frame->has_accepted()) accepted_.add(now.mono - of_shard->asked_at);
     const auto then = std::move(of_shard->then);
     asks_.erase(id);
     return then(now, what, out);

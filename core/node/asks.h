@@ -81,7 +81,7 @@ class ShardAsks {
   [[nodiscard]] MonoTime next_deadline() const { return asks_.next_deadline(); }
   [[nodiscard]] std::size_t size() const { return asks_.size(); }
   void check_invariants() const;
-  [[nodiscard]] const Latencies& accepted() const { return accepted_; }  // messages of sessions here
+  [[nodiscard]] const Latencies& accepted() const { return accepted_; }  // messages of sessions and API calls here
 
  private:
   struct SessionAsk {

@@ -97,6 +97,7 @@ using AskedOfShard = std::variant<peer::GateQuery, log::Command, OwnerOf, Creden
 struct ShardAsk {
   AskedOfShard wants;
   std::function<void(Now, Outcome&, Outputs&)> then;
+  MonoTime asked_at{};
 };
 
 }  // namespace chasqui

@@ -31,6 +31,9 @@
 //   scrub: starts one     scrub GROUP ...: a result that lists these as deleted     erase GROUP
 //   scrub-result: the result of scanning the store     corrected: this entry may set log time back
 //   lose event CONVERSATION SEQ | lose blob CONVERSATION WORD: the row disappears, as after damage to all replicas
+//   transaction [NAME "an AccountChange as text"] [key=TABLE_AND_NAME value=N [expect=N]] [code=WORD]: 0 is no record
+//   finish NAME CONVERSATION done=N      retain CONVERSATION before=MS      show records
+//   login ... [checked=CREDENTIAL]: what its password was verified against
 // A group is named NAME#NUMBER after who may create it: ana#1.
 //   show CONVERSATION | show NAME | show feed | show parked | show blobs      restart: a new machine on the same store
 // A reply a line, then what the leader must do because of it, indented. Of over 8 replies only the last is shown.
@@ -50,10 +53,14 @@
 #include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/base/text.h"
+#include "core/shard/access.h"
 #include "core/shard/apply.h"
+#include "core/shard/records.h"
 #include "core/shard/state_verifier.h"
+#include "core/shard/totp.h"
 #include "core/testing/case_runner.h"
 #include "core/testing/mem_store.h"
+#include "google/protobuf/text_format.h"
 
 namespace chasqui::shard::cases_test {
 namespace {
@@ -371,6 +378,8 @@ std::string describe(const Consequence& consequence) {
       return c.command.has_result() ? "scrub ends" : "scrub starts";
     }
     std::string operator()(const ErasureScheduled& c) const { return absl::StrCat("erasure at ", c.expires_ms); }
+    std::string operator()(const WorkPending& c) const { return absl::StrCat("work for ", name_of(c.user)); }
+    std::string operator()(const RetentionChanged&) const { return "retention changed"; }
     std::string operator()(const PresenceMoved& c) const { return absl::StrCat("presence of ", name_of(c.user)); }
     std::string operator()(const DeviceGone& c) const {
       return absl::StrCat("gone ", name_of(c.user), "/", c.device.value());
@@ -442,6 +451,26 @@ class World {
     return out;
   }
 
+  static void add_transaction(const Line& line, log::Transaction& body) {
+    if (line.has_quoted) {
+      EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, body.mutable_account()));
+      body.mutable_account()->set_user(user_of(line.word(1)).value());
+    }
+    if (line.options.contains("code"))
+      body.mutable_account()->mutable_totp_code()->set_code_hash(totp_code_hash(line.option("code")));
+    const std::string key = line.option("key");
+    if (key.empty()) return;
+    const auto record = [&](const char* option) {
+      records::Record value;
+      if (line.number(option) != 0) value.set_retention_s(static_cast<std::uint32_t>(line.number(option)));
+      return value.SerializeAsString();
+    };
+    log::RecordWrite& write = *body.add_writes();
+    write.set_key(keys::record(here, key[0], key.substr(1)));
+    write.set_value(record("value"));
+    if (line.options.contains("expect")) write.set_expected(record("expect"));
+  }
+
   void add(const Line& line, log::Entry& entry) const {
     const std::string what = line.word(0);
     if (what == "send") return add_sends(line, entry);
@@ -455,7 +484,18 @@ class World {
       body.set_credential("argon2id");
       body.set_device_name(line.option("name"));
       body.set_secret_hash(hash_of(line.option("secret")));
+    } else if (what == "transaction") {
+      add_transaction(line, *command.mutable_transaction());
+    } else if (what == "finish") {
+      command.mutable_finish_work()->set_user(user_of(line.word(1)).value());
+      command.mutable_finish_work()->set_conversation(conversation_bytes(line.word(2)));
+      command.mutable_finish_work()->set_done(line.number("done"));
+    } else if (what == "retain") {
+      command.mutable_apply_retention()->set_conversation(conversation_bytes(line.word(1)));
+      command.mutable_apply_retention()->set_before_ms(static_cast<std::int64_t>(line.number("before")));
     } else if (what == "login") {
+      if (line.options.contains("checked"))
+        command.mutable_add_device()->set_verified_credential(credential_hash(line.option("checked")));
       auto& body = *command.mutable_add_device();
       body.set_user(line.user(1).value());
       body.set_device_name(line.option("name"));
@@ -839,6 +879,7 @@ class World {
       const bool of_it = what == "parked"     ? row->kind == keys::Kind::Parked
                          : what == "expiries" ? row->kind == keys::Kind::Expiry
                          : what == "blobs"    ? row->kind == keys::Kind::Blob || row->kind == keys::Kind::UnnamedBlob
+                         : what == "records"  ? row->kind == keys::Kind::Record
                          : what == "map"      ? row->kind == keys::Kind::ClusterMap
                          : what == "feed"     ? row->kind == keys::Kind::Feed || row->kind == keys::Kind::Numbers
                          : what.find_first_of("-#") != std::string::npos
@@ -877,6 +918,14 @@ class World {
                             account.name().empty() ? "" : absl::StrCat(", called \"", account.name(), "\""),
                             account.picture_hash().empty() ? "" : ", has a picture",
                             account.profile() == 0 ? "" : absl::StrCat(", both for ", account.profile()));
+      }
+      case keys::Kind::Record: {
+        const auto record = parsed<records::Record>(bytes);
+        if (record.has_pending())
+          return absl::StrCat("pending ", record.pending().done(), " to ", record.pending().head());
+        if (record.has_was_suspended()) return "tombstone";
+        return absl::StrCat("record ", key.table + key.name, " = ",
+                            record.has_user() ? name_of(UserId(record.user())) : absl::StrCat(record.retention_s()));
       }
       case keys::Kind::Revocations: return absl::StrCat("revocations ", bytes.size() / bounds::digest_bytes);
       case keys::Kind::Picture: return absl::StrCat("picture ", bytes);

@@ -141,6 +141,8 @@ void Nodes::carry_out(std::size_t node, Outputs& outputs) {
       answers_[answer->call] = std::move(*answer);
     } else if (auto* file = std::get_if<FileAnswer>(&output)) {
       file_answers_[file->call] = std::move(*file);
+    } else if (auto* api = std::get_if<ApiAnswer>(&output)) {
+      api_answers[api->call] = std::move(*api);
     } else if (const auto* wanted = std::get_if<BlobWanted>(&output)) {
       take_blob(node, *wanted);
     } else if (auto* append = std::get_if<LogAppend>(&output)) {

@@ -107,6 +107,7 @@ class Nodes {
   std::function<void(std::size_t node, StreamRowsRead&)> on_stream_read;  // may falsify the result
   std::function<void(std::size_t node, ReadDone&)> on_read;               // may falsify the result
   std::map<std::size_t, std::int64_t> clock_ahead_ms;                     // by node
+  std::map<CallId, ApiAnswer> api_answers;
   Duration link_time = milliseconds(1);
   bool files_travel = true;  // from node to node
 
