@@ -38,7 +38,7 @@ class [[nodiscard]] Task {
 
     std::coroutine_handle<> caller = std::noop_coroutine();
   };
-  using promise_type = Promise;
+  using promise_type = Promise;  // NOLINT(readability-identifier-naming): the language requires this name
 
   Task() = default;
   Task(Task&& other) noexcept : frame_(std::exchange(other.frame_, nullptr)) {}
