@@ -39,6 +39,19 @@ if(TARGET core_shard)
   chasqui_fuzz(backup SOURCES backup_fuzz.cc ${backup_readers} DEPS core_shard backup_proto PkgConfig::ZSTD PkgConfig::SODIUM)
 endif()
 
+find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(OpenSSL REQUIRED)
+find_library(CJOSE_LIBRARY cjose REQUIRED)
+set(outbound_parsers encoding.cc id_token.cc slack_message.cc)
+list(TRANSFORM outbound_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/outbound/)
+chasqui_fuzz(outbound SOURCES outbound_fuzz.cc ${outbound_parsers}
+  DEPS core_base absl::status absl::statusor absl::strings Boost::json OpenSSL::Crypto ${CJOSE_LIBRARY})
+set(api_parsers json_api/json_codec.cc json_api/request_parser.cc outbound/encoding.cc outbound/slack_message.cc)
+list(TRANSFORM api_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
+if(TARGET core_node AND TARGET core_testing)
+  chasqui_fuzz(api SOURCES api_fuzz.cc ${api_parsers} DEPS core_node core_testing Boost::json)
+endif()
+
 set(camera_data cli/media/camera_data.cc cli/media/camera_data_boxes.cc
   cli/media/camera_data_matroska.cc cli/media/camera_data_pictures.cc net/http/file_type.cc)
 list(TRANSFORM camera_data PREPEND ${CMAKE_SOURCE_DIR}/)
