@@ -5,6 +5,13 @@ import { create } from '@bufbuild/protobuf';
 
 import { platform } from '#platform';
 import { accountEvents, connectionOf, type AccountEvents } from './account_events.js';
+import {
+  resetPassword,
+  serverSettings,
+  type ResetPasswordOptions,
+  type ServerOptions,
+  type ServerSettings,
+} from './anonymous_api.js';
 import { directId, isGroup, otherOf } from './bytes.js';
 import { guard } from './checks.js';
 import { Conversation } from './conversation.js';
@@ -16,6 +23,7 @@ import { asError, ChasquiError, closedError, listenerError } from './error.js';
 import { exportLines, type ExportOptions } from './export.js';
 import { CreateGroupSchema } from './gen/proto/client_pb.js';
 import { Group, parseLink, permissionsMessage, type Permissions } from './group.js';
+import { HttpApi } from './http_api.js';
 import { Inbox, type InboxEvent } from './inbox.js';
 import { InterruptedError, Lifetime } from './lifetime.js';
 import { logIn, logInByLink, type LinkedOptions, type LoginOptions, type RegisterOptions } from './login.js';
@@ -31,6 +39,7 @@ import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } 
 import { RestoreLog } from './restore_log.js';
 import { Rewinder } from './rewinder.js';
 import { accountMethods, accountStatics } from './signatures.js';
+import { logInBySso, startSso, type SsoAttempt, type SsoLoginOptions, type StartSsoOptions } from './sso.js';
 
 declare module './parents.js' {
   interface Parents {
@@ -49,6 +58,7 @@ const flushMs = 5_000;
 export class Account extends Emitter<AccountEvents> {
   readonly me: Person;
   readonly userId: bigint;
+  readonly api: HttpApi = new HttpApi((request) => this.ask('http', request));
   readonly core: Core; // internal
   readonly #store: string;
   readonly #holder: Holder;
@@ -95,6 +105,20 @@ export class Account extends Emitter<AccountEvents> {
   // Another device of an account.
   static login(options: LoginOptions): Promise<Account> {
     return Account.#open(options.store, (store) => logIn('login', options, store));
+  }
+  // Open the attempt's `url` in a browser, and then pass the attempt to loginBySso().
+  static startSso(options: StartSsoOptions = {}): Promise<SsoAttempt> {
+    return startSso(options);
+  }
+  static loginBySso(options: SsoLoginOptions): Promise<Account> {
+    return Account.#open(options.store, (store) => logInBySso(options, store));
+  }
+  static serverSettings(options: ServerOptions = {}): Promise<ServerSettings> {
+    return serverSettings(options);
+  }
+  // Redeems an administrator's link, which logs out all of the account's devices. It does not log in.
+  static resetPassword(options: ResetPasswordOptions): Promise<{ handle: string }> {
+    return resetPassword(options);
   }
   // By what linkDevice() gave on another device, which must still show it. Without a password.
   static async loginByLink({ link, store, deviceName, skipHistory }: LinkedOptions): Promise<Account> {
@@ -259,9 +283,9 @@ export class Account extends Emitter<AccountEvents> {
   }
   // What somebody shows of themselves now; nothing tells of a change. The picture is a JPEG, PNG or WebP; empty: none.
   async profile(who: Person): Promise<{ name: string; picture: Uint8Array }> {
-    const { handle, name, picture } = await this.ask('profile', BigInt(who.id));
-    Object.assign(this.person(BigInt(who.id)), { handle, name });
-    return { name, picture };
+    const { picture, ...person } = await this.ask('profile', BigInt(who.id));
+    Object.assign(this.person(BigInt(who.id)), person);
+    return { name: person.name, picture };
   }
   // What is not said stays; "" and no bytes: none. A picture has at most 32 KiB.
   async setProfile(set: { name?: string; picture?: Uint8Array }): Promise<void> {
@@ -296,8 +320,8 @@ export class Account extends Emitter<AccountEvents> {
     return this.ask('endDevice', number);
   }
   // UNAUTHENTICATED: `password` is not the present one.
-  changePassword(password: string, newPassword: string, { endsOthers = false } = {}): Promise<void> {
-    return this.ask('changePassword', { password, newPassword, endsOthers });
+  changePassword(password: string, newPassword: string, { endsOthers = false, totp = '' } = {}): Promise<void> {
+    return this.ask('changePassword', { password, newPassword, endsOthers, totp });
   }
   // All that the server holds of this account, as JSON lines. It waits for a connection.
   export(options: ExportOptions = {}): AsyncGenerator<string> {
@@ -305,13 +329,13 @@ export class Account extends Emitter<AccountEvents> {
   }
   // Leaves all groups and ends the account, for good: nobody can have its handle again. What was said stays with those
   // it was said to; what is kept here is deleted.
-  async unregister(password: string): Promise<void> {
-    await this.ask('deleteAccount', { password, isTrial: true });
+  async unregister(password: string, { totp = '' } = {}): Promise<void> {
+    await this.ask('deleteAccount', { password, totp, isTrial: true });
     const groups = this.conversations.filter((one): one is Group => one instanceof Group && !one.isInvitation);
     // Whoever was removed has left.
     await Promise.all(groups.map((group) => group.leave().catch(() => undefined)));
     this.#isEndObserved = true;
-    await this.ask('deleteAccount', { password, isTrial: false });
+    await this.ask('deleteAccount', { password, totp, isTrial: false });
     await this.close({ timeoutMs: 0 });
     await platform.forget(this.#store);
   }

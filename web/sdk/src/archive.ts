@@ -117,15 +117,16 @@ export class Archive {
     }
     const remark: Remark = { conversation, about, seq, event: bytes };
     const isDeletion = event.about?.kind === About_Kind.DELETION;
+    const erased = { erasedBy: event.seq, byModerator: event.byModerator };
     this.#soon((transaction) => {
-      if (isDeletion) this.#erase(transaction, conversation, about, about, { erasedBy: event.seq });
+      if (isDeletion) this.#erase(transaction, conversation, about, about, erased);
       transaction.objectStore('remarks').put(remark);
     });
     const kept = this.conversation(conversation);
     const isOfLast = kept?.lastSeq === about && (isDeletion || event.about?.kind === About_Kind.EDIT);
     if (!isOfLast || !kept.last?.[0]) return;
     const last = fromBinary(EventSchema, kept.last[0]);
-    this.keep(conversation, { last: isDeletion ? [without(last, { erasedBy: event.seq })] : [kept.last[0], bytes] });
+    this.keep(conversation, { last: isDeletion ? [without(last, erased)] : [kept.last[0], bytes] });
   }
 
   // From this user's sight ("delete for me").

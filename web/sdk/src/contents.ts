@@ -41,7 +41,7 @@ export type Content =
   | { kind: 'change'; what: string; people: Person[]; title?: string; picture?: string }
   | { kind: 'timer'; seconds: number } // what is sent after it disappears after so long; 0: it stays
   | { kind: 'sealed'; bytes: Uint8Array } // encrypted end to end
-  | { kind: 'deleted' }
+  | { kind: 'deleted'; byModerator?: true } // A server administrator removed it.
   | { kind: 'expired' }
   | { kind: 'unknown' }; // of a later version
 

@@ -304,6 +304,9 @@ export class Conversation {
     const seq = Number(event.seq);
     if (event.withheld) return undefined;
     const kind = event.about?.kind ?? About_Kind.NOTHING;
+    // The archive copies this flag from the deletion to the deleted message.
+    if (event.byModerator)
+      this.#remarksOf(kind === About_Kind.DELETION ? Number(event.about?.seq) : seq).byModerator = true;
     if (event.body.case !== 'change' && kind !== About_Kind.NOTHING && kind !== About_Kind.REPLY) {
       const payload = event.body.case === 'payload' ? fromBinary(PayloadSchema, event.body.value) : undefined;
       this.#remarksOf(Number(event.about?.seq ?? 0n)).take(seq, event.sender, payload, kind);

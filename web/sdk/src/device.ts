@@ -7,6 +7,7 @@ import type { Core } from './core.js';
 import { asError, ChasquiError, closedError } from './error.js';
 import type { GroupDescription } from './gen/proto/client_pb.js';
 import type { Happening, NamesAsked } from './gen/web/core/web_pb.js';
+import { sendRequest, type HttpRequest } from './http_request.js';
 import { Incoming } from './incoming.js';
 import { linkOfDevice, secretBytes } from './login.js';
 import { Names } from './names.js';
@@ -25,13 +26,14 @@ import type {
 } from './news.js';
 import { bodyOf, endOf, newsOf } from './news_of.js';
 import { Outgoing } from './outgoing.js';
+import { normalizeTotp } from './pasted.js';
 import type { Holder, Login, Platform, Store } from './platform.js';
 import { search } from './search.js';
 import { expectResponse, type RequestBody, type ResponseBody } from './requests.js';
 import { Backoff } from './retry.js';
 import { parseServers, post } from './servers.js';
 import { Transport } from './transport.js';
-import { linkTo } from './uploads.js';
+import { authorization, linkTo } from './uploads.js';
 
 const mentionsMax = 50;
 
@@ -93,7 +95,14 @@ export class Device implements Operations, Holder {
     await device.#outgoing.load();
     await device.#incoming.load();
     device.#transport.start();
+    device.#revokeReplacedDevice().catch(() => undefined); // The next run tries again.
     return device;
+  }
+  // Otherwise, expired logins would fill the account's device limit.
+  async #revokeReplacedDevice(): Promise<void> {
+    if (this.#login.replacedDevice === undefined) return;
+    await this.endDevice(this.#login.replacedDevice);
+    await this.#saveLogin({ replacedDevice: undefined });
   }
 
   async ask(name: string, args: unknown): Promise<unknown> {
@@ -182,7 +191,7 @@ export class Device implements Operations, Holder {
         this.#outgoing.refused(body.value, happening.status);
         return;
       case 'ended':
-        this.#end(...endOf(body.value));
+        this.#end(...endOf(body.value, this.#transport.lastReceived));
         return;
       case 'deviceChanged': {
         this.#saveLogin({ device: body.value.device, secret: toHex(body.value.secret) }).catch((error: unknown) => {
@@ -349,15 +358,16 @@ export class Device implements Operations, Holder {
   user(handle: string): Promise<bigint> {
     return this.#names.user(handle);
   }
-  async person(user: bigint): Promise<{ handle: string; name: string }> {
-    return { handle: await this.#names.handle(user), name: this.#names.shown(user) };
+  async person(user: bigint): ReturnType<Operations['person']> {
+    const handle = await this.#names.handle(user);
+    return { handle, name: this.#names.shown(user), ...(this.#names.isBot(user) && { isBot: true }) };
   }
   // As they show themselves now: nothing tells of a change.
   async profile(user: bigint): Promise<Shown> {
     const answer = await this.#asked({ case: 'lookUp', value: { handle: '', user, picture: true } });
-    const { handle, name, picture } = bodyOf(answer, 'profile').value;
-    this.#names.remember(user, handle, name);
-    return { handle, name, picture };
+    const { handle, name, picture, isBot } = bodyOf(answer, 'profile').value;
+    this.#names.remember(user, handle, name, isBot);
+    return { handle, name, picture, ...(isBot && { isBot }) };
   }
   async setProfile(set: Parameters<Operations['setProfile']>[0]): Promise<void> {
     const { name } = expectResponse(await this.request({ case: 'setProfile', value: set }), 'profileSet');
@@ -371,6 +381,9 @@ export class Device implements Operations, Holder {
   }
   async request(body: RequestBody): Promise<ResponseBody> {
     return bodyOf(await this.#asked({ case: 'request', value: { body } }), 'response').value.body;
+  }
+  http(request: HttpRequest): Promise<unknown> {
+    return sendRequest(this.#transport.servers, request, authorization(this.#login));
   }
   async devices(): Promise<OwnDevice[]> {
     const { devices } = expectResponse(await this.request({ case: 'askDevices', value: {} }), 'devices');
@@ -421,11 +434,12 @@ export class Device implements Operations, Holder {
       handle: this.#login.handle,
       password: to.password,
       new_password: to.newPassword,
+      totp: normalizeTotp(to.totp),
       ...(to.endsOthers ? { keeps_device: this.#login.device } : {}),
     });
   }
-  async deleteAccount({ password, isTrial }: Parameters<Operations['deleteAccount']>[0]): Promise<void> {
-    const by = { handle: this.#login.handle, password, is_trial: isTrial };
+  async deleteAccount({ password, isTrial, totp }: Parameters<Operations['deleteAccount']>[0]): Promise<void> {
+    const by = { handle: this.#login.handle, password, is_trial: isTrial, totp: normalizeTotp(totp) };
     await post(this.#transport.servers, '/v1/deletion', by);
   }
   async link({ conversation, seq, hash }: Parameters<Operations['link']>[0]): Promise<string> {

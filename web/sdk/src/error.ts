@@ -1,7 +1,8 @@
 // What went wrong, in words for a person, with a code for the program.
-import { Code } from './gen/proto/client_pb.js';
+import { Code, type ErrorDetails_Reason } from './gen/proto/client_pb.js';
 
 export type ErrorCode = keyof typeof Code;
+export type ErrorReason = keyof typeof ErrorDetails_Reason;
 
 export interface ListedDevice {
   number: number;
@@ -18,6 +19,8 @@ export class ChasquiError extends Error {
   // What was refused, so that an application can say it in words of its own: "send", "reply", "edit", "deletion",
   // "reaction", "pin", "unpin", "vote"; "group add", "group join", ...; or what was asked for, e.g. "user"; "": none.
   act = '';
+  // The specific cause, such as TOTP_REQUIRED, if the server named one.
+  declare reason?: ErrorReason;
   // If a login exceeds the device limit, these are the account's devices. Pass the number of one as `endsDevice`.
   devices: ListedDevice[] = [];
 
@@ -88,6 +91,7 @@ export async function problemOf(response: Response): Promise<ChasquiError> {
   const code = said('code') in Code ? (said('code') as ErrorCode) : mayPass ? 'UNAVAILABLE' : 'UNKNOWN';
   const retryAfterMs = typeof problem['retry_after_ms'] === 'number' ? problem['retry_after_ms'] : 0;
   const error = new ChasquiError(code, message, retryAfterMs);
+  if (said('reason')) error.reason = said('reason') as ErrorReason;
   if (code === 'RESOURCE_EXHAUSTED') error.devices = listedDevices(problem['devices'], message);
   return error;
 }

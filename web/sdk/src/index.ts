@@ -1,16 +1,19 @@
 // @chasqui/client: an account of a Chasqui server, in Node and in pages. docs/reference/sdk.md shows how.
 export { Account } from './account.js';
 export type { AccountEvents } from './account_events.js';
+export type { ResetPasswordOptions, ServerSettings } from './anonymous_api.js';
 export type { FileDetails, FileToSend } from './attach.js';
 export type { Contact, Content, Place, Poll } from './contents.js';
 export { Conversation } from './conversation.js';
 export { useCore } from './core_module.js';
-export { ChasquiError, type ErrorCode, type ListedDevice } from './error.js';
+export { ChasquiError, type ErrorCode, type ErrorReason, type ListedDevice } from './error.js';
 export type { ExportOptions } from './export.js';
 export { folded, matchRanges, type MatchRange } from './folded.js';
 export { Group, type GroupInfo, type LinkOptions, type Permissions, type Role } from './group.js';
 export type { HistoryOptions } from './history.js';
-export type { LoginOptions, RegisterOptions } from './login.js';
+export type { AccountDetails, HttpApi, TotpSetup } from './http_api.js';
+export type { CallOptions } from './http_request.js';
+export type { DeviceOptions, LoginOptions, RegisterOptions } from './login.js';
 export { Message, type MessageState, type Reach, type SendOptions } from './message.js';
 export type { StrippedFile } from './metadata.js';
 export type { EndCause, OwnDevice } from './news.js';
@@ -18,4 +21,5 @@ export type { Person } from './person.js';
 export type { Privacy, PrivacySettings } from './privacy.js';
 export type { RequestBody, ResponseKind, ResponseOf } from './requests.js';
 export { SharedFile } from './shared_file.js';
+export type { SsoAttempt, SsoLoginOptions } from './sso.js';
 export { stripMetadata } from './strip_files.js';

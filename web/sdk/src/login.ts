@@ -6,9 +6,12 @@ import { platform } from '#platform';
 import { fromHex, toHex } from './bytes.js';
 import { Core } from './core.js';
 import { asError, ChasquiError } from './error.js';
-import type { Store } from './platform.js';
+import { sendRequest } from './http_request.js';
+import { normalizeTotp, tokenOf } from './pasted.js';
+import type { Login, Store } from './platform.js';
 import { Backoff } from './retry.js';
 import { parseServers, post, Servers, UnreachableError } from './servers.js';
+import { authorization } from './uploads.js';
 
 export interface RegisterOptions {
   server?: string | string[]; // one or several of a cluster; in a page its own, if it is not said
@@ -16,8 +19,15 @@ export interface RegisterOptions {
   password: string;
   deviceName?: string;
   store: string;
+  invitation?: string; // an invitation link, or only its token
 }
-export interface LoginOptions extends RegisterOptions {
+export interface LoginOptions extends RegisterOptions, DeviceOptions {
+  totp?: string; // a TOTP code or a recovery code
+}
+export interface DeviceOptions {
+  store: string;
+  deviceName?: string;
+  reauthenticate?: boolean; // Replaces the store's expired login, and keeps its data and unsent messages.
   skipHistory?: boolean; // Emits no events for the messages that were sent before this login.
   endsDevice?: number; // of the ten that an account may have: logs it out for this one
 }
@@ -43,13 +53,7 @@ const passing = ['UNAVAILABLE', 'ABORTED', 'RESOURCE_EXHAUSTED', 'DEADLINE_EXCEE
 
 /** @internal */
 export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, store: Store): Promise<void> {
-  const present = await store.login();
-  if (present) {
-    throw new ChasquiError(
-      'ALREADY_EXISTS',
-      `@${present.handle} is already logged in to store "${options.store}": call Account.open(), or use another store`,
-    );
-  }
+  const previous = await previousLogin(options, store);
   const servers = new Servers(parseServers(options.server));
   const core = await Core.load(await platform.module());
   const handle = core.foldHandle(options.handle);
@@ -59,6 +63,7 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
       `invalid username "${options.handle}": use 3 to 32 characters from a-z, 0-9, "_" and ".", with no "." at an end`,
     ).during('handle');
   }
+  if (previous && (kind === 'accounts' || previous.handle !== handle)) throw otherAccountError(previous, handle);
   const asked = { kind, handle, servers: servers.all.join(',') };
   const before = await pendingOf(store);
   const isSame = before && before.kind === kind && before.handle === handle && before.servers === asked.servers;
@@ -67,9 +72,8 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
   const body = {
     handle,
     password: options.password,
-    device_name: options.deviceName ?? platform.name,
-    secret_hash: toHex(core.hashOf(secret)),
-    ...(options.endsDevice === undefined ? {} : { ends_device: options.endsDevice }),
+    ...deviceFields(options, core, secret),
+    ...(kind === 'accounts' ? { invitation: tokenOf(options.invitation) } : { totp: normalizeTotp(options.totp) }),
   };
   const giveUp = new AbortController();
   let unreachable = 0;
@@ -84,22 +88,63 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
     if (!passing.includes(asError(error).code)) await store.saveNote('pending', '{}');
     throw error;
   });
-  const { user, device } = answer;
-  if (typeof user !== 'string' || !/^\d+$/.test(user) || typeof device !== 'number') {
+  await saveLogin(store, { ...answer, handle }, { servers, secret, previous, skipsHistory: options.skipHistory });
+  await store.saveNote('pending', '{}');
+}
+
+// Returns the login that `reauthenticate` replaces. Without that option, the store must have none.
+export async function previousLogin(options: DeviceOptions, store: Store): Promise<Login | undefined> {
+  const previous = await store.login();
+  if (!previous || options.reauthenticate) return previous;
+  throw new ChasquiError(
+    'ALREADY_EXISTS',
+    `@${previous.handle} is already logged in to store "${options.store}": call Account.open(), or use another store`,
+  );
+}
+
+export function deviceFields({ deviceName, endsDevice }: DeviceOptions, core: Core, secret: Uint8Array): object {
+  return { device_name: deviceName ?? platform.name, secret_hash: toHex(core.hashOf(secret)), ends_device: endsDevice };
+}
+
+function otherAccountError(previous: Login, handle: string): ChasquiError {
+  return new ChasquiError(
+    'FAILED_PRECONDITION',
+    `this store belongs to @${previous.handle}, not to the account @${handle}: log in as its owner, or use another store`,
+  ).during('reauthenticate');
+}
+
+// After a server restore, the device number of a login that the server does not know may belong to another device.
+function isKnown(servers: Servers, login: Login): Promise<boolean> {
+  return sendRequest(servers, { method: 'GET', path: '/v1/me' }, authorization(login)).then(
+    () => true,
+    (error: unknown) => asError(error).reason === 'LOGIN_EXPIRED',
+  );
+}
+
+interface NewLogin {
+  servers: Servers;
+  secret: Uint8Array;
+  previous: Login | undefined;
+  skipsHistory: boolean | undefined;
+}
+
+// Checks the server's response to a login, and stores the credentials.
+export async function saveLogin(
+  store: Store,
+  { user, device, handle }: Record<string, unknown>,
+  { servers, secret, previous, skipsHistory }: NewLogin,
+): Promise<void> {
+  if (typeof user !== 'string' || !/^\d+$/.test(user) || typeof device !== 'number' || typeof handle !== 'string') {
     throw new ChasquiError(
       'INTERNAL',
       `unexpected response from ${servers.current}: check that it is a Chasqui server`,
     );
   }
-  await store.saveLogin({
-    servers: [...servers.all],
-    handle,
-    user,
-    device,
-    secret: toHex(secret),
-    skipsHistory: options.skipHistory,
-  });
-  await store.saveNote('pending', '{}');
+  const login = { servers: [...servers.all], handle, user, device, secret: toHex(secret) };
+  if (!previous) return store.saveLogin({ ...login, skipsHistory });
+  if (previous.user !== user) throw otherAccountError(previous, handle);
+  const replacedDevice = (await isKnown(servers, previous)) ? previous.device : undefined;
+  await store.saveLogin({ ...previous, ...login, replacedDevice });
 }
 
 // The address that logs another device in: of the page that this server has for browsers. What stands behind the # is

@@ -235,6 +235,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
 
   // What it says now.
   get content(): Content {
+    if (this.#remarks.byModerator) return { kind: 'deleted', byModerator: true };
     if (this.#isErased || this.#remarks.erasedBy !== 0) return { kind: 'deleted' };
     if (this.#hasExpired || (this.#expires && this.#expires.getTime() <= Date.now())) return { kind: 'expired' };
     return contentOf(this.payloadNow, this.#host.links(this.#number ?? 0), (user) => this.#host.person(user));

@@ -26,6 +26,7 @@ export class Names {
   readonly #handles = new Map<bigint, string>();
   readonly #users = new Map<string, bigint>();
   readonly #shown = new Map<bigint, string>(); // the names that people show beside their handles
+  readonly #bots = new Set<bigint>();
   readonly #nobodies = new Map<string, number>(); // since when
   readonly #asked = new Map<string, Promise<bigint>>();
   readonly #named = new Map<bigint, Promise<string>>();
@@ -42,22 +43,23 @@ export class Names {
     const text = await this.#store.note('names');
     try {
       for (const [user, known] of Object.entries(JSON.parse(text ?? '{}') as Record<string, string | string[]>)) {
-        const [handle = '', name = ''] = typeof known === 'string' ? [known] : known;
-        this.#put(BigInt(user), handle, name);
+        const [handle = '', name = '', kind] = typeof known === 'string' ? [known] : known;
+        this.#put(BigInt(user), handle, name, kind === 'bot');
       }
     } catch {
       // a cache: without it we ask
     }
   }
 
-  remember(user: bigint, handle: string, name = this.#shown.get(user) ?? ''): void {
-    if (this.#handles.get(user) === handle && (this.#shown.get(user) ?? '') === name) return;
+  remember(user: bigint, handle: string, name = this.shown(user), isBot = false): void {
+    if (this.#handles.get(user) === handle && this.shown(user) === name && this.isBot(user) === isBot) return;
     if (this.#handles.size >= namesMax) {
       this.#handles.clear();
       this.#users.clear();
       this.#shown.clear();
+      this.#bots.clear();
     }
-    this.#put(user, handle, name);
+    this.#put(user, handle, name, isBot);
     this.#saveSoon();
   }
   // A restored server may have lost this account, in which case its username can be registered again.
@@ -74,7 +76,9 @@ export class Names {
       void this.save();
     }, delayMs);
   }
-  #put(user: bigint, handle: string, name: string): void {
+  #put(user: bigint, handle: string, name: string, isBot: boolean): void {
+    if (isBot) this.#bots.add(user);
+    else this.#bots.delete(user);
     this.#handles.set(user, handle);
     this.#users.set(handle, user);
     if (name) this.#shown.set(user, name);
@@ -85,7 +89,10 @@ export class Names {
     clearTimeout(this.#saving);
     this.#saving = undefined;
     const all = Object.fromEntries(
-      [...this.#handles].map(([user, handle]) => [String(user), [handle, this.#shown.get(user) ?? '']]),
+      [...this.#handles].map(([user, handle]) => [
+        String(user),
+        [handle, this.shown(user), this.isBot(user) ? 'bot' : ''],
+      ]),
     );
     await this.#store.saveNote('names', JSON.stringify(all)).catch(() => undefined);
   }
@@ -112,6 +119,9 @@ export class Names {
   shown(user: bigint): string {
     return this.#shown.get(user) ?? '';
   }
+  isBot(user: bigint): boolean {
+    return this.#bots.has(user);
+  }
   // Of a user; "#ID" if the server does not tell.
   handle(user: bigint): Promise<string> {
     const known = this.#handles.get(user);
@@ -136,7 +146,7 @@ export class Names {
       try {
         const { body } = await this.#asker.ask({ case: 'lookUp', value: who });
         if (body.case !== 'profile') throw new ChasquiError('INTERNAL', 'the response contains no profile');
-        this.remember(body.value.user, body.value.handle || who.handle, body.value.name);
+        this.remember(body.value.user, body.value.handle || who.handle, body.value.name, body.value.isBot);
         return body.value.user;
       } catch (thrown) {
         const error = asError(thrown);

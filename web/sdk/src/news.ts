@@ -11,6 +11,8 @@ import type {
   ReceiptsOf,
   SetPrivacy,
 } from './gen/proto/client_pb.js';
+import type { HttpRequest } from './http_request.js';
+import type { Person } from './person.js';
 import type { RequestBody, ResponseBody } from './requests.js';
 
 export interface Place {
@@ -26,9 +28,10 @@ export interface Sent extends Place {
 // Why an account stopped working on this device. Only 'revoked' justifies erasing its data.
 //   revoked         The cluster logged the device out.
 //   unknown-device  The server has no record of the device, for example after a restore.
+//   expired         The login is older than the server allows.
 //   replaced        Another client connected with a copy of the store.
 //   storage         The store cannot be written.
-export type EndCause = 'revoked' | 'unknown-device' | 'replaced' | 'storage' | 'other';
+export type EndCause = 'revoked' | 'unknown-device' | 'expired' | 'replaced' | 'storage' | 'other';
 export interface Ended {
   reason: string;
   code: ErrorCode;
@@ -118,9 +121,7 @@ export interface ConversationState {
 }
 
 // What somebody shows of themselves.
-export interface Shown {
-  handle: string;
-  name: string;
+export interface Shown extends Omit<Person, 'id'> {
   picture: Uint8Array; // JPEG, PNG or WebP; empty: none, or not asked for
 }
 
@@ -210,13 +211,14 @@ export interface Operations {
   setGate(towards: { user: bigint; gate: Gate }): Promise<void>;
   setPrivacy(set: Pick<SetPrivacy, 'presence' | 'adds' | 'profile' | 'readReceipts'>): Promise<PrivacySet>;
   user(handle: string): Promise<bigint>;
-  person(user: bigint): Promise<{ handle: string; name: string }>;
+  person(user: bigint): Promise<Omit<Person, 'id'>>;
   profile(user: bigint): Promise<Shown>;
   setProfile(set: { name?: string; picture?: Uint8Array }): Promise<void>;
   request(body: RequestBody): Promise<ResponseBody>;
+  http(request: HttpRequest): Promise<unknown>;
   devices(): Promise<OwnDevice[]>;
   // All others are ended, if it says so.
-  changePassword(to: { password: string; newPassword: string; endsOthers: boolean }): Promise<void>;
+  changePassword(to: { password: string; newPassword: string; endsOthers: boolean; totp?: string }): Promise<void>;
   nameDevice(to: { number: number; name: string }): Promise<void>;
   endDevice(number: number): Promise<void>;
   useServers(servers: string[]): Promise<void>;
@@ -224,7 +226,7 @@ export interface Operations {
   // Of a device whose secret others may have seen, and what it is called.
   takeNewSecret(name: string): Promise<void>;
   // For good; a trial only tells whether the password is right.
-  deleteAccount(by: { password: string; isTrial: boolean }): Promise<void>;
+  deleteAccount(by: { password: string; isTrial: boolean; totp?: string }): Promise<void>;
   // For what no message names: a group's picture. Returns its hash.
   bring(file: { conversation: string; file: Blob }): Promise<Uint8Array>;
   link(file: { conversation: string; seq: number; hash: Uint8Array }): Promise<string>;

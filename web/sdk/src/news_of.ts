@@ -3,7 +3,7 @@ import { fromBinary } from '@bufbuild/protobuf';
 
 import { toHex } from './bytes.js';
 import { ChasquiError } from './error.js';
-import { EventSchema, Gate, GoAway_Reason } from './gen/proto/client_pb.js';
+import { ErrorDetails_Reason, EventSchema, Gate, GoAway_Reason, ServerMessageSchema } from './gen/proto/client_pb.js';
 import type { Conversation, Ended as CoreEnded, Happening } from './gen/web/core/web_pb.js';
 import type { ConversationState, EndCause, KeptConversation, News } from './news.js';
 
@@ -41,14 +41,26 @@ export function newsOf(body: Happening['body']): News | undefined {
   }
 }
 
-export function endOf({ reason, message, isUnknownDevice }: CoreEnded): [ChasquiError, EndCause] {
+// The core reports an expired login as an unknown device. The server's refusal tells the two apart.
+function isLoginExpired(refusal: Uint8Array): boolean {
+  const { frames } = fromBinary(ServerMessageSchema, refusal);
+  return frames.some(
+    ({ body }) => body.case === 'error' && body.value.details?.reason === ErrorDetails_Reason.LOGIN_EXPIRED,
+  );
+}
+
+export function endOf(
+  { reason, message, isUnknownDevice }: CoreEnded,
+  lastReceived: Uint8Array,
+): [ChasquiError, EndCause] {
   if (reason === GoAway_Reason.SESSION_REPLACED) {
     const why = 'another client connected as this device with a copy of its store: use only one copy';
     return [new ChasquiError('FAILED_PRECONDITION', why), 'replaced'];
   }
   const error = new ChasquiError('UNAUTHENTICATED', message || 'this device has been logged out: log in again');
   if (reason !== GoAway_Reason.REVOKED) return [error, 'other'];
-  return [error, isUnknownDevice ? 'unknown-device' : 'revoked'];
+  if (!isUnknownDevice) return [error, 'revoked'];
+  return [error, isLoginExpired(lastReceived) ? 'expired' : 'unknown-device'];
 }
 
 // An answer, which is of that kind.

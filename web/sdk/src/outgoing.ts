@@ -234,7 +234,8 @@ export class Outgoing {
           : this.#upload(file, attachment, progress, signal)),
       });
     } catch (thrown) {
-      const { code, message } = asError(thrown);
+      const { code, message, reason } = asError(thrown);
+      if (reason === 'LOGIN_EXPIRED') return; // The session ends too, and the upload resumes after the next login.
       end({ status: { code: Code[code], message } });
     }
   }

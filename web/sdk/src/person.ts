@@ -4,4 +4,5 @@ export interface Person {
   readonly id: string; // decimal
   readonly handle: string; // what people see
   readonly name: string; // what they show beside it, as it was heard last; anybody may take any. "": nothing
+  readonly isBot?: true; // Present only for a bot account that an administrator created.
 }

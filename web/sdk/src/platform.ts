@@ -12,6 +12,7 @@ export interface Login {
   secret: string; // hexadecimal
   skipsHistory?: boolean; // Events from before the login are not emitted.
   timeMs?: number; // of the login, by the server's clock
+  replacedDevice?: number; // The store's previous device, which is revoked at the next connection.
 }
 
 // What was sent under a key, so that a tab which repeats it sends nothing twice.
@@ -86,6 +87,7 @@ export interface Holder {
 export interface Platform {
   readonly name: string; // told to the server
   random(bytes: number): Uint8Array;
+  sha256(text: string): Promise<Uint8Array>;
   module(): Promise<WebAssembly.Module>;
   connect(url: string, listener: SocketListener): Socket;
   // Opens the store and runs `hold` on it, or joins the tab that holds it already. `isFree`: nobody may hold it.

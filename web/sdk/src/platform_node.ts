@@ -1,5 +1,5 @@
 // Node: a store is a folder, and one program has it open.
-import { randomBytes } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 
 import { compileCore } from './core_module.js';
@@ -80,6 +80,7 @@ function connectAsPagesDo(url: string, listener: SocketListener): Socket {
 export const platform: Platform = {
   name: `node ${process.versions.node}`,
   random: (bytes) => randomBytes(bytes),
+  sha256: (text) => Promise.resolve(createHash('sha256').update(text).digest()),
   connect,
   module: () => compileCore(async (from) => WebAssembly.compile(await readFile(from))),
   join: async (name, hold) => {

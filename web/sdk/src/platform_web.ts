@@ -8,6 +8,7 @@ import { openWebSocket } from './websocket.js';
 export const platform: Platform = {
   name: 'browser',
   random: (bytes) => crypto.getRandomValues(new Uint8Array(bytes)),
+  sha256: async (text) => new Uint8Array(await crypto.subtle.digest('SHA-256', new TextEncoder().encode(text))),
   connect: openWebSocket,
   // By the type of the file if the server says it, else from its bytes.
   module: () =>

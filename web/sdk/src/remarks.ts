@@ -16,6 +16,7 @@ export function applyEdit(original: Payload, edit: Payload | undefined): Payload
 export class Remarks {
   edit: { seq: number; payload: Payload } | undefined;
   erasedBy = 0;
+  byModerator = false; // A server administrator deleted the message.
   readonly #reactions = new Map<bigint, { seq: number; text: string }>();
   readonly #votes = new Map<bigint, { seq: number; options: number[] }>();
 

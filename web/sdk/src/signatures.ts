@@ -20,6 +20,7 @@ import {
   type Check,
 } from './checks.js';
 import { ClientFrameSchema, ServerFrameSchema } from './gen/proto/client_pb.js';
+import { httpMethods } from './http_request.js';
 
 const uint32Max = 2 ** 32 - 1;
 const timerMsMax = 2 ** 31 - 1;
@@ -78,9 +79,12 @@ const location = object(
   { accuracyMeters: nullable(measure), name: nullable(string) },
 );
 const device = { deviceName: nullable(string), skipHistory: boolean };
+const server = nullable(servers);
+const newDevice = { ...device, endsDevice: uint32, reauthenticate: boolean };
+const ssoAttempt = object({ state: secret, verifier: secret, servers }, { origin: string });
 const login = object(
   { handle: string, password: secret, store: path },
-  { ...device, server: nullable(servers), endsDevice: uint32 },
+  { ...newDevice, server, invitation: secret, totp: secret },
 );
 
 export const accountStatics = {
@@ -88,6 +92,10 @@ export const accountStatics = {
     register: { options: login },
     login: { options: login },
     loginByLink: { options: object({ link: secret, store: path }, device) },
+    startSso: { options: options({ server, port: integer(1, 65_535) }) },
+    loginBySso: { options: object({ attempt: ssoAttempt, callback: secret, store: path }, newDevice) },
+    serverSettings: { options: options({ server }) },
+    resetPassword: { options: object({ link: secret, password: secret }, { server }) },
     open: { options: object({ store: path }) },
     forget: { options: object({ store: path }) },
   },
@@ -113,11 +121,37 @@ export const accountMethods = {
     },
     nameDevice: { number: uint32, name: string },
     endDevice: { number: uint32 },
-    changePassword: { password: secret, newPassword: secret, options: optional(settings({ endsOthers: boolean })) },
-    unregister: { password: secret },
+    changePassword: {
+      password: secret,
+      newPassword: secret,
+      options: optional(settings({ endsOthers: boolean, totp: secret })),
+    },
+    unregister: { password: secret, options: options({ totp: secret }) },
     search: { words: string, options: options({ conversation: nullable(conversation), limit }) },
     // A bound close() is often a signal handler, so an argument that is not an object is ignored.
     close: { options: either(isObject, options({ timeoutMs: number(0, timerMsMax) }), () => undefined) },
+  },
+};
+
+const apiPath = rule('a path that starts with "/v1/"', (value) => isString(value) && value.startsWith('/v1/'));
+const idempotencyKey = rule(
+  '1 to 255 printable ASCII characters',
+  (value) => isString(value) && /^[ -~]{1,255}$/.test(value),
+);
+
+export const httpApiMethods = {
+  async: {
+    call: {
+      method: oneOf(httpMethods),
+      path: apiPath,
+      options: optional(settings({ body: object({}), query: object({}), idempotencyKey })),
+    },
+    searchDirectory: { words: string, options: options({ limit: integer(1, 200) }) },
+    reportMessage: { message, reason: optional(string) },
+    reportUser: { person: object({ id: userId }), reason: optional(string) },
+    beginTotp: { password: secret },
+    confirmTotp: { code: secret },
+    disableTotp: { password: secret, code: secret },
   },
 };
 

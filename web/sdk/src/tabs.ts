@@ -3,15 +3,17 @@
 // A lock of the browser says who holds it. A holder that does not answer for seconds, since the browser has frozen it,
 // is robbed of it; what it still wants to write is refused (store_browser.ts). What a tab has asked and heard no answer
 // to, it asks the next holder again; a message has a key, so that it is not sent twice.
-import { asError, ChasquiError, closedError, type ErrorCode } from './error.js';
+import { asError, ChasquiError, closedError } from './error.js';
 import type { News } from './news.js';
 import type { Holder, Store } from './platform.js';
 
 const silentMs = 5_000;
 
+type Failure = Pick<ChasquiError, 'code' | 'message' | 'reason' | 'retryAfterMs'>;
+
 type Said =
   | { kind: 'ask'; tab: string; id: number; name: string; args: unknown }
-  | { kind: 'answer'; tab: string; id: number; value?: unknown; error?: { code: ErrorCode; message: string } }
+  | { kind: 'answer'; tab: string; id: number; value?: unknown; error?: Failure }
   | { kind: 'news'; news: News }
   | { kind: 'ping' }
   | { kind: 'pong' }
@@ -66,7 +68,10 @@ export class Tab implements Holder {
     try {
       if (await tab.#take({ ifAvailable: true })) return tab;
       if (isFree)
-        throw new ChasquiError('ALREADY_EXISTS', `store "${name}" is already open in another tab: call Account.open()`);
+        throw new ChasquiError(
+          'ALREADY_EXISTS',
+          `store "${name}" is already open in another tab: call Account.open()`,
+        ).during('store');
     } catch (error) {
       await tab.close();
       throw error;
@@ -214,7 +219,7 @@ export class Tab implements Holder {
     } else if (said.kind === 'answer' && said.tab === this.#tab) {
       const asked = this.#asked.get(said.id);
       this.#asked.delete(said.id);
-      if (said.error) asked?.reject(new ChasquiError(said.error.code, said.error.message));
+      if (said.error) asked?.reject(Object.assign(new ChasquiError(said.error.code, said.error.message), said.error));
       else asked?.resolve(said.value);
     }
   }
@@ -223,8 +228,8 @@ export class Tab implements Holder {
       this.#post({ kind: 'answer', tab, id, value: await holder.ask(name, args) });
     } catch (thrown) {
       if (this.#isClosing || this.#holder !== holder) return; // The caller repeats its request to the next holder.
-      const { code, message } = asError(thrown);
-      this.#post({ kind: 'answer', tab, id, error: { code, message } });
+      const { code, message, reason, retryAfterMs } = asError(thrown);
+      this.#post({ kind: 'answer', tab, id, error: { code, message, reason, retryAfterMs } });
     }
   }
 

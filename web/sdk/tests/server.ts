@@ -2,8 +2,10 @@
 import { execFileSync, spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Account } from '@chasqui/client';
@@ -17,6 +19,7 @@ export const password = 'a long password';
 export class Server {
   readonly folder = mkdtempSync(join(tmpdir(), 'chasqui-sdk-'));
   url = '';
+  config = ''; // TOML that start() appends to the [http] section
   #process: ChildProcess | undefined;
   #accounts: Account[] = [];
 
@@ -37,7 +40,7 @@ export class Server {
     rmSync(listen, { force: true });
     const address = this.url === '' ? `127.0.0.1:${String(await freePort())}` : new URL(this.url).host;
     const config = join(this.folder, 'chasquid.toml');
-    writeFileSync(config, `[http]\norigins = ${JSON.stringify(origins)}\n`);
+    writeFileSync(config, `[http]\norigins = ${JSON.stringify(origins)}\n${this.config}\n`);
     const options = [
       '--config',
       config,
@@ -62,6 +65,23 @@ export class Server {
     this.#process.kill('SIGKILL');
     await over;
     this.#process = undefined;
+  }
+
+  // Starts or restarts the server with this configuration.
+  async configure(config: string): Promise<void> {
+    this.config = config;
+    await this.kill();
+    await this.start();
+  }
+  // Calls a route of the HTTP API through the local admin socket, and returns the body of a successful response.
+  async admin<Body>(method: string, target: string, body?: object): Promise<Body> {
+    const socket = connect(join(this.folder, 'data', 'admin.sock'));
+    socket.write(`api ${method} ${target}${body ? ` ${JSON.stringify(body)}` : ''}\n`);
+    const [line] = (await once(createInterface(socket), 'line')) as [string];
+    socket.destroy();
+    const response = JSON.parse(line) as { status: number; body: Body };
+    if (!(response.status < 300)) throw new Error(`${method} ${target} failed: ${line}`);
+    return response.body;
   }
 
   store(name: string): string {

@@ -1,0 +1,115 @@
+// `account.api`: the HTTP API with this device's token, and typed wrappers for the routes that chat clients need.
+import { guard } from './checks.js';
+import { ChasquiError } from './error.js';
+import { numberIn } from './history.js';
+import type { CallOptions, HttpRequest } from './http_request.js';
+import type { Message } from './message.js';
+import { normalizeTotp } from './pasted.js';
+import type { Person } from './person.js';
+import { httpApiMethods } from './signatures.js';
+
+export interface AccountDetails {
+  isAdmin: boolean;
+  hasPassword: boolean;
+  hasSso: boolean;
+  hasTotp: boolean;
+  recoveryCodesLeft: number;
+  // The last use of an administrator's reset link. `by` is undefined if the local admin socket issued the link.
+  passwordReset: { time: Date; by: string | undefined } | undefined;
+  loginExpires: Date | undefined;
+}
+export interface TotpSetup {
+  secret: string; // Base32
+  uri: string; // for a QR code
+}
+
+interface AccountJson {
+  is_admin: boolean;
+  has_password: boolean;
+  has_sso: boolean;
+  has_totp: boolean;
+  recovery_codes_left?: number;
+  password_reset_ms?: number;
+  password_reset_by?: string;
+  login_expires_ms?: number;
+}
+interface ProfilePageJson {
+  items: { id: string; handle: string; name?: string; is_bot: boolean }[];
+  next_cursor?: string;
+}
+
+const directoryPagesMax = 10; // A page may be short or empty although more users match.
+
+export class HttpApi {
+  readonly #send: (request: HttpRequest) => Promise<unknown>;
+
+  constructor(send: (request: HttpRequest) => Promise<unknown>) {
+    this.#send = send;
+  }
+
+  // Calls any route of /v1/openapi.json. Resolves with its JSON, or with undefined if the response has no content.
+  async call<Result = unknown>(
+    method: HttpRequest['method'],
+    path: string,
+    options: CallOptions = {},
+  ): Promise<Result> {
+    if (method === 'GET' && options.body)
+      throw new ChasquiError('INVALID_ARGUMENT', `GET ${path} cannot have a body: pass "query" instead`);
+    return (await this.#send({ ...options, method, path })) as Result;
+  }
+
+  async me(): Promise<AccountDetails> {
+    const me = await this.call<AccountJson>('GET', '/v1/me');
+    return {
+      isAdmin: me.is_admin,
+      hasPassword: me.has_password,
+      hasSso: me.has_sso,
+      hasTotp: me.has_totp,
+      recoveryCodesLeft: me.recovery_codes_left ?? 0,
+      passwordReset: me.password_reset_ms
+        ? { time: new Date(me.password_reset_ms), by: me.password_reset_by }
+        : undefined,
+      loginExpires: me.login_expires_ms ? new Date(me.login_expires_ms) : undefined,
+    };
+  }
+
+  // Each word must begin a word of the username or display name. Fails with PERMISSION_DENIED if the directory is off.
+  async searchDirectory(words: string, { limit = 20 } = {}): Promise<Person[]> {
+    const q = words.trim().replace(/^@/, '');
+    const found = new Map<string, Person>();
+    let cursor: string | undefined;
+    for (let pages = 0; pages < directoryPagesMax && found.size < limit; pages++) {
+      const page = await this.call<ProfilePageJson>('GET', '/v1/users', { query: { q, limit, cursor } });
+      for (const { id, handle, name = '', is_bot: isBot } of page.items)
+        found.set(id, { id, handle, name, ...(isBot && { isBot }) });
+      cursor = page.next_cursor;
+      if (!cursor) break;
+    }
+    return [...found.values()].slice(0, limit);
+  }
+
+  // Gives the server's administrators a copy of the message.
+  async reportMessage(message: Message, reason = ''): Promise<void> {
+    if (message.number === undefined) await message.until('accepted');
+    const conversation = message.conversation.id;
+    await this.call('POST', '/v1/reports', { body: { conversation, seq: numberIn(conversation, message), reason } });
+  }
+  async reportUser(person: Pick<Person, 'id'>, reason = ''): Promise<void> {
+    await this.call('POST', '/v1/reports', { body: { user: `id:${person.id}`, reason } });
+  }
+
+  // TOTP stays off until confirmTotp() succeeds.
+  beginTotp(password: string): Promise<TotpSetup> {
+    return this.call('POST', '/v1/me/totp', { body: { password } });
+  }
+  // Returns the recovery codes, which cannot be retrieved later.
+  async confirmTotp(code: string): Promise<string[]> {
+    const body = { code: normalizeTotp(code) ?? '' };
+    return (await this.call<{ codes: string[] }>('POST', '/v1/me/totp/confirm', { body })).codes;
+  }
+  disableTotp(password: string, code: string): Promise<void> {
+    return this.call('POST', '/v1/me/totp/disable', { body: { password, code: normalizeTotp(code) ?? '' } });
+  }
+}
+
+guard(HttpApi.prototype, httpApiMethods);
