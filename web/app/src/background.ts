@@ -1,6 +1,7 @@
 // The work that runs while an account is open, whichever view is shown: sending, notifying and erasing.
 import type { Account, Conversation, Message } from '@chasqui/client';
 
+import { followDetails } from './account/details.js';
 import { drafts, eraseFromDraft, filesOf, migrateDrafts } from './composer/draft.js';
 import { deleteOrphans } from './composer/files.js';
 import { allEntries, removeEditsOf, startOutbox } from './composer/outbox.js';
@@ -46,6 +47,7 @@ export function startBackground(account: Account, recovered: Message[]): () => v
   for (const { conversation } of allEntries()) introduce(conversation);
   const stops = [
     drafts.all.subscribe((all) => [...all.keys()].forEach(introduce)),
+    followDetails(account),
     followRestores(account),
     startOutbox(account, recovered),
     deleteOrphans(() => [

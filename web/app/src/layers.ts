@@ -4,6 +4,8 @@
 // history to the same depth. When the user goes back, it closes the layers above the new depth.
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
+import { hasSecretLink } from './login/link.js';
+
 interface Entry {
   depth?: number; // absent in entries of released versions, which had only the chat as a layer
   conversation?: string | undefined;
@@ -57,7 +59,7 @@ function followEntry(): void {
 }
 
 addEventListener('popstate', () => {
-  if (location.hash.startsWith('#device=')) return; // session.ts reloads the page
+  if (hasSecretLink()) return; // session.ts reloads the page
   const before = depth;
   const isNewEntry = history.state === null; // the user followed a link or edited the address
   depth = isNewEntry ? depth + 1 : currentDepth();

@@ -5,6 +5,7 @@ export const draftPrefix = 'composer ';
 export const releasedDraftPrefix = 'draft '; // released versions stored only the text
 export const outboxPrefix = 'outbox ';
 export const restoredPrefix = 'restored ';
+export const dismissedPrefix = 'dismissed ';
 export const draftFilesCache = 'draft files';
 
 const memoryErasers: (() => void)[] = [];
@@ -33,7 +34,9 @@ async function eraseDraftFiles(): Promise<void> {
 
 export async function eraseLocalData(): Promise<void> {
   for (const erase of memoryErasers) erase();
-  for (const key of [draftPrefix, releasedDraftPrefix, outboxPrefix, restoredPrefix].flatMap(storedKeys))
+  for (const key of [draftPrefix, releasedDraftPrefix, outboxPrefix, restoredPrefix, dismissedPrefix].flatMap(
+    storedKeys,
+  ))
     localStorage.removeItem(key);
   await Promise.all([eraseDraftFiles(), eraseAllMedia()]);
   for (const notification of await shownNotifications().catch(() => [])) notification.close();

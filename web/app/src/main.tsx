@@ -3,6 +3,8 @@ import { render } from 'preact';
 
 import { speak } from './i18n.js';
 import { ignoreInputMethodKeys } from './input_method.js';
+import { finishSso } from './login/attempt.js';
+import { loadServerSettings } from './login/server_settings.js';
 import { openSession } from './session.js';
 import { applyTheme } from './theme.js';
 import { App } from './views/app.js';
@@ -10,7 +12,9 @@ import './style/all.css';
 
 applyTheme();
 ignoreInputMethodKeys();
+void loadServerSettings();
 void speak().then(() => {
   openSession();
+  finishSso();
   render(<App />, document.body);
 });

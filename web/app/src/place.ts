@@ -1,6 +1,6 @@
 // Where the person is: which conversation is open, and what lies over it. The browser's "back" leads where people
 // expect.
-import type { Conversation, Message } from '@chasqui/client';
+import type { Conversation, Message, Person } from '@chasqui/client';
 import { signal } from '@preact/signals';
 
 import { followHistory, pushLayer, setAddress } from './layers.js';
@@ -15,6 +15,8 @@ export type Sheet =
   | { kind: 'message'; message: Message; at: DOMRect }
   | { kind: 'messageInfo'; message: Message }
   | { kind: 'forward'; message: Message }
+  | { kind: 'reportMessage'; message: Message }
+  | { kind: 'reportPerson'; person: Person }
   | { kind: 'poll'; conversation: Conversation }
   | { kind: 'picture'; message: Message; place: number }
   | { kind: 'join'; link: string };
@@ -27,6 +29,7 @@ export interface Open {
 export const open = signal<Open | undefined>(undefined);
 export const sheet = signal<Sheet | undefined>(undefined);
 export const pinned = signal<Message[]>([]); // in the open conversation
+export const moderatedGroup = signal<Conversation | undefined>(undefined); // the open group, if the user is its admin
 export const notice = signal(''); // says in a line what has happened
 
 let noticeTimer: ReturnType<typeof setTimeout> | undefined;

@@ -49,7 +49,7 @@ export function plainText(message: Message, t: Texts): string {
     case 'change':
       return changeText(message, t);
     case 'deleted':
-      return t.wasDeleted;
+      return content.byModerator ? t.wasRemoved : t.wasDeleted;
     case 'expired':
       return t.hasExpired;
     case 'sealed':

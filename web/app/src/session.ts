@@ -2,19 +2,21 @@
 //
 // Only erase() deletes an account's data, and only after an explicit revocation by the server or a confirmed action of
 // the user. Every other failure locks the page, keeps the data and retries.
-import type { Account, AccountEvents, Conversation, Message } from '@chasqui/client';
+import type { Account, AccountEvents, Conversation, DeviceOptions, Message } from '@chasqui/client';
 import { signal } from '@preact/signals';
 
 import { loadClient } from './client.js';
 import { texts } from './i18n.js';
 import { eraseLocalData } from './local_data.js';
+import { hasSecretLink, takeLink } from './login/link.js';
+import { loadServerSettings } from './login/server_settings.js';
 import { isRefusal, reasonOf, refusalText } from './reason.js';
 
 export type LockCause = Exclude<AccountEvents['ended']['cause'], 'revoked'>;
 export type Session =
   | { state: 'opening' }
   | { state: 'out'; reason: string }
-  | { state: 'locked'; cause: LockCause; detail: string }
+  | { state: 'locked'; cause: LockCause; detail: string; handle: string | undefined }
   | { state: 'in'; account: Account };
 
 export const session = signal<Session>({ state: 'opening' });
@@ -27,7 +29,7 @@ export const isStorageEvictable = signal(false);
 const store = 'me';
 const loginKey = 'chasqui was here'; // its value changes with each login
 const userKey = 'chasqui user'; // the ID of the user who owns the drafts and caches
-const lockedKey = 'chasqui locked'; // set while the server does not know this device
+const lockedKey = 'chasqui locked'; // has the cause while the server refuses this device
 const erasingKey = 'chasqui erasing'; // set while erase() runs, so that a reload finishes it
 const retryMsMin = 1_000;
 const retryMsMax = 30_000;
@@ -103,9 +105,14 @@ async function enter(opened: Account): Promise<void> {
     const { isOnline, isSynced, isWebSocketBlocked } = opened;
     connection.value = { isOnline, isSynced, isWebSocketBlocked };
     if (isOnline) deviceLink = undefined; // whoever is logged in stays
+    const opensConsole = location.hash === '#admin'; // /admin has sent the user here to log in
+    if (isOnline && opensConsole) return location.replace('/admin');
     if (session.value.state !== 'in') {
-      if (isOnline || localStorage.getItem(lockedKey) === null) unlock();
-      else session.value = { state: 'locked', cause: 'unknown-device', detail: '' };
+      const locked = localStorage.getItem(lockedKey);
+      const cause = locked === 'expired' ? locked : 'unknown-device';
+      if (!isOnline && locked !== null)
+        session.value = { state: 'locked', cause, detail: '', handle: opened.me.handle };
+      else if (!opensConsole || opened.trouble) unlock();
     }
     raiseList();
     if (knowsServers) return;
@@ -117,6 +124,7 @@ async function enter(opened: Account): Promise<void> {
 }
 
 function onEnded({ cause, code, reason }: AccountEvents['ended']): void {
+  void loadServerSettings(); // for the login form
   if (cause === 'revoked') void erase(refusalText({ act: 'session', code, message: reason }));
   else lock(cause, cause === 'storage' || cause === 'other' ? reason : '');
 }
@@ -133,10 +141,14 @@ async function close(): Promise<void> {
 }
 
 function lock(cause: LockCause, detail: string): void {
-  if (cause === 'unknown-device') remember(lockedKey);
-  session.value = { state: 'locked', cause, detail };
+  if (cause === 'unknown-device' || cause === 'expired') remember(lockedKey, cause);
+  const locked = current;
+  session.value = { state: 'locked', cause, detail, handle: locked?.account.me.handle };
   stopListening();
-  void inTurn(close);
+  void inTurn(async () => {
+    if (current === locked) await close(); // A login that was already waiting for its turn may have replaced it.
+  });
+  if (cause === 'expired') return; // only a new login helps
   if (cause === 'replaced') return; // two copies that both retry would disconnect each other forever
   retryTimer = setTimeout(() => void retrySession(), retryMs);
   retryMs = Math.min(retryMs * 2, retryMsMax);
@@ -171,14 +183,14 @@ let hasLooked = false; // whether an account is here
 export function openSession(): void {
   const isPossible = isSecureContext;
   if (!isPossible || !wasHere()) session.value = { state: 'out', reason: isPossible ? '' : texts.value.needsHttps };
-  if (isPossible && location.hash.startsWith('#device=')) {
-    deviceLink = location.href;
-    history.replaceState(null, '', '/'); // the link contains a secret
-  }
+  if (isPossible) deviceLink = takeLink('device');
   if (isPossible) void inTurn(open);
   // A link that is pasted into the address of this very page does not load it.
   addEventListener('hashchange', () => {
-    if (location.hash.startsWith('#device=')) location.reload();
+    if (hasSecretLink()) location.reload();
+  });
+  addEventListener('storage', ({ key }) => {
+    if (key === loginKey && isExpired()) void retrySession(); // Another tab has logged in again, or erased the data.
   });
 }
 
@@ -228,18 +240,20 @@ async function logInByLink(link: string): Promise<void> {
   });
 }
 
-export interface Credentials {
-  handle: string;
-  password: string;
-  endsDevice?: number;
+function isExpired(): boolean {
+  return session.value.state === 'locked' && session.value.cause === 'expired';
 }
 
-export function logIn(kind: 'register' | 'login', credentials: Credentials): Promise<void> {
+// `start` signs up or logs in with the given options. After an expired login, they keep the account's data.
+export function logIn(start: (client: typeof Account, device: DeviceOptions) => Promise<Account>): Promise<void> {
   return inTurn(async () => {
     if (!hasLooked || localStorage.getItem(loginKey) !== loginId) await open();
-    if (session.value.state !== 'out') return; // somebody was logged in after all
+    const reauthenticate = isExpired();
+    if (session.value.state !== 'out' && !reauthenticate) return; // somebody was logged in after all
     const { Account } = await loadClient();
-    await enterNewLogin(await Account[kind]({ ...credentials, store, deviceName: deviceName() }));
+    stopListening();
+    await close();
+    await enterNewLogin(await start(Account, { store, deviceName: deviceName(), reauthenticate }));
   });
 }
 
@@ -262,8 +276,8 @@ export async function logOut(): Promise<void> {
 }
 
 // With a wrong password nothing has changed.
-export function unregister(password: string): Promise<void> {
-  return leave((leaving) => leaving.unregister(password));
+export function unregister(password: string, totp: string): Promise<void> {
+  return leave((leaving) => leaving.unregister(password, { totp }));
 }
 
 // As the owner of an account finds it among their devices.

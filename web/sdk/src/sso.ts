@@ -46,11 +46,16 @@ export async function startSso({ server, port }: StartSsoOptions): Promise<SsoAt
 function authorizationCode({ attempt, callback }: SsoLoginOptions): string {
   const parameters = new URLSearchParams(callback.trim().replace(/^[^?#]*[?#]/, ''));
   if ((parameters.get('sso') ?? parameters.get('state')) !== attempt.state)
-    throw new ChasquiError('INVALID_ARGUMENT', 'the callback belongs to another login attempt: start again');
+    throw new ChasquiError('INVALID_ARGUMENT', 'the callback belongs to another login attempt: start again').during(
+      'ssoCallback',
+    );
   const code = parameters.get('code');
   if (code) return code;
   const error = JSON.stringify(parameters.get('error')?.slice(0, 100) ?? '');
-  throw new ChasquiError('CANCELLED', `the identity provider ended the login with the error ${error}: start again`);
+  throw new ChasquiError(
+    'CANCELLED',
+    `the identity provider ended the login with the error ${error}: start again`,
+  ).during('ssoCallback');
 }
 
 /** @internal */

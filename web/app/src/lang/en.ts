@@ -18,6 +18,13 @@ export const en = {
   logIn: 'Log in',
   haveAccount: 'Have an account? Log in',
   noAccount: 'No account? Sign up',
+  continueWith: (provider: string): string => `Continue with ${provider}`,
+  invitationLink: 'Invitation link',
+  invitedToServer: 'You’ve been invited to create an account.',
+  haveInvitation: 'Have an invitation? Sign up',
+  forgotPassword: 'If you can’t log in, ask an administrator for a reset link.',
+  totpCode: 'Authentication code',
+  totpHint: 'Enter the code from your authenticator app, or a recovery code.',
   needsHttps: 'Chasqui needs a secure connection to store data. Use https://, or localhost on the server itself.',
   tooManyDevices: 'You have reached the device limit. Choose a device to log out.',
   seenDaysAgo: (days: number): string =>
@@ -101,6 +108,7 @@ export const en = {
   chooseUpTo: (most: number): string => `Select up to ${String(most)}`,
   votes: (count: number): string => plural(count, { one: '# vote', other: '# votes' }),
   wasDeleted: 'This message was deleted.',
+  wasRemoved: 'This message was removed by an administrator.',
   hasExpired: 'This message has expired.',
   notKnownYet: 'You need a newer version of Chasqui to view this message.',
   timerSet: (seconds: number): string =>
@@ -270,6 +278,7 @@ export const en = {
       'unknown-device':
         'The server doesn’t recognize this browser, perhaps after a restore. ' +
         'If this continues, ask your administrator.',
+      expired: 'Your login has expired. Log in again to continue.',
       replaced: 'Your session was opened from a copy of this browser’s data.',
       storage: 'Browser storage is full or unavailable. Free up some space or restart the browser.',
       other: 'Something went wrong. Check your connection.',
@@ -277,6 +286,7 @@ export const en = {
     dataIsKept: 'Your messages and drafts have not been deleted.',
     retry: 'Try again',
     logInAgain: 'Log in again…',
+    otherAccount: 'Use another account…',
     eraseWarning:
       'Logging in again deletes your data from this browser. ' +
       'Drafts and messages that the server doesn’t have will be lost.',
@@ -305,6 +315,18 @@ export const en = {
       RESOURCE_EXHAUSTED: 'Too many attempts. Try again in a few minutes.',
     },
     password: { UNAUTHENTICATED: 'Incorrect password.' },
+    ssoCallback: {
+      CANCELLED: 'The login was cancelled or refused by the identity provider.',
+      INVALID_ARGUMENT: 'This login was not started in this tab. Try again.',
+    },
+    sso: {
+      UNAUTHENTICATED: 'Single sign-on failed. Try again, or contact an administrator.',
+      PERMISSION_DENIED: 'Your account has no access to this server. Contact an administrator.',
+      UNAVAILABLE: 'Single sign-on is unavailable. Try again in a moment.',
+    },
+    reauthenticate: {
+      FAILED_PRECONDITION: 'This browser holds the data of another account. Log in with that account.',
+    },
     loginByLink: { UNAUTHENTICATED: 'This QR code is no longer valid. Create a new one on your other device.' },
     addDevice: { RESOURCE_EXHAUSTED: 'You have reached the device limit. Log out another device first.' },
     session: {
@@ -328,7 +350,7 @@ export const en = {
     },
     deletion: {
       FAILED_PRECONDITION: 'This message is no longer available.',
-      PERMISSION_DENIED: 'Only the sender can delete this message for everyone.',
+      PERMISSION_DENIED: 'Only the sender or a group admin can delete this message for everyone.',
     },
     reaction: { FAILED_PRECONDITION: 'This message is no longer available.' },
     pin: {
@@ -353,6 +375,17 @@ export const en = {
     user: { NOT_FOUND: 'Username not found.' },
     link: { NOT_FOUND: 'This file is no longer available.', PERMISSION_DENIED: 'This file is no longer available.' },
     setProfile: { INVALID_ARGUMENT: 'Your name must be a single line of up to 64 characters.' },
+  },
+  // By ChasquiError.reason, which takes precedence over `refusals`.
+  reasons: {
+    TOTP_REQUIRED: 'Enter your authentication code.',
+    TOTP_INVALID: 'This code is incorrect or already used. Try the next one.',
+    WRONG_PASSWORD: 'Incorrect password.',
+    SUSPENDED: 'This account is suspended. Contact an administrator.',
+    REGISTRATION_CLOSED: 'Sign-up is closed. Ask an administrator for an account.',
+    INVITATION_REQUIRED: 'You need an invitation from an administrator to sign up.',
+    LINK_INVALID: 'This link is incomplete or no longer valid. Ask an administrator for a new one.',
+    PASSWORD_LOGIN_DISABLED: 'Password login is turned off on this server.',
   },
   browserRefusals: {
     NotAllowedError: 'Your browser blocked this action. Allow it in the site settings.',

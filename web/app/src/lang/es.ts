@@ -19,6 +19,13 @@ export const es: Texts = {
   logIn: 'Iniciar sesión',
   haveAccount: '¿Ya tienes cuenta? Inicia sesión',
   noAccount: '¿No tienes cuenta? Regístrate',
+  continueWith: (provider) => `Continuar con ${provider}`,
+  invitationLink: 'Enlace de invitación',
+  invitedToServer: 'Te han invitado a crear una cuenta.',
+  haveInvitation: '¿Tienes una invitación? Regístrate',
+  forgotPassword: 'Si no puedes entrar, pide a un administrador un enlace de restablecimiento.',
+  totpCode: 'Código de autenticación',
+  totpHint: 'Introduce el código de tu aplicación de autenticación o un código de recuperación.',
   needsHttps:
     'Chasqui necesita una conexión segura para guardar datos. Usa https://, o localhost en el propio servidor.',
   tooManyDevices: 'Has alcanzado el límite de dispositivos. Elige en cuál cerrar sesión.',
@@ -108,6 +115,7 @@ export const es: Texts = {
   chooseUpTo: (most) => `Selecciona hasta ${String(most)}`,
   votes: (count) => plural(count, { one: '# voto', other: '# votos' }),
   wasDeleted: 'Se eliminó este mensaje.',
+  wasRemoved: 'Un administrador eliminó este mensaje.',
   hasExpired: 'Este mensaje ha caducado.',
   notKnownYet: 'Necesitas una versión más reciente de Chasqui para ver este mensaje.',
   timerSet: (seconds) =>
@@ -283,6 +291,7 @@ export const es: Texts = {
       'unknown-device':
         'El servidor no reconoce este navegador, quizá tras una restauración. ' +
         'Si continúa, consulta a tu administrador.',
+      expired: 'Tu sesión ha caducado. Vuelve a iniciarla para continuar.',
       replaced: 'Tu sesión se abrió desde una copia de los datos de este navegador.',
       storage:
         'El almacenamiento del navegador está lleno o no está disponible. Libera espacio o reinicia el navegador.',
@@ -291,6 +300,7 @@ export const es: Texts = {
     dataIsKept: 'Tus mensajes y borradores no se han borrado.',
     retry: 'Reintentar',
     logInAgain: 'Volver a iniciar sesión…',
+    otherAccount: 'Usar otra cuenta…',
     eraseWarning:
       'Volver a iniciar sesión borra tus datos de este navegador. ' +
       'Se perderán los borradores y los mensajes que el servidor no tenga.',
@@ -319,6 +329,18 @@ export const es: Texts = {
       RESOURCE_EXHAUSTED: 'Demasiados intentos. Inténtalo de nuevo en unos minutos.',
     },
     password: { UNAUTHENTICATED: 'Contraseña incorrecta.' },
+    ssoCallback: {
+      CANCELLED: 'El proveedor de identidad canceló o rechazó el inicio de sesión.',
+      INVALID_ARGUMENT: 'Este inicio de sesión no comenzó en esta pestaña. Inténtalo de nuevo.',
+    },
+    sso: {
+      UNAUTHENTICATED: 'El inicio de sesión único falló. Inténtalo de nuevo o contacta con un administrador.',
+      PERMISSION_DENIED: 'Tu cuenta no tiene acceso a este servidor. Contacta con un administrador.',
+      UNAVAILABLE: 'El inicio de sesión único no está disponible. Inténtalo de nuevo en un momento.',
+    },
+    reauthenticate: {
+      FAILED_PRECONDITION: 'Este navegador guarda los datos de otra cuenta. Inicia sesión con esa cuenta.',
+    },
     loginByLink: { UNAUTHENTICATED: 'Este código QR ya no es válido. Genera uno nuevo en tu otro dispositivo.' },
     addDevice: { RESOURCE_EXHAUSTED: 'Has alcanzado el límite de dispositivos. Cierra sesión en uno primero.' },
     session: {
@@ -342,7 +364,7 @@ export const es: Texts = {
     },
     deletion: {
       FAILED_PRECONDITION: 'Este mensaje ya no está disponible.',
-      PERMISSION_DENIED: 'Solo el remitente puede eliminar este mensaje para todos.',
+      PERMISSION_DENIED: 'Solo el remitente o un administrador del grupo puede eliminar este mensaje para todos.',
     },
     reaction: { FAILED_PRECONDITION: 'Este mensaje ya no está disponible.' },
     pin: {
@@ -370,6 +392,16 @@ export const es: Texts = {
       PERMISSION_DENIED: 'Este archivo ya no está disponible.',
     },
     setProfile: { INVALID_ARGUMENT: 'El nombre debe ser una sola línea de hasta 64 caracteres.' },
+  },
+  reasons: {
+    TOTP_REQUIRED: 'Introduce tu código de autenticación.',
+    TOTP_INVALID: 'El código es incorrecto o ya se usó. Prueba con el siguiente.',
+    WRONG_PASSWORD: 'Contraseña incorrecta.',
+    SUSPENDED: 'Esta cuenta está suspendida. Contacta con un administrador.',
+    REGISTRATION_CLOSED: 'El registro está cerrado. Pide una cuenta a un administrador.',
+    INVITATION_REQUIRED: 'Necesitas una invitación de un administrador para registrarte.',
+    LINK_INVALID: 'Este enlace está incompleto o ya no es válido. Pide uno nuevo a un administrador.',
+    PASSWORD_LOGIN_DISABLED: 'El inicio de sesión con contraseña está desactivado en este servidor.',
   },
   browserRefusals: {
     NotAllowedError: 'El navegador bloqueó esta acción. Permítela en los ajustes del sitio.',

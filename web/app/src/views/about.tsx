@@ -3,15 +3,17 @@ import type { Conversation, Group } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { details } from '../account/details.js';
+import { accountTexts } from '../account/texts.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { hasLeft, isOwnNotes, shownHandle, titleOf } from '../people.js';
-import { attempt, personLink } from '../place.js';
+import { attempt, personLink, sheet } from '../place.js';
 import { connection, raiseList } from '../session.js';
 import { showSent } from '../timeline.js';
 import { watchNames } from '../watch.js';
 import { AboutGroup } from './about_group.js';
-import { Avatar } from './avatar.js';
+import { Avatar, BotBadge } from './avatar.js';
 import { closeSheet, Dialog } from './dialog.js';
 import { Icon } from './icon.js';
 
@@ -28,6 +30,7 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
         <Avatar conversation={conversation} size="large" />
         <h3>
           <bdi>{titleOf(conversation)}</bdi>
+          <BotBadge person={other} />
         </h3>
         {other && (
           <button
@@ -49,6 +52,15 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
           <Disappearing conversation={conversation} />
           {other ? <Blocking conversation={conversation} /> : <AboutGroup group={conversation as Group} />}
         </>
+      )}
+      {other && !isOwnNotes(conversation) && details.value && (
+        <button
+          type="button"
+          class="button grave"
+          onClick={() => (sheet.value = { kind: 'reportPerson', person: other })}
+        >
+          <Icon name="flag" /> {accountTexts().report}
+        </button>
       )}
     </Dialog>
   );

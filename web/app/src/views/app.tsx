@@ -1,6 +1,8 @@
 // The whole page: a welcome, or conversations (chats.tsx). The code for the latter comes once the former can be used.
 import type { JSX } from 'preact';
 
+import { resetLink } from '../login/link.js';
+import { serverSettings } from '../login/server_settings.js';
 import { session, wasHere } from '../session.js';
 import { later } from './later.js';
 import { Locked } from './locked.js';
@@ -8,12 +10,15 @@ import { Welcome } from './welcome.js';
 
 const opening = <main class="opening" aria-busy="true" />;
 const chats = later(async () => (await import('./chats.js')).Chats, opening);
+const reset = later(async () => (await import('../login/reset_password.js')).ResetPassword, opening);
 if (wasHere()) chats.load();
 else addEventListener('usable', chats.load, { once: true });
 
 export function App(): JSX.Element {
   const { value } = session;
-  if (value.state === 'out') return <Welcome reason={value.reason} />;
-  if (value.state === 'locked') return <Locked cause={value.cause} detail={value.detail} />;
+  if (resetLink.value && isSecureContext) return <reset.View />;
+  if (value.state === 'out')
+    return serverSettings.value ? <Welcome settings={serverSettings.value} reason={value.reason} /> : opening;
+  if (value.state === 'locked') return <Locked cause={value.cause} detail={value.detail} handle={value.handle} />;
   return value.state === 'opening' ? opening : <chats.View />;
 }

@@ -2,6 +2,7 @@
 import type { Conversation, Group, Person } from '@chasqui/client';
 import type { JSX } from 'preact';
 
+import { accountTexts } from '../account/texts.js';
 import { faceOf, faceOfGroup } from '../faces.js';
 import { isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
 import { watchNames } from '../watch.js';
@@ -30,6 +31,20 @@ export function Face({ person, size = '' }: { person: Person; size?: string }): 
   );
 }
 
+// Like a small Face, but it does not fetch the picture.
+export function Initials({ person }: { person: Person }): JSX.Element {
+  return (
+    <span class={`avatar hue-${String(hueOf(person.id))} small`} aria-hidden="true">
+      {initials(nameOf(person))}
+    </span>
+  );
+}
+
+export function BotBadge({ person }: { person: Person | undefined }): JSX.Element | null {
+  watchNames();
+  return person?.isBot ? <span class="bot">{accountTexts().bot}</span> : null;
+}
+
 export function Avatar({ conversation, size = '' }: { conversation: Conversation; size?: string }): JSX.Element {
   watchNames();
   const { other } = conversation;
@@ -49,6 +64,7 @@ export function Name({ person }: { person: Person }): JSX.Element {
   return (
     <>
       <bdi class="name">{nameOf(person)}</bdi>
+      <BotBadge person={person} />
       {person.name && (
         <span class="handle">
           <bdi>@{shownHandle(person)}</bdi>

@@ -14,7 +14,7 @@ import { connection, listVersion, raiseList } from '../session.js';
 import { shortTime } from '../times.js';
 import { hearWriters, Timeline } from '../timeline.js';
 import { useMessage, watchNames } from '../watch.js';
-import { Avatar } from './avatar.js';
+import { Avatar, BotBadge } from './avatar.js';
 import { Composer } from './composer.js';
 import { IconButton, Icon } from './icon.js';
 import { Messages } from './messages.js';
@@ -74,6 +74,7 @@ function Head({ conversation }: { conversation: Conversation }): JSX.Element {
         <span class="head-text">
           <span class="head-title">
             <bdi class="name">{titleOf(conversation)}</bdi>
+            <BotBadge person={other} />
             {other?.name && !isOwnNotes(conversation) && <bdi class="handle">@{shownHandle(other)}</bdi>}
           </span>
           <small>{state}</small>

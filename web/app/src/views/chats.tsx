@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 
+import { AccountNotices } from '../account/notices.js';
 import { question } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { followAddress, open, sheet } from '../place.js';
@@ -26,12 +27,15 @@ export function Chats(): JSX.Element {
   const { value } = open;
   return (
     <div class={value ? 'chats has-open' : 'chats'}>
-      {connection.value.isWebSocketBlocked && (
-        <p class="connection-banner" role="alert">
-          {t.webSocketBlocked}
-        </p>
-      )}
-      <RestoreNotice />
+      <div class="banners">
+        {connection.value.isWebSocketBlocked && (
+          <p class="connection-banner" role="alert">
+            {t.webSocketBlocked}
+          </p>
+        )}
+        <RestoreNotice />
+        <AccountNotices />
+      </div>
       <Sidebar />
       <main class="open">
         {value ? (

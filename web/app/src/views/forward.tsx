@@ -1,5 +1,5 @@
 // To whom a message goes on.
-import type { Message } from '@chasqui/client';
+import type { Conversation, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
@@ -10,10 +10,12 @@ import { texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
 import { hasLeft, titleOf } from '../people.js';
 import { rememberOriginal } from '../pictures.js';
-import { show, tell } from '../place.js';
+import { attempt, show, tell } from '../place.js';
+import { account } from '../session.js';
 import { showSent } from '../timeline.js';
 import { Avatar } from './avatar.js';
 import { Dialog } from './dialog.js';
+import { DirectoryResults, useDirectory } from './directory.js';
 import { Rows } from './rows.js';
 
 export function Forward({ message }: { message: Message }): JSX.Element {
@@ -22,6 +24,15 @@ export function Forward({ message }: { message: Message }): JSX.Element {
   const found = conversations('known')
     .filter(isCalled(words))
     .filter((one) => !hasLeft(one));
+  const people = useDirectory(words)?.filter(({ id }) => !found.some(({ other }) => other?.id === id));
+  const forwardTo = (one: Conversation): void =>
+    ifConfirmed(t.forward, t.confirm.forward(titleOf(one)), () => {
+      if (isErased(message)) return tell(t.messageUnavailable);
+      const sent = one.forward(message);
+      rememberOriginal(sent, message);
+      showSent(sent);
+      show(one);
+    });
   return (
     <Dialog title={t.forwardTo}>
       <input
@@ -33,31 +44,22 @@ export function Forward({ message }: { message: Message }): JSX.Element {
           setWords(event.currentTarget.value);
         }}
       />
-      {found.length === 0 && <p class="nothing">{t.nothingFound}</p>}
+      {found.length === 0 && people?.length === 0 && <p class="nothing">{t.nothingFound}</p>}
       <Rows
         items={found}
         keyOf={(one) => one.id}
         rem={3.75}
         label={t.conversations}
         render={(one, tabIndex) => (
-          <button
-            type="button"
-            class="row"
-            tabIndex={tabIndex}
-            onClick={() => {
-              ifConfirmed(t.forward, t.confirm.forward(titleOf(one)), () => {
-                if (isErased(message)) return tell(t.messageUnavailable);
-                const sent = one.forward(message);
-                rememberOriginal(sent, message);
-                showSent(sent);
-                show(one);
-              });
-            }}
-          >
+          <button type="button" class="row" tabIndex={tabIndex} onClick={() => forwardTo(one)}>
             <Avatar conversation={one} size="small" />
             <bdi>{titleOf(one)}</bdi>
           </button>
         )}
+      />
+      <DirectoryResults
+        people={people}
+        choose={({ handle }) => attempt(account().conversation(handle).then(forwardTo))}
       />
     </Dialog>
   );

@@ -2,12 +2,14 @@
 import type { Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 
+import { details } from '../account/details.js';
+import { accountTexts } from '../account/texts.js';
 import { beginEdit, beginReply, isEditable } from '../composer/draft.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts, type Texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
 import { hasLeft } from '../people.js';
-import { attempt, pinned, sheet, tell, type Sheet } from '../place.js';
+import { attempt, moderatedGroup, pinned, sheet, tell, type Sheet } from '../place.js';
 import { dropShown } from '../timeline.js';
 import { save } from '../pictures.js';
 import { useMessage } from '../watch.js';
@@ -89,7 +91,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
       },
     ],
     [
-      isMine && isActive,
+      (isMine || moderatedGroup.value === message.conversation) && isActive,
       {
         icon: 'trash',
         label: t.deleteForAll,
@@ -100,6 +102,10 @@ function actionsOf(message: Message, t: Texts): Action[] {
           });
         },
       },
+    ],
+    [
+      !isMine && !isErased(message) && details.value !== undefined,
+      { icon: 'flag', label: accountTexts().report, run: show({ kind: 'reportMessage', message }) },
     ],
   ];
   return all.filter(([isPossible]) => isPossible).map(([, action]) => action);

@@ -2,26 +2,42 @@
 import type { Account, OwnDevice } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { encode } from 'uqr';
 
+import { details, loadDetails } from '../account/details.js';
+import { accountTexts } from '../account/texts.js';
+import { Totp } from '../account/totp.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
+import { serverSettings } from '../login/server_settings.js';
 import { download } from '../pictures.js';
 import { attempt, tell } from '../place.js';
 import { account, connection, unregister } from '../session.js';
 import { fullTime, shortTime } from '../times.js';
+import { textOf, TotpField } from './fields.js';
 import { Icon, IconButton } from './icon.js';
+import { QrCode } from './qr_code.js';
 
 const codeMs = 120_000;
 const downloadMs = 60_000; // for the browser to begin with a file
 
 export function OwnAccount(): JSX.Element {
+  const t = accountTexts();
+  useEffect(() => void loadDetails(account()), []);
+  const me = details.value;
+  const usesPassword = me?.hasPassword !== false && serverSettings.value?.password_login !== false;
+  const withoutPassword = me?.hasSso ? t.managedBySso : texts.value.reasons.PASSWORD_LOGIN_DISABLED;
   return (
     <>
       <Devices />
-      <ChangePassword />
+      {usesPassword ? <ChangePassword /> : <small>{withoutPassword}</small>}
+      {usesPassword && me && (
+        <details>
+          <summary>{t.totp}</summary>
+          <Totp details={me} />
+        </details>
+      )}
       <DownloadData />
-      <DeleteAccount />
+      {usesPassword && <DeleteAccount />}
     </>
   );
 }
@@ -124,7 +140,7 @@ function LinkDevice({ changed }: { changed: () => void }): JSX.Element {
       </button>
       {code && (
         <figure class="code">
-          <Code text={code.link} />
+          <QrCode text={code.link} label={t.linkDevice} />
           <figcaption>{t.photographCode}</figcaption>
           <button
             type="button"
@@ -138,16 +154,6 @@ function LinkDevice({ changed }: { changed: () => void }): JSX.Element {
         </figure>
       )}
     </>
-  );
-}
-
-function Code({ text }: { text: string }): JSX.Element {
-  const { data, size } = encode(text, { border: 2 });
-  const dark = data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${String(x)} ${String(y)}h1v1h-1z` : '')));
-  return (
-    <svg viewBox={`0 0 ${String(size)} ${String(size)}`} role="img" aria-label={texts.value.linkDevice}>
-      <path d={dark.join('')} />
-    </svg>
   );
 }
 
@@ -175,7 +181,10 @@ function ChangePassword(): JSX.Element {
   const t = texts.value;
   const change = async (form: HTMLFormElement): Promise<void> => {
     const said = new FormData(form);
-    await account().changePassword(textOf(said, 'present'), textOf(said, 'new'), { endsOthers: said.has('others') });
+    await account().changePassword(textOf(said, 'present'), textOf(said, 'new'), {
+      endsOthers: said.has('others'),
+      totp: textOf(said, 'totp'),
+    });
     form.reset();
   };
   return (
@@ -197,6 +206,7 @@ function ChangePassword(): JSX.Element {
           {t.newPassword}
           <input type="password" name="new" autocomplete="new-password" required />
         </label>
+        {details.value?.hasTotp && <TotpField />}
         <label class="switch">
           <input type="checkbox" name="others" /> {t.endOthers}
         </label>
@@ -248,7 +258,8 @@ function DeleteAccount(): JSX.Element {
         class="form"
         onSubmit={(event) => {
           event.preventDefault();
-          attempt(unregister(textOf(new FormData(event.currentTarget), 'password')));
+          const data = new FormData(event.currentTarget);
+          attempt(unregister(textOf(data, 'password'), textOf(data, 'totp')));
         }}
       >
         <p>{t.deletionMeans(account().me.handle)}</p>
@@ -256,13 +267,9 @@ function DeleteAccount(): JSX.Element {
           {t.password}
           <input type="password" name="password" autocomplete="current-password" required />
         </label>
+        {details.value?.hasTotp && <TotpField />}
         <button class="button grave">{t.deleteAccount}</button>
       </form>
     </details>
   );
-}
-
-function textOf(form: FormData, name: string): string {
-  const value = form.get(name);
-  return typeof value === 'string' ? value : '';
 }

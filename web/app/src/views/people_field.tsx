@@ -1,5 +1,5 @@
 // Chooses people: by their handles as typed, or from those one writes with.
-import { folded } from '@chasqui/client';
+import { folded, type Person } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
@@ -10,6 +10,7 @@ import { parseAddress } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { account } from '../session.js';
 import { Face, Name } from './avatar.js';
+import { DirectoryResults, useDirectory } from './directory.js';
 import { IconButton } from './icon.js';
 
 const shownMax = 6;
@@ -43,11 +44,14 @@ export function PeopleField({ value, change, isThere = () => false }: Props): JS
   const { handles: chosen, typed } = value;
   const [trouble, setTrouble] = useState('');
   const words = folded(typed.trim().replace(/^@/, ''));
+  const canAdd = ({ handle }: Person): boolean => !chosen.includes(handle) && !isThere(handle);
+  const choose = ({ handle }: Person): void => change({ handles: [...chosen, handle], typed: '' });
   const known = conversations('known')
     .filter((one) => one.other && !isOwnNotes(one))
     .flatMap(({ other }) => (other ? [other] : []))
-    .filter((person) => !chosen.includes(person.handle) && !isThere(person.handle))
+    .filter(canAdd)
     .filter((person) => folded(nameOf(person)).includes(words) || person.handle.includes(words));
+  const others = useDirectory(typed)?.filter((person) => canAdd(person) && !known.some(({ id }) => id === person.id));
   const add = async (): Promise<void> => {
     setTrouble('');
     try {
@@ -99,13 +103,7 @@ export function PeopleField({ value, change, isThere = () => false }: Props): JS
       <ul class="people">
         {known.slice(0, shownMax).map((person) => (
           <li key={person.id}>
-            <button
-              type="button"
-              class="row"
-              onClick={() => {
-                change({ handles: [...chosen, person.handle], typed: '' });
-              }}
-            >
+            <button type="button" class="row" onClick={() => choose(person)}>
               <Face person={person} size="small" />
               <span>
                 <Name person={person} />
@@ -114,6 +112,7 @@ export function PeopleField({ value, change, isThere = () => false }: Props): JS
           </li>
         ))}
       </ul>
+      <DirectoryResults people={others?.slice(0, shownMax)} choose={choose} />
     </div>
   );
 }

@@ -7,6 +7,7 @@ import { discardDraft, draftSummary, watchDraft } from '../composer/draft.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { hasLeft } from '../people.js';
+import { moderatedGroup } from '../place.js';
 import { connection } from '../session.js';
 import { fullTime } from '../times.js';
 
@@ -28,6 +29,9 @@ export function useRestriction(conversation: Conversation): string {
     });
   }, [conversation, isOnline]);
   const me = info?.members.find(({ person }) => person === account.me);
+  useEffect(() => {
+    moderatedGroup.value = me && me.role !== 'member' ? conversation : undefined;
+  }, [conversation, me?.role]);
   const mutedMs = (me?.mutedUntil?.getTime() ?? 0) - Date.now();
   useEffect(() => {
     if (!info || mutedMs <= 0) return undefined;

@@ -3,6 +3,8 @@ import type { Privacy, PrivacySettings } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { details } from '../account/details.js';
+import { accountTexts } from '../account/texts.js';
 import { drafts } from '../composer/draft.js';
 import { allEntries } from '../composer/outbox.js';
 import { ifConfirmed } from '../confirm.js';
@@ -58,6 +60,11 @@ export function Settings(): JSX.Element {
         >
           <Icon name="pin" /> {t.notesToSelf}
         </button>
+        {details.value?.isAdmin && (
+          <a class="button" href="/admin">
+            <Icon name="settings" /> {accountTexts().adminConsole}
+          </a>
+        )}
       </div>
       <h3>{t.appearance}</h3>
       <Choice

@@ -1,6 +1,7 @@
 // Everything that opens over the page: loaded apart (app.tsx).
 import type { JSX } from 'preact';
 
+import { Report } from '../account/report.js';
 import type { Sheet } from '../place.js';
 import { About } from './about.js';
 import { Forward } from './forward.js';
@@ -26,6 +27,10 @@ export function SheetOf({ value }: { value: Sheet }): JSX.Element {
       return <MessageInfo message={value.message} />;
     case 'forward':
       return <Forward message={value.message} />;
+    case 'reportMessage':
+      return <Report person={value.message.from} message={value.message} />;
+    case 'reportPerson':
+      return <Report person={value.person} />;
     case 'poll':
       return <PollForm conversation={value.conversation} />;
     case 'picture':

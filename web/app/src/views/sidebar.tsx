@@ -17,7 +17,8 @@ import { searchWords, useSearch } from '../search.js';
 import { account, connection, listVersion } from '../session.js';
 import { shortTime } from '../times.js';
 import { useMessage, watchNames } from '../watch.js';
-import { Avatar, Face } from './avatar.js';
+import { Avatar, BotBadge, Face } from './avatar.js';
+import { DirectoryResults, useDirectory } from './directory.js';
 import { excerpt } from './highlight.js';
 import { Icon, IconButton } from './icon.js';
 import { Rows } from './rows.js';
@@ -194,6 +195,7 @@ function Row({ conversation, tabIndex }: { conversation: Conversation; tabIndex:
         <span class="row-line">
           <span class="row-title">
             <bdi>{titleOf(conversation)}</bdi>
+            <BotBadge person={conversation.other} />
           </span>
           {last && <time dateTime={last.time.toISOString()}>{shortTime(last.time)}</time>}
         </span>
@@ -229,6 +231,7 @@ function Found({ words, done }: { words: string; done: () => void }): JSX.Elemen
   const messages = useSearch(words);
   const known = conversations('known').filter(isCalled(words));
   const address = parseAddress(words);
+  const people = useDirectory(words)?.filter(({ id }) => !known.some(({ other }) => other?.id === id));
   const isKnown = address && 'handle' in address && known.some((one) => one.other?.handle === address.handle);
   return (
     <div class="found">
@@ -251,6 +254,13 @@ function Found({ words, done }: { words: string; done: () => void }): JSX.Elemen
       {known.slice(0, 20).map((one) => (
         <Row key={one.id} conversation={one} tabIndex={0} />
       ))}
+      <DirectoryResults
+        people={people}
+        choose={({ handle }) => {
+          attempt(showPerson(handle));
+          done();
+        }}
+      />
       {messages && messages.length > 0 && <h2>{t.messages}</h2>}
       {messages?.map((message) => (
         <button
@@ -275,7 +285,9 @@ function Found({ words, done }: { words: string; done: () => void }): JSX.Elemen
           </span>
         </button>
       ))}
-      {!address && known.length === 0 && messages?.length === 0 && <p class="nothing">{t.nothingFound}</p>}
+      {!address && known.length === 0 && people?.length === 0 && messages?.length === 0 && (
+        <p class="nothing">{t.nothingFound}</p>
+      )}
     </div>
   );
 }

@@ -1,0 +1,38 @@
+// Notices about the account above the chats: a password reset, and an invitation that was opened while logged in.
+import type { JSX } from 'preact';
+
+import { Records } from '../composer/records.js';
+import { texts } from '../i18n.js';
+import { dismissedPrefix } from '../local_data.js';
+import { invitationLink } from '../login/link.js';
+import { fullTime } from '../times.js';
+import { IconButton } from '../views/icon.js';
+import { details } from './details.js';
+import { accountTexts } from './texts.js';
+
+const dismissed = new Records<number>(dismissedPrefix); // "reset" has the time of the last dismissed reset
+
+function Banner({ text, dismiss }: { text: string; dismiss: () => void }): JSX.Element {
+  return (
+    <div class="account-notice" role="alert">
+      <p>{text}</p>
+      <IconButton icon="close" label={texts.value.dismiss} onClick={dismiss} />
+    </div>
+  );
+}
+
+export function AccountNotices(): JSX.Element {
+  const t = accountTexts();
+  const reset = details.value?.passwordReset;
+  return (
+    <>
+      {reset && dismissed.all.value.get('reset') !== reset.time.getTime() && (
+        <Banner
+          text={t.passwordWasReset(fullTime(reset.time), reset.by)}
+          dismiss={() => dismissed.set('reset', reset.time.getTime())}
+        />
+      )}
+      {invitationLink.value && <Banner text={t.alreadyLoggedIn} dismiss={() => (invitationLink.value = '')} />}
+    </>
+  );
+}

@@ -1,0 +1,85 @@
+// The settings section that turns two-factor authentication on and off.
+import type { AccountDetails, TotpSetup } from '@chasqui/client';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+
+import { texts } from '../i18n.js';
+import { attempt, tell } from '../place.js';
+import { account } from '../session.js';
+import { Field, textOf, TotpField } from '../views/fields.js';
+import { Form } from '../views/form.js';
+import { QrCode } from '../views/qr_code.js';
+import { loadDetails } from './details.js';
+import { accountTexts } from './texts.js';
+
+export function Totp({ details }: { details: AccountDetails }): JSX.Element {
+  const t = { ...texts.value, ...accountTexts() };
+  const { api } = account();
+  const [setup, setSetup] = useState<TotpSetup>();
+  const [codes, setCodes] = useState<string[]>();
+  const begin = async (data: FormData): Promise<void> => setSetup(await api.beginTotp(textOf(data, 'password')));
+  const confirm = async (data: FormData): Promise<void> => {
+    setCodes(await api.confirmTotp(textOf(data, 'totp')));
+    setSetup(undefined);
+    await loadDetails(account());
+  };
+  const disable = async (data: FormData): Promise<void> => {
+    await api.disableTotp(textOf(data, 'password'), textOf(data, 'totp'));
+    await loadDetails(account());
+    tell(t.totpIsOff);
+  };
+  const password = <Field name="password" isPassword autocomplete="current-password" label={t.confirmWithPassword} />;
+
+  if (codes) return <RecoveryCodes codes={codes} close={() => setCodes(undefined)} />;
+  if (setup)
+    return (
+      <Form key="confirm" action={t.turnOn} submit={confirm}>
+        <figure class="code">
+          <figcaption>{t.scanTotp}</figcaption>
+          <QrCode text={setup.uri} label={t.totpQrCode} />
+          <code dir="ltr">{setup.secret.replace(/.{4}(?=.)/g, '$& ')}</code>
+        </figure>
+        <TotpField hint={false} inputMode="numeric" takesFocus />
+      </Form>
+    );
+  return details.hasTotp ? (
+    <Form key="disable" action={t.turnOff} isDestructive submit={disable}>
+      <p>{t.totpIsOn(String(details.recoveryCodesLeft))}</p>
+      {password}
+      <TotpField />
+    </Form>
+  ) : (
+    <Form key="begin" action={t.setUp} submit={begin}>
+      <p>{t.totpPurpose}</p>
+      {password}
+    </Form>
+  );
+}
+
+function RecoveryCodes({ codes, close }: { codes: string[]; close: () => void }): JSX.Element {
+  const t = { ...texts.value, ...accountTexts() };
+  return (
+    <div class="form">
+      <p role="alert">{t.saveRecoveryCodes}</p>
+      <ul class="recovery-codes" dir="ltr">
+        {codes.map((code) => (
+          <li key={code}>
+            <code>{code}</code>
+          </li>
+        ))}
+      </ul>
+      <div class="buttons">
+        <button
+          type="button"
+          class="button"
+          onClick={() => attempt(navigator.clipboard.writeText(codes.join('\n')), t.copied)}
+        >
+          {t.copy}
+        </button>
+        <button type="button" class="button main" onClick={close}>
+          {t.done}
+        </button>
+      </div>
+    </div>
+  );
+}
