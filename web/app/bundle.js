@@ -36,6 +36,8 @@ const usual = {
   legalComments: 'none',
   charset: 'utf8',
   logLevel: 'warning',
+  jsx: 'automatic',
+  jsxImportSource: 'preact',
 };
 const bundled = await build({
   ...usual,
@@ -48,8 +50,6 @@ const bundled = await build({
   metafile: true,
   entryNames: '[name]-[hash]',
   chunkNames: '[name]-[hash]',
-  jsx: 'automatic',
-  jsxImportSource: 'preact',
   alias: {
     '@chasqui/client': join(here, '../sdk/src/index.ts'),
     '#platform': join(here, '../sdk/src/platform_web.ts'),
@@ -85,34 +85,38 @@ const boot = transformSync(read('boot.js').toString(), {
     CORE: JSON.stringify(corePlace),
   },
 }).code.trim();
-const styleText = style.text.trim();
-const page = read('index.html')
-  .toString()
-  .replace(/\n\s*/g, '')
-  .replace('%STYLE%', () => styleText)
-  .replace('%BOOT%', () => boot);
 
 const own = (text) => `'sha256-${hash(text, 'base64')}'`;
 const nothing = "default-src 'none'; frame-ancestors 'none'";
-const pagePolicy = [
-  "default-src 'none'",
-  `script-src ${own(boot)} 'strict-dynamic' 'wasm-unsafe-eval'`,
-  `style-src ${own(styleText)}`,
-  "img-src 'self' blob:",
-  "media-src 'self' blob:",
-  "connect-src 'self'",
-  "worker-src 'self'",
-  "manifest-src 'self'",
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-  "require-trusted-types-for 'script'",
-  'trusted-types chasqui',
-].join('; ');
+
+// Returns index.html with this inline script and style sheet, and the CSP that allows them.
+function page(script, styleText) {
+  const html = read('index.html')
+    .toString()
+    .replace(/\n\s*/g, '')
+    .replace('%STYLE%', () => styleText)
+    .replace('%BOOT%', () => script);
+  const policy = [
+    "default-src 'none'",
+    `script-src ${own(script)} 'strict-dynamic' 'wasm-unsafe-eval'`,
+    `style-src ${own(styleText)}`,
+    "img-src 'self' blob:",
+    "media-src 'self' blob:",
+    "connect-src 'self'",
+    "worker-src 'self'",
+    "manifest-src 'self'",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+    'trusted-types chasqui',
+  ].join('; ');
+  return { type: 'text/html; charset=utf-8', policy, bytes: Buffer.from(html) };
+}
 
 const javascript = 'text/javascript; charset=utf-8';
 const files = [
-  { path: '/', type: 'text/html; charset=utf-8', policy: pagePolicy, bytes: Buffer.from(page) },
+  { path: '/', ...page(boot, style.text.trim()) },
   { path: corePlace, type: 'application/wasm', bytes: core, lasts: true },
   ...scripts.map(({ path, contents }) => ({ path, type: javascript, bytes: Buffer.from(contents), lasts: true })),
   { path: '/icon.svg', type: 'image/svg+xml', bytes: read('icon.svg') },
@@ -132,6 +136,12 @@ files.push({
   policy: "default-src 'none'; connect-src 'self'",
   bytes: Buffer.from(worker.outputFiles[0].contents),
 });
+
+// The admin console is added after the service worker's list, so the chat never downloads it. It is a single file,
+// which also loads behind a proxy while the nodes run different versions.
+const admin = await build({ ...usual, entryPoints: [join(here, 'src/admin/main.tsx')], outdir: '/' });
+const adminText = (extension) => admin.outputFiles.find(({ path }) => path.endsWith(extension)).text.trim();
+for (const path of ['/admin', '/admin/']) files.push({ path, ...page(adminText('.js'), adminText('.css')) });
 
 // ------------------------------------------------------------------------------------------------------------ as C++
 

@@ -1,0 +1,124 @@
+// The response of /v1/admin/health, and the problems that it reveals.
+//
+// The console calls a process a node, as `chasqui cluster status` does. The thresholds for disks and backups are those
+// of the alert rules in packaging/prometheus/.
+import { age, count } from '../format.js';
+
+export interface ClusterNode {
+  process: number;
+  state: 'here' | 'linked' | 'new_store' | 'away';
+  standing: string;
+  address: string;
+  zone?: string;
+  leads: number;
+  holds: number;
+  awaits_repair?: boolean;
+}
+
+export interface Cluster {
+  processes: ClusterNode[];
+  places: number[][]; // For each shard, the nodes that hold its replicas.
+  map_at: number[];
+  shards: number;
+  without_leader: number;
+  incomplete: number;
+  moving: number;
+  awaits_upgrade: boolean;
+  store_damaged: boolean;
+  store_rebuilding: boolean;
+  clock_unconfirmed: boolean;
+  shards_with_gaps: number;
+}
+
+// The count in each bucket, and the sum of all values.
+export type Histogram = Record<string, number> & { sum: number };
+
+// The statistics of the node that served the request.
+export interface Stats {
+  uptime_ms: number;
+  sessions: number;
+  memory_bytes: number;
+  disk: number; // The disk pressure, from 0 to 2.
+  disk_bytes: number;
+  disk_free_bytes: number;
+  files_missing: number;
+  accepted_ms: Histogram;
+  limit_rejections: Record<string, number>;
+  backup_interval_ms?: number; // Absent without continuous backup.
+  backup_age_ms?: number; // Absent if the node leads no shard. The Unix time if there is no complete backup.
+  backup_archive_age_ms?: number;
+}
+
+export interface Health {
+  cluster: Cluster;
+  stats: Stats;
+}
+
+export interface Problem {
+  tone: 'warning' | 'bad';
+  text: string;
+}
+
+const backupAgeMsMax = 1e12; // A larger value is a Unix time.
+const archiveAgeMsMax = 60_000;
+
+export const isUp = ({ state }: ClusterNode): boolean => state === 'here' || state === 'linked';
+
+export function servingNode({ processes }: Cluster): number {
+  return processes.find(({ state }) => state === 'here')?.process ?? 0;
+}
+
+// Returns whether all, a majority, or too few of these nodes are reachable.
+export function replicaState({ processes }: Cluster, holders: number[]): 'good' | 'warning' | 'bad' {
+  const up = processes.filter((node) => isUp(node) && holders.includes(node.process)).length;
+  if (up === holders.length) return 'good';
+  return 2 * up > holders.length ? 'warning' : 'bad';
+}
+
+export function lastBackup({ backup_interval_ms, backup_age_ms }: Stats): string {
+  if (backup_interval_ms === undefined) return 'Not configured';
+  if (backup_age_ms === undefined) return 'Unknown';
+  return backup_age_ms > backupAgeMsMax ? 'None yet' : `${age(backup_age_ms)} ago`;
+}
+
+function nodeProblem({ process, state, awaits_repair }: ClusterNode): string {
+  if (awaits_repair) return `Node ${process} has a damaged store. It is rebuilt once the other nodes are verified.`;
+  if (state === 'new_store')
+    return `Node ${process} has a new disk. If the old one is lost, run “chasqui cluster replace ${process}”.`;
+  return `Node ${process} is unreachable. Check its process and its network.`;
+}
+
+function backupProblem({ backup_age_ms = 0, backup_interval_ms = 0, backup_archive_age_ms = 0 }: Stats): string {
+  if (backup_archive_age_ms > archiveAgeMsMax) return 'Archiving is more than a minute behind.';
+  if (backup_age_ms > backupAgeMsMax) return 'No backup has completed yet.';
+  return backup_age_ms > 1.5 * backup_interval_ms ? 'The next backup is overdue.' : '';
+}
+
+// Returns the most serious problems first.
+export function problemsOf({ cluster, stats }: Health): Problem[] {
+  const node = `Node ${servingNode(cluster)}`;
+  const lost = cluster.places.filter((holders) => replicaState(cluster, holders) === 'bad').length;
+  const down = cluster.processes.filter((process) => !isUp(process));
+  const backup = backupProblem(stats);
+  const critical = [
+    lost > 0 && `There is no quorum for ${count(lost, 'shard')}. Start the missing nodes.`,
+    replicaState(cluster, cluster.map_at) === 'bad' && 'The cluster map has no quorum. Start the missing nodes.',
+    cluster.without_leader > 0 && `${count(cluster.without_leader, 'shard')} without a leader cannot accept writes.`,
+    cluster.shards_with_gaps > 0 && `Rows are missing on all replicas of ${count(cluster.shards_with_gaps, 'shard')}.`,
+    cluster.store_damaged && `${node} has a damaged store. Check its log.`,
+    stats.disk > 0 && `${node} rejects ${stats.disk > 1 ? 'messages and uploads' : 'uploads'}. Free some disk space.`,
+  ];
+  const warnings = [
+    ...down.map(nodeProblem),
+    down.length === 0 && cluster.incomplete > 0 && 'Some replicas are catching up.',
+    cluster.store_rebuilding && `${node} is rebuilding a damaged store.`,
+    cluster.clock_unconfirmed && `${node} has an unconfirmed clock, which delays the erasure of expired content.`,
+    stats.disk === 0 && stats.disk_free_bytes < stats.disk_bytes / 10 && `${node} has less than 10% free disk space.`,
+    stats.files_missing > 0 && `${node} is missing ${count(stats.files_missing, 'attachment')}.`,
+    backup && `${backup} If this persists, check the log and backup.destination.`,
+    cluster.awaits_upgrade && 'This version’s new features are off until you run “chasqui cluster upgrade”.',
+  ];
+  const withTone = (tone: Problem['tone'], texts: (string | false)[]): Problem[] =>
+    texts.flatMap((text) => (text ? [{ tone, text }] : []));
+  return [...withTone('bad', critical), ...withTone('warning', warnings)];
+}

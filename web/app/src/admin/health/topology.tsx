@@ -1,0 +1,71 @@
+// The cluster's nodes, and the placement and availability of its shards.
+import type { JSX } from 'preact';
+
+import { count, number } from '../format.js';
+import { Badge, Panel, Table } from '../ui/elements.js';
+import { isUp, replicaState, type Cluster, type ClusterNode } from './status.js';
+
+const shownShardsMax = 1024;
+const replicaLabels = { good: 'All replicas reachable', warning: 'Replica unreachable', bad: 'No quorum' };
+
+function nodeBadge(node: ClusterNode): JSX.Element {
+  if (node.awaits_repair) return <Badge tone="bad">Damaged store</Badge>;
+  if (!isUp(node)) return <Badge tone="bad">{node.state === 'new_store' ? 'New disk' : 'Unreachable'}</Badge>;
+  if (node.standing === 'removed') return <Badge>Removed</Badge>;
+  return node.standing === 'drains' ? <Badge tone="warning">Draining</Badge> : <Badge tone="good">Up</Badge>;
+}
+
+export function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
+  return (
+    <Panel title="Nodes">
+      <Table
+        label="Nodes"
+        rows={cluster.processes.map((node) => ({ ...node, id: node.process })).sort((a, b) => a.id - b.id)}
+        columns={{
+          Node: ({ id, zone }) => (
+            <>
+              Node {id}
+              <small>{zone}</small>
+            </>
+          ),
+          Status: nodeBadge,
+          'Peer address': ({ address }) => address || 'Standalone',
+          Leads: ({ leads }) => count(leads, 'shard'),
+          Holds: ({ holds }) => count(holds, 'replica'),
+        }}
+      />
+    </Panel>
+  );
+}
+
+export function Shards({ cluster }: { cluster: Cluster }): JSX.Element {
+  const shards = cluster.places.map((holders, id) => ({ id, holders, state: replicaState(cluster, holders) }));
+  const shown = shards.slice(0, shownShardsMax);
+  return (
+    <Panel title="Shards" text={cluster.moving > 0 && `Moving ${count(cluster.moving, 'shard')} to other nodes.`}>
+      <div class="shards" aria-hidden="true">
+        {shown.map(({ id, state }) => (
+          <span key={id} class={`is-${state}`} title={`Shard ${id}: ${replicaLabels[state]}`} />
+        ))}
+      </div>
+      <p class="pills">
+        {(['good', 'warning', 'bad'] as const).map((tone) => {
+          const { length } = shards.filter(({ state }) => state === tone);
+          return length > 0 && <Badge key={tone} tone={tone}>{`${replicaLabels[tone]}: ${number(length)}`}</Badge>;
+        })}
+      </p>
+      <details>
+        <summary>List {shown.length < shards.length ? `the first ${number(shown.length)}` : 'all'} shards</summary>
+        <Table
+          label="Shards"
+          rows={shown}
+          columns={{
+            Shard: ({ id }) => `Shard ${id}`,
+            Nodes: ({ holders }) => holders.join(', '),
+            Status: ({ state }) => <Badge tone={state}>{replicaLabels[state]}</Badge>,
+          }}
+        />
+      </details>
+    </Panel>
+  );
+}

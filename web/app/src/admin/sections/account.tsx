@@ -1,0 +1,70 @@
+// The page of one user or bot.
+import type { JSX } from 'preact';
+
+import type { Session } from '../api.js';
+import { actorName, dateTime } from '../format.js';
+import type { Account } from '../types.js';
+import { ActionButton } from '../ui/dialogs.js';
+import { Badge, Facts, Heading, Panel } from '../ui/elements.js';
+import { Placeholder, useResource } from '../ui/resource.js';
+import { actionsFor } from './account_actions.js';
+import { Devices, IncomingWebhooks, Tokens } from './credentials.js';
+import { OutgoingWebhook } from './outgoing_webhook.js';
+
+export function AccountBadges({ account }: { account: Account }): JSX.Element {
+  return (
+    <span class="pills">
+      {account.is_suspended ? <Badge tone="bad">Suspended</Badge> : <Badge tone="good">Active</Badge>}
+      {account.is_admin && <Badge>Administrator</Badge>}
+      {account.is_bot && <Badge>Bot</Badge>}
+    </span>
+  );
+}
+
+export function loginMethods({ is_bot, has_password, has_sso, has_totp }: Account): string {
+  const methods = [is_bot && 'Tokens', has_password && 'Password', has_totp && 'TOTP', has_sso && 'Single sign-on'];
+  return methods.filter(Boolean).join(', ') || 'Not set up yet';
+}
+
+export function AccountPage({ user, ...session }: Session & { user: string }): JSX.Element {
+  const { value: account, error } = useResource<Account>(`/v1/admin/users/${encodeURIComponent(user)}`);
+  if (!account)
+    return (
+      <>
+        <Heading title="Account" />
+        <Placeholder error={error} />
+      </>
+    );
+  const resetMs = account.password_reset_ms;
+  const isOwn = account.id === session.me.id;
+  return (
+    <>
+      <Heading title={`@${account.handle}`} text={account.name && <bdi>{account.name}</bdi>} />
+      <Panel title="Account" text={isOwn && 'Only another administrator can suspend, delete or demote you.'}>
+        <Facts
+          values={{
+            Status: <AccountBadges account={account} />,
+            Login: loginMethods(account),
+            Created: dateTime(account.created_ms),
+            ID: account.id,
+            'Password reset': resetMs && `${dateTime(resetMs)} (${actorName(account.password_reset_by)})`,
+          }}
+        />
+        <p class="buttons">
+          {actionsFor(account, session).map((action) => (
+            <ActionButton key={action.title} action={action} />
+          ))}
+        </p>
+      </Panel>
+      {account.is_bot ? (
+        <>
+          <Tokens bot={account} />
+          <IncomingWebhooks bot={account} />
+          <OutgoingWebhook bot={account} />
+        </>
+      ) : (
+        <Devices account={account} />
+      )}
+    </>
+  );
+}

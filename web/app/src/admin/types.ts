@@ -1,0 +1,103 @@
+// The members of the HTTP API's responses that the console reads. proto/api.proto documents them.
+
+export interface Page<Item> {
+  items: Item[];
+  next_cursor?: string;
+}
+
+export interface User {
+  id: string;
+  handle?: string;
+}
+
+export interface Device {
+  id: number;
+  name: string;
+  created_ms: number;
+  last_seen_ms: number;
+  network?: string;
+  scopes: string[];
+  hook_conversation?: string;
+}
+
+export interface Webhook {
+  url: string;
+  last_success_ms?: number;
+  last_error?: string;
+  last_error_ms?: number;
+}
+
+export interface Account {
+  id: string;
+  handle: string;
+  name?: string;
+  created_ms: number;
+  is_admin: boolean;
+  is_bot: boolean;
+  is_suspended: boolean;
+  has_password: boolean;
+  has_sso: boolean;
+  has_totp: boolean;
+  password_reset_ms?: number;
+  password_reset_by?: string;
+  devices: Device[];
+  webhook?: Webhook;
+}
+
+export interface Settings {
+  registration: 'open' | 'invite' | 'closed';
+  password_login: boolean;
+  sso_name?: string;
+}
+
+export interface Link {
+  url: string;
+  expires_ms: number;
+}
+
+export interface Invitation {
+  id: string;
+  note: string;
+  created_ms: number;
+  expires_ms: number;
+  max_uses: number;
+  uses: number;
+  created_by?: string;
+}
+
+export interface Attachment {
+  size_bytes: number;
+  type?: string;
+  name?: string;
+  url: string;
+}
+
+export interface Message {
+  time_ms: number;
+  text?: string;
+  attachments: Attachment[];
+  location?: string;
+  options: string[];
+}
+
+export interface Report {
+  id: string;
+  created_ms: number;
+  reporter: User;
+  user: User;
+  reason: string;
+  message?: Message;
+  original_text?: string;
+  resolution?: string;
+  resolved_by?: string;
+}
+
+export interface AuditEntry {
+  id: string;
+  time_ms: number;
+  actor?: string;
+  action: string;
+  target: string;
+  detail: string;
+  network?: string;
+}

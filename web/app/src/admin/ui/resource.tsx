@@ -1,0 +1,117 @@
+// Loads data for a view, and shows the loading state, errors and the pages of a list.
+import { signal } from '@preact/signals';
+import type { ComponentChildren, JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+
+import { get } from '../api.js';
+import { errorText } from '../format.js';
+import { route, updateRoute } from '../route.js';
+import type { Page } from '../types.js';
+import { focusHeading } from './elements.js';
+
+const pageSize = 25;
+const requestsPerPageMax = 20;
+
+const revision = signal(0);
+
+// Loads everything on the screen again.
+export function refresh(): void {
+  revision.value++;
+}
+
+interface Resource<Value> {
+  value?: Value;
+  error?: string;
+}
+
+// Calls `load` when `key` changes and after refresh(). The previous value stays visible during a refresh.
+export function useResource<Value>(key: string, load: (key: string) => Promise<Value> = get): Resource<Value> {
+  const [state, setState] = useState<Resource<Value> & { key: string }>({ key });
+  useEffect(() => {
+    let isCurrent = true;
+    if (state.error) setState({ key });
+    load(key).then(
+      (value) => isCurrent && setState({ key, value }),
+      (error: unknown) => isCurrent && setState({ key, error: errorText(error) }),
+    );
+    return () => void (isCurrent = false);
+  }, [key, revision.value]);
+  return state.key === key ? state : {};
+}
+
+// Stands in for a resource that has no value.
+export function Placeholder({ error }: { error: string | undefined }): JSX.Element {
+  if (!error)
+    return (
+      <p class="empty" role="status">
+        Loading…
+      </p>
+    );
+  return (
+    <div class="empty">
+      <p class="trouble" role="alert">
+        {error}
+      </p>
+      <button class="button" onClick={refresh}>
+        Try again
+      </button>
+    </div>
+  );
+}
+
+type Query = Record<string, string | undefined>;
+
+// The server may return a short or empty page although more items follow.
+async function loadPage<Item>(path: string, query: Query, cursor: string | undefined): Promise<Page<Item>> {
+  const items: Item[] = [];
+  for (let i = 0; i < requestsPerPageMax && items.length < pageSize; i++) {
+    const page = await get<Page<Item>>(path, { ...query, cursor, limit: pageSize - items.length });
+    items.push(...page.items);
+    cursor = page.next_cursor;
+    if (!cursor) break;
+  }
+  return { items, next_cursor: cursor };
+}
+
+interface PagedProps<Item> {
+  path: string;
+  query?: Query;
+  empty: string;
+  children: (items: Item[]) => ComponentChildren;
+}
+
+export function Paged<Item>({ path, query = {}, empty, children }: PagedProps<Item>): JSX.Element {
+  const { cursors } = route.value;
+  const cursor = cursors.at(-1);
+  const { value, error } = useResource(JSON.stringify([path, query, cursor]), () =>
+    loadPage<Item>(path, query, cursor),
+  );
+  const next = value?.next_cursor;
+  const hasPages = Boolean(cursor ?? next);
+  const turnTo = (target: string[]): void => {
+    updateRoute({}, target);
+    focusHeading();
+  };
+  return (
+    <>
+      {!value && <Placeholder error={error} />}
+      {value?.items.length === 0 && (
+        <p class="empty" role="status">
+          {hasPages ? 'This page has no entries.' : empty}
+        </p>
+      )}
+      {value && value.items.length > 0 && children(value.items)}
+      {hasPages && (
+        <nav class="pager" aria-label="Pages">
+          <button class="button" disabled={!cursor} onClick={() => turnTo(cursors.slice(0, -1))}>
+            Previous
+          </button>
+          <span>Page {cursors.length + 1}</span>
+          <button class="button" disabled={!next} onClick={() => next && turnTo([...cursors, next])}>
+            Next
+          </button>
+        </nav>
+      )}
+    </>
+  );
+}
