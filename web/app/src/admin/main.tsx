@@ -4,6 +4,7 @@ import { render } from 'preact';
 import { applyTheme } from '../theme.js';
 import { checkAccess } from './api.js';
 import { Console } from './shell.js';
+import { refresh } from './ui/resource.js';
 import '../style/base.css';
 import '../style/sheet.css';
 import './layout.css';
@@ -13,7 +14,7 @@ import './health/health.css';
 applyTheme();
 render(<Console />, document.body);
 void checkAccess();
-// The user may have logged in or out in the chat's tab.
+// While this tab was hidden, the data may have changed, and the user may have logged out in the chat.
 document.addEventListener('visibilitychange', () => {
-  if (!document.hidden) void checkAccess();
+  if (!document.hidden) void checkAccess().then(refresh);
 });

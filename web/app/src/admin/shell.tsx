@@ -10,7 +10,7 @@ import { AccountPage } from './sections/account.js';
 import { Bots, Users } from './sections/account_lists.js';
 import { AuditLog } from './sections/audit.js';
 import { Invitations } from './sections/invitations.js';
-import { Reports } from './sections/reports.js';
+import { OpenReportCount, Reports } from './sections/reports.js';
 import { Retention } from './sections/retention.js';
 import { Dialogs } from './ui/dialogs.js';
 
@@ -100,6 +100,7 @@ function Shell(session: Session): JSX.Element {
             <a key={id} href={hrefOf(id)} aria-current={id === current.id ? 'page' : undefined}>
               <Icon name={icon} />
               {label}
+              {id === 'reports' && <OpenReportCount />}
             </a>
           ))}
         </nav>

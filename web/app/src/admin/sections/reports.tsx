@@ -1,13 +1,13 @@
 // The queue of abuse reports. Reported text is shown verbatim, without formatting or links.
 import type { JSX } from 'preact';
 
-import { send, type Session } from '../api.js';
+import { get, send, type Session } from '../api.js';
 import { actorName, dateTime } from '../format.js';
 import { route } from '../route.js';
-import type { Message, Report } from '../types.js';
+import type { Message, Page, Report } from '../types.js';
 import { ActionButton, type Action } from '../ui/dialogs.js';
 import { Badge, Checkbox, Filter, Heading, UserLink, userName } from '../ui/elements.js';
-import { Paged, refresh } from '../ui/resource.js';
+import { Paged, refresh, useResource } from '../ui/resource.js';
 import { ReportedFile } from './reported_file.js';
 
 const resolutions: Record<string, string> = {
@@ -84,7 +84,7 @@ function ReportCard({ report, canSuspend }: { report: Report; canSuspend: boolea
           {message ? 'Message from' : 'Report about'} <UserLink user={user} />
         </h2>
         <small>
-          Reported by <UserLink user={reporter} /> on {dateTime(report.created_ms)}
+          Reported by <UserLink user={reporter} /> on {dateTime(report.created_ms)} · ID {report.id}
         </small>
       </header>
       {reason && (
@@ -102,6 +102,13 @@ function ReportCard({ report, canSuspend }: { report: Report; canSuspend: boolea
       )}
     </article>
   );
+}
+
+// The navigation's badge. It is loaded again whenever the section changes.
+export function OpenReportCount(): JSX.Element | null {
+  const { value } = useResource(route.value.section, () => get<Page<Report>>('/v1/admin/reports', { limit: 9 }));
+  if (!value?.items.length) return null;
+  return <Badge tone="bad">{`${value.items.length}${value.next_cursor ? '+' : ''} open`}</Badge>;
 }
 
 export function Reports({ me }: Session): JSX.Element {
