@@ -82,6 +82,7 @@ async function enter(opened: Account): Promise<void> {
   const recovered = opened.sending;
   const stops: (() => void)[] = [];
   current = { account: opened, stops };
+  opened.on('ended', () => undefined); // Otherwise, the SDK logs an end that occurs before or after onEnded listens.
   if (!wasHere()) remember(loginKey);
   loginId = localStorage.getItem(loginKey);
   if ((localStorage.getItem(userKey) ?? opened.me.id) !== opened.me.id) await eraseLocalData();

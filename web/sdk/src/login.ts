@@ -109,7 +109,7 @@ export function deviceFields({ deviceName, endsDevice }: DeviceOptions, core: Co
 function otherAccountError(previous: Login, handle: string): ChasquiError {
   return new ChasquiError(
     'FAILED_PRECONDITION',
-    `this store belongs to @${previous.handle}, not to the account @${handle}: log in as its owner, or use another store`,
+    `this store belongs to @${previous.handle}, not @${handle}: log in as its owner, or use another store`,
   ).during('reauthenticate');
 }
 

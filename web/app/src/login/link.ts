@@ -25,3 +25,9 @@ export const invitationLink = pendingLink('invite');
 export const resetLink = pendingLink('reset');
 // The username whose password was just set with a link. The login form starts with it.
 export const resetHandle = signal('');
+
+// The confirmation stays on the screen, but a reload does not offer the used link again.
+export function markResetDone(handle: string): void {
+  resetHandle.value = handle;
+  sessionStorage.removeItem('chasqui reset');
+}

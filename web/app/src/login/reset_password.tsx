@@ -8,7 +8,7 @@ import { texts } from '../i18n.js';
 import { isRefusal } from '../reason.js';
 import { Field, textOf } from '../views/fields.js';
 import { Form } from '../views/form.js';
-import { resetHandle, resetLink } from './link.js';
+import { markResetDone, resetHandle, resetLink } from './link.js';
 
 export function ResetPassword(): JSX.Element {
   const t = { ...texts.value, ...accountTexts() };
@@ -20,7 +20,7 @@ export function ResetPassword(): JSX.Element {
     const { handle } = await Account.resetPassword({ link: resetLink.value, password }).catch((error: unknown) => {
       throw isRefusal(error) ? error.during('login') : error;
     });
-    resetHandle.value = handle;
+    markResetDone(handle);
     setDone(true);
   };
   return (

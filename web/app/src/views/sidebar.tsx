@@ -1,5 +1,5 @@
 // The conversations, and the one field by which people, groups and words are found.
-import type { Conversation, Group } from '@chasqui/client';
+import type { Conversation, Group, Person } from '@chasqui/client';
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
@@ -27,6 +27,7 @@ import { Tick } from './tick.js';
 
 const rowRem = 4.5;
 const view = signal<'known' | 'requests'>('known');
+let firstInDirectory: Person | undefined; // of the results that are shown
 
 export function Sidebar(): JSX.Element {
   const t = texts.value;
@@ -125,23 +126,27 @@ export function Sidebar(): JSX.Element {
   );
 }
 
-// To the link or handle that was typed; if there is none, to the first conversation of that name. False: nowhere.
+// To the link or handle that was typed; if there is none, to the first conversation or user of that name. False: nowhere.
 function goTo(words: string): boolean {
   const address = parseAddress(words);
   const called = /^\s*(@|$)/.test(words) ? undefined : conversations('known').find(isCalled(words));
+  const listed = words.includes('@') ? undefined : firstInDirectory;
   if (address && 'join' in address) {
     sheet.value = { kind: 'join', link: address.join };
   } else if (address) {
     attempt(
       showPerson(address.handle).catch((error: unknown) => {
-        if (!called) throw error;
-        show(called);
+        if (called) return show(called);
+        if (listed) return showPerson(listed.handle);
+        throw error;
       }),
     );
   } else if (called) {
     show(called);
+  } else if (listed) {
+    attempt(showPerson(listed.handle));
   }
-  return (address ?? called) !== undefined;
+  return (address ?? called ?? listed) !== undefined;
 }
 
 function Beginning(): JSX.Element {
@@ -232,6 +237,10 @@ function Found({ words, done }: { words: string; done: () => void }): JSX.Elemen
   const known = conversations('known').filter(isCalled(words));
   const address = parseAddress(words);
   const people = useDirectory(words)?.filter(({ id }) => !known.some(({ other }) => other?.id === id));
+  useLayoutEffect(() => {
+    firstInDirectory = people?.[0];
+    return () => (firstInDirectory = undefined);
+  });
   const isKnown = address && 'handle' in address && known.some((one) => one.other?.handle === address.handle);
   return (
     <div class="found">

@@ -12,7 +12,7 @@ import { wasHere } from '../session.js';
 export function Welcome({ settings, reason }: { settings: Settings; reason: string }): JSX.Element {
   const t = texts.value;
   const { registration, password_login: hasPasswords } = settings;
-  const [isReturning] = useState(wasHere);
+  const [isReturning] = useState(wasHere() || location.hash === '#admin');
   const [choseNew, setChoseNew] = useState(resetHandle.peek() ? false : invitationLink.peek() ? true : undefined);
   const canSignUp = hasPasswords && registration !== 'closed';
   const isNew = canSignUp && (choseNew ?? (registration === 'open' && !isReturning));
