@@ -121,6 +121,9 @@ export class Visitor {
       return element.contains(document.elementFromPoint(x + width / 2, y + height / 2));
     });
   }
+  reads(text: string): Promise<void> {
+    return this.page.getByText(text).first().waitFor();
+  }
   async isTold(text: string): Promise<void> {
     assert.ok(await this.isInSight(this.page.getByRole('status').filter({ hasText: text })), `covered: ${text}`);
   }
