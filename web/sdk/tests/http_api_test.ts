@@ -1,6 +1,7 @@
 // The SDK's use of the HTTP API: calls, TOTP, invitations, reset links and expired logins.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Account, type LoginOptions } from '@chasqui/client';
 
@@ -64,8 +65,12 @@ test('a_login_that_meets_the_device_limit_does_not_use_up_its_totp_code', option
   await (await Account.login({ ...login, endsDevice: 2 })).close();
 });
 
-test('an_expired_login_is_replaced_and_its_unsent_file_arrives', options, async () => {
+test('a_linked_device_logs_in_again_after_expiry_and_its_unsent_file_arrives', options, async () => {
+  const { link } = await ana.linkDevice();
+  await ana.close();
+  ana = server.use(await Account.loginByLink({ link, store: server.store('linked') }));
   const conversation = await ana.conversation('beto');
+  while ((await ana.devices()).find(({ isThis }) => isThis)?.number !== 3) await sleep(50); // It renews its secret.
   await beto.close();
   await server.kill();
   await conversation.send('unsent', { files: [Buffer.from('content')] }).until('stored');
@@ -74,8 +79,8 @@ test('an_expired_login_is_replaced_and_its_unsent_file_arrives', options, async 
   assert.equal((await ended).cause, 'expired');
   await ana.close({ timeoutMs: 0 });
   await server.configure('[accounts]\nmax_login_age_s = 3600');
-  await assert.rejects(Account.login({ ...credentials('beto', 'ana'), reauthenticate: true }), /belongs to @ana/);
-  ana = server.use(await Account.login({ ...credentials('ana'), reauthenticate: true }));
+  await assert.rejects(Account.login({ ...credentials('beto', 'linked'), reauthenticate: true }), /belongs to @ana/);
+  ana = server.use(await Account.login({ ...credentials('ana', 'linked'), reauthenticate: true }));
   beto = await server.open('beto');
   const { files } = await beto.once('message', ({ text }) => text === 'unsent');
   assert.equal(new TextDecoder().decode(await files[0]?.bytes()), 'content');
