@@ -1,0 +1,57 @@
+// Runs the examples of docs/using/http_api.md and docs/using/bots.md, with only their addresses changed.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { test } from 'node:test';
+
+import { Operator } from './harness/client.ts';
+import { end, freePort, programPath, run, start, temporaryFolder, until } from './harness/processes.ts';
+import { Server } from './harness/server.ts';
+import { password, register } from './harness/users.ts';
+
+const botPort = String(await freePort());
+const server = await Server.start({ 'outbound.allow': [`http://127.0.0.1:${botPort}`] });
+const folder = temporaryFolder();
+
+function examples(page: string, language: string): string[] {
+  const text = readFileSync(`../../docs/using/${page}`, 'utf8').replace(
+    /http:\/\/127\.0\.0\.1:8080|\b9000\b/g,
+    (match) => (match === '9000' ? botPort : server.url),
+  );
+  return [...text.matchAll(/```(\w+)\n(.*?)```/gs)].flatMap(([, name, code = '']) => (name === language ? [code] : []));
+}
+
+function shell(...scripts: string[]): Promise<string> {
+  const setup = `cd '${folder}'; export no_proxy='*'; chasqui() { '${programPath('chasqui')}' --home home --server ${server.url} "$@"; }`;
+  return run('bash', ['-euo', 'pipefail', '-c', [setup, ...scripts].join('\n')]);
+}
+
+await shell(`chasqui register ana --password-file - <<<'${password}'`);
+await new Operator(server).call('set_admin', { user: 'ana', is_admin: true });
+const [beto] = [await register(server, { handle: 'beto' }), await register(server, { handle: 'carla' })];
+
+test('the_curl_examples_work', async () => {
+  const report = randomBytes(2_000_000);
+  writeFileSync(`${folder}/report.pdf`, report);
+  assert.match(await shell(...examples('http_api.md', 'sh')), /ana: Build 1842 passed\nana: hi\n/);
+  assert.deepEqual(await beto.texts('ana'), ['Build 1842 passed', 'Are you there?', 'Nightly report']);
+  assert(readFileSync(`${folder}/copy.pdf`).equals(report));
+});
+
+test('the_bot_examples_work', async (t) => {
+  const scripts = examples('bots.md', 'sh');
+  const output = await shell(...scripts.slice(0, -1), 'echo " $TOKEN $WEBHOOK_SECRET"');
+  const [TOKEN, WEBHOOK_SECRET] = output.trim().split(/\s+/).slice(-2);
+  const args = ['--input-type=module', '--eval', ...examples('bots.md', 'js')];
+  const echo = start('echo', process.execPath, args, { SERVER: server.url, TOKEN, WEBHOOK_SECRET });
+  t.after(() => end(echo, 'SIGKILL'));
+  await beto.send('alerts', 'ping');
+  await until('the bot replies', async () => (await beto.texts('alerts')).length === 4);
+  assert.deepEqual(await beto.texts('alerts'), [
+    'The disk is full',
+    'Deployed build 1842 (https://ci.example.org/1842)',
+    'ping',
+    'ping',
+  ]);
+  assert.match(await shell(...scripts.slice(-1)), /Last delivery/);
+});

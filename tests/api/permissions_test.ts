@@ -1,0 +1,243 @@
+// Tries every operation of the served document as every kind of caller. An operation without a rule below fails.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { test } from 'node:test';
+
+import { URI } from 'otpauth';
+
+import { bodyOf, Client, fails, type Input, Operator, type Schemas } from './harness/client.ts';
+import { Endpoint } from './harness/endpoint.ts';
+import { appendToUpload, createUpload, headerOf, sendFile, tusHeaders } from './harness/files.ts';
+import { type OperationId, routes } from './harness/openapi.ts';
+import { Server } from './harness/server.ts';
+import {
+  allScopes,
+  hashOf,
+  newAdmin,
+  newBot,
+  newHandle,
+  newToken,
+  newUser,
+  password,
+  register,
+  User,
+} from './harness/users.ts';
+
+const endpoint = await Endpoint.start();
+const server = await Server.start({ 'accounts.directory': true, 'outbound.allow': [endpoint.origin] });
+const operator = new Operator(server);
+const anonymous = new Client(server);
+
+// The administrator is not a member of any group. The suspended user was an administrator. Both bots are members.
+const [owner, member, nonMember] = [await register(server), await register(server), await register(server)];
+const [admin, suspended, bystander] = [await register(server), await newAdmin(server), await register(server)];
+await operator.call('set_admin', { user: admin.handle, is_admin: true });
+const [bot, otherBot] = [await newBot(admin, allScopes), await newBot(admin, ['profiles'])];
+const members = [member, bystander, suspended, bot, otherBot];
+const conversation = await owner.createGroup(...members);
+const file = await sendFile(member, conversation, 'minutes');
+const hook = new Client(server, (await admin.call('create_hook', { user: bot.handle, to: conversation })).token);
+await operator.call('suspend_user', { user: suspended.handle });
+
+// By scope: a token with all other scopes, and a token with only that one.
+const botTokens = new Map<string | undefined, [User, User]>();
+for (const scope of allScopes) {
+  const others = allScopes.filter((other) => other !== scope);
+  botTokens.set(scope, [await newToken(admin, otherBot.handle, others), await newToken(admin, bot.handle, [scope])]);
+}
+
+function callersFor(scope: string | undefined) {
+  const [botWithoutScope, botWithScope] = botTokens.get(scope) ?? [otherBot, bot];
+  return { anonymous, suspended, hook, botWithoutScope, botWithScope, nonMember, admin, member, owner };
+}
+type Caller = keyof ReturnType<typeof callersFor>;
+
+const people: Caller[] = ['nonMember', 'admin', 'member', 'owner'];
+const accounts: Caller[] = [...people, 'botWithScope'];
+const everyone: Caller[] = [...accounts, 'botWithoutScope', 'hook', 'suspended', 'anonymous'];
+const groupMembers: Caller[] = ['member', 'owner', 'botWithScope'];
+
+// The allowed callers get `status`. The others get 401 without a valid token and 403 with one, except for `refusals`.
+interface Rule<Id extends OperationId> {
+  allowed: Caller[];
+  status: number;
+  scope?: string;
+  refusals?: Partial<Record<Caller, number>>;
+  // Prepares the input for one caller, or sends the request itself.
+  input?: (caller: Client) => Input<Id> | Promise<Input<Id> | Response>;
+}
+
+const access = (scope?: string) => (allowed: Caller[], status: number) => ({ scope, allowed, status });
+const [reading, writing, groups] = [access('messages:read'), access('messages:write'), access('groups')];
+const [files, profiles, unscoped] = [access('files'), access('profiles'), access()];
+const admins = (status: number) => access('admin')(['admin', 'botWithScope'], status);
+
+const aMessage = () => member.send(conversation, 'hi');
+const aText = async () => ({ ...(await aMessage()), text: '👍' });
+const aGroup = async () => ({ conversation: await owner.createGroup(...members) });
+const aMember = async () => ({ ...(await aGroup()), user: bystander.handle });
+const aUser = async () => ({ user: (await newUser(server)).handle });
+const aBot = async () => ({ user: (await operator.call('create_bot', { handle: newHandle() })).handle });
+const aDevice = () => ({ device_name: 'laptop', secret_hash: hashOf(randomBytes(32)) });
+const anUpload = async () => headerOf(await createUpload(member, conversation, 'x'), 'Location');
+const aReport = async () => {
+  const { seq } = await sendFile(member, conversation, 'evidence');
+  return { id: (await owner.call('create_report', { conversation, seq })).id };
+};
+const credentials = { handle: bystander.handle, password };
+const random = 'A'.repeat(43);
+// An upload does not exist for any token except the one that created it.
+const uploader = (status: number) => ({
+  ...files(['member'], status),
+  refusals: {
+    owner: 404,
+    admin: 404,
+    nonMember: 404,
+    botWithScope: 404,
+    botWithoutScope: 404,
+    hook: 404,
+    suspended: 404,
+  },
+});
+
+// The three TOTP operations run in the order of the document, and each person's state passes from one to the next.
+const recoveryCodes = new Map<Client, string | undefined>();
+async function confirmTotp(caller: Client): Promise<Response | { code: string }> {
+  const setup = await caller.attempt('begin_totp', { password });
+  if (!setup.ok) return { code: '000000' };
+  const { uri } = await bodyOf<Schemas['TotpSetup']>(setup);
+  const response = await caller.attempt('confirm_totp', { code: URI.parse(uri).generate() });
+  recoveryCodes.set(caller, (await bodyOf<Schemas['RecoveryCodes']>(response)).codes[0]);
+  return response;
+}
+
+const rules: { [Id in OperationId]?: Rule<Id> } = {
+  send_message: { ...writing(groupMembers, 201), input: () => ({ to: conversation, text: 'hi' }) },
+  list_conversations: reading(accounts, 200),
+  list_messages: { ...reading(groupMembers, 200), input: () => ({ conversation }) },
+  get_message: { ...reading(groupMembers, 200), input: aMessage },
+  edit_message: { ...writing(['member'], 200), input: aText },
+  delete_message: { ...writing(['member', 'owner'], 200), input: aMessage },
+  set_reaction: { ...writing(groupMembers, 200), input: aText },
+  delete_reaction: { ...writing(groupMembers, 200), input: aMessage },
+  mark_read: { ...reading(groupMembers, 204), input: aMessage },
+  post_hook: { ...unscoped(['hook'], 200), input: ({ token = 'none' }) => ({ token, text: 'hi' }) },
+
+  create_group: { ...groups(accounts, 201), input: () => ({ title: 'Team' }) },
+  get_group: { ...groups(groupMembers, 200), input: () => ({ conversation }) },
+  edit_group: { ...groups(groupMembers, 200), input: () => ({ conversation, title: 'Crew' }) },
+  delete_group: { ...groups(['owner'], 200), input: aGroup },
+  join_group: { ...groups([], 200), input: async () => ({ conversation: await bystander.createGroup() }) },
+  add_members: { ...groups(groupMembers, 200), input: async () => ({ conversation, users: [(await aUser()).user] }) },
+  set_member_role: { ...groups(['owner'], 200), input: async () => ({ ...(await aMember()), role: 'admin' }) },
+  remove_member: { ...groups(['owner'], 200), input: aMember },
+
+  create_upload: { ...files(groupMembers, 201), input: (caller) => createUpload(caller, conversation, 'x') },
+  append_upload: { ...uploader(204), input: async (caller) => appendToUpload(caller, await anUpload(), 'x') },
+  get_upload: {
+    ...uploader(200),
+    input: async (caller) => caller.raw('HEAD', await anUpload(), undefined, tusHeaders),
+  },
+  cancel_upload: {
+    ...uploader(204),
+    input: async (caller) => caller.raw('DELETE', await anUpload(), undefined, tusHeaders),
+  },
+  download_file: { ...files(groupMembers, 200), input: (caller) => caller.raw('GET', file.url) },
+  create_file_link: { ...files(groupMembers, 201), input: (caller) => caller.raw('POST', file.url) },
+
+  get_me: unscoped([...accounts, 'botWithoutScope'], 200),
+  edit_profile: { ...profiles(accounts, 204), input: () => ({ name: 'Ana' }) },
+  search_directory: profiles(accounts, 200),
+  get_profile: { ...profiles(accounts, 200), input: () => ({ user: bystander.handle }) },
+  begin_totp: { ...unscoped(people, 200), input: () => ({ password }) },
+  confirm_totp: { ...unscoped(people, 200), input: confirmTotp },
+  disable_totp: {
+    ...unscoped(people, 204),
+    input: (caller) => ({ password, code: recoveryCodes.get(caller) ?? '000000' }),
+  },
+  create_report: { ...unscoped(['member', 'owner'], 201), input: () => bystander.send(conversation, 'rude') },
+
+  // A token makes no difference to these. login_test.ts tries the credentials of a suspended user.
+  get_settings: unscoped(everyone, 200),
+  get_openapi: unscoped(everyone, 200),
+  list_servers: unscoped(everyone, 200),
+  get_diagnostics: unscoped(everyone, 200),
+  check_liveness: unscoped(everyone, 200),
+  check_readiness: unscoped(everyone, 200),
+  check_node_readiness: unscoped(everyone, 200),
+  register: { ...unscoped(everyone, 201), input: () => ({ handle: newHandle(), password, ...aDevice() }) },
+  log_in: { ...unscoped(everyone, 200), input: () => ({ ...credentials, ...aDevice() }) },
+  change_password: { ...unscoped(everyone, 200), input: () => ({ ...credentials, new_password: password }) },
+  delete_account: { ...unscoped(everyone, 200), input: () => ({ ...credentials, is_trial: true }) },
+  reset_password: {
+    ...unscoped(everyone, 200),
+    input: async () => ({ token: (await operator.call('issue_reset', await aUser())).token, password }),
+  },
+
+  // This server has no identity provider, so callers who pass the permission check get 400.
+  start_sso: { ...unscoped(everyone, 400), input: () => ({ state: random, code_challenge: random }) },
+  sso_callback: { ...unscoped(everyone, 400), input: () => ({ state: 'unknown' }) },
+  sso_login: { ...unscoped(everyone, 400), input: () => ({ code: random, code_verifier: random, ...aDevice() }) },
+  link_identity: { ...admins(400), input: () => ({ user: bystander.handle, subject: random }) },
+
+  unlink_identity: { ...admins(204), input: aUser },
+  list_users: admins(200),
+  create_user: { ...admins(201), input: () => ({ handle: newHandle() }) },
+  get_user: { ...admins(200), input: () => ({ user: member.handle }) },
+  delete_user: { ...admins(204), input: aUser },
+  suspend_user: { ...admins(204), input: aUser },
+  restore_user: { ...admins(204), input: aUser },
+  set_admin: { ...admins(204), input: async () => ({ ...(await aUser()), is_admin: true }) },
+  issue_reset: { ...admins(201), input: aUser },
+  remove_totp: { ...unscoped([], 204), input: () => ({ user: member.handle }) },
+  revoke_device: { ...admins(204), input: async () => ({ ...(await aUser()), device: 1 }) },
+  list_invitations: admins(200),
+  create_invitation: admins(201),
+  revoke_invitation: { ...admins(204), input: async () => ({ id: (await operator.call('create_invitation')).id }) },
+  create_bot: { ...admins(201), input: () => ({ handle: newHandle() }) },
+  create_token: { ...admins(201), input: async () => ({ ...(await aBot()), scopes: ['files'] }) },
+  create_hook: { ...admins(201), input: async () => ({ ...(await aBot()), to: member.handle }) },
+  set_webhook: { ...admins(200), input: async () => ({ ...(await aBot()), url: endpoint.origin }) },
+  delete_webhook: { ...admins(204), input: aBot },
+  list_reports: admins(200),
+  open_report_files: { ...admins(204), input: aReport },
+  resolve_report: { ...admins(204), input: aReport },
+  get_retention: admins(200),
+  set_retention: { ...admins(200), input: () => ({ period_s: 0 }) },
+  preview_retention: { ...admins(200), input: () => ({ period_s: 86_400 }) },
+  list_audit: admins(200),
+  get_health: admins(200),
+};
+
+test('a_suspended_user_cannot_finish_an_upload', async () => {
+  const ana = await newUser(server);
+  const location = await headerOf(await createUpload(ana, await ana.createGroup(), 'x'), 'Location');
+  await operator.call('suspend_user', { user: ana.handle });
+  await fails(appendToUpload(ana, location, 'x').then(bodyOf), 401);
+});
+
+test('every_rule_belongs_to_an_operation', () => {
+  assert.deepEqual(
+    Object.keys(rules).filter((id) => !routes.some(({ operationId }) => operationId === id)),
+    [],
+  );
+});
+
+for (const { operationId, method, path } of routes) {
+  test(`${operationId}_admits_only_the_expected_callers`, async () => {
+    const rule = rules[operationId] as Rule<OperationId> | undefined;
+    assert(rule, `${method} ${path} has no expectation: add ${operationId} to the rules in permissions_test.ts`);
+    const refusals = { anonymous: 401, suspended: 401, ...rule.refusals };
+    const mismatches = [];
+    for (const [name, caller] of Object.entries(callersFor(rule.scope)) as [Caller, Client][]) {
+      const input = await rule.input?.(caller);
+      const response = input instanceof Response ? input : await caller.attempt(operationId, input);
+      const expected = rule.allowed.includes(name) ? rule.status : (refusals[name] ?? 403);
+      if (response.status !== expected)
+        mismatches.push(`${name}: expected ${expected}, got ${response.status} ${await response.text()}`);
+      else if (name === 'botWithoutScope' && rule.scope && rule.scope !== 'files')
+        await fails(bodyOf(response), 403, 'MISSING_SCOPE');
+    }
+    assert.equal(mismatches.length, 0, mismatches.join('\n'));
+  });
+}

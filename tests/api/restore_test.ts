@@ -1,0 +1,112 @@
+// A point-in-time restore keeps the administrative state and gives no access back. All tests examine one restore.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+
+import { URI } from 'otpauth';
+
+import { assertHas, pluck } from './harness/assertions.ts';
+import { Client, fails } from './harness/client.ts';
+import { Endpoint } from './harness/endpoint.ts';
+import { programPath, run, temporaryFolder, until } from './harness/processes.ts';
+import { Server } from './harness/server.ts';
+import { logIn, newAdmin, newBot, newToken, password, register } from './harness/users.ts';
+
+const [endpoint, backups] = [await Endpoint.start(), temporaryFolder()];
+const server = await Server.start({
+  'backup.destination': backups,
+  'backup.archive_interval_s': 1,
+  'outbound.allow': [endpoint.origin],
+});
+const backup = (...args: string[]): Promise<string> => run(programPath('chasqui'), ['backup', ...args]);
+
+// This state is in the snapshot.
+const [admin, demoted] = [await newAdmin(server), await newAdmin(server)];
+const [suspended, forgetful, careful] = [await register(server), await register(server), await register(server)];
+const [bot, unhookedBot] = [await newBot(admin), await newBot(admin)];
+const revokedToken = await newToken(admin, bot.handle, ['messages:write']);
+const hook = await admin.call('create_hook', { user: bot.handle, to: admin.handle });
+const inbox = await endpoint.subscribe(admin, bot.handle);
+await endpoint.subscribe(admin, unhookedBot.handle);
+const invite = () => admin.call('create_invitation');
+const [validInvitation, revokedInvitation, usedInvitation] = [await invite(), await invite(), await invite()];
+await server.restart({ 'accounts.registration': 'invite' });
+await backup('create', '--data-dir', server.data);
+
+// This state is only in the archive.
+const reset = await admin.call('issue_reset', { user: forgetful.handle });
+const report = await careful.call('create_report', { user: suspended.handle });
+await admin.call('set_retention', { period_s: 86_400 });
+const kept = await admin.call('send_message', { to: bot.handle, text: 'kept' }, 'kept');
+const restoreMs = Math.ceil((kept.time_ms + 1) / 1000) * 1000;
+await until('the restore point has passed', () => Date.now() > restoreMs);
+
+// These changes come after the restore point.
+await admin.call('send_message', { to: bot.handle, text: 'lost' }, 'lost');
+await inbox.untilText('lost');
+await admin.call('suspend_user', { user: suspended.handle });
+await admin.call('set_admin', { user: demoted.handle, is_admin: false });
+for (const device of [revokedToken.device, hook.id]) await admin.call('revoke_device', { user: bot.handle, device });
+await admin.call('delete_webhook', { user: unhookedBot.handle });
+await admin.call('revoke_invitation', { id: revokedInvitation.id });
+await register(server, { invitation: usedInvitation.link?.token });
+await new Client(server).call('reset_password', { token: reset.token, password: 'another long password' });
+await careful.call('confirm_totp', {
+  code: URI.parse((await careful.call('begin_totp', { password })).uri).generate(),
+});
+const auditLog = await admin.list('list_audit');
+const lastChangeMs = Date.now();
+await until('the changes are archived', async () => {
+  const { histories } = JSON.parse(await backup('list', '--json', '--from', backups)) as {
+    histories: { archived_until?: string }[];
+  };
+  return Date.parse(histories[0]?.archived_until ?? '') > lastChangeMs;
+});
+
+await server.kill();
+server.data = temporaryFolder();
+await backup('restore', '--from', backups, '--data-dir', server.data, '--at', new Date(restoreMs).toISOString());
+await server.restart();
+
+test('the_audit_log_is_complete', async () => {
+  assert.deepEqual(await admin.list('list_audit'), auditLog);
+});
+
+test('bots_invitations_reports_and_the_retention_period_are_kept', async () => {
+  assert.deepEqual(await bot.texts(admin.handle), ['kept']);
+  assert.deepEqual(pluck(await admin.list('list_reports'), 'id'), [report.id]);
+  assert.deepEqual(await admin.call('get_retention'), { period_s: 86_400 });
+  await register(server, { invitation: validInvitation.link?.token });
+});
+
+test('a_suspension_and_a_demotion_stay', async () => {
+  await fails(suspended.call('get_me'), 401);
+  await fails(logIn(suspended), 403, 'SUSPENDED');
+  assert.deepEqual(pluck(await admin.list('list_users', { filter: 'suspended' }), 'id'), [suspended.id]);
+  await fails(demoted.call('list_users'), 403);
+});
+
+test('revoked_tokens_and_webhooks_stay_revoked', async () => {
+  await fails(revokedToken.call('get_me'), 401);
+  await fails(new Client(server).call('post_hook', { token: hook.token, text: 'hi' }), 401);
+  assertHas(await admin.call('get_user', { user: unhookedBot.handle }), { webhook: undefined });
+});
+
+test('revoked_and_used_invitations_stay_invalid', async () => {
+  for (const { link } of [revokedInvitation, usedInvitation])
+    await fails(register(server, { invitation: link?.token }), 403, 'LINK_INVALID');
+});
+
+test('a_password_reset_and_a_new_second_factor_stay', async () => {
+  await fails(forgetful.call('get_me'), 401);
+  await fails(new Client(server).call('reset_password', { token: reset.token, password }), 403, 'LINK_INVALID');
+  await logIn(forgetful, { password: 'another long password' });
+  await fails(logIn(careful), 401, 'TOTP_REQUIRED');
+});
+
+test('a_reused_seq_gets_a_new_webhook_id_and_only_kept_messages_are_replayed', async () => {
+  assertHas(await admin.send(bot.handle, 'new'), { seq: 2 });
+  await inbox.untilText('new');
+  assert.deepEqual(inbox.texts(), ['kept', 'lost', 'new']);
+  for (const text of ['kept', 'lost'])
+    assertHas(await admin.call('send_message', { to: bot.handle, text }, text), { is_replay: text === 'kept' });
+});
