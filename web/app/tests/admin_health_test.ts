@@ -1,0 +1,148 @@
+// The admin console's health section, on a cluster of three real nodes with continuous backup.
+import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
+import { after, before, test } from 'node:test';
+
+import type { Browser, Locator } from 'playwright-core';
+
+import { freePort } from '../../sdk/tests/free_port.js';
+import { Server } from '../../sdk/tests/server.js';
+import { metrics, seriesOf, windowMs, withSample, type Sample } from '../src/admin/health/series.js';
+import { problemsOf, type Cluster, type Health, type Stats } from '../src/admin/health/status.js';
+import { ConsoleDriver, sendMessage } from './admin_driver.js';
+import { laptop, openBrowser, until, Visitor } from './people.js';
+
+const nodes = [new Server(), new Server(), new Server()] as const;
+const [first, second, third] = nodes;
+let browser: Browser;
+let ana: Visitor;
+let admin: ConsoleDriver;
+
+const health = (): Promise<Health> => first.admin('GET', '/v1/admin/health');
+
+// Returns the maximum in the text alternative of a graph.
+function peak(name: string, node: number): Locator {
+  return ana.page.getByRole('table', { name }).locator(`tr:has(th:text-is("${node}")) td:last-child`);
+}
+
+before(async () => {
+  const peers = await Promise.all(
+    nodes.map(async (_, i) => `{node = ${i + 1}, address = "127.0.0.1:${await freePort()}"}`),
+  );
+  mkdirSync(first.store('backups'));
+  const shared = `shards = 8
+    [cluster]
+    id = "console"
+    nodes_per_process = 1
+    peers = [${peers.join()}]
+    [backup]
+    destination = "${first.store('backups')}"
+    archive_interval_s = 1`;
+  browser = await openBrowser();
+  await Promise.all(nodes.map((node, i) => node.configure(`[node]\nid = ${i + 1}\n${shared}`)));
+  for (const { url } of nodes) await until(async () => (await fetch(`${url}/readyz`)).ok);
+  ana = await Visitor.arrive(browser, first.url, laptop);
+  await ana.register('ana');
+  // A new cluster needs a moment to enable its newest features.
+  await until(() =>
+    first.admin('PUT', '/v1/admin/users/ana/role', { is_admin: true }).then(
+      () => true,
+      () => false,
+    ),
+  );
+  await ana.page.goto(`${first.url}/admin#health`);
+  admin = new ConsoleDriver(ana);
+});
+after(async () => {
+  await browser.close();
+  for (const node of nodes.toReversed()) await node.stop();
+  assert.deepEqual(ana.faults, []);
+});
+
+test('a_healthy_cluster_shows_its_nodes_shards_and_backup_age', async () => {
+  await admin.shows('3 of 3', admin.fact('Nodes up'));
+  await admin.shows('8 of 8', admin.fact('Shards with a leader'));
+  await admin.shows('All replicas reachable: 8');
+  await admin.shows(/^\d+ seconds? ago/, admin.fact('Last backup'));
+});
+
+test('the_graphs_follow_the_traffic_of_each_node_that_responds', async () => {
+  await first.admin('POST', '/v1/admin/bots', { handle: 'load' });
+  const { token } = await first.admin<{ token: string }>('POST', '/v1/admin/bots/load/tokens', {
+    scopes: ['messages:write'],
+  });
+  for (let i = 0; i < 5; i++) assert.equal((await sendMessage(first, token, 'ana')).status, 201);
+  await admin.shows(/[1-9]/, peak('Messages per second', 1));
+  await admin.shows(/\d ms/, peak('Mean time to accept', 1));
+
+  // Sends the next polls to another node, as a load balancer would.
+  await ana.page.route('**/v1/admin/health', async (route) =>
+    route.fulfill({ response: await route.fetch({ url: `${second.url}/v1/admin/health` }) }),
+  );
+  await admin.shows(/^0$/, peak('Messages per second', 2));
+  await ana.page.unrouteAll({ behavior: 'wait' });
+  await ana.click('Pause updates');
+  await peak('Free disk space', 2).scrollIntoViewIfNeeded();
+  await admin.checkView('graphs');
+  await ana.click('Resume updates');
+  await admin.shows('As seen by node 1');
+});
+
+test('rates_skip_a_restart_and_old_samples_are_dropped', async () => {
+  const { stats } = await health();
+  const sample = (timeMs: number, node: number, uptime_ms: number, more: number): Sample => ({
+    timeMs,
+    node,
+    stats: { ...stats, uptime_ms, accepted_ms: { more, sum: 7 * more } },
+  });
+  const samples = [
+    sample(0, 1, 5000, 10),
+    sample(1000, 2, 6000, 900),
+    sample(2000, 1, 7000, 16),
+    sample(4000, 1, 1000, 20),
+  ];
+  const [rates, latencies] = metrics.map((metric) =>
+    seriesOf(samples, metric).map(({ points }) => points.map(({ value }) => value)),
+  );
+  assert.deepEqual(rates, [[undefined, 3, undefined], [undefined]]);
+  assert.deepEqual(latencies, [[undefined, 7, undefined], [undefined]]);
+  assert.equal(withSample(samples, sample(windowMs + 3000, 1, 0, 0)).length, 2);
+});
+
+test('rare_faults_are_explained', async () => {
+  const { cluster, stats } = await health();
+  const faults: [Partial<Cluster>, Partial<Stats>, RegExp][] = [
+    [{ processes: cluster.processes.slice(0, 1) }, {}, /no quorum for 8 shards/],
+    [{ store_damaged: true }, {}, /Node 1 has a damaged store/],
+    [{ awaits_upgrade: true }, {}, /chasqui cluster upgrade/],
+    [{}, { disk: 2 }, /rejects messages/],
+    [{}, { backup_age_ms: Date.now() }, /No backup has completed/],
+    [{}, { backup_age_ms: 2 * 86_400_000 }, /overdue/],
+    [{}, { backup_archive_age_ms: 61_000 }, /behind/],
+  ];
+  for (const [inCluster, inStats, expected] of faults) {
+    const faulty = { cluster: { ...cluster, ...inCluster }, stats: { ...stats, ...inStats } };
+    assert.doesNotMatch(JSON.stringify(problemsOf({ cluster, stats })), expected);
+    assert.match(JSON.stringify(problemsOf(faulty)), expected);
+  }
+});
+
+test('a_stopped_node_appears_without_a_reload', async () => {
+  await third.kill();
+  await admin.shows(/Needs attention.*Node 3 is unreachable/);
+  await admin.shows('Unreachable', admin.row('Node 3'));
+  await admin.shows('2 of 3', admin.fact('Nodes up'));
+  await admin.shows('Replica unreachable: 8');
+  await ana.page.getByText('List all shards').click();
+  await admin.shows('Replica unreachable', admin.row('Shard 7'));
+  await ana.page.getByRole('heading', { level: 1 }).scrollIntoViewIfNeeded();
+  await admin.checkView('health');
+});
+
+test('the_status_is_unknown_until_the_consoles_own_node_returns', async () => {
+  await first.kill();
+  await admin.shows('The current status is unknown');
+  await Promise.all([first.start(), third.start()]);
+  await admin.shows('3 of 3', admin.fact('Nodes up'));
+  assert.equal(await ana.page.getByText('status is unknown').count(), 0);
+});
