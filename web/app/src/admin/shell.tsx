@@ -65,6 +65,7 @@ export function Console(): JSX.Element {
           <p>You are logged in as @{current.me.handle}. An administrator can give you the role under Users.</p>
           <p>If you operate the server, run this command on it, and then reload this page:</p>
           <pre>sudo chasqui admin user promote {current.me.handle}</pre>
+          <small>Add --data-dir DIR if the server’s data is not in /var/lib/chasqui.</small>
         </NoAccess>
       );
   }

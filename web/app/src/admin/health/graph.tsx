@@ -26,7 +26,7 @@ export function Graph({ metric, samples }: { metric: Metric; samples: Sample[] }
     if (value === undefined) return '';
     const position = `${100 - (100 * (endMs - timeMs)) / spanMs} ${100 - (100 * value) / top}`;
     const previous = points[index - 1];
-    return previous?.value !== undefined && timeMs - previous.timeMs <= gapMsMax ? `L${position}` : `M${position}h0.01`;
+    return previous?.value !== undefined && timeMs - previous.timeMs <= gapMsMax ? `L${position}` : `M${position}h-1h1`;
   };
   return (
     <div class="graph">

@@ -1,5 +1,6 @@
 // The queue of abuse reports. Reported text is shown verbatim, without formatting or links.
 import type { JSX } from 'preact';
+import { useRef } from 'preact/hooks';
 
 import { get, send, type Session } from '../api.js';
 import { actorName, dateTime } from '../format.js';
@@ -107,8 +108,10 @@ function ReportCard({ report, canSuspend }: { report: Report; canSuspend: boolea
 // The navigation's badge. It is loaded again whenever the section changes.
 export function OpenReportCount(): JSX.Element | null {
   const { value } = useResource(route.value.section, () => get<Page<Report>>('/v1/admin/reports', { limit: 9 }));
-  if (!value?.items.length) return null;
-  return <Badge tone="bad">{`${value.items.length}${value.next_cursor ? '+' : ''} open`}</Badge>;
+  const last = useRef(value); // It stays visible while loading, so that the links do not shift.
+  const page = (last.current = value ?? last.current);
+  if (!page?.items.length) return null;
+  return <Badge tone="bad">{`${page.items.length}${page.next_cursor ? '+' : ''} open`}</Badge>;
 }
 
 export function Reports({ me }: Session): JSX.Element {
