@@ -42,6 +42,7 @@ Effects send_with_key(const ShardView& view, const ConversationId& conversation,
   if (auto* refused = std::get_if<Refused>(&effects.reply)) {
     const bool is_for_devices = !refused->details.empty();  // SEND_REJECTED, whose text is about outbox numbers
     if (is_for_devices) *refused = {refused->code, explain_rejection(refused->code, command), {}};
+    refused->next = OutboxSeq();
     return effects;
   }
   records::Record record;
