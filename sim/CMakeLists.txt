@@ -5,7 +5,7 @@
 # the core. chasqui-sim-plain has chasquid's core: that both give the same hashes shows that the points change nothing
 # while they are off. In both cases, a file that has a patch in mutants/ is compiled from its patched copy.
 include(mutants)
-set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_media core_node core_restore)
+set(rooms core_base core_wire core_client core_gateway core_replica core_shard core_fanout core_meta core_media core_api core_node core_restore)
 add_library(sim_core INTERFACE)
 if(CHASQUI_POINTS)
   foreach(room ${rooms})
@@ -28,6 +28,7 @@ else()
   add_library(sim_points STATIC ${with_points})
   target_compile_definitions(sim_points PRIVATE CHASQUI_SIMULATED=1)
   target_link_libraries(sim_points PUBLIC ${rooms} PRIVATE chasqui_warnings)
+  target_compile_options(sim_points PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)  # as for core_api
   chasqui_unity(sim_points)
   chasqui_use_mutants(sim_points)
   # The first definition counts. The second comes along if the linker finds some template there that it looks for.
@@ -46,10 +47,10 @@ foreach(kind html css js)
 endforeach()
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/film_page.cc CONTENT "${film}}  // namespace chasqui::sim\n" @ONLY)
 
-chasqui_library(sim PRECOMPILED SUBDIRS world plan hostile trace disk invariants canaries report shrink explain history_file model film rehearsal TEST_DEPS sim_core TEST_LABELS sim
+chasqui_library(sim PRECOMPILED SUBDIRS api world plan hostile trace disk invariants canaries report shrink explain history_file model film rehearsal TEST_DEPS sim_core TEST_LABELS sim
   LONG_TESTS lies_test.cc shrink/shrink_test.cc history_file/history_file_test.cc world_test.cc world/phones_test.cc
     world/hardware_test.cc world/blobs_test.cc rehearsal/own_cluster_test.cc plan/plan_test.cc film/film_test.cc explain/explain_test.cc
-  DEPS proto absl::status absl::statusor absl::strings absl::btree absl::flat_hash_map absl::str_format)
+  DEPS proto api_proto absl::status absl::statusor absl::strings absl::btree absl::flat_hash_map absl::str_format)
 target_sources(sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/film_page.cc)
 add_subdirectory(model)
 file(GLOB cli CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/cli/*.cc)

@@ -62,6 +62,10 @@ enum class Concern : std::uint32_t {
   LateCommands = 112,
   Integrity = 120,
   Backups = 130,
+  ApiPlan = 140,
+  ApiActions = 141,
+  ApiNetwork = 142,
+  ApiServers = 143,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -53,6 +53,7 @@ enum class EventKind : std::uint8_t {
   BlobArrives,    // subject: node; object: token. A file that it wants, if anybody can give it
   UploadEnds,     // subject: device; object: token. A file is at its node, or the line broke, or no answer came
   StreamServed,   // subject: node; object: token. A part of a shard's state is read, staged or ingested
+  ApiTimer,       // object: token. An HTTP client or an external server acts
 };
 
 struct Event {

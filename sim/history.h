@@ -119,6 +119,12 @@ struct HostileSent {  // such a user wrote, or wrote again, into a conversation 
   std::string text;
 };
 
+struct ApiSent {  // a text was sent over the HTTP API, and may or may not be stored
+  UserId user;
+  ConversationId conversation;
+  std::string text;
+};
+
 struct RequestAsked {  // by a device, on the connection that it has
   std::uint32_t device = 0;
   std::uint64_t request = 0;
@@ -571,6 +577,27 @@ struct InvalidPayloadSent {  // the protocol requires the server to refuse it
   std::string defect;
 };
 
+// These point to data (sim/api/exchange.h) that is valid while the fact is checked.
+struct ApiExchange;
+struct WebhookDelivery;
+struct ApiRequested {
+  std::uint32_t node = 0;
+  const ApiExchange* exchange = nullptr;
+};
+struct ApiResponded {  // also if the node crashes first, with UNAVAILABLE
+  std::uint32_t node = 0;
+  const ApiExchange* exchange = nullptr;
+};
+struct WebhookCalled {
+  std::uint32_t node = 0;
+  const WebhookDelivery* delivery = nullptr;
+};
+struct ShardRowsFound {  // on an up-to-date replica, at the end of the run
+  std::uint32_t node = 0;
+  ShardId shard;
+  const SimStore* store = nullptr;
+};
+
 // A file comes to be on a node's disk, or is lost there.
 struct BlobMoved {
   std::uint32_t node = 0;
@@ -647,20 +674,22 @@ struct NodeStarted {  // it found its disk in order
   std::string lost;  // what it had acknowledged and is gone, as the world knows; empty: nothing
 };
 
-using FactKinds = std::variant<
-    DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed, MarksHeard,
-    ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed, AnswerLeft, RequestTaken,
-    RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken, MarksLeft, JournalReplaced, DeviceGone,
-    RequestAsked, AnswerHeard, ConnectionLost, OperatorStep, HostileJoined, HostileSent, DeviceRevoked, ToldDevice,
-    HistoryAsked, HistoryLeft, ListSeen, EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued,
-    ConnectTried, TrafficCounted, IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged,
-    EntryApplied, LeaderSpoke, VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced,
-    StateRotted, ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
-    CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed, PresenceListed,
-    NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound, SessionsRegistered, AskRepeated,
-    ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost, ShardPlaced, GroupChanged,
-    ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped, AccountCallMade, AccountCallAnswered,
-    AccountRowFound, InvalidPayloadSent, BlobRowMissing>;
+using FactKinds =
+    std::variant<DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed,
+                 MarksHeard, ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed,
+                 AnswerLeft, RequestTaken, RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken,
+                 MarksLeft, JournalReplaced, DeviceGone, RequestAsked, AnswerHeard, ConnectionLost, OperatorStep,
+                 HostileJoined, HostileSent, DeviceRevoked, ToldDevice, HistoryAsked, HistoryLeft, ListSeen,
+                 EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued, ConnectTried, TrafficCounted,
+                 IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged, EntryApplied, LeaderSpoke,
+                 VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced, StateRotted,
+                 ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
+                 CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed,
+                 PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
+                 SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown,
+                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored,
+                 LoneClockJumped, AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent,
+                 BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled, ShardRowsFound>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

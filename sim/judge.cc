@@ -44,6 +44,13 @@
 #include "sim/invariants/i41_validation.h"
 #include "sim/invariants/i42_integrity.h"
 #include "sim/invariants/i43_restores.h"
+#include "sim/invariants/i44_api_sends.h"
+#include "sim/invariants/i45_webhooks.h"
+#include "sim/invariants/i46_access.h"
+#include "sim/invariants/i47_single_use.h"
+#include "sim/invariants/i48_records.h"
+#include "sim/invariants/i49_moderation.h"
+#include "sim/invariants/i50_retention.h"
 
 namespace chasqui::sim {
 
@@ -85,7 +92,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<NothingInvented>(&model_));
   invariants_.push_back(std::make_unique<Gapless>(&model_));
   invariants_.push_back(std::make_unique<OneAnswer>(&model_));
-  invariants_.push_back(std::make_unique<Refused>());
+  invariants_.push_back(std::make_unique<Refused>(&model_));
   auto told = std::make_unique<EveryoneTold>(model_);
   told_ = told.get();
   invariants_.push_back(std::move(told));
@@ -126,6 +133,13 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<Validation>());
   invariants_.push_back(std::make_unique<Integrity>(limits, shape));
   invariants_.push_back(std::make_unique<Restores>());
+  invariants_.push_back(std::make_unique<ApiSends>(model_));
+  invariants_.push_back(std::make_unique<Webhooks>(model_));
+  invariants_.push_back(std::make_unique<ApiAccess>(model_));
+  invariants_.push_back(std::make_unique<SingleUse>(model_));
+  invariants_.push_back(std::make_unique<AdminRecords>(model_));
+  invariants_.push_back(std::make_unique<Moderation>(model_));
+  invariants_.push_back(std::make_unique<RetentionPeriod>(model_));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }
@@ -144,6 +158,10 @@ void Judge::see(Time at, const Fact& fact) {
     CHASQUI_ASSERT(in_order, "the tap leaves out no entry");
   }
   for (const auto& invariant : invariants_) invariant->see(at, fact);
+}
+
+bool Judge::awaits_jobs() const {
+  return std::ranges::any_of(invariants_, [](const auto& invariant) { return !invariant->outstanding().empty(); });
 }
 
 bool Judge::judges(const Invariant& invariant) const {

@@ -56,6 +56,7 @@ class Judge {
   // What has not arrived yet; empty: nothing.
   [[nodiscard]] std::string missing() const { return kept_->missing(); }
   [[nodiscard]] std::uint64_t most_missing() const { return kept_->most_missing(); }
+  [[nodiscard]] bool awaits_jobs() const;
   // Whether an auditor that was told so much has not heard yet of all that I7 promises it.
   [[nodiscard]] bool audit_lacks(std::uint64_t audit, const std::map<ConversationId, Seq>& known) const {
     return told_->lacks(audit, known);

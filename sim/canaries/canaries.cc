@@ -422,6 +422,15 @@ constexpr Canary all_canaries[] = {
      true},
     {228, "restore_undoes_revocations", "a restore ignores later revocations and deletions", {43}, ""},
     {229, "restore_skips_group_index", "a restore does not rebuild the index entries of groups", {43}, ""},
+    {230, "request_key_not_stored", "a retry with the same Idempotency-Key stores a second message", {44}, ""},
+    {231, "webhook_skips_failed_event", "an event that the endpoint has rejected is not sent again", {45}, ""},
+    {232, "suspension_keeps_tokens", "the tokens of a suspended account keep working", {46}, ""},
+    {233, "recovery_code_reusable", "a TOTP recovery code works more than once", {47}, ""},
+    {234, "invitation_race", "concurrent registrations count as one use of an invitation", {47}, ""},
+    {235, "index_keeps_old_records", "the directory keeps old names, roles and deleted accounts", {48}, ""},
+    {236, "deleted_user_stays_member", "a deleted user stays in groups that have no further events", {49}, ""},
+    {237, "retention_ignores_age", "the retention sweep also erases young messages", {50}, ""},
+    {238, "restore_lifts_suspension", "a restore ends the suspension of an account", {43}, ""},
 };
 }  // namespace
 

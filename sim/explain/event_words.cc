@@ -39,6 +39,7 @@ KindWords words(EventKind kind) {
     case EventKind::JournalSynced: return {"journal_synced", "device", ""};
     case EventKind::PersonReads: return {"person_reads", "device", ""};
     case EventKind::DeviceRises: return {"device_rises", "device", "life"};
+    case EventKind::ApiTimer: return {"api_timer", "", ""};
     case EventKind::Heal: return {"heal", "", ""};
     case EventKind::SettleCheck: return {"settle_check", "", ""};
     case EventKind::DeviceReturns: return {"device_returns", "device", "life"};

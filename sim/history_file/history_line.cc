@@ -101,6 +101,9 @@ struct ToLine {
   std::string operator()(const HostileSent& fact) const {
     return Writer(at, "hostile_sent").text("user", hex(fact.user)).in(fact.conversation).text("text", fact.text).str();
   }
+  std::string operator()(const ApiSent& fact) const {
+    return Writer(at, "api_sent").text("user", hex(fact.user)).in(fact.conversation).text("text", fact.text).str();
+  }
   std::string operator()(const MarksHeard& fact) const {
     Writer line(at, "marks");
     line.device(fact.device).in(fact.conversation).text("user", hex(fact.user));
@@ -263,6 +266,7 @@ std::variant<HistoryHead, Fact, Ending> read(const std::string& what, Reader& in
   if (what == "gone") return Fact(DeviceGone{in.device()});
   if (what == "hostile_joined") return Fact(HostileJoined{in.user("user"), in.number<DeviceId>("id")});
   if (what == "hostile_sent") return Fact(HostileSent{in.user("user"), in.conversation(), in.text("text")});
+  if (what == "api_sent") return Fact(ApiSent{in.user("user"), in.conversation(), in.text("text")});
   if (what == "marks") {
     return Fact(MarksHeard{in.device(), in.conversation(), in.user("user"), in.number<Seq>("delivered"),
                            in.number<Seq>("read")});

@@ -37,13 +37,13 @@ bool OnceInOrder::is_of_an_earlier_life(const Sender& sender, const EventSeen& s
 
 // It stands there already, erased, and comes again under a renewed id.
 bool OnceInOrder::could_not_be_found(const EventSeen& seen, const Placed& placed, std::uint64_t order) const {
-  if (model_ == nullptr || seen.text.find('@') == std::string::npos) return false;
+  if (model_ == nullptr) return false;
   const Model::Event* again = model_->event(seen.conversation, seen.seq);
-  return again != nullptr && std::ranges::any_of(placed, [&](const auto& place) {
-           const Model::Event* first =
-               place.second == order ? model_->event(seen.conversation, Seq(place.first)) : nullptr;
-           return first != nullptr && first->erased && first->device != again->device;
-         });
+  if (again == nullptr || (again->blobs.empty() && seen.text.find('@') == std::string::npos)) return false;
+  return std::ranges::any_of(placed, [&](const auto& place) {
+    const Model::Event* first = place.second == order ? model_->event(seen.conversation, Seq(place.first)) : nullptr;
+    return first != nullptr && first->erased && first->device != again->device;
+  });
 }
 
 void OnceInOrder::see(Time at, const Fact& fact) {

@@ -6,8 +6,8 @@
 // from a backup that holds an older message sends that one later. What had been seen by then stands where an earlier
 // life put it: one that was refused there, and waits in the backup, may come behind what was sent after it.)
 //
-// One double is a stated limit (what_survives_what.md): a text with an @ that a restored phone finds erased, since only
-// its digest is left, which depends on whom it named.
+// One double is a stated limit (what_survives_what.md): a message with an @ or files that a restored phone finds
+// erased, since only its digest is left, which depends on whom it named and on the uploads.
 #pragma once
 
 #include <map>

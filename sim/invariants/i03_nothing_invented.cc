@@ -28,6 +28,8 @@ void NothingInvented::see(Time at, const Fact& fact) {
     hostile_ids_[hostile->user].insert(hostile->id);
   } else if (const auto* wrote = std::get_if<HostileSent>(&fact)) {
     hostile_sent_.insert({wrote->conversation, wrote->user, wrote->text});
+  } else if (const auto* posted = std::get_if<ApiSent>(&fact)) {
+    api_sent_.insert({posted->conversation, posted->user, posted->text});
   } else if (const auto* seen = std::get_if<EventSeen>(&fact)) {
     const auto describe = [&](const char* why) {
       return absl::StrCat("device ", seen->device, " was shown ", seen->conversation.hex(), " seq ", seen->seq.value(),
@@ -39,6 +41,13 @@ void NothingInvented::see(Time at, const Fact& fact) {
               (logged->sender == seen->sender && logged->device == seen->sender_device && logged->time == seen->time),
           at, [&] { return describe("the log has another event there"); });
     if (seen->erased) {  // whose it was is known all the same
+      check(is_for(*seen), at, [&] { return describe("it is not for this user"); });
+      return;
+    }
+    if (!seen->sender_device) {  // I44 checks the origin of deletions and group changes, which have no text
+      const bool was_sent = seen->text.empty() || api_sent_.contains({seen->conversation, seen->sender, seen->text});
+      check(was_sent && (logged == nullptr || logged->text == seen->text), at,
+            [&] { return describe("nobody sent it there over HTTP"); });
       check(is_for(*seen), at, [&] { return describe("it is not for this user"); });
       return;
     }

@@ -32,6 +32,7 @@ class NothingInvented : public Invariant {
   HashIndex<std::uint64_t, Sent> sent_;  // by the text's hash
   std::map<UserId, std::set<DeviceId>> hostile_ids_;
   std::set<std::tuple<ConversationId, UserId, std::string>> hostile_sent_;
+  std::set<std::tuple<ConversationId, UserId, std::string>> api_sent_;
 };
 
 }  // namespace chasqui::sim

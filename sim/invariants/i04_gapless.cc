@@ -19,9 +19,9 @@ void Gapless::give(const ConversationId& id, Seq seq) {
   for (; !above.empty() && *above.begin() == complete.next(); above.erase(above.begin())) complete = complete.next();
 }
 
-bool Gapless::is_hostile(const ConversationId& id, Seq seq) const {
-  if (hostile_.empty() || model_ == nullptr || seq > model_->head(id)) return false;
-  return hostile_.contains(model_->event(id, seq)->sender);
+bool Gapless::needs_no_answer(const ConversationId& id, Seq seq) const {
+  if (model_ == nullptr || seq > model_->head(id)) return false;
+  return !model_->event(id, seq)->device || hostile_.contains(model_->event(id, seq)->sender);
 }
 
 void Gapless::see(Time at, const Fact& fact) {
@@ -73,11 +73,11 @@ void Gapless::finish(Time at) {
   for (const ConversationId& id : known_) {
     auto& [complete, above, seen] = conversation(id);
     for (;; complete = complete.next()) {
-      if (above.erase(complete.next()) > 0 || is_hostile(id, complete.next())) continue;
+      if (above.erase(complete.next()) > 0 || needs_no_answer(id, complete.next())) continue;
       const auto it = seen.find(complete.next());
       if (above.empty() || it == seen.end()) break;
       // A history file has no model, so only the readers show that a hostile client used this seq.
-      if (!excused.contains(it->second) && !hostile_.contains(it->second.first)) break;
+      if (it->second.second && !excused.contains(it->second) && !hostile_.contains(it->second.first)) break;
     }
     check(above.empty(), at, [&, given = &above, next = complete.next()] {
       return absl::StrCat(id.hex(), ": seq ", given->begin()->value(), " was given, but not ", next.value());

@@ -1,7 +1,7 @@
 // I4. What a device has taken as complete has no gap: its application sees seq n only after n - 1. And what the nodes
 // gave out has none, once all is answered: every seq of a conversation is the answer to somebody's message, but for
 // those that a device sent whose journal was replaced: it may no longer know that it asked; and those of hostile
-// people.
+// people. Events without a device get no response over a WebSocket, and I44 checks their origin.
 #pragma once
 
 #include <map>
@@ -31,7 +31,7 @@ class Gapless : public Invariant {
     std::map<Seq, Sender> unanswered;  // events that were seen before they were given
   };
   void give(const ConversationId& id, Seq seq);
-  [[nodiscard]] bool is_hostile(const ConversationId& id, Seq seq) const;
+  [[nodiscard]] bool needs_no_answer(const ConversationId& id, Seq seq) const;
   Conversation& conversation(const ConversationId& id);
   // By device: all below was seen by its applications.
   HashIndex<std::uint32_t, HashIndex<ConversationId, Seq>> head_;

@@ -25,6 +25,13 @@ bool Refused::let_go(std::uint32_t device, std::uint64_t text) {
   return true;
 }
 
+bool Refused::is_unrecognizable(const RefusalHeard& refusal, const std::string& text) const {
+  const Seq* seq = seen_.find(xxh3_64(text));
+  if (model_ == nullptr || seq == nullptr || !restored_.contains({refusal.device, xxh3_64(text)})) return false;
+  const Model::Event* original = model_->event(refusal.conversation, *seq);
+  return original != nullptr && original->erased && (!original->blobs.empty() || text.find('@') != std::string::npos);
+}
+
 void Refused::see(Time at, const Fact& fact) {
   if (const auto* sent = std::get_if<MessageSent>(&fact)) {
     keep(*sent);
@@ -36,6 +43,7 @@ void Refused::see(Time at, const Fact& fact) {
     for (const MessageSent& message : replaced->waiting) {
       refused_.erase(xxh3_64(message.text));
       keep(message);
+      restored_.emplace(message.device, xxh3_64(message.text));
     }
   } else if (const auto* crashed = std::get_if<PhoneCrashed>(&fact)) {
     forget_strangers(crashed->device);
@@ -50,7 +58,7 @@ void Refused::see(Time at, const Fact& fact) {
   } else if (const auto* refusal = std::get_if<RefusalHeard>(&fact)) {
     const std::string* text = sent_[refusal->device].find({refusal->conversation, refusal->number});
     if (text == nullptr) return;
-    if (!let_go(refusal->device, xxh3_64(*text))) return;
+    if (!let_go(refusal->device, xxh3_64(*text)) || is_unrecognizable(*refusal, *text)) return;
     refused_.insert(xxh3_64(*text), {});
     const bool by_role = refusal->reason.find("PERMISSION_DENIED") != std::string::npos;
     if (by_role && refusal->conversation.is_group()) in_groups_[refusal->device].push_back(xxh3_64(*text));
@@ -61,7 +69,7 @@ void Refused::see(Time at, const Fact& fact) {
   } else if (const auto* event = std::get_if<EventSeen>(&fact)) {
     if (event->erased) return;
     const std::uint64_t text = xxh3_64(event->text);
-    seen_.insert(text, {});
+    seen_.insert(text, event->seq);
     check(!refused_.contains(text), at, [&] {
       return absl::StrCat("device ", event->device, " was shown '", event->text.substr(0, 40), "', which was refused");
     });

@@ -21,6 +21,11 @@ void ReceiptsTrue::see(Time at, const Fact& fact) {
     ++sent_[sent->conversation];
   } else if (const auto* wrote = std::get_if<HostileSent>(&fact)) {
     ++sent_[wrote->conversation];
+  } else if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
+    for (const LoggedCommand& command : committed->entry.commands) {
+      const auto* send = std::get_if<LoggedSend>(&command);
+      if (send != nullptr && send->key) ++sent_[send->conversation];
+    }
   } else if (const auto* hostile = std::get_if<HostileJoined>(&fact)) {
     hostile_.insert(hostile->user);
   } else if (const auto* left = std::get_if<MarksLeft>(&fact)) {

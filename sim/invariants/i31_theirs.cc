@@ -93,6 +93,10 @@ void Theirs::see(Time at, const Fact& fact) {
           !model_.accounts().all().contains(account->user)) {
         deleted_at_.try_emplace(account->user, at);
       }
+      if (const auto* logged = std::get_if<LoggedTransaction>(&command)) {
+        const UserId user(logged->transaction.account().user());
+        if (model_.accounts().departed().contains(user)) deleted_at_.try_emplace(user, at);
+      }
       if (const auto* mark = std::get_if<LoggedMark>(&command)) {
         std::vector<Read>& moves = read_[{mark->conversation, mark->user}];
         const Seq read = model_.marks(mark->conversation, mark->user).read;

@@ -80,6 +80,7 @@ std::string RowsRight::difference_of_header(const RowsFound& rows) const {
   const Model::Conversation& known = *model_.conversation(rows.conversation);
   if (header.head() != known.events.size()) return "the head";
   if (header.timer_s() != known.timer_s) return "the timer";
+  if (header.retention_seq() != known.retention_seq) return "the progress of retention";
   const auto is_same = [](std::uint64_t one, Seq other) { return one == other.value(); };
   if (!std::equal(header.pins().begin(), header.pins().end(), known.pins.begin(), known.pins.end(), is_same)) {
     return "the pins";

@@ -82,6 +82,12 @@ void AccountChanges::check_row(Time at, const AccountRowFound& found) {
   if (account == model_.all().end()) return require(found.row == nullptr, "keeps the deleted account");
   if (found.row == nullptr) return require(false, "lost the account");
   require(found.row->credential() == account->second.credential, "stores the wrong credential");
+  const state::Security& stored = found.row->security();
+  const state::Security& right = account->second.security;
+  require(stored.is_admin() == right.is_admin() && stored.is_suspended() == right.is_suspended() &&
+              stored.identity() == right.identity() &&
+              stored.reset_link().secret_hash() == right.reset_link().secret_hash(),
+          "stores the wrong role, suspension, identity or reset link");
   std::vector<std::uint64_t> devices;
   for (const auto& [id, device] : account->second.devices) {
     if (!device.is_out) devices.push_back(id.value());

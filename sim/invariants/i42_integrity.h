@@ -33,6 +33,7 @@ class Integrity : public Invariant {
       for (const LoggedCommand& command : committed->entry.commands) {
         if (const auto* due = std::get_if<LoggedDue>(&command)) erased(at, *committed, due->expires_ms);
         if (const auto* due = std::get_if<LoggedDueBlob>(&command)) erased(at, *committed, due->expires_ms);
+        if (const auto* old = std::get_if<LoggedRetention>(&command)) erased(at, *committed, old->before_ms);
       }
     }
   }

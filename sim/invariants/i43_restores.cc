@@ -5,6 +5,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/shard/direct.h"
+#include "core/shard/records.h"
 #include "core/shard/state_verifier.h"
 #include "sim/disk/sim_store.h"
 
@@ -31,6 +32,7 @@ void Restores::see(Time at, const Fact& fact) {
     if (parsed.kind == keys::Kind::Header) check_conversation(key, parsed);
     if (parsed.kind == keys::Kind::Group) check_group(key, parsed);
     if (parsed.kind == keys::Kind::Account) check_account(key, parsed);
+    check_administration(key, parsed);
   }
   for (const auto& [key, value] : fact_.restored->all()) {
     const keys::Parsed parsed = keys::parse(key).value();
@@ -41,6 +43,7 @@ void Restores::see(Time at, const Fact& fact) {
   }
   for (const auto& [key, value] : fact_.latest->all()) {
     const keys::Parsed parsed = keys::parse(key).value();
+    check_administration(key, parsed);
     if (parsed.kind != keys::Kind::Gate || stored_row<state::Gate>(fact_.latest, key).stance() != state::BLOCKED)
       continue;
     expect(!has_account(parsed.user) || stored_row<state::Gate>(fact_.restored, key).stance() == state::BLOCKED, key,
@@ -136,6 +139,25 @@ void Restores::check_group(const std::string& key, const keys::Parsed& parsed) {
     expect(std::ranges::count(latest.links(), link.secret_hash(), &state::Link::secret_hash) > 0, key,
            "a revoked link is back");
   }
+}
+
+void Restores::check_administration(const std::string& key, const keys::Parsed& parsed) {
+  const auto table = static_cast<shard::Table>(parsed.table);
+  const bool is_kept =
+      table == shard::Table::Audit || table == shard::Table::Invitations || table == shard::Table::Identities;
+  if (!is_kept && parsed.kind != keys::Kind::Account) return;
+  const SimStore* newest = fact_.latest->get(keys::numbers(parsed.shard)) ? fact_.latest : fact_.captured;
+  if (is_kept)
+    return expect(fact_.restored->get(key) == newest->get(key), key,
+                  "an audit entry, invitation or identity is lost or outdated");
+  const state::Security latest = stored_row<state::Account>(newest, key).security();
+  const state::Security restored = stored_row<state::Account>(fact_.restored, key).security();
+  const bool was_deleted_while_suspended =
+      stored_row<records::Record>(newest, shard::deleted_key(parsed.shard, parsed.user)).was_suspended();
+  const bool must_be_suspended = latest.is_suspended() || (was_deleted_while_suspended && has_account(parsed.user));
+  expect(restored.is_suspended() || !must_be_suspended, key, "a suspension is undone");
+  expect(!has_account(parsed.user) || !newest->get(key) || restored.SerializeAsString() == latest.SerializeAsString(),
+         key, "an old role, reset link, TOTP state or webhook is back");
 }
 
 void Restores::check_account(const std::string& key, const keys::Parsed& parsed) {

@@ -3,7 +3,8 @@
 // - Each shard verifies, has a higher epoch, and continues above every Raft index of the old history.
 // - Each captured event is there, and each conversation records its restore point.
 // - The users' indexes agree with the conversations, and the conversations' gates with the users' blocks.
-// - Whatever the latest state has revoked, removed, banned, demoted, blocked or deleted stays so.
+// - Whatever the latest state has revoked, removed, banned, demoted, blocked, suspended or deleted stays so.
+// - No audit entry is lost, and no used reset link, TOTP code or invitation becomes valid again.
 #pragma once
 
 #include "core/base/keys.h"
@@ -25,6 +26,7 @@ class Restores : public Invariant {
   void check_conversation(const std::string& key, const keys::Parsed& parsed);
   void check_group(const std::string& key, const keys::Parsed& parsed);
   void check_account(const std::string& key, const keys::Parsed& parsed);
+  void check_administration(const std::string& key, const keys::Parsed& parsed);
   void check_index(UserId user, const ConversationId& id, std::uint64_t head);
   [[nodiscard]] bool has_account(UserId user) const;
   [[nodiscard]] state::Header header(const ConversationId& id) const;

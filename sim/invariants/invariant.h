@@ -31,6 +31,9 @@ class Invariant {
   // The run is over, all has healed. What must hold at the end is judged now.
   virtual void finish(Time at) { (void)at; }
 
+  // Describes something that a background job has yet to do; empty if there is nothing. The run waits for it.
+  [[nodiscard]] virtual std::string outstanding() const { return {}; }
+
   // Must it have compared something in a run in which messages were accepted? Else the run is vacuous.
   [[nodiscard]] virtual bool needed() const { return true; }
   // It reads taps at nodes: where only devices were watched it may have compared nothing.

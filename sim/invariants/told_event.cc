@@ -107,6 +107,7 @@ class Comparison {
     same("sender", told_.sender(), known.sender.value());
     same("device", std::uint64_t{told_.device()}, known.device.value());
     same("number", told_.outbox_seq(), known.number.value());
+    same("moderator flag", told_.by_moderator(), known.by_moderator);
     same("log time", told_.time_ms(), known.time.ms);
     same("end", told_.expires_ms(), known.expires_ms);
     same("kind", static_cast<std::uint32_t>(told_.about().kind()), known.about_kind);

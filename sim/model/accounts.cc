@@ -12,14 +12,20 @@ LogTime to_the_hour(LogTime time) {
   return {time.ms / hour_ms * hour_ms};
 }
 
+bool has_secret(const AccountsModel::Account& account, const std::string& secret_hash) {
+  return std::ranges::any_of(
+      account.devices, [&](const auto& one) { return !one.second.is_out && one.second.secret_hash == secret_hash; });
+}
+
 }  // namespace
 
 std::string hash_of_picture(const std::string& picture) {
   return picture.empty() ? std::string() : std::string(view(blake2b_256(picture)));
 }
 
-void AccountsModel::add(Account& account, const std::string& name, const std::string& secret_hash, LogTime now) {
-  account.devices[DeviceId(account.devices.size() + 1)] = {secret_hash, false, name, now, to_the_hour(now)};
+AccountsModel::Device& AccountsModel::add(Account& account, const std::string& name, const std::string& secret_hash,
+                                          LogTime now) {
+  return account.devices[DeviceId(account.devices.size() + 1)] = {secret_hash, false, name, now, to_the_hour(now)};
 }
 
 void AccountsModel::revoke(UserId user, Device& device, std::uint32_t level) {
@@ -40,9 +46,10 @@ void AccountsModel::apply(const LoggedAccount& command, LogTime now, std::uint32
     account.credential = command.credential;
     account.created = now;
     handles_[command.handle] = command.user;
-    return add(account, command.name, command.secret_hash, now);
+    add(account, command.name, command.secret_hash, now);
+    return;
   }
-  if (known == accounts_.end()) return;
+  if (known == accounts_.end() || overtaken(command, level) != client::OK) return;
   Account& account = known->second;
   const auto old = account.devices.find(command.device);
   if (command.what == LoggedAccount::What::RemoveDevice) {
@@ -62,29 +69,67 @@ void AccountsModel::apply(const LoggedAccount& command, LogTime now, std::uint32
   }
   if (command.what == LoggedAccount::What::SetCredential) {
     account.credential = command.credential;
+    account.security.clear_reset_link();
     for (auto& [id, device] : account.devices) {
       if (command.device && id != command.device) revoke(command.user, device, level);
     }
     return;
   }
-  if (command.what == LoggedAccount::What::Delete) {
-    for (auto& [id, device] : account.devices) revoke(command.user, device, level);
-    accounts_.erase(known);  // the handle stays taken
-    return;
+  if (command.what == LoggedAccount::What::Delete)
+    return erase(command.user, command.leaves_groups && level >= 9, level);
+  if (has_secret(account, command.secret_hash)) return;
+  if (command.what == LoggedAccount::What::AddDevice) return add_device(command, now, level, device_limit);
+  if (old == account.devices.end() || old->second.is_out) return;
+  old->second.is_out = true;
+  add(account, old->second.name, command.secret_hash, now).inherited_login_ms = level >= 9 ? old->second.login_ms() : 0;
+}
+
+void AccountsModel::add_device(const LoggedAccount& command, LogTime now, std::uint32_t level,
+                               std::uint64_t device_limit) {
+  Account& account = accounts_.at(command.user);
+  const auto login_ms = [&](DeviceId id) { return account.devices.at(id).login_ms(); };
+  if (level >= 3 && stands(command.user, command.device))
+    revoke(command.user, account.devices.at(command.device), level);
+  if (level >= 9 && command.expired_before_ms != 0 && account.logged_in().size() >= device_limit) {
+    const DeviceId oldest = std::ranges::min(account.logged_in(), {}, login_ms);
+    account.devices.at(oldest).is_out = login_ms(oldest) < command.expired_before_ms;
   }
-  const auto is_known = [&](const auto& one) {
-    return !one.second.is_out && one.second.secret_hash == command.secret_hash;
-  };
-  if (std::any_of(account.devices.begin(), account.devices.end(), is_known)) return;
-  if (command.what == LoggedAccount::What::RenewDevice) {
-    if (old == account.devices.end() || old->second.is_out) return;
-    old->second.is_out = true;
-    return add(account, old->second.name, command.secret_hash, now);
+  if (account.logged_in().size() >= device_limit) return;
+  Device& added = add(account, command.name, command.secret_hash, now);
+  if (level >= 9 && command.linked_by) added.inherited_login_ms = login_ms(command.linked_by);
+}
+
+client::Code AccountsModel::overtaken(const LoggedAccount& command, std::uint32_t level) const {
+  using enum LoggedAccount::What;
+  if (level < 9 || (command.what != AddDevice && command.what != SetCredential && command.what != Delete))
+    return client::OK;
+  const Account& account = accounts_.at(command.user);
+  if (account.security.is_suspended()) return client::PERMISSION_DENIED;
+  const bool is_retry = command.what == SetCredential && command.credential == account.credential;
+  if (!is_retry && command.verified_credential != 0 &&
+      command.verified_credential != (xxh3_64(account.credential) | 1)) {
+    return client::UNAUTHENTICATED;
   }
-  if (level >= 3 && old != account.devices.end()) revoke(command.user, old->second, level);  // AddDevice.ends_device
-  const auto standing =
-      std::count_if(account.devices.begin(), account.devices.end(), [](const auto& one) { return !one.second.is_out; });
-  if (std::cmp_less(standing, device_limit)) add(account, command.name, command.secret_hash, now);
+  const bool is_orphan = command.linked_by && !stands(command.user, command.linked_by);
+  return is_orphan && !has_secret(account, command.secret_hash) ? client::PERMISSION_DENIED : client::OK;
+}
+
+std::vector<DeviceId> AccountsModel::Account::logged_in() const {
+  std::vector<DeviceId> ids;
+  for (const auto& [id, device] : devices) {
+    if (!device.is_out) ids.push_back(id);
+  }
+  return ids;
+}
+
+const AccountsModel::Account* AccountsModel::find(UserId user) const {
+  const auto known = accounts_.find(user);
+  return known == accounts_.end() ? nullptr : &known->second;
+}
+
+UserId AccountsModel::owner_of(const std::string& handle) const {
+  const auto known = handles_.find(handle);
+  return known == handles_.end() ? UserId() : known->second;
 }
 
 void AccountsModel::apply(const LoggedPrivacy& command) {

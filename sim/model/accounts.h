@@ -7,9 +7,11 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/base/ids.h"
 #include "proto/client.pb.h"
+#include "proto/state.pb.h"
 #include "sim/model/logged.h"
 
 namespace chasqui::sim {
@@ -35,7 +37,12 @@ class AccountsModel {
     bool is_out = false;
     std::string name;
     LogTime created;
-    LogTime seen;  // to the hour
+    LogTime seen;                          // to the hour
+    std::int64_t inherited_login_ms = 0;   // of a linked or renewed device
+    std::vector<std::string> scopes = {};  // of a bot's token
+    std::string hook_conversation = {};
+
+    [[nodiscard]] std::int64_t login_ms() const { return inherited_login_ms != 0 ? inherited_login_ms : created.ms; }
   };
   struct Account {
     std::string handle;
@@ -44,16 +51,28 @@ class AccountsModel {
     std::map<DeviceId, Device> devices;  // 1, 2, 3, ...: an id is never used again
     Settings settings;
     Profile profile;
+    state::Security security;  // without TOTP and a webhook's delivery status
+
+    [[nodiscard]] std::vector<DeviceId> logged_in() const;
+    [[nodiscard]] bool has_active_webhook() const { return security.has_webhook() && !security.is_suspended(); }
   };
 
   static constexpr std::uint64_t devices_max = 10;
 
   // `level` is the shard's feature level. `device_limit` is devices_max, unless the plan lowers it.
   void apply(const LoggedAccount& command, LogTime now, std::uint32_t level, std::uint64_t device_limit);
+  // Returns the result. TOTP is not modelled: I47 checks it from the responses alone.
+  client::Code apply(const log::AccountChange& change, LogTime now, std::uint32_t level);
   void apply(const LoggedPrivacy& command);
   void apply(const LoggedProfile& command);
   void apply(const LoggedGate& command) { stances_[{command.user, command.other}] = command.stance; }
 
+  // Why a suspension, a new password or a logout has overtaken the command; OK if none has. The account must exist.
+  [[nodiscard]] client::Code overtaken(const LoggedAccount& command, std::uint32_t level) const;
+  [[nodiscard]] const Account* find(UserId user) const;
+  [[nodiscard]] UserId owner_of(const std::string& handle) const;  // 0: the handle is free
+  // The deleted users who must leave their groups, and whether each was suspended.
+  [[nodiscard]] const std::map<UserId, bool>& departed() const { return departed_; }
   // That device has, or had, the secret with that hash.
   [[nodiscard]] bool is_secret_of(UserId user, DeviceId id, std::string_view secret_hash) const;
   [[nodiscard]] bool stands(UserId user, DeviceId id) const;  // it is logged in
@@ -73,10 +92,15 @@ class AccountsModel {
   }
 
  private:
-  static void add(Account& account, const std::string& name, const std::string& secret_hash, LogTime now);
+  static Device& add(Account& account, const std::string& name, const std::string& secret_hash, LogTime now);
   void revoke(UserId user, Device& device, std::uint32_t level);
+  void revoke_all(UserId user, std::uint32_t level);
+  void erase(UserId user, bool leaves_groups, std::uint32_t level);
+  void add_device(const LoggedAccount& command, LogTime now, std::uint32_t level, std::uint64_t device_limit);
+  client::Code redeem(UserId user, const log::AccountChange::RedeemReset& reset, LogTime now, std::uint32_t level);
 
   std::map<UserId, Account> accounts_;
+  std::map<UserId, bool> departed_;
   std::map<UserId, std::string> revocations_;
   std::map<std::string, UserId> handles_;
   std::map<std::pair<UserId, UserId>, std::uint32_t> stances_;

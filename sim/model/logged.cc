@@ -39,6 +39,10 @@ LoggedSend decode_send(const ConversationId& conversation, const log::Send& send
   if (send.has_timer_s()) logged.timer_s = send.timer_s();
   client::Payload payload;
   if (payload.ParseFromString(send.payload())) logged.nonce = payload.nonce();
+  if (send.has_key()) {
+    logged.key = send.key();
+    logged.text = payload.text();
+  }
   client::GroupChange change;
   const bool is_change = change.ParseFromString(send.change());
   if (!is_change && logged.refused == 0) logged.refused = client::INVALID_ARGUMENT;
@@ -56,8 +60,14 @@ std::optional<LoggedAccount> decode_account(const log::Command& command) {
   }
   if (command.has_add_device()) {
     const log::AddDevice& added = command.add_device();
-    return LoggedAccount{AddDevice, UserId(added.user()), DeviceId(added.ends_device()),
-                         {},        added.secret_hash(),  added.device_name()};
+    return LoggedAccount{.what = AddDevice,
+                         .user = UserId(added.user()),
+                         .device = DeviceId(added.ends_device()),
+                         .secret_hash = added.secret_hash(),
+                         .name = added.device_name(),
+                         .verified_credential = added.verified_credential(),
+                         .linked_by = DeviceId(added.linked_by()),
+                         .expired_before_ms = added.expired_before_ms()};
   }
   if (command.has_remove_device()) {
     return LoggedAccount{RemoveDevice, UserId(command.remove_device().user()),
@@ -76,9 +86,16 @@ std::optional<LoggedAccount> decode_account(const log::Command& command) {
   }
   if (command.has_set_credential()) {
     const log::SetCredential& set = command.set_credential();
-    return LoggedAccount{SetCredential, UserId(set.user()), DeviceId(set.keeps_device()), {}, {}, {}, set.credential()};
+    return LoggedAccount{SetCredential,    UserId(set.user()),       DeviceId(set.keeps_device()), {}, {}, {},
+                         set.credential(), set.verified_credential()};
   }
-  if (command.has_delete_account()) return LoggedAccount{Delete, UserId(command.delete_account().user())};
+  if (command.has_delete_account()) {
+    const log::DeleteAccount& deletion = command.delete_account();
+    return LoggedAccount{.what = Delete,
+                         .user = UserId(deletion.user()),
+                         .verified_credential = deletion.verified_credential(),
+                         .leaves_groups = deletion.leaves_groups()};
+  }
   return std::nullopt;
 }
 
@@ -183,6 +200,13 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
     } else if (command.has_erase_group()) {
       const auto group = ConversationId::parse(command.erase_group().conversation());
       if (group) entry.commands.emplace_back(LoggedGroupErasure{*group});
+    } else if (command.has_transaction()) {
+      entry.commands.emplace_back(LoggedTransaction{command.transaction()});
+    } else if (command.has_finish_work()) {
+      entry.commands.emplace_back(LoggedWork{});
+    } else if (command.has_apply_retention()) {
+      const auto id = ConversationId::parse(command.apply_retention().conversation());
+      if (id) entry.commands.emplace_back(LoggedRetention{*id, command.apply_retention().before_ms()});
     } else if (command.has_check_hash()) {
       entry.commands.emplace_back(LoggedCheck{});
     } else if (auto account = decode_account(command)) {

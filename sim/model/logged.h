@@ -42,6 +42,8 @@ struct LoggedSend {
   Seq known = {};                                        // of a group, as the device said
   std::uint64_t lasts_ms = 0;                            // what the change sets, from then on
   std::vector<std::string> blobs = {};                   // hashes of those that it names
+  std::optional<log::SendKey> key = std::nullopt;        // instead of device and number
+  std::string text = {};                                 // only of a send with a key
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;
@@ -119,6 +121,14 @@ struct LoggedScrub {
 struct LoggedGroupErasure {
   ConversationId conversation;
 };
+struct LoggedTransaction {
+  log::Transaction transaction;
+};
+struct LoggedRetention {
+  ConversationId conversation;
+  std::int64_t before_ms = 0;
+};
+struct LoggedWork {};    // progress of a background job; the checkers observe its effects instead
 struct LoggedCheck {};   // replicas compare their states
 struct LoggedStores {};  // nodes have others than before
 struct LoggedAccount {   // it comes to be, changes or goes; or gets, loses, renames or uses a device
@@ -134,11 +144,15 @@ struct LoggedAccount {   // it comes to be, changes or goes; or gets, loses, ren
   };
   What what{};
   UserId user;
-  DeviceId device = {};          // that goes, or is there; of SetCredential: that alone stays, if it names one
-  std::string handle = {};       // of a new one
-  std::string secret_hash = {};  // of the device that comes
-  std::string name = {};         // likewise, and of NameDevice
-  std::string credential = {};   // of a new one, and of SetCredential
+  DeviceId device = {};                   // that goes, or is there; of SetCredential: that alone stays, if it names one
+  std::string handle = {};                // of a new one
+  std::string secret_hash = {};           // of the device that comes
+  std::string name = {};                  // likewise, and of NameDevice
+  std::string credential = {};            // of a new one, and of SetCredential
+  std::uint64_t verified_credential = 0;  // this and the next two: see log.AddDevice
+  DeviceId linked_by = {};
+  std::int64_t expired_before_ms = 0;
+  bool leaves_groups = false;
 };
 struct LoggedPrivacy {  // what is absent stays
   UserId user;
@@ -152,10 +166,10 @@ struct LoggedProfile {  // likewise
   std::optional<std::string> name = std::nullopt;
   std::optional<std::string> picture = std::nullopt;  // its bytes; empty: none
 };
-using LoggedCommand =
-    std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked, LoggedDue,
-                 LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy, LoggedProfile, LoggedBlob,
-                 LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure>;
+using LoggedCommand = std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked,
+                                   LoggedDue, LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy,
+                                   LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub,
+                                   LoggedGroupErasure, LoggedTransaction, LoggedRetention, LoggedWork>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

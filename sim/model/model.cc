@@ -35,19 +35,23 @@ void Model::go_on(const LoggedEntry& entry) {
 // nothing. "Someone who was never a member writes nothing and takes no number"; a command of a member that is refused
 // "still takes its number".
 void Model::apply(const LoggedEntry& entry, const LoggedSend& send) {
-  if (send.conversation.is_group()) return apply_to_group(entry, send);
-  if (!send.conversation.has_direct_member(send.sender)) return;
+  if (send.key) {
+    last_result_ = send_with_key(entry, send);
+    return;
+  }
+  if (!is_admitted(entry, send)) return;
   std::vector<Answer>& answers = answers_[{send.conversation, send.sender, send.device}];
   if (send.number.value() != answers.size() + 1) return;
+  answers.push_back(send.conversation.is_group() ? send_to_group(entry, send) : send_direct(entry, send));
+}
+
+Model::Answer Model::send_direct(const LoggedEntry& entry, const LoggedSend& send) {
   if (send.recipient) learn(send.conversation, send.conversation.other_than(send.sender), *send.recipient);
   Conversation** known = by_id_.find(send.conversation);
   std::uint32_t refusal = refused(known == nullptr ? Conversation() : **known, entry, send, false);
   if (refusal == 0 && lacks_blob(send)) refusal = client::FAILED_PRECONDITION;
-  if (refusal != 0) {
-    answers.push_back({static_cast<client::Code>(refusal), Seq(), entry.time});
-    return;
-  }
-  answers.push_back({client::OK, append(entry, send), entry.time});
+  if (refusal != 0) return {static_cast<client::Code>(refusal), Seq(), entry.time};
+  return {client::OK, append(entry, send), entry.time};
 }
 
 Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
@@ -59,6 +63,8 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
   about(conversation, send, entry.time);
   event.is_change = send.change.has_value();
   event.change = send.change;
+  event.text = send.text;
+  event.by_moderator = send.key && send.key->by_moderator();
   event.mentions = send.mentions;
   if (const GroupModel* named_in = group(send.conversation)) {
     std::erase_if(event.mentions, [named_in](UserId user) { return !named_in->is_member(user); });
@@ -92,16 +98,20 @@ std::optional<client::GroupChange> Model::change_of(const LoggedEntry& entry, co
 }
 
 // Who is told nothing takes no number; who was refused takes one all the same.
-void Model::apply_to_group(const LoggedEntry& entry, const LoggedSend& send) {
+bool Model::is_admitted(const LoggedEntry& entry, const LoggedSend& send) {
+  if (!send.conversation.is_group()) return send.conversation.has_direct_member(send.sender);
   std::vector<Answer>* taken = answers_.find({send.conversation, send.sender, send.device});
   const bool took_numbers = taken != nullptr && !taken->empty();
+  const client::GroupChange* change = send.change ? &*send.change : nullptr;
+  GroupModel& group = groups_.try_emplace(send.conversation, at_most(8)).first->second;
+  if (!group.may_know(send.conversation, send.sender, took_numbers, entry.time, change)) return false;
+  return send.key || took_numbers || send.known >= group.joined(send.sender);  // otherwise it predates the membership
+}
+
+Model::Answer Model::send_to_group(const LoggedEntry& entry, const LoggedSend& send) {
   const std::optional<client::GroupChange> said = change_of(entry, send);
   const client::GroupChange* change = said ? &*said : nullptr;
-  GroupModel& group = groups_.try_emplace(send.conversation, at_most(8)).first->second;
-  if (!group.may_know(send.conversation, send.sender, took_numbers, entry.time, change)) return;
-  if (!took_numbers && send.known < group.joined(send.sender)) return;  // said while he was a stranger
-  std::vector<Answer>& answers = answers_[{send.conversation, send.sender, send.device}];
-  if (send.number.value() != answers.size() + 1) return;
+  GroupModel& group = groups_.at(send.conversation);
   Conversation** known = by_id_.find(send.conversation);
   std::uint32_t refusal = send.refused;
   if (refusal == 0 && change != nullptr) refusal = group.refuses(send.sender, entry.time, *change);
@@ -113,19 +123,17 @@ void Model::apply_to_group(const LoggedEntry& entry, const LoggedSend& send) {
     refusal = client::FAILED_PRECONDITION;
   }
   if (refusal == 0 && change == nullptr) {
-    refusal = group.refuses_message(send.sender, entry.time, send);
-    const bool is_admin = group.is_admin(send.sender);
+    const bool by_moderator = send.key && send.key->by_moderator();
+    if (!by_moderator) refusal = group.refuses_message(send.sender, entry.time, send);
+    const bool is_admin = !by_moderator && group.is_admin(send.sender);
     if (refusal == 0) refusal = refused(known == nullptr ? Conversation() : **known, entry, send, is_admin);
     if (refusal == 0 && lacks_blob(send)) refusal = client::FAILED_PRECONDITION;
   }
-  if (refusal != 0) {
-    answers.push_back({static_cast<client::Code>(refusal), Seq(), entry.time});
-    return;
-  }
+  if (refusal != 0) return {static_cast<client::Code>(refusal), Seq(), entry.time};
   const Seq seq = append(entry, send);
   if (change != nullptr) group.apply(level_, send.sender, seq, *change, send.not_added);
   schedule_erasure(entry, send.conversation);
-  answers_[{send.conversation, send.sender, send.device}].push_back({client::OK, seq, entry.time});
+  return {client::OK, seq, entry.time};
 }
 
 // client.proto, Timer: "messages sent from here on are erased so long after they were sent"; what is said on one

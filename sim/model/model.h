@@ -56,11 +56,14 @@ class Model {
     std::vector<std::string> blobs = {};                       // hashes of those that its payload names
     LogTime erased_at = {};
     std::uint64_t messages = 0;  // of the conversation, up to this event
+    std::string text = {};       // only of an event that was sent with a key
+    bool by_moderator = false;
   };
   struct Answer {
     client::Code code{};  // OK: it is the event `seq`
     Seq seq;
     LogTime time;
+    bool is_replay = false;  // of a send with a key
   };
   struct Marks {
     Seq delivered;
@@ -93,6 +96,7 @@ class Model {
     std::map<UserId, Marks> marks;
     std::int64_t erase_ms = 0;  // of a deleted group: when its messages are erased
     std::uint64_t erased_to = 0;
+    std::uint64_t retention_seq = 0;  // the retention period has passed over the events up to here
   };
   using Index = std::map<ConversationId, IndexEntry>;
   using Ranges = std::map<std::uint64_t, std::uint64_t>;  // from a seq to another; they do not touch
@@ -171,6 +175,10 @@ class Model {
   [[nodiscard]] const std::map<std::tuple<LoggedShard, UserId, ConversationId>, Parked>& parked() const {
     return parked_;
   }
+  // The records that transactions and sends with a key have written, by key.
+  [[nodiscard]] const std::map<std::string, std::string>& records() const { return records_; }
+  // The result of the last transaction or send with a key.
+  [[nodiscard]] const Answer& last_result() const { return last_result_; }
   // Of the last apply(): what its cursors or unparks said to be done although it is not.
   [[nodiscard]] const std::vector<Untold>& untold() const { return untold_; }
 
@@ -179,7 +187,17 @@ class Model {
   void apply(const LoggedEntry& entry, const LoggedSend& send);
   [[nodiscard]] static std::int64_t expiry(const Conversation& conversation, const LoggedEntry& entry,
                                            const LoggedSend& send);
-  void apply_to_group(const LoggedEntry& entry, const LoggedSend& send);
+  [[nodiscard]] bool is_admitted(const LoggedEntry& entry, const LoggedSend& send);
+  Answer send_direct(const LoggedEntry& entry, const LoggedSend& send);
+  Answer send_to_group(const LoggedEntry& entry, const LoggedSend& send);
+  Answer send_with_key(const LoggedEntry& entry, const LoggedSend& send);
+  client::Code transact(const LoggedEntry& entry, const log::Transaction& transaction);
+  void apply(const LoggedEntry& entry, const LoggedTransaction& logged) {
+    last_result_ = {transact(entry, logged.transaction), Seq(), entry.time};
+  }
+  void apply(const LoggedEntry& entry, const LoggedRetention& retention);
+  void apply(const LoggedEntry&, const LoggedWork&) {}
+  void erase_content(Conversation& conversation, Seq seq, LogTime now);
   Seq append(const LoggedEntry& entry, const LoggedSend& send);
   // A client.Code; 0: it may be stored.
   [[nodiscard]] static std::uint32_t refused(const Conversation& conversation, const LoggedEntry& entry,
@@ -231,6 +249,8 @@ class Model {
   std::map<ConversationId, GroupModel> groups_;
   std::map<UserId, Index> indexes_;
   AccountsModel accounts_;
+  std::map<std::string, std::string> records_;
+  Answer last_result_;
   std::map<std::pair<UserId, ConversationId>, Ranges> hidden_;
   Ranges none_;  // for who has hidden nothing
   std::uint64_t erased_ = 0;

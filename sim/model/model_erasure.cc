@@ -27,17 +27,32 @@ void Model::apply(const LoggedEntry& entry, const LoggedScrub& scrub) {
 
 // log.proto, EraseGroup: "the next 64 events of a deleted group, if its erasure is due".
 void Model::apply(const LoggedEntry& entry, const LoggedGroupErasure& erasure) {
-  using client::About;
   Conversation** found = by_id_.find(erasure.conversation);
   if (found == nullptr || (*found)->erase_ms == 0 || (*found)->erase_ms > entry.time.ms) return;
   Conversation& group = **found;
   for (int i = 0; i < 64 && group.erased_to < group.events.size(); ++i) {
-    const Event& next = group.events[group.erased_to++];
-    const std::uint32_t kind = next.about_kind;
-    const bool is_content =
-        kind == About::NOTHING || kind == About::REPLY || kind == About::REACTION || kind == About::VOTE;
-    if (is_content && !next.is_change) erase(group, Seq(group.erased_to), entry.time);
+    erase_content(group, Seq(++group.erased_to), entry.time);
   }
+}
+
+// log.proto, ApplyRetention: "the next 64 events of a conversation that are older than the retention period".
+void Model::apply(const LoggedEntry& entry, const LoggedRetention& retention) {
+  Conversation** found = by_id_.find(retention.conversation);
+  if (found == nullptr || level_ < 9) return;
+  Conversation& conversation = **found;
+  for (int i = 0; i < 64 && conversation.retention_seq < conversation.events.size(); ++i) {
+    if (conversation.events[conversation.retention_seq].time.ms >= retention.before_ms) break;
+    erase_content(conversation, Seq(++conversation.retention_seq), entry.time);
+  }
+}
+
+void Model::erase_content(Conversation& conversation, Seq seq, LogTime now) {
+  using client::About;
+  const Event& next = conversation.events[seq.value() - 1];
+  const std::uint32_t kind = next.about_kind;
+  const bool is_content =
+      kind == About::NOTHING || kind == About::REPLY || kind == About::REACTION || kind == About::VOTE;
+  if (is_content && !next.is_change) erase(conversation, seq, now);
 }
 
 }  // namespace chasqui::sim

@@ -62,6 +62,7 @@ void Model::tell_marks(Conversation& conversation, const ConversationId& id, Use
 bool Model::is_withheld(Conversation& conversation, const LoggedSend& send) {
   const UserId other = send.conversation.other_than(send.sender);
   if (other == send.sender) return false;
+  if (send.key && send.key->by_moderator()) return conversation.events[send.about.value() - 1].withheld;
   if (conversation.gates[other].is_blocked()) return true;
   const bool goes_along = send.about_kind == client::About::EDIT || send.about_kind == client::About::REACTION ||
                           send.about_kind == client::About::VOTE || send.about_kind == client::About::PIN ||

@@ -125,6 +125,8 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(AccountCall, "account_call", "an account request of hostile user `subject`, by `object`; hashing takes `length`")  \
   X(OwnGroup, "own_group",                                                                                             \
     "hostile user `subject` runs a group with valid and invalid requests; fields as for a trick")                      \
+  X(Api, "api", "a user, bot or administrator makes requests to the HTTP API, drawn by `object`")                      \
+  X(Retention, "retention", "the operator sets the retention period to `size` seconds")                                \
   X(Reupload, "reupload", "device `subject` uploads its `object`-th spare file, which no message references")
 
 enum class ItemKind : std::uint8_t {
@@ -188,6 +190,7 @@ struct Item {
   X(mistype_ppm, 0, "of the logins: first with a wrong password")                                                      \
   X(busy_s, 0, "from the start, in which most logins and some connections are told to come again")                     \
   X(late_scan_ms, 0, "maximum extra delay of a scan for expired messages or unreferenced files")                       \
+  X(api, 0, "1: nodes have single sign-on, and turn on the directory and invitations (sim/world/http_api.h)")          \
   X(few, 0, "most that is kept where a bound of the core (CHASQUI_FEW) allows more; 0: as much as the bound")
 
 struct Knobs {

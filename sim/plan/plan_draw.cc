@@ -6,6 +6,7 @@
 #include "sim/draw.h"
 #include "sim/plan/marks.h"
 #include "sim/plan/phones_draw.h"
+#include "sim/plan/plan_api.h"
 #include "sim/plan/plan_asks.h"
 #include "sim/plan/plan_cluster.h"
 #include "sim/plan/plan_disks.h"
@@ -375,6 +376,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   leave_time(plan);
   draw_rare_requests(plan);
   draw_integrity(plan);
+  draw_api(plan);
   if (!overrides.seconds) draw_last_words(plan);
   std::stable_sort(plan.items.begin(), plan.items.end(), [](const Item& a, const Item& b) { return a.at < b.at; });
   return plan;

@@ -39,7 +39,8 @@ bool subject_is_node(ItemKind kind) {
 }
 
 bool subject_is_device(ItemKind kind) {
-  return !subject_is_node(kind) && kind != ItemKind::NoQuorum && kind != ItemKind::LeaderParts;
+  return !subject_is_node(kind) && kind != ItemKind::NoQuorum && kind != ItemKind::LeaderParts &&
+         kind != ItemKind::Api && kind != ItemKind::Retention;
 }
 
 bool object_is_node(ItemKind kind) {

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "google/protobuf/message.h"
+
 namespace chasqui::sim {
 
 void append_number(std::uint64_t number, std::string& out) {
@@ -52,6 +54,32 @@ class IoWriter {
     put(in.address);
     put(in.body.index());
     std::visit(*this, in.body);
+    put(in.invitation);
+    put(in.totp);
+  }
+  void operator()(const ApiCall& in) {
+    put(in.call.value());
+    put(in.address);
+    put(in.operation);
+    put(in.request->SerializePartialAsString());
+    put(in.token ? in.token->secret_hash : std::string());
+    put(std::uint64_t{in.is_operator});
+    put(in.idempotency_key);
+  }
+  void operator()(const ApiAnswer& out) {
+    put(out.call.value());
+    put(out.code);
+    put(out.message);
+    put(out.retry_after_ms);
+    put(out.response ? out.response->SerializePartialAsString() : out.details);
+  }
+  void operator()(const ExternalWork& out) {
+    put(out.id);
+    put(out.request);
+  }
+  void operator()(const ExternalDone& in) {
+    put(in.id);
+    put(in.response);
   }
   void operator()(const PasswordHashed& in) {
     put(in.call.value());

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "core/base/keys.h"
+#include "core/shard/records.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -27,7 +28,7 @@ bool is_told(const Model& model, UserId user, const ConversationId& id, Seq seq)
     if (event->about_kind != client::About::DELETION || event->about != target) continue;
     return model.sees(id, user, later);
   }
-  return true;
+  return target.value() > model.conversation(id)->retention_seq;  // retention erases only on the server
 }
 
 }  // namespace
@@ -72,7 +73,11 @@ void Findings::search_disks() const {
       all.end = keys::shard_end(shard);
       all.rows_max = ~std::uint64_t{0};
       all.bytes_max = ~std::uint64_t{0};
-      for (const Row& row : node->store.read(all).rows) search(row.value, erased, searched.found);
+      // A report keeps its copy of a message until it is resolved.
+      const std::string open_reports = shard::record_key(shard, shard::Table::Reports, "");
+      for (const Row& row : node->store.read(all).rows) {
+        if (!row.key.starts_with(open_reports)) search(row.value, erased, searched.found);
+      }
     }
     see(std::move(searched));
   }

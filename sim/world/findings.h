@@ -38,6 +38,7 @@ class Findings : public Part {
   void list_rows() const;
   void list_files() const;
   void list_accounts() const;
+  void list_records() const;
   void list_levels() const;
   void list_index(Time known_after) const;
 

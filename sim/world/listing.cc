@@ -15,6 +15,7 @@ void Findings::list_all(Time known_after) const {
   list_hidden();
   list_files();
   list_accounts();
+  list_records();
   list_unread(known_after);
   if (!world_.settling.has_settled()) return;
   list_ticks(known_after);

@@ -64,7 +64,7 @@ void Nodes::carry_out(VirtualNode& node, Time at, Outputs& outputs) {
       carry_out(node, *append);
     } else if (auto* read = std::get_if<Read>(&output)) {
       carry_out(node, at, *read);
-    } else if (world_.streams.carry_out(node, at, output)) {
+    } else if (world_.streams.carry_out(node, at, output) || world_.http_api.carry_out(node, output)) {
       continue;
     } else if (auto* work = std::get_if<PasswordWork>(&output)) {
       world_.logins.hash(node, at, *work);

@@ -63,6 +63,7 @@ void Nodes::rises(VirtualNode& node) {
   join_cluster(node, config);
   config.clock = node.saved_clock;
   world_.repairs.configure(node, config);
+  config.accounts = world_.http_api.configure(node);
   world_.stale_disks.started(node);
   world_.retention.started(node);
   if (options_.on_node) options_.on_node(node.index, config, seed);
@@ -125,6 +126,7 @@ void Nodes::crashes(VirtualNode& node, Time down, std::optional<std::size_t> sur
   world_.logins.node_crashed(node);
   world_.account_calls.node_crashed(node);
   world_.transfers.node_crashed(node);
+  world_.http_api.node_crashed(node);
   const std::map<std::uint64_t, std::uint32_t> callers = node.caller_of;
   node.kill();
   world_.cluster_tap.node_crashed(node);

@@ -19,6 +19,7 @@
 #include "sim/world/groups.h"
 #include "sim/world/hardware.h"
 #include "sim/world/hostiles.h"
+#include "sim/world/http_api.h"
 #include "sim/world/items.h"
 #include "sim/world/late_scans.h"
 #include "sim/world/logins.h"
@@ -80,6 +81,7 @@ struct Parts {
   Transfers transfers{course, *this};
   Partings partings{course, *this};
   Hostiles hostiles{course, *this};
+  HttpApi http_api{course, *this};
 
   // What the plan says, and who looks at what comes of it.
   Items items{course, *this};

@@ -90,6 +90,14 @@ void Findings::list_accounts() const {
   }
 }
 
+void Findings::list_records() const {
+  for (ShardId shard; plan_.clusters() == 1 && shard.value() < plan_.shards; shard = shard.next()) {
+    for (const VirtualNode* node : holders_of(shard)) {
+      if (is_up_to_date(*node, shard)) see(ShardRowsFound{node->index, shard, &node->store});
+    }
+  }
+}
+
 // Where all programs have been up for so long that each shard must have heard what they apply.
 void Findings::list_levels() const {
   if (!plan_.is_cluster() || plan_.plan_class == PlanClass::Beyond) return;

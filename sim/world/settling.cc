@@ -17,6 +17,8 @@ constexpr Time grace = 90 * second;
 constexpr Time afterwards = 9 * second;
 // And in a cluster what was parked is sent when its shard is back.
 constexpr Time afterwards_in_cluster = 20 * second;
+// Background jobs back off and poll, so I23 does not bound them. They get this long after healing.
+constexpr Time jobs_bound = 180 * second;
 // A page is asked for when the one before has come; a node that is busy reading answers late.
 constexpr std::uint64_t page_round_ms = 200;
 
@@ -65,6 +67,7 @@ std::string Settling::unsettled() const {
     }
     if (!device->asked.empty()) return absl::StrCat("device ", device->index, " has questions without an answer");
   }
+  if (world_.http_api.has_open_requests()) return "an HTTP request has no response";
   if (std::string out = world_.stores.who_is_out(); !out.empty()) return out;
   if (std::string repair = world_.repairs.unsettled(); !repair.empty()) return repair;
   if (std::string missing = course_.judge().missing(); !missing.empty()) return missing;
@@ -87,6 +90,7 @@ void Settling::look() {
       }
       see(Settled{});
     }
+    if (now() < course_.healed_at() + jobs_bound && course_.judge().awaits_jobs()) settled_at_ = now();
     if (now() >= settled_at_ + later) rest();
     if (course_.is_over()) return;
     // A moment for what no device waits for: marks that linger at indexes.

@@ -1,0 +1,73 @@
+// What the simulated HTTP clients and webhook endpoints observe. The checkers I44 to I50 read it.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/api/routes.h"
+#include "core/io.h"
+#include "proto/api.pb.h"
+#include "proto/client.pb.h"
+
+namespace chasqui::sim {
+
+// One attempt of a request at one node.
+struct ApiExchange {
+  using Message = google::protobuf::Message;
+
+  // Creates the request message, for the caller to fill in.
+  template <class Request>
+  Request& prepare(std::optional<api::Operation> route = std::nullopt) {
+    const auto created = std::make_shared<Request>();
+    operation = route;
+    request = created;
+    return *created;
+  }
+  template <class Request>
+  [[nodiscard]] bool is() const {
+    return request->GetDescriptor() == Request::descriptor();
+  }
+  // These two return an empty message if there is none of that type.
+  template <class Request>
+  [[nodiscard]] const Request& asked() const {
+    return is<Request>() ? static_cast<const Request&>(*request) : Request::default_instance();
+  }
+  template <class Response>
+  [[nodiscard]] const Response& result() const {
+    const bool has_type = response && response->GetDescriptor() == Response::descriptor();
+    return has_type ? static_cast<const Response&>(*response) : Response::default_instance();
+  }
+  [[nodiscard]] bool ok() const { return code == client::OK; }
+  [[nodiscard]] UserId caller() const { return token ? token->user : UserId(); }
+  [[nodiscard]] std::string name() const {
+    return operation ? std::string(api::route_of(*operation).name) : request->GetTypeName();
+  }
+
+  std::uint64_t number = 0;                 // unique in a run
+  std::optional<api::Operation> operation;  // none for an api.RegisterRequest or api.LoginRequest
+  std::shared_ptr<const Message> request;
+  std::optional<DeviceProof> token;
+  bool is_operator = false;
+  std::string idempotency_key;
+  std::string password;  // in the simulator, a credential equals its password
+
+  // What the client means, whichever fields of the request carry it.
+  std::string target;  // a handle, the hexadecimal ID of a record, or the note of a new invitation
+  ConversationId conversation;
+  std::string text;               // unique in a run, except in retries
+  bool needs_invitation = false;  // by the policy of the node
+
+  client::Code code = client::UNAVAILABLE;
+  client::ErrorDetails::Reason reason{};
+  std::shared_ptr<const Message> response;
+};
+
+struct WebhookDelivery {
+  std::string bot;  // the handle of the endpoint's owner
+  std::string id;
+  api::Event event;
+  bool is_processed = false;  // the node may never learn of it
+};
+
+}  // namespace chasqui::sim

@@ -1,0 +1,75 @@
+// The base of the checkers of the HTTP API, I44 to I50.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "sim/api/exchange.h"
+#include "sim/invariants/invariant.h"
+#include "sim/model/model.h"
+
+namespace chasqui::sim {
+
+class ApiInvariant : public Invariant {
+ public:
+  ApiInvariant(int number, const char* name, const Model& model)
+      : Invariant(number, name), model_(model), accounts_(model.accounts()) {}
+
+  void see(Time at, const Fact& fact) final {
+    now_ = at;
+    if (const auto* request = std::get_if<ApiRequested>(&fact)) return requested(*request->exchange);
+    if (const auto* response = std::get_if<ApiResponded>(&fact)) return responded(*response->exchange);
+    if (const auto* call = std::get_if<WebhookCalled>(&fact)) return delivered(*call->delivery);
+    if (const auto* shard = std::get_if<ShardRowsFound>(&fact)) return found_shard(*shard);
+    if (const auto* rows = std::get_if<RowsFound>(&fact)) return found_conversation(*rows);
+    if (const auto* entry = std::get_if<EntryCommitted>(&fact)) {
+      for (const LoggedCommand& command : entry->entry.commands) committed(command, *entry);
+    } else if (const auto* step = std::get_if<OperatorStep>(&fact); step != nullptr && step->step == "wall_jump") {
+      has_clock_jumped_ = true;
+    } else if (std::holds_alternative<Settled>(fact)) {
+      has_settled_ = true;
+    }
+  }
+  // A run that has not settled violates I23 instead.
+  void finish(Time at) final {
+    if (const std::string work = outstanding(); has_settled_ && !work.empty()) violated(at, work);
+  }
+  [[nodiscard]] bool needed() const final { return false; }
+  [[nodiscard]] bool tapped() const final { return true; }
+
+ protected:
+  using Operation = api::Operation;
+
+  virtual void requested(const ApiExchange&) {}
+  virtual void responded(const ApiExchange&) {}
+  virtual void delivered(const WebhookDelivery&) {}
+  virtual void found_shard(const ShardRowsFound&) {}
+  virtual void found_conversation(const RowsFound&) {}
+  // The model has already applied the whole entry.
+  virtual void committed(const LoggedCommand&, const EntryCommitted&) {}
+
+  void require(bool holds, const std::string& subject, const char* failure) {
+    check(holds, now_, [&] { return absl::StrCat(subject, " ", failure); });
+  }
+  void require(bool holds, const ApiExchange& exchange, const char* failure) {
+    check(holds, now_, [&] { return absl::StrCat("request ", exchange.number, " (", exchange.name(), ") ", failure); });
+  }
+  static std::string event_name(const ConversationId& conversation, Seq seq) {
+    return absl::StrCat("seq ", seq.value(), " of ", conversation.hex());
+  }
+  // Returns an empty change if the command has none.
+  static const log::AccountChange& change_in(const LoggedCommand& command) {
+    const auto* logged = std::get_if<LoggedTransaction>(&command);
+    return logged != nullptr ? logged->transaction.account() : log::AccountChange::default_instance();
+  }
+
+  const Model& model_;
+  const AccountsModel& accounts_;
+  Time now_ = 0;
+  bool has_clock_jumped_ = false;
+  bool has_settled_ = false;
+};
+
+}  // namespace chasqui::sim

@@ -1,0 +1,147 @@
+#include "sim/invariants/i48_records.h"
+
+#include <algorithm>
+
+#include "core/base/keys.h"
+#include "core/shard/records.h"
+#include "core/shard/search_words.h"
+#include "sim/disk/sim_store.h"
+
+namespace chasqui::sim {
+namespace {
+
+// Empty if the route is not audited.
+std::string audited_as(std::optional<api::Operation> operation) {
+  using enum api::Operation;
+  static constexpr std::pair<api::Operation, const char*> actions[] = {{create_user, "user.create"},
+                                                                       {delete_user, "user.delete"},
+                                                                       {suspend_user, "user.suspend"},
+                                                                       {restore_user, "user.restore"},
+                                                                       {set_admin, "user.role"},
+                                                                       {issue_reset, "password_reset.issue"},
+                                                                       {reset_password, "password_reset.redeem"},
+                                                                       {revoke_device, "device.revoke"},
+                                                                       {create_invitation, "invitation.create"},
+                                                                       {revoke_invitation, "invitation.revoke"},
+                                                                       {create_bot, "bot.create"},
+                                                                       {create_token, "token.create"},
+                                                                       {create_hook, "hook.create"},
+                                                                       {set_webhook, "webhook.set"},
+                                                                       {delete_webhook, "webhook.delete"},
+                                                                       {resolve_report, "report.resolve"},
+                                                                       {set_retention, "retention.set"}};
+  for (const auto& [route, action] : actions) {
+    if (route == operation) return action;
+  }
+  return {};
+}
+
+std::string audit_summary(const std::string& action, const std::string& target, const std::string& actor) {
+  return absl::StrCat(action, " of '", target, "' by '", actor, "'");
+}
+
+template <class Rows>
+std::map<std::string, std::string> rows_under(const Rows& rows, const std::string& prefix) {
+  return {rows.lower_bound(prefix), rows.lower_bound(keys::prefix_end(prefix))};
+}
+
+}  // namespace
+
+void AdminRecords::requested(const ApiExchange& exchange) {
+  if (exchange.operation == Operation::list_audit) open_pages_[exchange.number] = entries_;
+  const std::string action = audited_as(exchange.operation);
+  if (action.empty()) return;
+  const std::string actor =
+      exchange.operation == Operation::reset_password ? exchange.target : accounts_.handle(exchange.caller());
+  open_actions_[exchange.number] = audit_summary(action, exchange.target, actor);
+  ++counts_[open_actions_[exchange.number]].possible;
+  const auto& decision = exchange.asked<api::ResolveReportRequest>();
+  if (decision.delete_message())
+    ++counts_[audit_summary("message.delete", "report " + exchange.target, actor)].possible;
+  if (decision.suspend_user()) ++counts_[audit_summary("user.suspend", "report " + exchange.target, actor)].possible;
+}
+
+void AdminRecords::committed(const LoggedCommand& command, const EntryCommitted&) {
+  const auto* logged = std::get_if<LoggedTransaction>(&command);
+  if (logged == nullptr) return;
+  for (const log::RecordWrite& write : logged->transaction.writes()) {
+    records::Record record;
+    if (!model_.records().contains(write.key()) || !record.ParseFromString(write.value()) || !record.has_audit())
+      continue;
+    if (!entries_.insert(keys::parse(write.key()).value().name).second) continue;
+    const records::Audit& audit = record.audit();
+    const bool is_known_by_detail = audit.action() == "invitation.create" || audit.detail().starts_with("report ");
+    const std::string summary =
+        audit_summary(audit.action(), is_known_by_detail ? audit.detail() : audit.target(), audit.actor());
+    Counts& counts = counts_[summary];
+    require(++counts.entries <= counts.possible, summary, "has more audit entries than requests");
+  }
+}
+
+void AdminRecords::responded(const ApiExchange& exchange) {
+  if (const auto page = open_pages_.extract(exchange.number); page && exchange.ok())
+    check_page(exchange, page.mapped());
+  const auto action = open_actions_.extract(exchange.number);
+  if (!action) return;
+  Counts& counts = counts_[action.mapped()];
+  if (exchange.ok())
+    require(++counts.acknowledged <= counts.entries, exchange, "was acknowledged without an audit entry");
+  if (exchange.code == client::UNAUTHENTICATED || exchange.code == client::PERMISSION_DENIED) {
+    require(counts.entries <= --counts.possible, exchange, "was denied but has an audit entry");
+  }
+}
+
+void AdminRecords::check_page(const ApiExchange& exchange, const std::set<std::string>& earlier) {
+  const auto& page = exchange.result<api::AuditPage>();
+  std::set<std::string> listed;
+  std::string last;
+  for (const api::AuditEntry& entry : page.items()) {
+    require(entries_.contains(entry.id()) && entry.id() > last, exchange,
+            "lists an entry that is unknown, repeated or out of order");
+    last = entry.id();
+    listed.insert(last);
+  }
+  const auto end = page.has_next_cursor() ? earlier.upper_bound(last) : earlier.end();
+  require(std::includes(listed.begin(), listed.end(), earlier.begin(), end), exchange, "omits an entry");
+}
+
+void AdminRecords::found_shard(const ShardRowsFound& rows) {
+  using shard::Table;
+  if (model_.records().empty()) return;
+  const std::string replica = absl::StrCat("shard ", rows.shard.value(), " at node ", rows.node);
+  for (const Table table : {Table::Audit, Table::Invitations, Table::Identities, Table::Requests, Table::Reports,
+                            Table::ResolvedReports, Table::Settings}) {
+    const std::string prefix = shard::record_key(rows.shard, table, "");
+    require(rows_under(rows.store->all(), prefix) == rows_under(model_.records(), prefix),
+            absl::StrCat("table ", prefix.substr(3), " of ", replica), "differs from the log");
+  }
+  check_indexes(rows, replica);
+}
+
+void AdminRecords::check_indexes(const ShardRowsFound& rows, const std::string& replica) {
+  using shard::Table;
+  const auto key = [&](Table table, const std::string& name) { return shard::record_key(rows.shard, table, name); };
+  std::map<std::string, std::string> names;
+  std::map<std::string, std::string> flags;
+  records::Record record;
+  for (const auto& [user, account] : accounts_.all()) {
+    if (!rows.store->get(keys::account(rows.shard, user))) continue;
+    record.set_user(user.value());
+    const std::string value = record.SerializeAsString();
+    std::set<std::string> words = shard::search_words(account.handle);
+    if (account.settings.profile == client::EVERYONE) words.merge(shard::search_words(account.profile.name));
+    for (const std::string& word : words)
+      names[key(Table::Names, word + '\0' + shard::big_endian_64(user.value()))] = value;
+    if (account.security.is_admin()) flags[key(Table::Flags, 'a' + account.handle)] = value;
+    if (account.security.is_bot()) flags[key(Table::Flags, 'b' + account.handle)] = value;
+    if (account.security.is_suspended()) flags[key(Table::Flags, 's' + account.handle)] = value;
+  }
+  require(rows_under(rows.store->all(), key(Table::Flags, "")) == flags, replica, "has the wrong index of roles");
+  const auto stored = rows_under(rows.store->all(), key(Table::Names, ""));
+  const bool is_complete = record.ParseFromString(rows.store->get(key(Table::Settings, "names")).value_or("")) &&
+                           record.name_index().is_complete();
+  require(is_complete ? stored == names : std::ranges::includes(names, stored), replica,
+          "has the wrong index of names");
+}
+
+}  // namespace chasqui::sim

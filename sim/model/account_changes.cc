@@ -1,0 +1,84 @@
+// The model of log.AccountChange: roles, suspension, password resets and bots.
+#include "sim/model/accounts.h"
+
+namespace chasqui::sim {
+namespace {
+
+bool suits(const log::AccountChange& change, const AccountsModel::Account& account) {
+  const state::Security& security = account.security;
+  if (change.has_set_webhook()) return security.is_bot();
+  if (change.has_add_token()) {
+    return security.is_bot() && !security.is_suspended() && account.logged_in().size() < AccountsModel::devices_max;
+  }
+  if (change.has_issue_reset()) {
+    const bool has_only_sso = !security.identity().empty() && account.credential == "!";
+    return !security.is_bot() && !security.is_suspended() && !has_only_sso;
+  }
+  return !security.is_bot() || (!change.set_admin() && !change.has_set_identity());
+}
+
+}  // namespace
+
+void AccountsModel::revoke_all(UserId user, std::uint32_t level) {
+  for (auto& [id, device] : accounts_.at(user).devices) revoke(user, device, level);
+  accounts_.at(user).security.clear_reset_link();
+}
+
+void AccountsModel::erase(UserId user, bool leaves_groups, std::uint32_t level) {
+  revoke_all(user, level);
+  if (leaves_groups) departed_[user] = accounts_.at(user).security.is_suspended();
+  accounts_.erase(user);  // the handle stays taken
+}
+
+client::Code AccountsModel::redeem(UserId user, const log::AccountChange::RedeemReset& reset, LogTime now,
+                                   std::uint32_t level) {
+  Account& account = accounts_.at(user);
+  const state::ResetLink& link = account.security.reset_link();
+  if (link.secret_hash() != reset.secret_hash() || link.expires_ms() <= now.ms) return client::PERMISSION_DENIED;
+  if (account.credential != "!" || !account.devices.empty()) {  // a first password is not shown as a reset
+    account.security.set_reset_ms(now.ms);
+    account.security.set_reset_by(link.issued_by());
+  }
+  account.credential = reset.credential();
+  revoke_all(user, level);
+  return client::OK;
+}
+
+client::Code AccountsModel::apply(const log::AccountChange& change, LogTime now, std::uint32_t level) {
+  const UserId user(change.user());
+  if (change.has_create()) {
+    const log::AccountChange::Create& create = change.create();
+    if (accounts_.contains(user) || !handles_.emplace(create.handle(), user).second) return client::ALREADY_EXISTS;
+    accounts_[user] = {create.handle(), "!", now, {}, {}, {create.name(), {}}, create.security()};
+    return client::OK;
+  }
+  if (!accounts_.contains(user)) return client::NOT_FOUND;
+  Account& account = accounts_.at(user);
+  if (!suits(change, account)) return client::FAILED_PRECONDITION;
+  if (change.has_redeem_reset()) return redeem(user, change.redeem_reset(), now, level);
+  if (change.has_set_suspended()) account.security.set_is_suspended(change.set_suspended());
+  if (change.set_suspended()) revoke_all(user, level);
+  if (change.has_set_admin()) account.security.set_is_admin(change.set_admin());
+  if (change.has_set_identity() && change.set_identity() != account.security.identity()) {
+    if (!account.security.identity().empty()) revoke_all(user, level);
+    account.security.clear_reset_link();
+    account.security.set_identity(change.set_identity());
+  }
+  if (change.has_issue_reset()) *account.security.mutable_reset_link() = change.issue_reset();
+  if (change.has_set_webhook()) account.security.clear_webhook();
+  if (!change.set_webhook().url().empty()) *account.security.mutable_webhook() = change.set_webhook();
+  if (change.has_add_token()) {
+    const state::Device& token = change.add_token();
+    Device& device = add(account, token.name(), token.secret_hash(), now);
+    device.scopes.assign(token.scopes().begin(), token.scopes().end());
+    device.hook_conversation = token.hook_conversation();
+  }
+  if (change.has_revoke_device()) {
+    if (!stands(user, DeviceId(change.revoke_device()))) return client::NOT_FOUND;
+    revoke(user, account.devices.at(DeviceId(change.revoke_device())), level);
+  }
+  if (change.has_delete_account()) erase(user, true, level);
+  return client::OK;
+}
+
+}  // namespace chasqui::sim

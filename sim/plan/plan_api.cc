@@ -1,0 +1,30 @@
+#include "sim/plan/plan_api.h"
+
+#include <algorithm>
+
+#include "sim/draw.h"
+
+namespace chasqui::sim {
+
+void draw_api(Plan& plan) {
+  Dice dice(plan.seed, Concern::ApiPlan, 0);
+  const bool measures_scale = plan.nodes > 48 || plan.owners.size() > 1'000;
+  if (measures_scale || plan.clusters() > 1 || plan.plan_class == PlanClass::Beyond || !dice.chance(450'000)) return;
+  plan.knobs.api = 1;
+  const auto any_time = [&] {
+    return static_cast<Time>(dice.roll(500, std::uint64_t{plan.seconds} * 1'000 - 1)) * millisecond;
+  };
+  Item item{.kind = ItemKind::Api};
+  for (std::uint32_t left = std::min(plan.seconds * 3, 160U); left > 0; --left) {
+    if (item.at == 0 || dice.chance(600'000)) item.at = any_time();  // otherwise it races with the previous item
+    item.object = static_cast<std::uint32_t>(dice.bits());
+    plan.items.push_back(item);
+  }
+  if (plan.seconds > 300 || !dice.chance(250'000)) return;
+  for (std::uint64_t left = dice.roll(1, 3); left > 0; --left) {
+    plan.items.push_back({.at = any_time(), .kind = ItemKind::Retention});
+    if (dice.chance(850'000)) plan.items.back().size = dice.roll(2, 40);
+  }
+}
+
+}  // namespace chasqui::sim

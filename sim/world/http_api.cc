@@ -1,0 +1,60 @@
+#include "sim/world/http_api.h"
+
+#include "sim/api/external_servers.h"
+#include "sim/api/workload.h"
+#include "sim/world/parts.h"
+
+namespace chasqui::sim {
+
+struct HttpApi::Actors {
+  Actors(Course& course, Parts& world)
+      : clients(course, world), servers(course, world), workload(course, world, clients) {}
+
+  HttpClients clients;
+  ExternalServers servers;
+  ApiWorkload workload;
+};
+
+HttpApi::HttpApi(Course& course, Parts& world)
+    : Part(course, world), actors_(std::make_unique<Actors>(course, world)) {}
+
+HttpApi::~HttpApi() = default;
+
+AccountPolicy HttpApi::configure(const VirtualNode& node) {
+  AccountPolicy policy;
+  if (plan_.knobs.api == 0) return policy;
+  policy.sso_issuer = "https://sso.example";
+  policy.directory = node.incarnation > 1 || chance_ppm(noise(Concern::ApiPlan, 1, 0), 500'000);
+  const bool all_registered =
+      std::ranges::count(world_.people, UserId()) == 0 &&
+      std::ranges::none_of(world_.hostiles, [](const auto& hostile) { return hostile->device.first; });
+  if (all_registered) policy.registration = AccountPolicy::Registration::Invite;
+  actors_->clients.node_started(node, all_registered);
+  return policy;
+}
+
+void HttpApi::start(const Item& item) {
+  actors_->workload.start(item);
+}
+
+bool HttpApi::carry_out(VirtualNode& node, const Output& output) {
+  const auto* work = std::get_if<ExternalWork>(&output);
+  if (work != nullptr) actors_->servers.serve(node, *work);
+  return work != nullptr || actors_->clients.carry_out(node, output);
+}
+
+void HttpApi::node_crashed(const VirtualNode& node) {
+  actors_->clients.node_crashed(node);
+}
+
+bool HttpApi::has_open_requests() const {
+  return actors_->clients.has_open_requests();
+}
+
+void HttpApi::after(std::uint64_t delay_ms, std::function<void()> action) {
+  const std::uint64_t token = course_.next_token();
+  timers_[token] = std::move(action);
+  push(now() + static_cast<Time>(delay_ms) * millisecond, EventKind::ApiTimer, 0, token);
+}
+
+}  // namespace chasqui::sim
