@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
 #include "core/base/levels.h"
+#include "tests/model/record_maker.h"
 
 namespace chasqui::model {
 namespace {
@@ -122,7 +123,8 @@ log::Command CommandMaker::send(const ConversationId& conversation, UserId user,
     case 15: number = next + draw[5] % 3; break;                                  // perhaps a gap
     default: break;
   }
-  if (number == next) ++ahead;
+  const bool has_key = draw[4] % 16 == 10 || draw[4] % 16 == 11;
+  if (number == next && !has_key) ++ahead;
   // What is said under a number is always the same, but for one in 8.
   const std::string payload = absl::StrCat(user.value(), "/", device, " #", number, draw[5] % 8 == 7 ? "!" : "");
   log::Command command;
@@ -136,6 +138,7 @@ log::Command CommandMaker::send(const ConversationId& conversation, UserId user,
     body.set_refused(draw[3] % 20);  // among them codes that nobody knows
   }
   if (body.refused() == 0) body.set_payload(payload);
+  if (has_key) put_send_key(draw, body);
   return command;
 }
 
@@ -329,7 +332,8 @@ std::vector<log::Command> CommandMaker::make(const Draw& drawn) {
   if (what < 6) return {blob(user, draw)};
   if (what < 16) return {setting(user, draw)};
   if (what < 24) return {expire(user, draw)};
-  if (what < 64) return {account_command(draw)};
+  if (what >= 48 && what < 64) return {any_administration(shard_, draw)};
+  if (what < 64) return {with_login_conditions(account_command(draw), shard_, draw)};
   if (what < 168) {
     const std::string bytes = conversation_bytes(user, draw[2]);
     const auto conversation = ConversationId::parse(bytes);

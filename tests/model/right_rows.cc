@@ -36,6 +36,7 @@ class Writer {
       put(keys::gate(here, users.first, users.second), row);
     }
     for (const auto& [user, hashes] : model_.accounts().revocations()) rows_[keys::revocations(here, user)] = hashes;
+    for (const auto& [key, value] : shard_.record_rows()) rows_[key] = value;
     write_senders();
     for (const auto& [id, conversation] : model_.conversations()) write_conversation(id, conversation);
     write_blobs();
@@ -65,6 +66,8 @@ class Writer {
       device.set_secret_hash(known.secret_hash);
       device.set_created_ms(known.created.ms);
       device.set_last_seen_ms(known.seen.ms);
+      device.set_login_ms(known.inherited_login_ms);
+      device.mutable_scopes()->Add(known.scopes.begin(), known.scopes.end());
       put(keys::device(here, user, id), device);
     }
     row.set_presence(static_cast<std::uint32_t>(account.settings.presence));
@@ -72,6 +75,7 @@ class Writer {
     row.set_reads_private(account.settings.reads_private);
     row.set_profile(static_cast<std::uint32_t>(account.settings.profile));
     row.set_name(account.profile.name);
+    *row.mutable_security() = account.security;
     row.set_picture_hash(sim::hash_of_picture(account.profile.picture));
     if (!account.profile.picture.empty()) rows_[keys::picture(here, user)] = account.profile.picture;
     for (const auto& [users, stance] : model_.accounts().stances()) {
@@ -117,6 +121,7 @@ class Writer {
   void write_senders() {
     std::map<ConversationId, state::Header> headers;
     for (const auto& [id, conversation] : model_.conversations()) headers[id];
+    for (const ConversationId& id : shard_.tried_with_key()) headers[id];
     for (const auto& [by, taken] : shard_.answers().all()) {
       const auto& [id, user, device] = by;
       state::SenderRow row;
@@ -259,7 +264,11 @@ std::string known_part(keys::Kind kind, const std::string& bytes) {
     case keys::Kind::GroupMarks: return without<state::GroupMarks>(bytes, [](auto& row) { row.clear_steps(); });
     case keys::Kind::Former: return without<state::FormerMember>(bytes, [](auto& row) { row.clear_intervals(); });
     case keys::Kind::Sender: return without<state::SenderRow>(bytes, [](auto& row) { row.clear_sent(); });
-    case keys::Kind::Account: return without<state::Account>(bytes, [](auto& row) { row.clear_privacy_changes(); });
+    case keys::Kind::Account:
+      return without<state::Account>(bytes, [](auto& row) {
+        row.clear_privacy_changes();
+        row.mutable_security();  // absent and empty mean the same
+      });
     case keys::Kind::Handle: return without<state::Handle>(bytes, [](auto& row) { row.clear_claim(); });
     case keys::Kind::Version: return without<state::Version>(bytes, [](auto& row) { row.clear_time_ms(); });
     case keys::Kind::Gate: return without<state::Gate>(bytes, [](auto& row) { row.clear_version(); });
@@ -272,8 +281,10 @@ std::string known_part(keys::Kind kind, const std::string& bytes) {
         row.clear_checksums();
         row.clear_checksums_generation();
         row.clear_scrubbed_ms();
+        row.clear_has_records();
       });
     case keys::Kind::Device:
+    case keys::Kind::Record:
     case keys::Kind::Revocations:
     case keys::Kind::Picture:
     case keys::Kind::Index:

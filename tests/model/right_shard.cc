@@ -47,6 +47,7 @@ std::vector<shard::Reply> RightShard::apply(const log::Entry& entry) {
     answers.push_back(answer(command));
   }
   owed_.end_entry(index_);
+  level_ = model_.level(place);
   return answers;
 }
 
@@ -93,6 +94,7 @@ shard::Reply RightShard::answer(const log::Command& command) {
     }
     case log::Command::kScrub:
     case log::Command::kEraseGroup:
+    case log::Command::kApplyRetention:
     case log::Command::kForgetBlobs: break;
     case log::Command::kRaiseLevel:
       if (command.raise_level().level() > levels::newest) return refused(client::UNIMPLEMENTED);
@@ -109,12 +111,18 @@ shard::Reply RightShard::answer(const log::Command& command) {
       if (level() < levels::accounts) return refused(client::FAILED_PRECONDITION);
       if (set.credential().size() > credential_bytes_most) return refused(client::INVALID_ARGUMENT);
       if (!has_account(set.user())) return refused(client::NOT_FOUND);
+      if (const auto refusal = overtaken(command)) return *refusal;
       break;
     }
     case log::Command::kDeleteAccount:
       if (level() < levels::accounts) return refused(client::FAILED_PRECONDITION);
       if (!has_account(command.delete_account().user())) return refused(client::NOT_FOUND);
+      if (const auto refusal = overtaken(command)) return *refusal;
+      if (command.delete_account().leaves_groups() && level() >= levels::administration)
+        add_departure(UserId(command.delete_account().user()));
       break;
+    case log::Command::kTransaction: return transaction(command);
+    case log::Command::kFinishWork: finish_work(command.finish_work()); break;
     case log::Command::kReplaceStores: return replace_stores(command.replace_stores());
     case log::Command::kChangeMap: return change_map(command.change_map());
     case log::Command::kTouchDevice:
@@ -170,6 +178,7 @@ shard::Reply RightShard::create_account(const log::Command& command) {
   }
   go_on(command);
   for (const auto& [user, account] : model_.accounts().all()) {
+    if (account.devices.empty()) continue;
     const sim::AccountsModel::Device& first = account.devices.at(DeviceId(1));
     const bool is_this = account.handle == made.handle() && !first.is_out && first.secret_hash == made.secret_hash();
     if (is_this) return shard::AccountCreated{user, DeviceId(1)};
@@ -181,6 +190,7 @@ shard::Reply RightShard::add_device(const log::Command& command) {
   const log::AddDevice& added = command.add_device();
   if (!is_device(added.device_name(), added.secret_hash())) return refused(client::INVALID_ARGUMENT);
   if (!has_account(added.user())) return refused(client::NOT_FOUND);
+  if (const auto refusal = overtaken(command)) return *refusal;
   go_on(command);
   const UserId user(added.user());
   return account_created(user, model_.accounts().all().at(user), added.secret_hash())
@@ -253,6 +263,7 @@ shard::Reply RightShard::tell(const log::Command& command) {
       return !is_member(*parked) || (!parked->head && !parked->read);
     }
     auto& notice = std::get<sim::LoggedNotice>(one);
+    if (is_member(notice)) add_work(notice);
     if (!has_account(notice.user.value()))
       notice = {notice.user, notice.conversation, {}, {}, false, {}, notice.stance};
     return !is_member(notice);

@@ -6,12 +6,15 @@
 #pragma once
 
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/shard/apply.h"
 #include "proto/log.pb.h"
+#include "proto/records.pb.h"
 #include "sim/model/model.h"
 #include "tests/model/answers_kept.h"
 #include "tests/model/owed_rows.h"
@@ -36,7 +39,7 @@ class RightShard {
   [[nodiscard]] const OwedRows& owed() const { return owed_; }
   [[nodiscard]] RaftIndex index() const { return index_; }
   [[nodiscard]] LogTime time() const { return time_; }
-  [[nodiscard]] std::uint32_t level() const { return model_.level(place); }
+  [[nodiscard]] std::uint32_t level() const { return level_; }  // it rises after the entry that raises it
   // By which entry the conversation got a blob that it has.
   [[nodiscard]] RaftIndex blob_stored(const ConversationId& conversation, const std::string& hash) const {
     return blobs_stored_.at({conversation, hash});
@@ -50,6 +53,11 @@ class RightShard {
   [[nodiscard]] const Stores& stores() const { return stores_; }
   // What somebody was told of marks may have been forgotten: at level 1 that was so when an acceptance was taken back.
   [[nodiscard]] bool may_have_forgotten_told() const { return may_have_forgotten_told_; }
+
+  // The direct conversations in which a member has tried a send with a key. Even a refusal creates the header.
+  [[nodiscard]] const std::set<ConversationId>& tried_with_key() const { return tried_with_key_; }
+  // The rows of the model's records, of the index of roles, of deleted users and of pending work.
+  [[nodiscard]] std::map<std::string, std::string> record_rows() const;
 
  private:
   static constexpr sim::LoggedShard place{0, here};
@@ -74,12 +82,22 @@ class RightShard {
   shard::Reply set_profile(const log::Command& command);
   shard::Reply set_gate(const log::Command& command);
   shard::Reply tell(const log::Command& command);
+  // right_shard_records.cc
+  [[nodiscard]] std::optional<shard::Refused> overtaken(const log::Command& command);
+  shard::Reply send_with_key(const log::Command& command);
+  shard::Reply transaction(const log::Command& command);
+  void finish_work(const log::FinishWork& finished);
+  void add_work(const sim::LoggedNotice& notice);
+  void add_departure(UserId user);
 
   sim::Model model_;
   AnswersKept answers_;
   OwedRows owed_;
   std::map<BlobKey, RaftIndex> blobs_stored_;
   Stores stores_;
+  std::set<ConversationId> tried_with_key_;
+  std::map<std::string, records::Pending> pending_;  // by key
+  std::uint32_t level_ = model_.level(place);
   RaftIndex index_;
   LogTime time_;
   bool may_have_forgotten_told_ = false;

@@ -32,8 +32,9 @@ std::optional<shard::Refused> RightShard::turned_away(const sim::LoggedSend& sen
 shard::Reply RightShard::send(const log::Command& command) {
   const log::Send& said = command.send();
   const bool is_whole = ConversationId::parse(said.conversation()) && said.digest().size() == digest_bytes &&
-                        said.device() != 0 && said.outbox_seq() != 0;
+                        (said.device() != 0 && said.outbox_seq() != 0) != said.has_key();
   if (!is_whole) return refused(client::INVALID_ARGUMENT);
+  if (said.has_key()) return send_with_key(command);
   const sim::LoggedEntry entry = logged(command);
   const auto& send = std::get<sim::LoggedSend>(entry.commands.at(0));
   if (auto turned = turned_away(send)) return *std::move(turned);

@@ -30,6 +30,7 @@ std::unique_ptr<google::protobuf::Message> message_of(keys::Kind kind) {
     case keys::Kind::Ingested: return std::make_unique<state::Ingested>();
     case keys::Kind::Parked: return std::make_unique<state::Parked>();
     case keys::Kind::Hidden: return std::make_unique<state::Hidden>();
+    case keys::Kind::Record:
     case keys::Kind::Expiry:
     case keys::Kind::Revocations:
     case keys::Kind::Picture:

@@ -1,0 +1,85 @@
+// The expected responses and rows of administration: transactions, sends with a key, and pending work.
+#include <algorithm>
+
+#include "core/base/levels.h"
+#include "core/shard/records.h"
+#include "tests/model/right_shard.h"
+
+namespace chasqui::model {
+
+std::optional<shard::Refused> RightShard::overtaken(const log::Command& command) {
+  const client::Code code =
+      model_.accounts().overtaken(std::get<sim::LoggedAccount>(logged(command).commands.at(0)), level());
+  return code == client::OK ? std::nullopt : std::optional(refused(code));
+}
+
+shard::Reply RightShard::send_with_key(const log::Command& command) {
+  const log::Send& said = command.send();
+  const ConversationId id = ConversationId::parse(said.conversation()).value();
+  const bool is_new = !model_.records().contains(shard::record_key(here, shard::Table::Requests, said.key().id()));
+  const bool is_valid =
+      level() >= levels::administration && (!said.key().by_moderator() || said.about_kind() == client::About::DELETION);
+  if (is_new && is_valid && id.has_direct_member(UserId(said.sender()))) tried_with_key_.insert(id);
+  go_on(command);
+  const sim::Model::Answer& result = model_.last_result();
+  if (result.code != client::OK) return refused(result.code);
+  if (!result.is_replay) owe_event(id, result.seq);
+  return shard::Accepted{result.seq, result.time, result.is_replay};
+}
+
+shard::Reply RightShard::transaction(const log::Command& command) {
+  const std::uint64_t user = command.transaction().account().user();
+  const bool existed = has_account(user);
+  go_on(command);
+  if (existed && !has_account(user)) add_departure(UserId(user));
+  if (model_.last_result().code != client::OK) return refused(model_.last_result().code);
+  return shard::Done{};
+}
+
+void RightShard::add_departure(UserId user) {
+  pending_.try_emplace(shard::pending_key(here, user, ""));
+}
+
+// records.proto, Pending: "A bot's events in (done, head] await delivery, or a deleted user has yet to leave the
+// group."
+void RightShard::add_work(const sim::LoggedNotice& notice) {
+  const sim::AccountsModel::Account* account = model_.accounts().find(notice.user);
+  const bool must_leave = model_.accounts().departed().contains(notice.user) && notice.conversation.is_group();
+  const Seq known = model_.index_entry(notice.user, notice.conversation).head;
+  if (notice.head <= known || !(account != nullptr ? account->has_active_webhook() : must_leave)) return;
+  const auto [work, is_new] = pending_.try_emplace(shard::pending_key(here, notice.user, notice.conversation.bytes()));
+  if (is_new) work->second.set_done(known.value());
+  work->second.set_head(std::max(work->second.head(), notice.head.value()));
+}
+
+void RightShard::finish_work(const log::FinishWork& finished) {
+  const auto work = pending_.find(shard::pending_key(here, UserId(finished.user()), finished.conversation()));
+  if (work == pending_.end()) return;
+  work->second.set_done(std::max(work->second.done(), finished.done()));
+  if (work->second.done() >= work->second.head()) pending_.erase(work);
+}
+
+std::map<std::string, std::string> RightShard::record_rows() const {
+  std::map<std::string, std::string> rows = model_.records();
+  records::Record record;
+  for (const auto& [key, work] : pending_) {
+    *record.mutable_pending() = work;
+    rows[key] = record.SerializeAsString();
+  }
+  for (const auto& [user, was_suspended] : model_.accounts().departed()) {
+    record.set_was_suspended(was_suspended);
+    rows[shard::deleted_key(here, user)] = record.SerializeAsString();
+  }
+  const auto flag = [&](const std::string& name) {
+    rows[shard::record_key(here, shard::Table::Flags, name)] = record.SerializeAsString();
+  };
+  for (const auto& [user, account] : model_.accounts().all()) {
+    record.set_user(user.value());
+    if (account.security.is_admin()) flag('a' + account.handle);
+    if (account.security.is_bot()) flag('b' + account.handle);
+    if (account.security.is_suspended()) flag('s' + account.handle);
+  }
+  return rows;
+}
+
+}  // namespace chasqui::model
