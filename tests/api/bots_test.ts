@@ -1,6 +1,6 @@
 // Bot accounts, their tokens, and incoming webhooks.
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
 import { Account } from '@chasqui/client';
@@ -58,8 +58,8 @@ test('tokens_are_scoped_limited_and_revoked_separately', async () => {
 test('only_the_hash_of_a_token_is_stored', async () => {
   const secret = Buffer.from((await newBot(admin)).token.slice(-64), 'hex');
   await server.kill();
-  const files = readdirSync(server.data, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  const stored = Buffer.concat(files.map(({ path, name }) => readFileSync(`${path}/${name}`)));
+  const files = (await run('find', [server.data, '-type', 'f'])).trim().split('\n');
+  const stored = Buffer.concat(files.map((path) => readFileSync(path)));
   await server.restart();
   assert(stored.includes(hashOf(secret), 0, 'hex'));
   assert(!stored.includes(secret) && !stored.includes(secret.toString('hex')));

@@ -22,7 +22,8 @@ function examples(page: string, language: string): string[] {
 }
 
 function shell(...scripts: string[]): Promise<string> {
-  const setup = `cd '${folder}'; export no_proxy='*'; chasqui() { '${programPath('chasqui')}' --home home --server ${server.url} "$@"; }`;
+  const setup = `cd '${folder}'; export no_proxy='*'
+    chasqui() { '${programPath('chasqui')}' --home home --server ${server.url} "$@"; }`;
   return run('bash', ['-euo', 'pipefail', '-c', [setup, ...scripts].join('\n')]);
 }
 

@@ -118,7 +118,7 @@ test('file_access_covers_one_administrator_and_the_reported_message', async () =
 
 test('retention_erases_what_the_preview_counted_and_nothing_newer', async () => {
   // The sweep at startup must already trust the shifted clock, because the next one is a day later.
-  const aging = await Server.start({ 'limits.file_sweep_ms': 200, 'limits.clock_jump_ms_max': 45 * 86_400_000 });
+  const aging = await Server.start({ 'limits.file_sweep_ms': 200, 'limits.clock_jump_ms_max': 100 * 86_400_000 });
   const operator = new Operator(aging);
   const preview = async (period_s: number): Promise<number[]> => {
     const pages = await operator.pages('preview_retention', { period_s });

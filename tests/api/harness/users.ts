@@ -96,7 +96,7 @@ export function logIn({ server, handle }: Pick<User, 'server' | 'handle'>, membe
   return addDevice(server, '/v1/login', { handle, ...members });
 }
 
-// The three routes that check the password of an existing account. None of these calls ends the account or its password.
+// The three routes that check the password of an existing account. The account and its password stay valid.
 export const passwordChecks: ((user: User, members?: object) => Promise<unknown>)[] = [
   logIn,
   ({ server, handle }, members) => postAccount(server, '/v1/password', { handle, new_password: password, ...members }),
