@@ -54,7 +54,7 @@ void HttpClients::arrive(Attempt attempt) {
   if (tracing())
     trace(absl::StrCat("request ", exchange.number, " of user ", exchange.caller().value(), ": ", exchange.name(), " ",
                        exchange.target, " ", exchange.text));
-  if (!exchange.text.empty()) see(ApiSent{exchange.caller(), exchange.conversation, exchange.text});
+  if (exchange.token && !exchange.text.empty()) see(ApiSent{exchange.caller(), exchange.conversation, exchange.text});
   see(ApiRequested{node.index, &exchange});
   const CallId id(++node.last_call);
   open_[{node.index, id}] = attempt;

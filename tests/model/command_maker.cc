@@ -197,6 +197,7 @@ void CommandMaker::say_something(const ConversationId& conversation, const Numbe
   }
   for (std::uint32_t i = 0; draw[5] / 4 % 4 == 3 && i < 1 + draw[2] % 2; ++i)
     body.add_blobs(any_blob(draw[3] + i * draw[4]));
+  if (body.key().by_moderator()) body.clear_blobs();  // the server writes that payload itself
   const std::uint32_t what = draw[1] / 4 % 16;
   if (draw[0] % 2 == 0 || what > 12) return;
   if (what == 9 || what == 10) {
