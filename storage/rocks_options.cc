@@ -5,6 +5,8 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
 #include <rocksdb/version.h>
+#include <algorithm>
+#include <bit>
 
 namespace chasqui::storage {
 namespace {
@@ -62,7 +64,10 @@ RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes
   db.delete_obsolete_files_period_micros = 60ULL * 1000 * 1000;
 
   rocksdb::BlockBasedTableOptions table;
-  table.block_cache = rocksdb::NewLRUCache(block_cache_bytes);
+  // A block that is larger than one part of the cache is read again for every lookup. A table's filter is one block of
+  // several MiB, so each part has at least 16 MiB.
+  const int part_bits = std::min(static_cast<int>(std::bit_width(block_cache_bytes >> 25)), 6);
+  table.block_cache = rocksdb::NewLRUCache(block_cache_bytes, part_bits);
   table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   table.cache_index_and_filter_blocks = true;  // so that the cache's bound is the bound
   table.pin_l0_filter_and_index_blocks_in_cache = true;
