@@ -40,6 +40,7 @@ Task<> list_invitations(Call& call, const PageRequest& request, InvitationPage& 
 Task<> create_invitation(Call& call, const CreateInvitationRequest& request, Invitation& response) {
   constexpr std::int64_t day_s = 86'400;
   const std::int64_t valid_s = request.expires_in_s();
+  if (!call.policy().password_login) co_await call.fail(shard::passwords_disabled());
   if (request.max_uses() < 1 || request.max_uses() > 1'000)
     co_await call.invalid(absl::StrCat("max_uses is ", request.max_uses(), ", but it must be from 1 to 1000"));
   if (valid_s < 1 || valid_s > 366 * day_s)
@@ -78,7 +79,9 @@ Task<> revoke_invitation(Call& call, const IdRequest& request, Empty&) {
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the task outlives its caller's strings
 Task<> redeem_invitation(Call& call, std::string token, std::string handle) {
   const std::string bytes = link_bytes(token);
-  if (bytes.size() != 32) co_await call.fail(invitation_invalid("is incomplete"));
+  if (bytes.size() != 32)
+    co_await call.fail(shard::refused_for(client::ErrorDetails::LINK_INVALID, client::PERMISSION_DENIED,
+                                          "this invitation is incomplete: copy the whole link"));
   const std::string key = shard::hashed_record_key(call.shards(), Table::Invitations, bytes.substr(0, 16));
   const MonoTime deadline = call.now().mono + limit_ms(call.limits().deadline_ms_max);
   for (;;) {

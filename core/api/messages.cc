@@ -51,7 +51,7 @@ Task<> add_mentions(Call& call, const ConversationId& conversation, const std::s
 Task<> send_text(Call& call, const ConversationId& conversation, const std::string& text, client::Payload payload,
                  Accepted& response) {
   const bool has_files = payload.has_files();
-  if (text.empty() && !has_files) co_await call.invalid("the message is empty: pass a text");
+  if (text.empty() && !has_files) co_await call.invalid("the message is empty: set its \"text\" field");
   has_files ? payload.mutable_files()->set_caption(text) : payload.set_text(text);
   co_await add_mentions(call, conversation, text, payload);
   co_await append_event(call, conversation, std::move(payload), response);

@@ -5,6 +5,7 @@
 // request in flight, which keeps the order. Each conversation backs off separately, so one that fails does not block
 // the others.
 #include <algorithm>
+#include <tuple>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
@@ -48,8 +49,32 @@ Task<> list_groups_to_leave(Call& call, UserId user) {
   }
 }
 
-// The ordinary rules of leaving apply, including the owner's succession.
+// A group's own rule of succession cannot tell people from bots and suspended users, who would leave it unmanaged.
+Task<> pass_group_to_person(Call& call, const ConversationId& group, Progress& progress) {
+  const Result described = co_await call.try_ask(group_query(call, group));
+  progress.has_failed = !described.ok() && described.code() != client::PERMISSION_DENIED;
+  std::vector<client::GroupMember> heirs(described.frame.group().members().begin(),
+                                         described.frame.group().members().end());
+  std::ranges::sort(heirs, {}, [](const client::GroupMember& member) {
+    return std::tuple(-member.role(), member.joined_seq(), member.user());
+  });
+  if (heirs.empty() || UserId(heirs.front().user()) != call.caller.id) co_return;  // not the owner
+  for (std::size_t i = 1; i < heirs.size(); ++i) {
+    const StoredAccount heir = co_await find_account(call, UserId(heirs[i].user()));
+    if (!heir.id || heir.row.security().is_bot() || heir.row.security().is_suspended()) continue;
+    if (i == 1) break;  // leaving has the same result
+    client::Payload payload;
+    payload.mutable_change()->mutable_set_role()->set_user(heir.id.value());
+    payload.mutable_change()->mutable_set_role()->set_role(client::OWNER);
+    const Result result = co_await call.try_ask(send_query(call, group, std::move(payload)));
+    progress.has_failed = !result.ok();
+    break;
+  }
+}
+
 Task<> leave_group(Call& call, const ConversationId& group, Progress& progress) {
+  co_await pass_group_to_person(call, group, progress);
+  if (progress.has_failed) co_return;
   client::Payload payload;
   payload.mutable_change()->mutable_leave();
   const Result result = co_await call.try_ask(send_query(call, group, std::move(payload)));

@@ -14,6 +14,9 @@
 namespace chasqui::api {
 namespace {
 
+constexpr std::array<Table, 4> expiring_tables{Table::Requests, Table::FileGrants, Table::Invitations,
+                                               Table::ResolvedReports};
+
 std::string retention_key() {
   return shard::record_key(ShardId(0), Table::Settings, shard::retention_setting);
 }
@@ -142,11 +145,10 @@ Task<> enforce_retention(Call& call, ShardId shard) {
 }
 
 Task<> remove_expired_records(Call& call, ShardId shard) {
-  static constexpr std::array tables{Table::Requests, Table::FileGrants, Table::Invitations, Table::ResolvedReports};
   constexpr std::int64_t minute_ms = 60'000;
   co_await call.sleep(10 * minute_ms + static_cast<std::int64_t>(shard.value() % 600) * 1'000);
   for (;;) {
-    for (const Table table : tables) {
+    for (const Table table : expiring_tables) {
       for (Scan scan(shard::record_key(shard, table, ""), shard::transaction_writes_max); !scan.is_done();) {
         const peer::ApiRows page = co_await scan.next(call);
         Query removal(shard);

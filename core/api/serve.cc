@@ -52,7 +52,7 @@ Task<> authenticate(Call& call) {
   }
   co_await charge_address(call);
   co_await call.fail(client::UNAUTHENTICATED,
-                     "the token is wrong or has been revoked: log in again, or create a new bot token");
+                     "the token is invalid or has been revoked: log in again, or create a new bot token");
 }
 
 std::optional<shard::Refused> refuse_access(const Call& call, Access access) {

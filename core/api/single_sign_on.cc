@@ -15,6 +15,7 @@
 #include "core/gateway/profile_content.h"
 #include "core/shard/access.h"
 #include "core/shard/devices.h"
+#include "core/shard/search_words.h"
 
 namespace chasqui::api {
 namespace {
@@ -54,7 +55,7 @@ std::string identity_record(UserId user, const std::string& handle) {
 
 // The username only suggests a handle. An existing account with that handle is never used.
 Task<std::string> free_handle(Call& call, const std::string& username) {
-  std::string base = absl::AsciiStrToLower(username.substr(0, username.find('@', 1)));
+  std::string base = absl::AsciiStrToLower(shard::without_accents(username.substr(0, username.find('@', 1))));
   std::ranges::replace_if(base, [](char c) { return c == ' ' || c == '-'; }, '_');
   std::erase_if(base, [](unsigned char c) { return !absl::ascii_isalnum(c) && c != '_' && c != '.'; });
   base = base.substr(std::min(base.find_first_not_of("._"), base.size()), 24);

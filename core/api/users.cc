@@ -128,6 +128,8 @@ Task<StoredAccount> resolve_user(Call& call, const std::string& name) {
 Task<ConversationId> resolve_conversation(Call& call, const std::string& name, UserId self) {
   const auto id = ConversationId::from_hex(absl::AsciiStrToLower(std::string(gateway::without_blanks_around(name))));
   if (id) co_return *id;
+  if (gateway::without_blanks_around(name).find(' ') != std::string_view::npos)
+    co_await call.invalid("a conversation cannot be named by its title: pass a handle or a conversation ID");
   const StoredAccount other = co_await resolve_user(call, name);
   co_return ConversationId::direct(self, other.id);
 }

@@ -24,8 +24,7 @@ std::string explain_rejection(client::Code code, const log::Send& command) {
 
 Effects send_with_key(const ShardView& view, const ConversationId& conversation, const log::Send& command,
                       AppendEvent append) {
-  if (view.level() < levels::administration)
-    return Effects::refused(client::FAILED_PRECONDITION, no_administration_yet);
+  if (view.level() < levels::administration) return Effects::refused(client::UNAVAILABLE, no_administration_yet);
   const bool is_deletion = command.about_kind() == client::About::DELETION && command.change().empty();
   if (command.key().by_moderator() && !is_deletion)
     return Effects::refused(client::INVALID_ARGUMENT, "a moderator can only delete messages");

@@ -16,6 +16,13 @@ constexpr std::string_view latin_bases =
     "aaaaaaaceeeeiiiidnooooo ouuuuytsaaaaaaaceeeeiiiidnooooo ouuuuytyaaaaaaccccccccddddeeeeeeeeeegggg"
     "gggghhhhiiiiiiiiiiiijjkkkllllllllllnnnnnnnnnoooooooorrrrrrssssssssttttttuuuuuuuuuuuuwwyyyzzzzzzs";
 
+std::string_view take_character(std::string_view& text) {
+  const int length = std::clamp(std::countl_one(static_cast<std::uint8_t>(text[0])), 1, 4);
+  const std::string_view encoded = text.substr(0, static_cast<std::size_t>(length));
+  text.remove_prefix(encoded.size());
+  return encoded;
+}
+
 // Returns a space for a separator, and nothing for a character that is ignored.
 std::string fold_character(std::string_view encoded) {
   std::uint32_t point = static_cast<std::uint8_t>(encoded[0]) & (0xFFU >> encoded.size());
@@ -43,14 +50,20 @@ std::set<std::string> search_words(std::string_view text) {
   std::set<std::string> words;
   std::string word;
   while (!text.empty() && words.size() < words_max) {
-    const int length = std::clamp(std::countl_one(static_cast<std::uint8_t>(text[0])), 1, 4);
-    const std::string_view encoded = text.substr(0, static_cast<std::size_t>(length));
-    text.remove_prefix(encoded.size());
-    const std::string folded = fold_character(encoded);
+    const std::string folded = fold_character(take_character(text));
     if (folded != " " && word.size() < word_bytes_max) word += folded;
     if ((folded == " " || text.empty()) && !word.empty()) words.insert(std::exchange(word, {}));
   }
   return words;
+}
+
+std::string without_accents(std::string_view text) {
+  std::string plain;
+  while (!text.empty()) {
+    const std::string_view encoded = take_character(text);
+    plain += encoded.size() == 1 ? std::string(encoded) : fold_character(encoded);
+  }
+  return plain;
 }
 
 std::set<std::string> indexed_words(const state::Account& account) {

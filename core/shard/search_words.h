@@ -16,6 +16,9 @@ namespace chasqui::shard {
 // Cyrillic letters, and removes the accents of the Latin letters up to U+017F.
 [[nodiscard]] std::set<std::string> search_words(std::string_view text);
 
+// Folds the non-ASCII characters in the same way, and keeps the ASCII ones.
+[[nodiscard]] std::string without_accents(std::string_view text);
+
 // The words of the handle, and of the display name if everyone may see it.
 [[nodiscard]] std::set<std::string> indexed_words(const state::Account& account);
 

@@ -10,6 +10,7 @@ using ::testing::ElementsAre;
 TEST(SearchWords, ignore_case_accents_and_punctuation) {
   EXPECT_THAT(search_words("  José\u00A0ŁÓDŹ-Weiß "), ElementsAre("jose", "lodz", "weiss"));
   EXPECT_THAT(search_words("Jose\u0301"), ElementsAre("jose"));
+  EXPECT_EQ(without_accents("José.Pérez"), "Jose.Perez");
   EXPECT_THAT(search_words("＠Ａna.b_2"), ElementsAre("2", "ana", "b"));
   EXPECT_THAT(search_words("ЁЖ ΩΡΑ 山田"), ElementsAre("ωρα", "ёж", "山田"));
 }

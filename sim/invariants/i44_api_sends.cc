@@ -29,7 +29,9 @@ void ApiSends::committed(const LoggedCommand& command, const EntryCommitted&) {
 
 void ApiSends::check_origin(const ConversationId& conversation, Seq seq) {
   const Model::Event& event = *model_.event(conversation, seq);
-  const bool is_departure = event.change && event.change->has_leave() && accounts_.departed().contains(event.sender);
+  const bool is_departure = event.change &&
+                            (event.change->has_leave() || event.change->set_role().role() == client::OWNER) &&
+                            accounts_.departed().contains(event.sender);
   if (event.device || event.by_moderator || is_departure) return;
   const std::string subject = event_name(conversation, seq);
   if (event.text.empty()) {

@@ -8,7 +8,7 @@ namespace chasqui::sim {
 // An accepted send is remembered for 25 hours, and a refusal is not remembered.
 Model::Answer Model::send_with_key(const LoggedEntry& entry, const LoggedSend& send) {
   const auto refusal = [&](client::Code code) { return Answer{code, Seq(), entry.time}; };
-  if (level_ < 9) return refusal(client::FAILED_PRECONDITION);
+  if (level_ < 9) return refusal(client::UNAVAILABLE);
   if (send.key->by_moderator() && send.about_kind != client::About::DELETION) return refusal(client::INVALID_ARGUMENT);
   const std::string key = keys::record(entry.shard.shard, 'k', send.key->id());
   records::Record record;
@@ -30,7 +30,7 @@ Model::Answer Model::send_with_key(const LoggedEntry& entry, const LoggedSend& s
 // log.proto, Transaction: "Fails with ABORTED if a record does not have its expected value. If every record already has
 // its new value, the command is a retry". An audit entry never changes, and also identifies a retry.
 client::Code Model::transact(const LoggedEntry& entry, const log::Transaction& transaction) {
-  if (level_ < 9) return client::FAILED_PRECONDITION;
+  if (level_ < 9) return client::UNAVAILABLE;
   bool is_retry = !transaction.writes().empty();
   bool conflicts = false;
   for (const log::RecordWrite& write : transaction.writes()) {

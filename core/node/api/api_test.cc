@@ -40,6 +40,13 @@ Response body(const ApiAnswer& answer) {
   return answer.response ? dynamic_cast<const Response&>(*answer.response) : Response();
 }
 
+// Returns the field that names the group in a request.
+std::string new_group(Nodes& world, const Login& owner, const std::string& member) {
+  const auto created =
+      body<api::Accepted>(call(world, &owner, create_group, "title: 'Team' members: '" + member + "'"));
+  return "conversation: '" + absl::BytesToHexString(created.conversation()) + "'";
+}
+
 TEST(Api, chat_and_suspension_need_only_the_shards_of_the_people_involved) {
   Town town({8});
   Nodes& world = town.world;
@@ -79,7 +86,7 @@ TEST(Api, changes_nothing_while_a_node_runs_an_older_version) {
   const Login ana = world.provision("ana");
   world.run_for(seconds(5));
   EXPECT_EQ(call(world, &ana, send_message, "to: 'ana' text: 'hi'").message, shard::no_administration_yet);
-  EXPECT_EQ(call(world, nullptr, suspend_user, "user: 'ana'").message, shard::no_administration_yet);
+  EXPECT_EQ(call(world, nullptr, suspend_user, "user: 'ana'").code, client::UNAVAILABLE);
   world.kill(3);
   ASSERT_TRUE(world.restart_as(3, levels::newest));
   world.run_for(seconds(15));
@@ -116,12 +123,26 @@ TEST(Api, pages_are_full_and_ordered_even_if_one_shard_has_most_rows) {
   EXPECT_EQ(cursor, "");
 }
 
+TEST(Api, a_deleted_owners_group_passes_to_a_person_before_a_bot) {
+  Town town({2});
+  Nodes& world = town.world;
+  world.run_for(seconds(5));
+  ASSERT_EQ(call(world, nullptr, create_bot, "handle: 'alerts'").code, 0U);
+  const std::string group = new_group(world, town.ana, "alerts");
+  ASSERT_EQ(call(world, &town.ana, add_members, group + " users: 'beto'").code, 0U);
+  ASSERT_EQ(call(world, nullptr, delete_user, "user: 'ana'").code, 0U);
+  world.run_for(seconds(2));
+  const auto after = body<api::Group>(call(world, &town.beto, get_group, group));
+  ASSERT_EQ(after.members_size(), 2);
+  for (const api::Member& member : after.members())
+    EXPECT_EQ(member.role(), member.user().is_bot() ? api::MEMBER : api::OWNER);
+}
+
 TEST(Api, deleting_an_account_again_removes_it_from_the_groups_that_an_older_version_left_it_in) {
   Town town({1});
   Nodes& world = town.world;
   world.run_for(seconds(5));
-  const auto created = body<api::Accepted>(call(world, &town.ana, create_group, "title: 'Team' members: 'beto'"));
-  const std::string group = "conversation: '" + absl::BytesToHexString(created.conversation()) + "'";
+  const std::string group = new_group(world, town.ana, "beto");
   world.run_for(seconds(2));
   log::Command deletion;
   deletion.mutable_delete_account()->set_user(town.ana.user.value());

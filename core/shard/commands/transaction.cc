@@ -9,8 +9,7 @@
 namespace chasqui::shard {
 
 Effects transaction(const ShardView& view, const log::Transaction& command) {
-  if (view.level() < levels::administration)
-    return Effects::refused(client::FAILED_PRECONDITION, no_administration_yet);
+  if (view.level() < levels::administration) return Effects::refused(client::UNAVAILABLE, no_administration_yet);
   const auto is_well_formed = [&](const log::RecordWrite& write) {
     const auto key = keys::parse(write.key());
     return key && key->kind == keys::Kind::Record && key->shard == view.shard() &&
