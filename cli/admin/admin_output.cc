@@ -145,10 +145,11 @@ void print_expiring_link(const std::string& purpose, const json::object& link) {
 void print_created_user(const json::object& response) {
   const std::string handle = string_at(object_or_empty(response, "account"), "handle");
   if (const json::object* link = object_at(response, "link")) {
-    return print_expiring_link(absl::StrCat(handle, " is created, and can choose a password with this link"), *link);
+    return print_expiring_link(absl::StrCat(handle, " has been created, and can choose a password with this link"),
+                               *link);
   }
-  print_notice(absl::StrCat(handle, " is created. Password login is off, so run: chasqui admin user link-sso ", handle,
-                            " SUBJECT"));
+  print_notice(absl::StrCat(handle, " has been created. Password login is off, so run: chasqui admin user link-sso ",
+                            handle, " SUBJECT"));
 }
 
 void print_retention(std::uint64_t period_s) {
@@ -197,9 +198,9 @@ void print_admin_view(AdminView view, const json::object& object, Table& table) 
       return print_expiring_link("This link can create " + quantity(number_at(object, "max_uses"), "account"),
                                  object_or_empty(object, "link"));
     case AdminView::Token:
-      return print_secret(
-          absl::StrCat("Token ", number_at(object, "id"), " is created. Keep it secret; it is shown only once:"),
-          string_at(object, object.contains("url") ? "url" : "token"));
+      return print_secret(absl::StrCat(object.contains("url") ? "Webhook " : "Token ", number_at(object, "id"),
+                                       " has been created. Keep it secret; it is shown only once:"),
+                          string_at(object, object.contains("url") ? "url" : "token"));
     case AdminView::Webhook:
       return print_secret("The webhook is set. Its signing secret is shown only once:", string_at(object, "secret"));
     case AdminView::Retention: return print_retention(number_at(object, "period_s"));

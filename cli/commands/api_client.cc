@@ -53,7 +53,7 @@ std::string query_string(const json::object& members) {
 const char* advice_for_reason(const std::string& reason) {
   if (reason == "TOTP_REQUIRED") return " (pass --totp CODE)";
   if (reason == "INVITATION_REQUIRED") return " (pass --invitation LINK)";
-  if (reason == "PASSWORD_LOGIN_DISABLED") return " (run `chasqui login --sso`)";
+  if (reason == "PASSWORD_LOGIN_DISABLED") return " (to log in, run `chasqui login --sso`)";
   if (reason == "LOGIN_EXPIRED") return " (run `chasqui login HANDLE` or `chasqui login --sso`)";
   return "";
 }
@@ -72,6 +72,7 @@ absl::Status problem_status(const net::HttpReply& reply) {
     absl::StrAppend(&message, " (try again in ", (wait_ms + 999) / 1000, " s)");
   }
   const std::string reason = string_at(*problem, "reason");
+  if (reason == "TOTP_REQUIRED") message = "this account requires a code from its authenticator app";
   const absl::StatusCode code = code_from_name(string_at(*problem, "code"));
   absl::Status status(code == absl::StatusCode::kOk ? absl::StatusCode::kUnknown : code,
                       message + advice_for_reason(reason));

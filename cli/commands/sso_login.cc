@@ -75,7 +75,7 @@ absl::StatusOr<Login> log_in_with_sso(const Options& options, const Home& home, 
   }
   print_notice("To log in, open this address in a browser:");
   print_notice(url);
-  print_notice("A browser on another machine ends at a page that cannot be loaded. Paste that page's address here.");
+  print_notice("If your browser is on another machine, the last page fails to load. Paste its address here.");
   open_browser(url);
 
   const absl::StatusOr<std::string> code = redirect.wait(sso_wait_max);

@@ -1,6 +1,7 @@
 #include "cli/format/url_text.h"
 
 #include <curl/curl.h>
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -45,11 +46,11 @@ std::string without_spaces(std::string pasted) {
 
 absl::StatusOr<TokenLink> parse_token_link(const std::string& pasted, const std::string& kind) {
   TokenLink link{"", without_spaces(pasted)};
-  // Mail programs put angle brackets around links.
-  std::erase_if(link.token, [](char c) { return c == '<' || c == '>' || c == '"'; });
+  // Mail programs put brackets or quotes around links, and add tracking parameters.
+  absl::StrReplaceAll({{"<", ""}, {">", ""}, {"\"", ""}, {"“", ""}, {"”", ""}, {"‘", ""}, {"’", ""}}, &link.token);
   const std::string marker = absl::StrCat("#", kind, "=");
   if (const std::size_t at = link.token.find(marker); at != std::string::npos) {
-    link.server = link.token.substr(0, at);
+    link.server = link.token.substr(0, std::min(at, link.token.find('?')));
     if (link.server.ends_with('/')) link.server.pop_back();
     link.token.erase(0, at + marker.size());
   }

@@ -46,7 +46,7 @@ class WhyUnreachable : public ::testing::Test {
   [[nodiscard]] static std::string why(const std::string& url, const std::string& ca_file = "") {
     auto endpoint = parse_endpoint(url);
     endpoint->ca_file = ca_file;
-    const auto reply = http_call(*endpoint, {"POST", "/v1/login", "{}"}, seconds(10));
+    const auto reply = http_post(*endpoint, "/v1/login", "{}", seconds(10));
     EXPECT_TRUE(reply.ok() || absl::IsUnavailable(reply.status())) << reply.status();
     return std::string(reply.status().message());
   }

@@ -26,4 +26,9 @@ struct HttpReply {
 // unknown, so the call must be one that may be repeated.
 [[nodiscard]] absl::StatusOr<HttpReply> http_call(const Endpoint& endpoint, const HttpCall& request, Duration timeout);
 
+[[nodiscard]] inline absl::StatusOr<HttpReply> http_post(const Endpoint& endpoint, const std::string& path,
+                                                         const std::string& json, Duration timeout) {
+  return http_call(endpoint, {"POST", path, json}, timeout);
+}
+
 }  // namespace chasqui::net

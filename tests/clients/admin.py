@@ -66,7 +66,8 @@ def invitations(site: Organization) -> None:
     assert "--invitation" in site.cli("beto", "register", "beto", *PASSWORD, code=1).stderr
     link = site.as_admin("invitation", "create", "--uses", 3, "--expires", "2d", "--note", "Sales team").stdout.strip()
     assert link.startswith(site.url + "/#invite=")
-    site.run("chasqui", "--home", "beto", "register", "beto", "--invitation", f" <{link[:-9]}\r\n {link[-9:]}>\u200b", *PASSWORD)
+    mailed = link.replace("#", "?utm_source=mail#")
+    site.run("chasqui", "--home", "beto", "register", "beto", "--invitation", f" “<{mailed[:-9]}\r\n {mailed[-9:]}>”\u200b", *PASSWORD)
     site.cli("carla", "register", "carla", "--invitation", link.split("=")[1], *PASSWORD)
     assert re.search("2/3 .* ana +Sales team", site.as_admin("invitation", "list").stdout)
     [invitation] = site.admin_objects("invitation", "list")
