@@ -27,7 +27,8 @@ std::optional<ApiCall> parse(absl::string_view line) {
   CHASQUI_ASSERT(gateway::is_utf8(std::string(message.status().message())), "an error can be written as JSON");
   if (!message.ok()) return std::nullopt;
   const std::unique_ptr<api::Message> copy(route->request->New());
-  const absl::Status status = api::set_from_json(api::to_json(**message).as_object(), *copy);
+  const std::string json = boost::json::serialize(api::to_json(**message));
+  const absl::Status status = api::set_from_json(boost::json::parse(json).as_object(), *copy);
   CHASQUI_ASSERT(status.ok() && google::protobuf::util::MessageDifferencer::Equals(**message, *copy),
                  "JSON keeps every field");
   ApiCall call;
