@@ -93,6 +93,7 @@ export async function logIn(kind: 'accounts' | 'login', options: LoginOptions, s
 }
 
 // Returns the login that `reauthenticate` replaces. Without that option, the store must have none.
+/** @internal */
 export async function previousLogin(options: DeviceOptions, store: Store): Promise<Login | undefined> {
   const previous = await store.login();
   if (!previous || options.reauthenticate) return previous;
@@ -102,6 +103,7 @@ export async function previousLogin(options: DeviceOptions, store: Store): Promi
   );
 }
 
+/** @internal */
 export function deviceFields({ deviceName, endsDevice }: DeviceOptions, core: Core, secret: Uint8Array): object {
   return { device_name: deviceName ?? platform.name, secret_hash: toHex(core.hashOf(secret)), ends_device: endsDevice };
 }
@@ -129,6 +131,7 @@ interface NewLogin {
 }
 
 // Checks the server's response to a login, and stores the credentials.
+/** @internal */
 export async function saveLogin(
   store: Store,
   { user, device, handle }: Record<string, unknown>,
