@@ -49,6 +49,7 @@ void Findings::search_disks() const {
   }
   Erased erased;
   std::uint64_t count = 0;
+  std::vector<std::string> live_nonces;
   for (const auto& [id, conversation] : model().conversations()) {
     for (std::size_t i = 0; i < conversation.events.size(); ++i) {
       const Model::Event& event = conversation.events[i];
@@ -56,12 +57,18 @@ void Findings::search_disks() const {
           event.expires_ms != 0 && event.expires_ms <= due_ms && event.about_kind != client::About::EDIT;
       const bool is_group_due =
           conversation.erase_ms != 0 && conversation.erase_ms <= due_ms && event.about_kind == client::About::NOTHING;
-      if ((!event.erased && !is_due && !is_group_due) || event.nonce.empty()) continue;
+      if (event.nonce.empty()) continue;
+      if (!event.erased && !is_due && !is_group_due) {
+        live_nonces.push_back(event.nonce);
+        continue;
+      }
       erased.insert(event.nonce, {id, Seq(i + 1)});
       ++count;
     }
   }
   if (count == 0) return;
+  // A malicious client can send the same payload twice, and the message that was not erased keeps it.
+  for (const std::string& nonce : live_nonces) erased.erase(nonce);
   for (const auto& node : world_.nodes) {
     if (!node->up()) continue;
     DiskSearched searched{node->index, count, {}};
