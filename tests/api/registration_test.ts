@@ -91,3 +91,16 @@ test('invitations_and_reset_links_expire', async () => {
   await fails(new Client(server).call('reset_password', { token, password }), 403, 'LINK_INVALID');
   await register(server, { invitation: week.invitation });
 });
+
+test('open_registration_warns_only_when_others_can_reach_the_server', async () => {
+  const published = { 'http.public': ['https://chat.example.org'] };
+  for (const [settings, warns] of [
+    [{}, false],
+    [published, true],
+    [{ ...published, 'accounts.registration': 'invite' }, false],
+  ] as const) {
+    const started = await Server.start(settings);
+    await started.kill();
+    assert.equal(started.log().includes('anyone who reaches this server can register'), warns);
+  }
+});
