@@ -63,12 +63,12 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
   if (const auto* file = std::get_if<FileAsk>(&what)) return files_.serve(now, shard, asker, *file, out);
   if (const auto* wish = std::get_if<peer::MapWish>(&what)) return map_changes_.serve(now, shard, asker, *wish, out);
   const auto* api = std::get_if<peer::ApiQuery>(&what);
-  if (api != nullptr && api->has_get()) return requests::get_rows(*this, now, shard, asker, api->get(), out);
-  if (api != nullptr && api->has_scan()) return requests::scan_rows(*this, now, shard, asker, api->scan(), out);
-  if (const RequestPtr request = api != nullptr ? request_of(*api, asker, deadline) : nullptr)
-    return serve(now, shard, request, out);
-  if (api != nullptr && !is_api_command(api->command()))
+  if (api != nullptr && !is_api_command(api->command())) {
+    if (api->has_get()) return requests::get_rows(*this, now, shard, asker, api->get(), out);
+    if (api->has_scan()) return requests::scan_rows(*this, now, shard, asker, api->scan(), out);
+    if (const RequestPtr request = request_of(*api, asker, deadline)) return serve(now, shard, request, out);
     return refuse(now, asker, client::UNIMPLEMENTED, "this node does not support this request type", out);
+  }
   const auto& command = api != nullptr ? api->command() : std::get<log::Command>(what);
   const bool gives_device = command.has_create_account() || command.has_add_device();
   const auto answer = [gives_device](const shard::Reply& reply) -> Outcome {

@@ -15,7 +15,7 @@
 //   confirm-clock        confirms that the clock of this machine is right: one JSON object
 //   backup-info, checkpoint  what `chasquid backup create` needs; the second also makes checkpoints: one JSON object
 //   api METHOD TARGET [JSON]  an administrative route of the HTTP API: one JSON object with "status" and "body"
-// Anything else: "error ...". Bounded: 8 connections, lines of 16 KiB, 64 users under way for each.
+// Anything else: "error ...". Bounded: 8 connections, lines of 16 KiB, 64 users in flight for each.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
