@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/check.h"
+#include "core/base/percent_encoding.h"
 #include "runtime/outbound/encoding.h"
 #include "runtime/outbound/id_token.h"
 #include "runtime/outbound/slack_message.h"
@@ -17,7 +18,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace outbound = chasqui::outbound;
   const std::string bytes(data, data + size);
-  CHASQUI_ASSERT(outbound::form_unescape(outbound::form_escape(bytes)) == bytes, "form encoding is reversible");
+  CHASQUI_ASSERT(outbound::form_unescape(chasqui::percent_encode(bytes)) == bytes, "form encoding is reversible");
   if (const auto plain = outbound::slack_text(bytes); plain.ok()) {
     CHASQUI_ASSERT(!plain->empty() && plain->size() <= 2 * size, "the text is neither empty nor inflated");
     const boost::json::object wrapped{{"text", *plain}};

@@ -20,6 +20,7 @@
 #include "cli/format/printable.h"
 #include "cli/format/url_text.h"
 #include "cli/terminal/prompts.h"
+#include "core/base/percent_encoding.h"
 
 namespace chasqui::cli {
 namespace {
@@ -70,7 +71,8 @@ absl::StatusOr<AdminRequest> build_admin_request(const AdminOptions& admin) {
     if (!value.ok()) return value.status();
     const std::string placeholder = absl::StrCat("{", parameter.member, "}");
     request.placeholders[placeholder] = scalar_text(*value);
-    const bool is_in_path = absl::StrReplaceAll({{placeholder, url_encode(scalar_text(*value))}}, &request.path) > 0;
+    const bool is_in_path =
+        absl::StrReplaceAll({{placeholder, percent_encode(scalar_text(*value))}}, &request.path) > 0;
     if (!is_in_path) request.members[parameter.member] = *value;
   }
   return request;
@@ -115,7 +117,7 @@ absl::StatusOr<json::object> sum_retention_preview(const ApiClient& api, json::o
 }
 
 absl::Status check_is_bot(const ApiClient& api, const std::string& user) {
-  const absl::StatusOr<json::object> account = api.call("GET", "/v1/admin/users/" + url_encode(user));
+  const absl::StatusOr<json::object> account = api.call("GET", "/v1/admin/users/" + percent_encode(user));
   if (!account.ok() || flag_at(*account, "is_bot")) return account.status();
   return absl::FailedPreconditionError(absl::StrCat(user, " is not a bot: use `chasqui admin user` for people"));
 }

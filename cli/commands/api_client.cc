@@ -12,6 +12,7 @@
 #include "cli/format/printable.h"
 #include "cli/format/url_text.h"
 #include "cli/ipc/session.h"
+#include "core/base/percent_encoding.h"
 #include "net/clock.h"
 
 namespace chasqui::cli {
@@ -44,7 +45,7 @@ std::string query_string(const json::object& members) {
   std::string query;
   for (const auto& member : members) {
     absl::StrAppend(&query, query.empty() ? "?" : "&", member.key_c_str(), "=",
-                    url_encode(scalar_text(member.value())));
+                    percent_encode(scalar_text(member.value())));
   }
   return query;
 }

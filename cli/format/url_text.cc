@@ -23,10 +23,6 @@ std::string take_curl_string(char* allocated) {
 
 }  // namespace
 
-std::string url_encode(const std::string& value) {
-  return take_curl_string(::curl_easy_escape(nullptr, value.c_str(), 0));
-}
-
 std::string query_parameter(std::string_view url, std::string_view name) {
   url = url.substr(0, url.find('#'));
   const std::size_t start = url.find('?');

@@ -1,4 +1,4 @@
-// Builds URLs, and reads those that users paste.
+// Reads the URLs that users paste.
 #pragma once
 
 #include <string>
@@ -7,9 +7,6 @@
 #include "absl/status/statusor.h"
 
 namespace chasqui::cli {
-
-// Percent-encodes a path segment or query value.
-[[nodiscard]] std::string url_encode(const std::string& value);
 
 // The decoded value of a parameter in the query of `url`; empty if it is missing.
 [[nodiscard]] std::string query_parameter(std::string_view url, std::string_view name);

@@ -11,6 +11,7 @@
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
+#include "core/base/percent_encoding.h"
 #include "core/gateway/content.h"
 #include "core/gateway/profile_content.h"
 #include "core/shard/access.h"
@@ -30,16 +31,6 @@ Task<> require_sso(Call& call) {
 bool is_base64url(std::string_view text, std::size_t size_min, std::size_t size_max) {
   const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; };
   return text.size() >= size_min && text.size() <= size_max && std::ranges::all_of(text, is_allowed);
-}
-
-std::string percent_encode(std::string_view text) {
-  std::string encoded;
-  for (const char c : text) {
-    encoded += is_base64url({&c, 1}, 1, 1)
-                   ? std::string(1, c)
-                   : absl::StrCat("%", absl::Hex(static_cast<std::uint8_t>(c), absl::kZeroPad2));
-  }
-  return encoded;
 }
 
 std::string identity_of(const Call& call, const std::string& subject) {

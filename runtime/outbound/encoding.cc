@@ -4,9 +4,9 @@
 #include <boost/json/parse.hpp>
 #include <charconv>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/base/percent_encoding.h"
 #include "core/base/text.h"
 
 namespace chasqui::outbound {
@@ -40,20 +40,6 @@ bool has_string(const json::value& value, std::string_view wanted) {
   return value.is_array() ? std::ranges::any_of(value.get_array(), matches) : matches(value);
 }
 
-std::string form_escape(std::string_view input) {
-  constexpr std::string_view hex_digits = "0123456789ABCDEF";
-  std::string output;
-  for (const char c : input) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (absl::ascii_isalnum(byte) || c == '-' || c == '.' || c == '_' || c == '~') {
-      output += c;
-    } else {
-      output += {'%', hex_digits[byte / 16], hex_digits[byte % 16]};
-    }
-  }
-  return output;
-}
-
 std::string form_unescape(std::string_view input) {
   std::string output;
   while (!input.empty()) {
@@ -73,7 +59,7 @@ std::string form_unescape(std::string_view input) {
 std::string encode_form(std::initializer_list<std::pair<std::string_view, std::string_view>> fields) {
   std::string form;
   for (const auto& [name, value] : fields) {
-    absl::StrAppend(&form, form.empty() ? "" : "&", text(name), "=", form_escape(value));
+    absl::StrAppend(&form, form.empty() ? "" : "&", text(name), "=", percent_encode(value));
   }
   return form;
 }

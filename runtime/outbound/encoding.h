@@ -22,7 +22,6 @@ namespace json = boost::json;
 // Whether `value` is the string `wanted`, or an array that contains it.
 [[nodiscard]] bool has_string(const json::value& value, std::string_view wanted);
 
-[[nodiscard]] std::string form_escape(std::string_view input);
 // Leaves malformed escapes unchanged.
 [[nodiscard]] std::string form_unescape(std::string_view input);
 [[nodiscard]] std::string encode_form(std::initializer_list<std::pair<std::string_view, std::string_view>> fields);

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "core/base/percent_encoding.h"
 #include "runtime/outbound/encoding.h"
 #include "runtime/outbound/id_token.h"
 #include "runtime/outbound/oidc_provider.h"
@@ -194,7 +195,7 @@ void OidcClient::login_url(std::string redirect_uri, std::string state, std::str
 void OidcClient::redeem(std::string redirect_uri, std::string code, std::string code_verifier,
                         std::function<void(absl::StatusOr<Claims>)> done) {
   if (code_verifier.size() < kVerifierBytesMin || code_verifier.size() > kVerifierBytesMax ||
-      form_escape(code_verifier) != code_verifier) {
+      percent_encode(code_verifier) != code_verifier) {
     return done(
         absl::InvalidArgumentError("code_verifier must have 43 to 128 letters, digits or characters of \"-._~\""));
   }

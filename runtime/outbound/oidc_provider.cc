@@ -3,6 +3,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/base/percent_encoding.h"
 #include "runtime/outbound/encoding.h"
 #include "runtime/outbound/url.h"
 
@@ -78,8 +79,8 @@ void OidcProvider::discover(Callback done) {
 
 void OidcProvider::fetch_tokens(const Document& discovery, std::string form, Callback done) {
   Request request = request_for(string_member(discovery, "token_endpoint"));
-  const std::string id = form_escape(config_.client_id);
-  const std::string secret = form_escape(config_.client_secret);
+  const std::string id = percent_encode(config_.client_id);
+  const std::string secret = percent_encode(config_.client_secret);
   const json::value& methods = member(discovery, "token_endpoint_auth_methods_supported");
   if (secret.empty()) {
     absl::StrAppend(&form, "&client_id=", id);

@@ -16,6 +16,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "core/base/percent_encoding.h"
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "runtime/base/logging.h"
@@ -33,20 +34,6 @@ constexpr std::uint64_t s3_piece_bytes = 1 << 20;
 constexpr std::uint64_t s3_answer_bytes_max = 4 << 20;  // of what is no part of an object
 constexpr std::size_t handles_max = 8;
 constexpr std::int64_t away_ns = 2'000'000'000;
-
-std::string url_encoded(std::string_view typed) {
-  constexpr char digits[] = "0123456789ABCDEF";
-  std::string encoded;
-  for (const char byte : typed) {
-    const auto value = static_cast<unsigned char>(byte);
-    if (absl::ascii_isalnum(value) || std::string_view("-._~").find(byte) != std::string_view::npos) {
-      encoded += byte;
-      continue;
-    }
-    encoded += {'%', digits[value >> 4], digits[value & 15]};
-  }
-  return encoded;
-}
 
 std::string s3_time() {
   const std::time_t now = std::time(nullptr);
@@ -334,8 +321,8 @@ absl::StatusOr<std::string> S3Store::get(const std::string& name, std::uint64_t 
 absl::StatusOr<ObjectPage> S3Store::list(const std::string& prefix, const std::string& token) {
   Call call;
   // The signature requires the parameters in alphabetical order.
-  if (!token.empty()) call.query = absl::StrCat("continuation-token=", url_encoded(token), "&");
-  absl::StrAppend(&call.query, "list-type=2&prefix=", url_encoded(prefix));
+  if (!token.empty()) call.query = absl::StrCat("continuation-token=", percent_encode(token), "&");
+  absl::StrAppend(&call.query, "list-type=2&prefix=", percent_encode(prefix));
   const absl::StatusOr<Reply> reply = perform(call);
   if (!reply.ok()) return reply.status();
   if (std::optional<ObjectPage> page = parse_s3_listing(reply->body)) return *std::move(page);
