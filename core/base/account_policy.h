@@ -1,4 +1,4 @@
-// Who may register and log in. All nodes of a cluster should have the same policy.
+// Who may register and log in, and which optional services accounts have. All nodes should have the same policy.
 #pragma once
 
 #include <cstdint>
@@ -18,6 +18,8 @@ struct AccountPolicy {
   std::string sso_issuer;             // empty: no single sign-on
   std::string sso_name;
   bool sso_creates_accounts = true;
+  bool push = true;
+  bool link_previews = false;
 
   // Logins from before this time have expired. 0: none has.
   [[nodiscard]] std::int64_t expired_before_ms(WallTime now) const {
