@@ -310,6 +310,8 @@ void ClientImpl::say_requests(MonoTime now) {
     ClientFrame& said = frame(request(now, Asked::Hide, wanted->conversation));
     if (wanted->hide)
       *said.mutable_hide() = *std::move(wanted->hide);
+    else if (wanted->change)
+      *said.mutable_change_chat() = *std::move(wanted->change);
     else
       said.mutable_ask_hidden()->set_conversation(wanted->conversation.str());
   }

@@ -213,6 +213,14 @@ struct Rewind {
   std::uint64_t lost = 0;  // the number of events
 };
 
+// A chat's settings have changed, or the server has responded to a change from this device.
+struct ChatChanged {
+  ConversationId conversation;
+  ChatSettings settings;      // including this device's unconfirmed changes
+  bool is_confirmed = false;  // there are none
+  absl::Status status;        // why the server refused a change, which is now undone
+};
+
 struct Outputs {
   std::vector<std::string> persist;   // journal records (client.JournalRecord), in order, to be synced
   std::vector<std::string> send;      // serialized client.ClientMessage each
@@ -221,6 +229,7 @@ struct Outputs {
   bool disconnect = false;            // close the one there is
   std::vector<Response> responses = {};
   std::vector<Rewind> rewinds = {};
+  std::vector<ChatChanged> chat_changes = {};
 };
 
 class Client {
@@ -273,6 +282,12 @@ class Client {
   // Not shown to this user any more, on any device: "delete for me". OutOfRange: not all of it is here yet.
   // ResourceExhausted: too many separate stretches.
   virtual absl::Status hide(Now now, const ConversationId& conversation, Seq first, Seq last, Outputs& out) = 0;
+  // Changes a chat's settings immediately, and on the user's other devices once the server has the change. It works
+  // offline. Outputs::chat_changes reports the progress. Returns NotFound if the chat has no events yet.
+  virtual absl::Status change_chat(Now /*now*/, const ChangeChat& /*change*/, Outputs& /*out*/) {
+    return absl::UnimplementedError("this subclass of Client does not override change_chat()");
+  }
+  [[nodiscard]] virtual ChatSettings chat_settings(const ConversationId& /*conversation*/) const { return {}; }
   // Whom to tell of: PresenceHeard and TypingHeard; none: nobody any more.
   virtual void watch(Now now, std::vector<UserId> users, Outputs& out) = 0;
   // The person writes there, or has stopped: said at most each bounds::typing_again_ms, to those who watch.

@@ -190,6 +190,7 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
       if (!frame.has_hidden() || !hidden_.on_answer(request.conversation, frame.hidden(), is_news)) return false;
       if (is_news) out.happenings.emplace_back(HiddenMoved{request.conversation});
       out.happenings.emplace_back(HiddenSaid{request.conversation});
+      hidden_.take_changes(out.chat_changes);
       return true;
     }
     case Asked::Watch:
@@ -250,6 +251,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
     inbox_.verify_all(sync_.epoch());
     forget_server_state();
     hidden_.on_history_restored();
+    hidden_.take_changes(out.chat_changes);
   }
   for (const Outbox::Unnamed& message : outbox_.unnamed()) {
     naming_.set({message.conversation, message.ticket}, now + names_wait);
@@ -388,7 +390,8 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
       return true;
     case Asked::Hide:
       hidden_.on_error(request.conversation, !is_retryable(error.code()) && error.code() != NOT_FOUND,
-                       retry_time(now, error));
+                       retry_time(now, error), to_status(error));
+      hidden_.take_changes(out.chat_changes);
       return true;
     case Asked::Watch: watching_.on_error(retry_time(now, error)); return true;
     case Asked::Lookup:

@@ -68,6 +68,10 @@ class ClientImpl final : public Client {
   void name(Now now, const ConversationId& conversation, OutboxSeq outbox_seq, const std::vector<UserId>& users,
             Outputs& out) override;
   absl::Status hide(Now now, const ConversationId& conversation, Seq first, Seq last, Outputs& out) override;
+  absl::Status change_chat(Now now, const ChangeChat& change, Outputs& out) override;
+  [[nodiscard]] ChatSettings chat_settings(const ConversationId& conversation) const override {
+    return hidden_.settings(conversation);
+  }
   void watch(Now now, std::vector<UserId> users, Outputs& out) override;
   void type(Now now, const ConversationId& conversation, bool is_over, Outputs& out) override;
   std::uint64_t set_privacy(Now now, const SetPrivacy& settings, Outputs& out) override;

@@ -35,6 +35,7 @@ void ClientImpl::on_position_checked(const ConversationId& conversation, Seq bef
   if (last >= before) return;
   rewind(conversation, last);
   out.rewinds.push_back({conversation, last, before.value() - last.value()});
+  hidden_.take_changes(out.chat_changes);
 }
 
 // The journal's replay repeats this, so it writes no record.

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
 #include "core/client/client_impl.h"
+#include "core/wire/chat_settings.h"
 
 namespace chasqui::client {
 namespace {
@@ -21,6 +22,25 @@ absl::Status ClientImpl::hide(Now now, const ConversationId& conversation, Seq f
                                               inbox_.taken(conversation).value()));
   }
   absl::Status status = hidden_.hide(conversation, first.value(), last.value());
+  hidden_.take_changes(out.chat_changes);
+  if (status.ok()) pump(now, out);
+  return status;
+}
+
+absl::Status ClientImpl::change_chat(Now now, const ChangeChat& change, Outputs& out) {
+  if (const char* fault = wire::change_fault(change)) return absl::InvalidArgumentError(fault);
+  const ConversationId conversation = ConversationId::parse(change.conversation()).value_or(ConversationId());
+  const std::uint64_t last = inbox_.taken(conversation).value();
+  if (last == 0 && !is_invitation(conversation))
+    return absl::NotFoundError("this chat has no messages yet: send one first");
+  const std::uint64_t highest =
+      std::max(change.deleted_seq(), change.star().empty() ? 0 : std::ranges::max(change.star()));
+  if (highest > last) {
+    return absl::OutOfRangeError(
+        absl::StrCat("there is no message ", highest, " in this conversation: the last is ", last));
+  }
+  absl::Status status = hidden_.change(conversation, change);
+  hidden_.take_changes(out.chat_changes);
   if (status.ok()) pump(now, out);
   return status;
 }

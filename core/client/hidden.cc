@@ -1,9 +1,11 @@
 #include "core/client/hidden.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
+#include "core/wire/chat_settings.h"
 
 namespace chasqui::client {
 
@@ -17,7 +19,9 @@ absl::Status Hidden::hide(const ConversationId& conversation, std::uint64_t firs
         absl::StrCat("at most ", bounds::hidden_ranges_max,
                      " separate ranges of a conversation can be hidden: hide one longer range that covers several"));
   }
+  const ChatSettings before = settings(conversation);
   lane.wanted.add(first, last);
+  report_if_changed(conversation, before);
   may_want_ = true;
   journal_.write(record(conversation, lane));
   return absl::OkStatus();
@@ -41,6 +45,34 @@ SeqRanges Hidden::all(const ConversationId& conversation) const {
   return both;
 }
 
+absl::Status Hidden::change(const ConversationId& conversation, const ChangeChat& change) {
+  Lane& lane = lanes_[conversation];
+  if (absl::Status status = lane.chat.change(change, all(conversation)); !status.ok()) return status;
+  may_want_ = true;
+  journal_.write(record(conversation, lane));
+  report(conversation);
+  return absl::OkStatus();
+}
+
+ChatSettings Hidden::settings(const ConversationId& conversation) const {
+  const auto it = lanes_.find(conversation);
+  return it == lanes_.end() ? ChatSettings() : it->second.chat.current(all(conversation));
+}
+
+void Hidden::report(const ConversationId& conversation, absl::Status status) {
+  changes_[conversation].Update(std::move(status));
+}
+
+void Hidden::report_if_changed(const ConversationId& conversation, const ChatSettings& before) {
+  if (settings(conversation).SerializeAsString() != before.SerializeAsString()) report(conversation);
+}
+
+void Hidden::take_changes(std::vector<ChatChanged>& out) {
+  for (const auto& [conversation, status] : changes_)
+    out.push_back({conversation, settings(conversation), !lanes_[conversation].chat.has_unconfirmed(), status});
+  changes_.clear();
+}
+
 void Hidden::note(const ConversationId& conversation, std::uint64_t hides) {
   if (hides == 0) return;
   Lane& lane = lanes_[conversation];
@@ -61,6 +93,9 @@ void Hidden::on_history_restored() {
     lane.wanted.merge(lane.known);
     lane.known = {};
     lane.hides = lane.noted = 0;
+    const ChatSettings before = settings(conversation);
+    lane.chat.set_stored(std::nullopt);
+    report_if_changed(conversation, before);
     may_want_ = true;
     journal_.write(record(conversation, lane));
   }
@@ -68,12 +103,23 @@ void Hidden::on_history_restored() {
 
 std::optional<Hidden::Request> Hidden::next_request(MonoTime now) {
   if (is_asking_ || !may_want_ || now < retry_at_) return std::nullopt;
-  for (auto& [conversation, lane] : lanes_) {
-    if (lane.wanted.empty() && !lane.lacks) continue;
+  auto it = lanes_.upper_bound(failed_);
+  for (std::size_t i = 0; i < lanes_.size(); ++i, ++it) {
+    if (it == lanes_.end()) it = lanes_.begin();
+    auto& [conversation, lane] = *it;
+    if (!lane.has_work()) continue;
     is_asking_ = true;
     lane.noted = 0;
     Request request{conversation, std::nullopt};
-    if (lane.wanted.empty()) return request;
+    const bool skips_hide = lane.wanted.empty() ||
+                            (std::exchange(lane.has_hide_failed, false) && (lane.lacks || lane.chat.has_unconfirmed()));
+    is_changing_ = skips_hide && lane.chat.has_unconfirmed();
+    if (is_changing_) {
+      ChangeChat& change = request.change.emplace(lane.chat.start_sending());
+      change.set_conversation(conversation.str());
+      change.set_if_hides(lane.hides);
+    }
+    if (skips_hide) return request;
     HideEvents& hide = request.hide.emplace();
     hide.set_conversation(conversation.str());
     hide.set_first_seq(lane.wanted.numbers()[0]);
@@ -86,14 +132,17 @@ std::optional<Hidden::Request> Hidden::next_request(MonoTime now) {
 
 bool Hidden::on_answer(const ConversationId& conversation, const HiddenEvents& events, bool& is_news) {
   const std::optional<SeqRanges> ranges = SeqRanges::from(events.ranges());
-  if (!ranges || ranges->size() > bounds::hidden_ranges_max || events.conversation() != conversation.str()) {
+  if (!ranges || ranges->size() > bounds::hidden_ranges_max || events.conversation() != conversation.str() ||
+      events.settings().starred_size() > wire::stars_max) {
     return false;
   }
   is_asking_ = false;
   Lane& lane = lanes_[conversation];
-  if (events.hides() < lane.hides) {  // an answer that was overtaken; to be asked again if something is lacking
+  // An answer that was overtaken; to be asked again if something is lacking.
+  if (events.hides() < lane.hides && !events.is_conflict()) {
     return true;
   }
+  const ChatSettings settings_before = settings(conversation);
   SeqRanges before = lane.known;
   before.merge(lane.wanted);
   lane.known = *ranges;
@@ -108,18 +157,34 @@ bool Hidden::on_answer(const ConversationId& conversation, const HiddenEvents& e
   }
   lane.wanted = rest;
   is_news = !before.contains_all(lane.known);
+  lane.chat.set_stored(events.settings());
+  if (is_changing_ && !events.is_conflict()) {
+    lane.chat.finish_sending();
+    report(conversation);
+  } else {
+    report_if_changed(conversation, settings_before);
+  }
   journal_.write(record(conversation, lane));
   return true;
 }
 
-void Hidden::on_error(const ConversationId& conversation, bool is_final, MonoTime retry_at) {
+void Hidden::on_error(const ConversationId& conversation, bool is_final, MonoTime retry_at, absl::Status status) {
+  failed_ = conversation;
+  lanes_[conversation].has_hide_failed = !is_changing_ && !lanes_[conversation].wanted.empty();
   is_asking_ = false;
   retry_at_ = retry_at;
   if (!is_final) return;
   // The server will not have it: what it has is the truth.
   Lane& lane = lanes_[conversation];
-  lane.wanted = {};
-  know(lane, false);
+  if (is_changing_) {
+    lane.chat.finish_sending();
+    report(conversation, std::move(status));
+  } else {
+    const ChatSettings before = settings(conversation);
+    lane.wanted = {};
+    know(lane, false);
+    report_if_changed(conversation, before);
+  }
   journal_.write(record(conversation, lane));
 }
 
@@ -138,6 +203,8 @@ absl::Status Hidden::replay(const ConversationId& conversation, const JournalHid
   lane.hides = record.hides();
   lane.known = *known;
   lane.wanted = *wanted;
+  lane.chat.load(record);
+  know(lane, lane.hides != 0 && !lane.chat.is_known());  // an older version did not store the settings
   return absl::OkStatus();
 }
 
@@ -148,17 +215,24 @@ JournalRecord Hidden::record(const ConversationId& conversation, const Lane& lan
   hidden.set_hides(lane.hides);
   hidden.mutable_ranges()->Assign(lane.known.numbers().begin(), lane.known.numbers().end());
   hidden.mutable_wanted()->Assign(lane.wanted.numbers().begin(), lane.wanted.numbers().end());
+  lane.chat.save(hidden);
   return record;
 }
 
 void Hidden::compact(std::vector<JournalRecord>& out) const {
   for (const auto& [conversation, lane] : lanes_) {
-    if (lane.hides != 0 || !lane.wanted.empty()) out.push_back(record(conversation, lane));
+    if (lane.hides != 0 || !lane.wanted.empty() || lane.chat.has_unconfirmed())
+      out.push_back(record(conversation, lane));
   }
 }
 
 void Hidden::rewind(const ConversationId& conversation, Seq last) {
-  if (const auto lane = lanes_.find(conversation); lane != lanes_.end()) lane->second.wanted.truncate(last);
+  const auto lane = lanes_.find(conversation);
+  if (lane == lanes_.end()) return;
+  lane->second.wanted.truncate(last);
+  if (!lane->second.chat.has_unconfirmed()) return;
+  lane->second.chat.rewind(last);
+  report(conversation);
 }
 
 }  // namespace chasqui::client

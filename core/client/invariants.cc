@@ -198,7 +198,7 @@ void Hidden::check_invariants(const Requests& requests) const {
   if (lanes_.size() > looked_at_most) return;
   std::size_t lacking = 0;
   for (const auto& [conversation, lane] : lanes_) {
-    CHASQUI_ASSERT(may_want_ || (!lane.lacks && lane.wanted.empty()), "a lane with work to do is looked at again");
+    CHASQUI_ASSERT(may_want_ || !lane.has_work(), "a lane with work to do is looked at again");
     lacking += lane.lacks ? 1 : 0;
   }
   CHASQUI_ASSERT(lacking == lacking_, "lanes that lack ranges are counted");

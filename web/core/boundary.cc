@@ -68,6 +68,7 @@ class Run {
       case Call::kGiveUp: return in(call_.give_up().conversation(), &Run::give_up);
       case Call::kName: return in(call_.name().message().conversation(), &Run::name);
       case Call::kHide: return in(call_.hide().conversation(), &Run::hide);
+      case Call::kChangeChat: return client_.change_chat(now_, call_.change_chat(), out_);
       case Call::kWatch: return watch();
       case Call::kType: return in(call_.type().conversation(), &Run::type);
       case Call::kSetPrivacy: return number(client_.set_privacy(now_, call_.set_privacy(), out_));
@@ -202,6 +203,7 @@ class Run {
       to.set_is_invitation(client_.is_invitation(id));
       const SeqRanges hidden = client_.hidden(id);
       to.mutable_hidden()->Add(hidden.numbers().begin(), hidden.numbers().end());
+      *to.mutable_settings() = client_.chat_settings(id);
     }
     return absl::OkStatus();
   }
@@ -267,6 +269,14 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
     lost.set_last(rewind.last.value() + rewind.lost);
   }
   for (const client::Happening& happening : out.happenings) tell(happening, *outputs.add_happenings());
+  for (client::ChatChanged& change : out.chat_changes) {
+    Happening& happening = *outputs.add_happenings();
+    if (!change.status.ok()) tell(change.status, *happening.mutable_status());
+    ChatChanged& changed = *happening.mutable_chat_changed();
+    changed.set_conversation(change.conversation.str());
+    *changed.mutable_settings() = std::move(change.settings);
+    changed.set_is_confirmed(change.is_confirmed);
+  }
   for (client::Response& response : out.responses) {
     Happening& happening = *outputs.add_happenings();
     happening.set_request(response.request);
