@@ -246,6 +246,10 @@ std::string describe(const client::ClientFrame& frame) {
     case client::ClientFrame::kRenewDevice: return absl::StrCat(id, "renew_device");
     case client::ClientFrame::kLogout: return absl::StrCat(id, "logout");
     case client::ClientFrame::kAddDevice: return absl::StrCat(id, "add_device");
+    case client::ClientFrame::kChangeChat:
+      return absl::StrCat(id, "change_chat ", short_id(frame.change_chat().conversation()));
+    case client::ClientFrame::kAttention:
+      return absl::StrCat(id, frame.attention().is_active() ? "active" : "inactive");
     case client::ClientFrame::kAskDevices: return absl::StrCat(id, "ask_devices");
     case client::ClientFrame::kNameDevice: return absl::StrCat(id, "name_device device=", frame.name_device().device());
     case client::ClientFrame::kEndDevice: return absl::StrCat(id, "end_device device=", frame.end_device().device());

@@ -99,6 +99,13 @@ void Call::refund(LimitId limit, const std::string& key, gateway::Rate rate) {
   bucket(limit, key).give_back(rate);
 }
 
+Task<> Call::throttle(LimitId limit, const std::string& key, gateway::Rate rate) {
+  while (!bucket(limit, key).take(now().mono, rate)) {
+    context.limits_reached.push_back(limit);
+    co_await sleep(bucket(limit, key).wait_ms(now().mono, rate));
+  }
+}
+
 Task<PasswordHashed> Call::password_work(PasswordWork::Kind kind, std::string credential) {
   PasswordWork work{input.call, kind, std::move(credential)};
   co_await suspend(std::move(work));

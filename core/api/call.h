@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/api/active_devices.h"
 #include "core/api/task.h"
 #include "core/base/random.h"
 #include "core/gateway/bucket.h"
@@ -35,6 +36,12 @@ struct Context {
   std::vector<LimitId> limits_reached = {};
   // Starts or wakes the job that does a user's pending work. Returns false if the shard has too many jobs.
   std::function<bool(UserId)> start_worker = {};
+  // Starts the job for a device's push queue, unless it is running. Returns false if the node has too many jobs.
+  std::function<bool(UserId, DeviceId)> retry_push = {};
+  // Starts or wakes the job that looks for push queues that are due.
+  std::function<void(ShardId)> rescan_pushes = {};
+  MonoTime next_push{};  // the earliest time at which another push attempt may begin
+  ActiveDevices attention = {};
 };
 
 struct Query {
@@ -109,6 +116,8 @@ class Call {
   // Takes tokens from the bucket `key` of a limit, or fails the call with RESOURCE_EXHAUSTED.
   Task<> charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what, std::uint64_t tokens = 1);
   void refund(LimitId limit, const std::string& key, gateway::Rate rate);
+  // Takes one token, and waits for it if necessary.
+  Task<> throttle(LimitId limit, const std::string& key, gateway::Rate rate);
 
   // Hashes or verifies the request's password, which the node's owner holds.
   Task<PasswordHashed> password_work(PasswordWork::Kind kind, std::string credential);

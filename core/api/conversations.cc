@@ -3,6 +3,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/chats.h"
 #include "core/api/events.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
@@ -79,6 +80,7 @@ Task<> list_conversations(Call& call, const PageRequest& request, ConversationPa
   const client::SyncPage page = co_await read_index(call, below);
   if (page.next_below() != 0) response.set_next_cursor(encode_cursor(shard::big_endian_64(page.next_below())));
   std::vector<Query> groups;
+  std::vector<ChatToDescribe> chats;
   std::string listed;
   for (const client::IndexEntry& entry : page.entries()) {
     const auto id = ConversationId::parse(entry.conversation());
@@ -89,11 +91,15 @@ Task<> list_conversations(Call& call, const PageRequest& request, ConversationPa
       response.set_next_cursor(encode_cursor(listed));
       break;
     }
-    describe_entry(*id, entry, call.caller.id, *response.add_items());
+    Conversation& item = *response.add_items();
+    describe_entry(*id, entry, call.caller.id, item);
+    ChatSettings* settings = item.mutable_settings();
     if (id->is_group()) groups.push_back(group_query(call, *id));
+    if (entry.hides() != 0) chats.push_back({*id, index_marks_of(entry), settings});
     listed = shard::big_endian_64(entry.version()) + entry.conversation();
   }
   const std::vector<Result> described = co_await call.try_ask_all(std::move(groups), 1'000);
+  co_await describe_chats(call, chats);
   auto group = described.begin();
   for (Conversation& item : *response.mutable_items()) {
     if (!item.is_group()) continue;

@@ -20,6 +20,8 @@ Task<> do_pending_work(Call& call, UserId user);
 Task<> remove_expired_records(Call& call, ShardId shard);
 Task<> build_name_index(Call& call, ShardId shard);
 Task<> enforce_retention(Call& call, ShardId shard);
+Task<> find_due_pushes(Call& call, ShardId shard);
+Task<> deliver_pushes(Call& call, UserId user, DeviceId device);
 
 // A new user ID that is on the shard of `handle`.
 [[nodiscard]] UserId new_user_id(Random& random, std::string_view handle, ShardCount shards);

@@ -46,6 +46,14 @@ void describe_content(const ConversationId& conversation, const client::Event& e
     out.set_type(Event::TIMER);
     out.set_timer_s(payload.timer().seconds());
   }
+  if (payload.has_link_preview()) {
+    const client::LinkPreview& stored = payload.link_preview();
+    LinkPreview& preview = *out.mutable_link_preview();
+    preview.set_url(stored.url());
+    preview.set_title(stored.title());
+    if (!stored.description().empty()) preview.set_description(stored.description());
+    if (!stored.image().empty()) preview.set_image(absl::Base64Escape(stored.image()));
+  }
   *out.mutable_options() = payload.poll().options();
   *out.mutable_votes() = payload.votes();
   for (const std::uint64_t user : payload.mentions()) out.add_users()->set_id(user);

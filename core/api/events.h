@@ -17,6 +17,12 @@ namespace chasqui::api {
 // Sends for the caller, within the caller's rate limits and under the request's Idempotency-Key.
 Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response);
 
+// Whether the event is a message or a reply that is neither erased nor withheld.
+[[nodiscard]] inline bool is_readable_message(const client::Event& event) {
+  const client::About::Kind kind = event.about().kind();
+  return (kind == client::About::NOTHING || kind == client::About::REPLY) && !event.payload().empty();
+}
+
 // Returns an event with seq 0 if `seq` is 0 or the caller cannot see it.
 Task<client::Event> find_event(Call& call, const ConversationId& conversation, Seq seq);
 

@@ -17,8 +17,10 @@ Task<ExternalResponse> try_external(Call& call, const ExternalRequest& request) 
     response.set_code(client::UNAVAILABLE);
     response.set_error("the other server did not respond in time: try again");
   }
-  if (response.error().size() > 1'000 || !gateway::is_utf8(response.error()))
-    response.set_error("the other server sent an invalid response");
+  for (std::string* error : {response.mutable_error(), response.mutable_push()->mutable_error()}) {
+    if (error->size() > 1'000 || !gateway::is_utf8(*error)) *error = "the other server sent an invalid response";
+  }
+  if (response.push().error().empty()) response.mutable_push()->clear_error();
   co_return response;
 }
 
@@ -50,6 +52,12 @@ std::string link_bytes(std::string pasted) {
 
 std::string secret_hash(std::string_view secret) {
   return std::string(view(blake2b_256(secret)));
+}
+
+Task<> charge_setting(Call& call) {
+  const auto rate =
+      gateway::Rate::per_token_ms(call.limits().setting_device_burst, call.limits().setting_device_refill_ms);
+  return call.charge(LimitId::setting_device_burst, call.token.secret_hash(), rate, "changes of settings");
 }
 
 }  // namespace chasqui::api

@@ -68,6 +68,8 @@ Task<> get_settings(Call& call, const Empty&, ServerSettings& response) {
   response.set_registration(static_cast<ServerSettings::Registration>(policy.registration));
   response.set_password_login(policy.password_login);
   response.set_directory(policy.directory);
+  response.set_push(policy.push);
+  response.set_link_previews(policy.link_previews);
   if (!policy.sso_issuer.empty()) response.set_sso_name(policy.sso_name);
   co_return;
 }

@@ -1,7 +1,10 @@
 // The routes that send, change and read messages.
 #include <algorithm>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/chats.h"
 #include "core/api/events.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
@@ -9,6 +12,7 @@
 #include "core/base/digest.h"
 #include "core/base/seq_ranges.h"
 #include "core/client/mentions.h"
+#include "core/gateway/link_preview.h"
 
 namespace chasqui::api {
 namespace {
@@ -18,6 +22,11 @@ client::Payload payload_about(client::About::Kind kind, std::uint64_t seq) {
   payload.mutable_about()->set_kind(kind);
   payload.mutable_about()->set_seq(seq);
   return payload;
+}
+
+// An edit is hidden together with its message.
+Seq message_of(const client::Event& event) {
+  return Seq(event.about().kind() == client::About::EDIT ? event.about().seq() : event.seq());
 }
 
 // Only members are mentioned, so that mentions do not reveal which handles exist.
@@ -77,6 +86,14 @@ Task<> send_message(Call& call, const SendRequest& request, Accepted& response) 
     file.set_width(attachment.width());
     file.set_height(attachment.height());
   }
+  if (request.has_link_preview()) {
+    client::LinkPreview& preview = *payload.mutable_link_preview();
+    preview.set_url(request.link_preview().url());
+    preview.set_title(request.link_preview().title());
+    preview.set_description(request.link_preview().description());
+    if (!absl::Base64Unescape(request.link_preview().image(), preview.mutable_image()))
+      co_await call.invalid("the link preview's image is not valid base64: encode it, or omit it");
+  }
   co_await send_text(call, conversation, request.text(), std::move(payload), response);
 }
 
@@ -92,6 +109,8 @@ Task<> edit_message(Call& call, const TextRequest& request, Accepted& response) 
   const auto current = decode<client::Payload>((target.edit.seq() != 0 ? target.edit : target.event).payload());
   client::Payload payload = payload_about(client::About::EDIT, request.seq());
   if (current.has_files()) *payload.mutable_files() = current.files();  // the edit changes only the caption
+  if (current.has_link_preview() && request.text().find(current.link_preview().url()) != std::string::npos)
+    *payload.mutable_link_preview() = current.link_preview();
   co_await send_text(call, conversation, request.text(), std::move(payload), response);
 }
 
@@ -109,20 +128,27 @@ Task<> delete_reaction(Call& call, const MessageRequest& request, Accepted& resp
   return append_to(call, request.conversation(), payload_about(client::About::REACTION, request.seq()), response);
 }
 
-Task<> mark_read(Call& call, const MessageRequest& request, Empty&) {
-  const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
-  Query query(shard_of(conversation, call.shards()));
-  log::Mark& mark = *query.body.mutable_command()->mutable_mark();
-  mark.set_conversation(conversation.str());
-  mark.set_user(call.caller.id.value());
-  mark.set_read(request.seq());
-  mark.set_read_is_private(call.caller.row.reads_private());
-  co_await call.ask(std::move(query));
+Task<> preview_link(Call& call, const LinkPreviewRequest& request, LinkPreview& response) {
+  if (!call.policy().link_previews)
+    co_await call.fail(client::PERMISSION_DENIED,
+                       "link previews are off on this server: ask its operator to set link_previews.enabled");
+  ExternalRequest work;
+  work.set_link_preview(std::string(absl::StripAsciiWhitespace(request.url())));
+  co_await check_size(call, "url", work.link_preview(), gateway::link_url_bytes_max);
+  const auto rate =
+      gateway::Rate::per_token_ms(call.limits().link_preview_user_burst, call.limits().link_preview_user_refill_ms);
+  co_await call.charge(LimitId::link_preview_user_burst, call.caller.row.handle(), rate, "link previews");
+  ExternalResponse fetched = co_await external(call, work);
+  response = std::move(*fetched.mutable_link_preview());
 }
 
 Task<> get_message(Call& call, const MessageRequest& request, Event& response) {
   const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
   const EditedEvent found = co_await fetch_event(call, conversation, Seq(request.seq()));
+  const std::string key = chat_key(call, conversation);
+  const std::string row = co_await get_row(call, key);
+  if (decode_chat(row).hidden.contains(message_of(found.event)))
+    co_await call.fail(client::NOT_FOUND, absl::StrCat("you have deleted message ", request.seq(), " for yourself"));
   describe_event(conversation, found.event, found.edit, response);
 }
 
@@ -148,8 +174,7 @@ Task<> list_messages(Call& call, const HistoryRequest& request, EventPage& respo
   std::uint64_t edit_bytes = 0;
   for (const client::Event& event : events) {
     last = event.seq();
-    const Seq message(event.about().kind() == client::About::EDIT ? event.about().seq() : event.seq());
-    if (event.withheld() || hidden.contains(message)) continue;
+    if (event.withheld() || hidden.contains(message_of(event))) continue;
     const client::Event edit = co_await find_event(call, conversation, Seq(event.edited_by()));
     describe_event(conversation, event, edit, *response.add_items());
     edit_bytes += edit.payload().size();

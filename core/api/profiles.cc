@@ -20,9 +20,7 @@ Task<> get_me(Call& call, const Empty&, Account& response) {
 }
 
 Task<> edit_profile(Call& call, const EditProfileRequest& request, Empty&) {
-  const auto rate =
-      gateway::Rate::per_token_ms(call.limits().setting_device_burst, call.limits().setting_device_refill_ms);
-  co_await call.charge(LimitId::setting_device_burst, call.token.secret_hash(), rate, "profile changes");
+  co_await charge_setting(call);
   client::ClientFrame frame;
   client::SetProfile& profile = *frame.mutable_set_profile();
   if (request.has_name()) profile.set_name(request.name());

@@ -44,6 +44,20 @@ enum class Access : std::uint8_t {
     MessageRequest, Accepted, 200, "Remove your reaction")                                                             \
   X(mark_read, "POST", "/v1/conversations/{conversation}/read", MessagesRead, MessageRequest, Empty, 204,              \
     "Mark a conversation as read up to a message")                                                                     \
+  X(get_chat, "GET", "/v1/conversations/{conversation}/settings", MessagesRead, ConversationRequest, ChatSettings,     \
+    200, "Get your settings of a chat")                                                                                \
+  X(edit_chat, "PATCH", "/v1/conversations/{conversation}/settings", MessagesWrite, EditChatRequest, ChatSettings,     \
+    200, "Mute, archive or pin a chat, or mark it as unread")                                                          \
+  X(clear_chat, "POST", "/v1/conversations/{conversation}/clear", MessagesWrite, ConversationRequest, Empty, 204,      \
+    "Delete all messages of a chat for yourself")                                                                      \
+  X(delete_chat, "DELETE", "/v1/conversations/{conversation}", MessagesWrite, ConversationRequest, Empty, 204,         \
+    "Clear a chat and remove it from your chat list")                                                                  \
+  X(star_message, "PUT", "/v1/conversations/{conversation}/messages/{seq}/star", MessagesWrite, MessageRequest, Empty, \
+    204, "Star a message")                                                                                             \
+  X(unstar_message, "DELETE", "/v1/conversations/{conversation}/messages/{seq}/star", MessagesWrite, MessageRequest,   \
+    Empty, 204, "Remove your star from a message")                                                                     \
+  X(preview_link, "POST", "/v1/link-previews", MessagesWrite, LinkPreviewRequest, LinkPreview, 200,                    \
+    "Fetch the title, description and image of a web page")                                                            \
   X(post_hook, "POST", "/v1/hooks/{token}", Hook, HookRequest, Empty, 200,                                             \
     "Post to an incoming webhook in Slack's format")                                                                   \
   X(create_group, "POST", "/v1/groups", Groups, CreateGroupRequest, Accepted, 201, "Create a group")                   \
@@ -65,6 +79,10 @@ enum class Access : std::uint8_t {
   X(begin_totp, "POST", "/v1/me/totp", Person, BeginTotpRequest, TotpSetup, 200, "Begin to set up TOTP")               \
   X(confirm_totp, "POST", "/v1/me/totp/confirm", Person, ConfirmTotpRequest, RecoveryCodes, 200, "Turn TOTP on")       \
   X(disable_totp, "POST", "/v1/me/totp/disable", Person, DisableTotpRequest, Empty, 204, "Turn TOTP off")              \
+  X(get_push, "GET", "/v1/me/push", Person, Empty, PushStatus, 200, "Get the push key and this device's subscription") \
+  X(set_push, "PUT", "/v1/me/push", Person, SetPushRequest, Empty, 204, "Subscribe this device to push notifications") \
+  X(delete_push, "DELETE", "/v1/me/push", Person, Empty, Empty, 204, "Unsubscribe this device")                        \
+  X(test_push, "POST", "/v1/me/push/test", Person, Empty, PushResult, 200, "Send a test notification to this device")  \
   X(create_report, "POST", "/v1/reports", Person, CreateReportRequest, Report, 201, "Report a message or a person")    \
   X(get_settings, "GET", "/v1/settings", Anonymous, Empty, ServerSettings, 200, "Get the ways to register and log in") \
   X(reset_password, "POST", "/v1/password-reset", Anonymous, ResetPasswordRequest, User, 200,                          \

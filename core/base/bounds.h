@@ -187,6 +187,12 @@
   X(api_token_refill_ms, 50, 1, "ms per request", "Refill interval of `api_token_burst`.")                             \
   X(report_user_burst, 20, 1000000, "reports", "Burst of abuse reports per user and node. Excess requests get 429.")   \
   X(report_user_refill_ms, 600000, 1, "ms per report", "Refill interval of `report_user_burst`.")                      \
+  X(push_device_burst, 10, 1000000, "pushes",                                                                          \
+    "Burst of push notifications per device. Further messages are combined into the next push.")                       \
+  X(push_device_refill_ms, 3000, 1, "ms per push", "Refill interval of `push_device_burst`.")                          \
+  X(link_preview_user_burst, 20, 1000000, "previews",                                                                  \
+    "Burst of link previews per user and node. Excess requests get 429.")                                              \
+  X(link_preview_user_refill_ms, 3000, 1, "ms per preview", "Refill interval of `link_preview_user_burst`.")           \
   X(http_header_ms, 10000, 10000, "ms",                                                                                \
     "Time to receive a request's headers, from the start of the connection or the previous response. The connection "  \
     "is then closed.")                                                                                                 \

@@ -18,7 +18,7 @@
 //   7  the cluster map says which processes there are, and where shards lie
 //   8  a shard keeps checksums of its rows; log time can be corrected; the messages of a deleted group are erased
 //   9  an account remembers revoked tokens; events and index versions let clients detect a restored server;
-//      administration and the HTTP API
+//      administration and the HTTP API; chat settings; push notifications
 #pragma once
 
 #include <cstdint>
@@ -42,6 +42,8 @@ constexpr std::uint32_t group_erasure = 8;
 constexpr std::uint32_t revocations = 9;
 constexpr std::uint32_t restore_detection = 9;
 constexpr std::uint32_t administration = 9;
+constexpr std::uint32_t chat_settings = 9;
+constexpr std::uint32_t push = 9;
 constexpr std::uint32_t newest = revocations;  // that this program applies
 
 }  // namespace chasqui::levels

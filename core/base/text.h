@@ -14,4 +14,11 @@ namespace chasqui {
   return {s.data(), s.size()};
 }
 
+// The longest prefix of at most `bytes_max` bytes that does not split a UTF-8 character.
+[[nodiscard]] inline std::string_view utf8_prefix(std::string_view s, std::size_t bytes_max) {
+  if (s.size() <= bytes_max) return s;
+  while (bytes_max > 0 && (s[bytes_max] & 0xc0) == 0x80) --bytes_max;
+  return s.substr(0, bytes_max);
+}
+
 }  // namespace chasqui

@@ -1,6 +1,7 @@
 #include "core/gateway/content.h"
 
 #include "absl/strings/str_cat.h"
+#include "core/gateway/link_preview.h"
 #include "core/gateway/typed_content.h"
 #include "google/protobuf/arena.h"
 #include "proto/client.pb.h"
@@ -70,6 +71,7 @@ absl::Status check_payload(std::string_view bytes, const Limits& limits, log::Se
     return absl::InvalidArgumentError(absl::StrCat("a message can have at most ", limits.message_bytes_max,
                                                    " bytes, but this one has ", size, ": split it"));
   }
+  if (absl::Status status = check_link_preview(*payload); !status.ok()) return status;
   return check_typed(*payload, facts);
 }
 

@@ -32,12 +32,6 @@ absl::Status check_shown_name(std::string_view name) {
   return absl::OkStatus();
 }
 
-// By its first bytes: what else is in it is for those who decode it.
-bool is_picture(std::string_view bytes) {
-  const bool is_webp = bytes.starts_with("RIFF") && bytes.substr(0, 12).ends_with("WEBP") && bytes.size() > 12;
-  return is_webp || bytes.starts_with("\xff\xd8\xff"sv) || bytes.starts_with("\x89PNG\r\n\x1a\n"sv);
-}
-
 absl::Status check_own_picture(std::string_view bytes) {
   if (bytes.size() > bounds::picture_bytes_max) {
     return absl::InvalidArgumentError(absl::StrCat("a profile picture can have at most ", bounds::picture_bytes_max,
@@ -48,6 +42,11 @@ absl::Status check_own_picture(std::string_view bytes) {
 }
 
 }  // namespace
+
+bool is_picture(std::string_view bytes) {
+  const bool is_webp = bytes.starts_with("RIFF") && bytes.substr(0, 12).ends_with("WEBP") && bytes.size() > 12;
+  return is_webp || bytes.starts_with("\xff\xd8\xff"sv) || bytes.starts_with("\x89PNG\r\n\x1a\n"sv);
+}
 
 absl::Status tidy_profile(client::SetProfile& profile) {
   if (profile.has_name()) profile.set_name(std::string(without_blanks_around(profile.name())));

@@ -10,4 +10,7 @@ namespace chasqui::gateway {
 // characters; a picture of over 32 KiB, or of a kind that not every client shows.
 [[nodiscard]] absl::Status tidy_profile(client::SetProfile& profile);
 
+// Whether the bytes begin like a JPEG, PNG or WebP file. The server never decodes them.
+[[nodiscard]] bool is_picture(std::string_view bytes);
+
 }  // namespace chasqui::gateway

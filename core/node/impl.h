@@ -200,6 +200,9 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
     asks_.ask(now, shard, deadline, std::move(what), out);
   }
   [[nodiscard]] const Limits& limits() const override { return config_.limits; }
+  void set_attention(Now now, UserId user, DeviceId device, bool is_active) override {
+    jobs_.set_attention(now, user, device, is_active);
+  }
   [[nodiscard]] const AccountPolicy& policy() const override { return config_.accounts; }
   [[nodiscard]] const router::Router& router() const override { return router_; }
   [[nodiscard]] const ClockGuard& clock() const override { return clock_; }

@@ -60,6 +60,8 @@ class Service {
 
   // What the leader of another shard must say before this goes on.
   virtual void ask_shard(Now now, ShardId shard, MonoTime deadline, ShardAsk what, Outputs& out) = 0;
+  // Records whether the user is looking at that device, which postpones push notifications.
+  virtual void set_attention(Now now, UserId user, DeviceId device, bool is_active) = 0;
 
   [[nodiscard]] virtual const Limits& limits() const = 0;
   [[nodiscard]] virtual const AccountPolicy& policy() const = 0;

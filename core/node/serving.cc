@@ -19,13 +19,15 @@ RequestPtr request_of(const peer::ApiQuery& query, const Asker& asker, MonoTime 
   if (query.has_send_key()) request->send_key = std::make_unique<log::SendKey>(query.send_key());
   client::ClientFrame& frame = request->frame;
   if (!frame.ParseFromString(query.frame()) || !is_valid(request->user)) return nullptr;
-  return frame.has_send() || frame.has_set_profile() || wire::effect_of(frame) == wire::RequestEffect::Reads ? request
-                                                                                                             : nullptr;
+  const bool needs_no_device =
+      frame.has_send() || frame.has_set_profile() || frame.has_hide() || frame.has_change_chat();
+  return needs_no_device || wire::effect_of(frame) == wire::RequestEffect::Reads ? request : nullptr;
 }
 
 bool is_api_command(const log::Command& command) {
   return command.has_transaction() || command.has_finish_work() || command.has_apply_retention() ||
-         command.has_mark() || command.has_add_device() || command.has_touch_device();
+         command.has_mark() || command.has_add_device() || command.has_touch_device() || command.has_set_push() ||
+         command.has_finish_push();
 }
 
 }  // namespace

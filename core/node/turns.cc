@@ -215,6 +215,8 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       sessions_.tell_privacy(shard, *privacy);
     } else if (auto* work = std::get_if<shard::WorkPending>(&consequence)) {
       jobs_.work_pending(work->user);
+    } else if (auto* push = std::get_if<shard::PushQueued>(&consequence)) {
+      jobs_.push_queued(push->user, push->device);
     } else if (std::holds_alternative<shard::RetentionChanged>(consequence)) {
       jobs_.retention_changed(shard.id);
     }

@@ -31,6 +31,7 @@ void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& c
       effects.remove(keys::device(shard, user, DeviceId(device)));
     }
     account.clear_devices();
+    account.clear_push_devices();
     if (!latest && account.has_security()) {  // the deletion is undone, but it may hide earlier restrictions
       account.mutable_security()->clear_is_admin();
       account.mutable_security()->clear_reset_link();
@@ -46,6 +47,7 @@ void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& c
         if (!row) continue;
         effects.put(key, *row);
         account.add_devices(device);
+        if (row->has_push()) account.add_push_devices(device);
       }
       if (account.credential() != latest->credential()) ++counts.passwords;
       account.set_credential(latest->credential());

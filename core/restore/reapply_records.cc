@@ -14,6 +14,7 @@ bool follows_latest(const keys::Parsed& key, const Plan& plan) {
   using enum shard::Table;
   if (key.kind != keys::Kind::Record || !plan.latest->store.get(keys::numbers(key.shard))) return false;
   const auto table = static_cast<shard::Table>(key.table);
+  if (table == Settings && key.name == shard::vapid_setting) return true;  // the latest subscriptions are bound to it
   // A retention period that was set by mistake would erase the restored messages again.
   if (table == Settings) return key.name != shard::name_index_setting && !plan.skips_deletions;
   return table == Audit || table == Invitations || table == Identities || table == Reports || table == ResolvedReports;
@@ -45,7 +46,9 @@ void reapply_records(Editor& editor, const Plan& plan) {
 void rewind_pending_work(Editor& editor) {
   editor.state().for_each(false, [&](const keys::Parsed& key, const Row& row) {
     if (key.table == static_cast<char>(shard::Table::Pending)) rewind_record(editor, key, row);
-    if (key.table == static_cast<char>(shard::Table::FileGrants)) editor.remove(row.key);  // its seq may be reused
+    if (key.table == static_cast<char>(shard::Table::FileGrants) ||
+        key.table == static_cast<char>(shard::Table::PushQueues))
+      editor.remove(row.key);  // its seqs may be reused
     if (key.kind != keys::Kind::Group) return;
     for (const UserId user : shard::member_users(State::decode<state::Group>(row.value))) {
       const ShardId home = shard_of(user, editor.state().shards);

@@ -6,12 +6,14 @@
 #include "core/base/seq_ranges.h"
 #include "core/restore/steps.h"
 #include "core/shard/access.h"
+#include "core/shard/chat_row.h"
 #include "core/shard/counts.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
 #include "core/shard/group.h"
 #include "core/shard/records.h"
 #include "core/shard/versions.h"
+#include "core/wire/chat_settings.h"
 
 namespace chasqui::restore {
 namespace {
@@ -56,14 +58,17 @@ class Rebuild {
         messages);
   }
 
-  // A range above the restore point would hide the new events that reuse its numbers.
+  // A range or a star above the restore point would apply to the new events that reuse its numbers.
   void cut_hidden(const keys::Parsed& key, const Row& row) {
-    auto hidden = State::decode<state::Hidden>(row.value);
-    SeqRanges ranges = SeqRanges::from(hidden.ranges()).value_or(SeqRanges());
+    const auto stored = State::decode<state::Hidden>(row.value);
+    shard::ChatRow chat = shard::ChatRow::of(&stored);
     const state::Header restored = header(key.conversation);
-    ranges.truncate(Seq(restored.restore_points().empty() ? 0 : restored.restore_points().rbegin()->seq()));
-    hidden.mutable_ranges()->Assign(ranges.numbers().begin(), ranges.numbers().end());
-    ranges.empty() ? editor_.remove(row.key) : editor_.put(row.key, std::move(hidden));
+    const std::uint64_t last = restored.restore_points().empty() ? 0 : restored.restore_points().rbegin()->seq();
+    chat.hidden.truncate(Seq(last));
+    chat.settings.set_deleted_seq(std::min(chat.settings.deleted_seq(), last));
+    wire::remove_seqs(*chat.settings.mutable_starred(), [&](std::uint64_t seq) { return seq > last; });
+    state::Hidden hidden = chat.encode();
+    last == 0 || hidden.ByteSizeLong() == 0 ? editor_.remove(row.key) : editor_.put(row.key, std::move(hidden));
   }
 
   void sync_gate(UserId user, const ConversationId& id) {

@@ -52,6 +52,8 @@ struct Refused {
 struct HiddenNow {  // what the user has hidden in that conversation
   std::uint64_t hides = 0;
   std::vector<std::uint64_t> ranges;
+  std::string settings = {};  // a client.ChatSettings
+  bool is_conflict = false;
 };
 struct PrivacyNow {
   client::Audience presence{};
@@ -142,9 +144,13 @@ struct WorkPending {  // for a bot's webhook, or for a deleted user's groups
   UserId user;
 };
 struct RetentionChanged {};
-using Consequence =
-    std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved, PresenceMoved,
-                 BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled, WorkPending, RetentionChanged>;
+struct PushQueued {
+  UserId user;
+  DeviceId device;
+};
+using Consequence = std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved,
+                                 PresenceMoved, BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled,
+                                 WorkPending, RetentionChanged, PushQueued>;
 
 // A CheckHash that does not fit: this replica's state is not what the leader's was at that index.
 struct HashDiffers {

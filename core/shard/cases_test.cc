@@ -33,6 +33,8 @@
 //   lose event CONVERSATION SEQ | lose blob CONVERSATION WORD: the row disappears, as after damage to all replicas
 //   transaction [NAME "an AccountChange as text"] [key=TABLE_AND_NAME value=N [expect=N]] [code=WORD]: 0 is no record
 //   finish NAME CONVERSATION done=N      retain CONVERSATION before=MS      show records
+//   chat NAME CONVERSATION "a ChangeChat as text"
+//   subscribe NAME ["endpoint"]      pushed NAME CONVERSATION "a FinishPush as text": both for device 1
 //   login ... [checked=CREDENTIAL]: what its password was verified against
 // A group is named NAME#NUMBER after who may create it: ana#1.
 //   show CONVERSATION | show NAME | show feed | show parked | show blobs      restart: a new machine on the same store
@@ -194,7 +196,11 @@ std::string describe(const Reply& reply) {
       return absl::StrCat("marked delivered=", r.delivered.value(), " read=", r.read.value());
     }
     std::string operator()(const HiddenNow& r) const {
-      return absl::StrCat("hidden hides=", r.hides, " ranges ", absl::StrJoin(r.ranges, " "));
+      client::ChatSettings settings;
+      EXPECT_TRUE(settings.ParseFromString(r.settings));
+      return absl::StrCat("hidden hides=", r.hides, " ranges ", absl::StrJoin(r.ranges, " "),
+                          settings.ByteSizeLong() == 0 ? "" : "{" + settings.ShortDebugString() + "}",
+                          r.is_conflict ? " conflict" : "");
     }
     std::string operator()(const PrivacyNow& r) const {
       return absl::StrCat("presence for ", client::Audience_Name(r.presence),
@@ -379,6 +385,7 @@ std::string describe(const Consequence& consequence) {
     }
     std::string operator()(const ErasureScheduled& c) const { return absl::StrCat("erasure at ", c.expires_ms); }
     std::string operator()(const WorkPending& c) const { return absl::StrCat("work for ", name_of(c.user)); }
+    std::string operator()(const PushQueued& c) const { return absl::StrCat("push for ", name_of(c.user)); }
     std::string operator()(const RetentionChanged&) const { return "retention changed"; }
     std::string operator()(const PresenceMoved& c) const { return absl::StrCat("presence of ", name_of(c.user)); }
     std::string operator()(const DeviceGone& c) const {
@@ -490,6 +497,22 @@ class World {
       command.mutable_finish_work()->set_user(user_of(line.word(1)).value());
       command.mutable_finish_work()->set_conversation(conversation_bytes(line.word(2)));
       command.mutable_finish_work()->set_done(line.number("done"));
+    } else if (what == "chat") {
+      client::ChangeChat change;
+      EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, &change));
+      change.set_conversation(conversation_bytes(line.word(2)));
+      command.mutable_change_chat()->set_user(user_of(line.word(1)).value());
+      command.mutable_change_chat()->set_change(change.SerializeAsString());
+    } else if (what == "subscribe") {
+      command.mutable_set_push()->set_user(user_of(line.word(1)).value());
+      command.mutable_set_push()->set_device(1);
+      if (line.has_quoted) command.mutable_set_push()->mutable_subscription()->set_endpoint(line.quoted);
+    } else if (what == "pushed") {
+      log::FinishPush& body = *command.mutable_finish_push();
+      EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, &body));
+      body.set_user(user_of(line.word(1)).value());
+      body.set_device(1);
+      for (auto& done : *body.mutable_done()) done.set_conversation(conversation_bytes(line.word(2)));
     } else if (what == "retain") {
       command.mutable_apply_retention()->set_conversation(conversation_bytes(line.word(1)));
       command.mutable_apply_retention()->set_before_ms(static_cast<std::int64_t>(line.number("before")));
@@ -923,6 +946,11 @@ class World {
         const auto record = parsed<records::Record>(bytes);
         if (record.has_pending())
           return absl::StrCat("pending ", record.pending().done(), " to ", record.pending().head());
+        if (record.has_push_queue()) {
+          const auto& newest = *record.push_queue().items().rbegin();
+          return absl::StrCat("push queue ", newest.after(), " to ", newest.head(),
+                              " failures=", record.push_queue().failures());
+        }
         if (record.has_was_suspended()) return "tombstone";
         return absl::StrCat("record ", key.table + key.name, " = ",
                             record.has_user() ? name_of(UserId(record.user())) : absl::StrCat(record.retention_s()));

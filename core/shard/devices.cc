@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
 #include "core/base/check.h"
+#include "core/shard/push_queue.h"
 
 namespace chasqui::shard {
 
@@ -45,6 +46,7 @@ void drop_device(const ShardView& view, UserId user, state::Account& account, De
   const auto at = std::find(devices.begin(), devices.end(), device.value());
   CHASQUI_ASSERT(at != devices.end(), "only a device that stands is dropped");
   devices.erase(at);
+  drop_push_queue(view, user, account, device, effects);
   effects.remove(keys::device(view.shard(), user, device));
   effects.consequences.push_back(DeviceGone{user, device});
 }

@@ -28,6 +28,7 @@ enum class Table : char {
   Names = 'n',        // word, NUL, user; the user's shard. Derived from accounts.
   Identities = 'o',   // the hash of issuer and subject; by hash
   Pending = 'p',      // user, conversation; the user's shard
+  PushQueues = 'q',   // user, device; the user's shard
   Reports = 'r',      // a time-ordered ID; by hash
   ResolvedReports = 'R',
   Settings = 's'
@@ -38,6 +39,7 @@ enum class Flag : char { Admin = 'a', Bot = 'b', Suspended = 's' };
 inline constexpr std::string_view name_index_setting = "names";     // in each shard
 inline constexpr std::string_view retention_setting = "retention";  // in shard 0
 inline constexpr std::string_view sweep_setting = "sweep";          // in each shard: a retention period may be set
+inline constexpr std::string_view vapid_setting = "vapid";          // in each shard
 
 inline constexpr int transaction_writes_max = 256;
 inline constexpr char no_administration_yet[] =

@@ -143,6 +143,9 @@ void Nodes::carry_out(std::size_t node, Outputs& outputs) {
       file_answers_[file->call] = std::move(*file);
     } else if (auto* api = std::get_if<ApiAnswer>(&output)) {
       api_answers[api->call] = std::move(*api);
+    } else if (const auto* external = std::get_if<ExternalWork>(&output); external != nullptr && on_external_work) {
+      if (auto response = on_external_work(external->request))
+        at(node).inputs.emplace_back(ExternalDone{external->id, *std::move(response)});
     } else if (const auto* wanted = std::get_if<BlobWanted>(&output)) {
       take_blob(node, *wanted);
     } else if (auto* append = std::get_if<LogAppend>(&output)) {

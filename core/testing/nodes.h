@@ -108,6 +108,8 @@ class Nodes {
   std::function<void(std::size_t node, ReadDone&)> on_read;               // may falsify the result
   std::map<std::size_t, std::int64_t> clock_ahead_ms;                     // by node
   std::map<CallId, ApiAnswer> api_answers;
+  // Returns the response to ExternalWork, or nullopt for none.
+  std::function<std::optional<std::string>(const std::string& request)> on_external_work;
   Duration link_time = milliseconds(1);
   bool files_travel = true;  // from node to node
 

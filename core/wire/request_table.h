@@ -29,7 +29,9 @@ namespace chasqui::wire {
   X(kAskDevices, ask_devices, Reads, nullptr)                                      \
   X(kNameDevice, name_device, Stores, nullptr)                                     \
   X(kEndDevice, end_device, Stores, nullptr)                                       \
-  X(kAddDevice, add_device, Stores, nullptr)
+  X(kAddDevice, add_device, Stores, nullptr)                                       \
+  X(kChangeChat, change_chat, Stores, nullptr)                                     \
+  X(kAttention, attention, Reads, nullptr)
 
 enum class RequestEffect : std::uint8_t { Reads, Stores };
 

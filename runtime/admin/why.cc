@@ -8,6 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/keys.h"
+#include "core/shard/chat_row.h"
+#include "core/shard/push_queue.h"
+#include "core/wire/chat_settings.h"
 #include "proto/state.pb.h"
 
 namespace chasqui {
@@ -41,6 +44,33 @@ std::string nodes_text(const std::vector<NodeId>& nodes) {
   for (const NodeId node : nodes) {
     absl::StrAppend(&text, text.empty() ? "node " : ", node ", node.value());
   }
+  return text;
+}
+
+std::string queue_text(const records::PushQueue& queue, const ConversationId& conversation, std::uint64_t seq) {
+  const auto covers = [&](const records::PushQueue::Item& item) {
+    return item.conversation() == conversation.str() && std::min(item.after(), item.mentions_after()) < seq &&
+           seq <= item.head();
+  };
+  if (std::ranges::none_of(queue.items(), covers)) return "not pending";
+  if (queue.failures() == 0) return "pending";
+  return absl::StrCat("pending; attempt ", queue.failures() + 1, " is due at ",
+                      time_text(queue.failed_ms() + queue.retry_after_ms()));
+}
+
+std::string mute_text(const client::ChatSettings& settings, std::int64_t time_ms) {
+  if (!wire::is_muted(settings, time_ms)) return "";
+  const bool has_end = settings.muted_until_ms() < wire::muted_indefinitely_ms;
+  return absl::StrCat("; the chat is muted", has_end ? " until " + time_text(settings.muted_until_ms()) : "",
+                      settings.allows_mentions() ? ", except for mentions" : "");
+}
+
+std::string service_text(const state::PushSubscription& push) {
+  std::string text = push.last_success_ms() == 0
+                         ? "; the service has accepted no push yet"
+                         : "; the service last accepted a push at " + time_text(push.last_success_ms());
+  if (push.last_error_ms() > push.last_success_ms())
+    absl::StrAppend(&text, "; the attempt at ", time_text(push.last_error_ms()), " failed: ", push.last_error());
   return text;
 }
 
@@ -153,6 +183,22 @@ void Why::look_at_person(Person& person, const Node& node, NodeId id, const Stor
       person.devices.push_back({device, found->name(), found->last_seen_ms()});
     }
   }
+  look_at_pushes(person, store, shard);
+}
+
+void Why::look_at_pushes(Person& person, const Store& store, ShardId shard) const {
+  person.pushes.clear();
+  if (!event_ || event_->sender() == person.user.value() || person.is_withheld) return;
+  const auto hidden = row<state::Hidden>(store, keys::hidden(shard, person.user, *conversation_));
+  const client::ChatSettings settings = shard::ChatRow::of(hidden ? &*hidden : nullptr).settings;
+  for (const Device& device : person.devices) {
+    const auto stored = row<state::Device>(store, keys::device(shard, person.user, DeviceId(device.id)));
+    if (!stored || !stored->has_push()) continue;
+    const auto record = row<records::Record>(store, shard::push_queue_key(shard, person.user, DeviceId(device.id)));
+    absl::StrAppend(&person.pushes, "  push to ", person.handle, "'s device ", device.id, " (", device.name,
+                    "): ", queue_text(record.value_or(records::Record()).push_queue(), *conversation_, event_->seq()),
+                    mute_text(settings, event_->time_ms()), service_text(stored->push()), "\n");
+  }
 }
 
 std::string Why::name_of(UserId user) const {
@@ -232,7 +278,7 @@ std::string Why::text() const {
       continue;
     }
     told++;
-    absl::StrAppend(&out, name_of(person.user), " ", what_of(person), "\n");
+    absl::StrAppend(&out, name_of(person.user), " ", what_of(person), "\n", person.pushes);
   }
   if (people_.size() > 2) {
     absl::StrAppend(&out, have, " of ", people_.size(), " members have it\n");

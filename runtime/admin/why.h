@@ -43,12 +43,14 @@ class Why {
     int known = 0;           // 0: nothing is, 1: by a replica, 2: by its leader
     std::uint64_t head = 0;  // up to where the user's index has heard of the conversation
     std::vector<Device> devices;
+    std::string pushes;         // a line for each device with a push subscription
     std::vector<NodeId> nodes;  // where the user is connected; only the leader knows
   };
 
   void look_up_names(const Node& node, const Store& store, ShardCount shards);
   void look_at_conversation(const Node& node, NodeId id, const Store& store, ShardCount shards);
   void look_at_person(Person& person, const Node& node, NodeId id, const Store& store, ShardCount shards) const;
+  void look_at_pushes(Person& person, const Store& store, ShardId shard) const;
   [[nodiscard]] std::string name_of(UserId user) const;
   [[nodiscard]] std::string what_of(const Person& person) const;
 

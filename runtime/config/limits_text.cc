@@ -4,6 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
+#include "core/gateway/link_preview.h"
+#include "core/wire/chat_settings.h"
 
 namespace chasqui {
 
@@ -54,6 +56,11 @@ constexpr auto fixed_limits = std::to_array<FixedLimit>({
     {"Profile picture", bounds::picture_bytes_max, "bytes"},
     {"Timer for disappearing messages", bounds::timer_s_max, "s"},
     {"Message ranges hidden by \"delete for me\", per user and conversation", bounds::hidden_ranges_max, "ranges"},
+    {"Starred messages per user and conversation", wire::stars_max, "messages"},
+    {"URL of a link preview", gateway::link_url_bytes_max, "bytes"},
+    {"Title of a link preview", gateway::link_title_bytes_max, "bytes"},
+    {"Description of a link preview", gateway::link_description_bytes_max, "bytes"},
+    {"Image of a link preview", gateway::link_image_bytes_max, "bytes"},
     {"Users that one user has accepted or blocked", bounds::gates_max, "users"},
     {"Users whose presence one session watches", bounds::watched_max, "users"},
     {"Lifetime of a Watch request", bounds::watch_ms, "ms"},

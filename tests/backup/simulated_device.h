@@ -40,6 +40,15 @@ class SimulatedDevice {
     pending[{conversation, client_->send_payload(world.now(), conversation, payload, out_).value()}] = payload.text();
     drain(world);
   }
+  void star_last(Nodes& world, const ConversationId& conversation) {
+    if (transcript[conversation].empty()) return;
+    client::ChangeChat change;
+    change.set_conversation(conversation.str());
+    change.add_star(transcript[conversation].size());
+    if (client_->change_chat(world.now(), change, out_).ok()) starred.insert(transcript[conversation].back());
+    drain(world);
+  }
+
   // Takes one frame, so that a restart can fall between any two.
   void step(Nodes& world) {
     if (session_ && frames_read_ < world.received(*session_).size()) {
@@ -61,6 +70,7 @@ class SimulatedDevice {
   std::map<ConversationId, std::vector<std::string>> transcript;
   std::map<std::pair<ConversationId, OutboxSeq>, std::string> pending;
   std::set<std::string> accepted;
+  std::set<std::string> starred;
   std::uint64_t rewinds = 0;
   bool is_synced = false;
 

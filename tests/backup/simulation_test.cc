@@ -41,6 +41,7 @@ class Story {
       const std::uint64_t action = random_.below(100);
       client::Payload payload;
       payload.set_text(std::to_string(++texts_));
+      if (action % 7 == 0) device.star_last(*world_, group_);
       if (action < 35)
         device.send(*world_, group_, payload);
       else if (action < 70)
@@ -138,12 +139,23 @@ class Story {
       EXPECT_TRUE(device.is_synced && device.pending.empty()) << "a device has stalled";
       for (const std::string& text : stored) EXPECT_EQ(stored.count(text), 1U) << text << " is duplicated";
       for (const std::string& text : device.accepted) EXPECT_TRUE(stored.contains(text)) << text << " is lost";
+      if (epoch_ > HistoryEpoch(1)) check_stars(device);
       rewinds += device.rewinds;
     }
     return rewinds;
   }
 
  private:
+  // A star must not move to a new message that reuses its seq.
+  void check_stars(SimulatedDevice& device) {
+    const ShardId home = shard_of(device.user(), shards);
+    const auto row = state_of(leader_store(home)).get<state::Hidden>(keys::hidden(home, device.user(), group_));
+    const client::ChatSettings settings = device.client().chat_settings(group_);
+    EXPECT_EQ(settings.SerializeAsString(), row.value_or(state::Hidden()).settings());
+    for (const std::uint64_t seq : settings.starred())
+      EXPECT_TRUE(device.starred.contains(device.transcript[group_].at(seq - 1)));
+  }
+
   void run(std::uint64_t steps) {
     for (; steps > 0; --steps) {
       world_->run_for(milliseconds(5));

@@ -5,6 +5,9 @@
 namespace chasqui {
 namespace {
 
+// Beyond this, a push waits in its queue. Retries get only half, so that an outage leaves room for new messages.
+constexpr std::size_t jobs_per_node_max = 16'384;
+
 api::Task<> after_delay(api::Call& call, std::int64_t delay_ms, api::Task<> task) {
   co_await call.sleep(delay_ms);
   co_await task;
@@ -14,37 +17,66 @@ api::Task<> after_delay(api::Call& call, std::int64_t delay_ms, api::Task<> task
 
 ShardJobs::ShardJobs(const NodeConfig& config, TaskScheduler& tasks) : config_(config), tasks_(tasks) {
   tasks_.context().start_worker = [this](UserId user) { return start_worker(user); };
+  tasks_.context().retry_push = [this](UserId user, DeviceId device) { return retry_push(user, device); };
+  tasks_.context().rescan_pushes = [this](ShardId shard) { trigger(shard, {Kind::FindPushes}); };
 }
 
 void ShardJobs::start_due(Shard& shard) {
   Leading& leading = *shard.leading;
   if (shard.machine.numbers().has_records() && !std::exchange(leading.has_record_jobs, true)) {
-    for (const Kind kind : {Kind::FindWork, Kind::ExpiredRecords, Kind::Retention}) trigger(shard.id, {kind, UserId()});
+    for (const Kind kind : {Kind::FindWork, Kind::ExpiredRecords, Kind::Retention, Kind::FindPushes})
+      trigger(shard.id, {kind});
   }
   const bool wants_index = config_.accounts.directory && shard.machine.level() >= levels::administration &&
                            shard.id != map_shard_of(config_.shards);
-  if (wants_index && !std::exchange(leading.has_index_job, true)) trigger(shard.id, {Kind::NameIndex, UserId()});
+  if (wants_index && !std::exchange(leading.has_index_job, true)) trigger(shard.id, {Kind::NameIndex});
 }
 
 void ShardJobs::stop(ShardId shard) {
   const auto stopped = jobs_.extract(shard);
   if (!stopped) return;
+  job_count_ -= stopped.mapped().size();
   for (const auto& [key, job] : stopped.mapped()) tasks_.cancel(job.task);
 }
 
 void ShardJobs::work_pending(UserId user) {
-  if (!start_worker(user)) trigger(shard_of(user, config_.shards), {Kind::FindWork, UserId()});
+  if (!start_worker(user)) trigger(shard_of(user, config_.shards), {Kind::FindWork});
 }
 
 void ShardJobs::retention_changed(ShardId shard) {
-  trigger(shard, {Kind::Retention, UserId()});
+  trigger(shard, {Kind::Retention});
+}
+
+void ShardJobs::push_queued(UserId user, DeviceId device) {
+  const ShardId shard = shard_of(user, config_.shards);
+  const Key key{Kind::Push, user, device};
+  trigger(shard, job_count_ < jobs_per_node_max || jobs_[shard].contains(key) ? key : Key{Kind::FindPushes});
+}
+
+bool ShardJobs::retry_push(UserId user, DeviceId device) {
+  const ShardId shard = shard_of(user, config_.shards);
+  const Key key{Kind::Push, user, device};
+  if (jobs_[shard].contains(key)) return true;
+  if (job_count_ >= jobs_per_node_max / 2) return false;
+  trigger(shard, key);
+  return true;
+}
+
+void ShardJobs::set_attention(Now now, UserId user, DeviceId device, bool is_active) {
+  tasks_.context().attention.set(now.mono, user, device, is_active);
+  if (is_active) return;
+  const auto& jobs = jobs_[shard_of(user, config_.shards)];
+  for (auto job = jobs.lower_bound({Kind::Push, user}); job != jobs.end() && job->first.user == user; ++job)
+    tasks_.wake(job->second.task);
 }
 
 bool ShardJobs::start_worker(UserId user) {
-  constexpr std::size_t jobs_per_shard_max = 256;
+  constexpr int jobs_per_shard_max = 256;  // without pushes
   const ShardId shard = shard_of(user, config_.shards);
   const Key key{Kind::Worker, user};
-  if (jobs_[shard].size() >= jobs_per_shard_max && !jobs_[shard].contains(key)) return false;
+  const auto& jobs = jobs_[shard];
+  if (!jobs.contains(key) && std::distance(jobs.begin(), jobs.lower_bound({Kind::Push})) >= jobs_per_shard_max)
+    return false;
   trigger(shard, key);
   return true;
 }
@@ -55,8 +87,10 @@ void ShardJobs::trigger(ShardId shard, Key key, std::int64_t delay_ms) {
     job.runs_again = true;
     return tasks_.wake(job.task);
   }
+  ++job_count_;
   const auto done = [this, shard, key](Now, api::Call&, const client::Error* error, Outputs&) {
     const bool runs_again = jobs_[shard].extract(key).mapped().runs_again;
+    --job_count_;
     if (runs_again || error != nullptr) trigger(shard, key, error != nullptr ? 1'000 : 0);
   };
   job.task =
@@ -64,11 +98,13 @@ void ShardJobs::trigger(ShardId shard, Key key, std::int64_t delay_ms) {
 }
 
 api::Task<> ShardJobs::body_of(api::Call& call, ShardId shard, Key key) {
-  switch (key.first) {
+  switch (key.kind) {
     case Kind::FindWork: return api::find_pending_work(call, shard);
-    case Kind::Worker: return api::do_pending_work(call, key.second);
+    case Kind::Worker: return api::do_pending_work(call, key.user);
     case Kind::ExpiredRecords: return api::remove_expired_records(call, shard);
     case Kind::NameIndex: return api::build_name_index(call, shard);
+    case Kind::FindPushes: return api::find_due_pushes(call, shard);
+    case Kind::Push: return api::deliver_pushes(call, key.user, key.device);
     case Kind::Retention: break;
   }
   return api::enforce_retention(call, shard);

@@ -20,10 +20,17 @@ class ShardJobs {
 
   void work_pending(UserId user);
   void retention_changed(ShardId shard);
+  void push_queued(UserId user, DeviceId device);
+  void set_attention(Now now, UserId user, DeviceId device, bool is_active);
 
  private:
-  enum class Kind : std::uint8_t { FindWork, Worker, ExpiredRecords, NameIndex, Retention };
-  using Key = std::pair<Kind, UserId>;
+  enum class Kind : std::uint8_t { FindWork, Worker, ExpiredRecords, NameIndex, Retention, FindPushes, Push };
+  struct Key {
+    Kind kind;
+    UserId user = {};
+    DeviceId device = {};
+    friend auto operator<=>(const Key&, const Key&) = default;
+  };
   struct Job {
     TaskScheduler::TaskId task = 0;
     bool runs_again = false;  // work has arrived that the current run may miss
@@ -32,11 +39,13 @@ class ShardJobs {
   // Starts a job, or wakes it if it is running. A job that fails starts again after a second.
   void trigger(ShardId shard, Key key, std::int64_t delay_ms = 0);
   bool start_worker(UserId user);
+  bool retry_push(UserId user, DeviceId device);
   static api::Task<> body_of(api::Call& call, ShardId shard, Key key);
 
   const NodeConfig& config_;
   TaskScheduler& tasks_;
   std::map<ShardId, std::map<Key, Job>> jobs_;
+  std::size_t job_count_ = 0;  // in all shards
 };
 
 }  // namespace chasqui

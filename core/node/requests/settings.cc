@@ -8,11 +8,27 @@
 #include "core/base/levels.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/profile.h"
+#include "core/wire/chat_settings.h"
 
 namespace chasqui::requests {
 namespace {
 
 constexpr char malformed_hide[] = "hiding messages requires a 16-byte conversation ID and 1 <= first_seq <= last_seq";
+
+Service::Answer chat_response(const std::string& conversation) {
+  return [conversation](const shard::Reply& reply) -> Outcome {
+    const auto* hidden = std::get_if<shard::HiddenNow>(&reply);
+    CHASQUI_ASSERT(hidden != nullptr, "Hide and ChangeChat reply with the chat's row, or are refused");
+    client::ServerFrame frame;
+    client::HiddenEvents& events = *frame.mutable_hidden();
+    events.set_conversation(conversation);
+    events.set_hides(hidden->hides);
+    events.mutable_ranges()->Assign(hidden->ranges.begin(), hidden->ranges.end());
+    if (!hidden->settings.empty()) (void)events.mutable_settings()->ParseFromString(hidden->settings);
+    events.set_is_conflict(hidden->is_conflict);
+    return frame;
+  };
+}
 
 void hide_known(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   const client::HideEvents& wanted = request->frame.hide();
@@ -22,17 +38,8 @@ void hide_known(Service& node, Now now, Shard& shard, const RequestPtr& request,
   hide.set_conversation(wanted.conversation());
   hide.set_first_seq(wanted.first_seq());
   hide.set_last_seq(wanted.last_seq());
-  const auto answer = [conversation = wanted.conversation()](const shard::Reply& reply) -> Outcome {
-    const auto* hidden = std::get_if<shard::HiddenNow>(&reply);
-    CHASQUI_ASSERT(hidden != nullptr, "a Hide is answered with what is hidden, or refused");
-    client::ServerFrame frame;
-    client::HiddenEvents& events = *frame.mutable_hidden();
-    events.set_conversation(conversation);
-    events.set_hides(hidden->hides);
-    events.mutable_ranges()->Assign(hidden->ranges.begin(), hidden->ranges.end());
-    return frame;
-  };
-  node.propose_for(now, shard, request->asker, command, request->deadline, true, answer, out);
+  node.propose_for(now, shard, request->asker, command, request->deadline, true, chat_response(wanted.conversation()),
+                   out);
 }
 
 }  // namespace
@@ -85,10 +92,30 @@ void ask_hidden(Service& node, Now now, Shard& shard, const RequestPtr& request,
         if (is_there) {
           events.set_hides(entry.hides());
           *events.mutable_ranges() = row.ranges();
+          if (!row.settings().empty()) (void)events.mutable_settings()->ParseFromString(row.settings());
         }
         node.respond(then, request->asker, std::move(frame), outputs);
       },
       out);
+}
+
+void change_chat(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
+  client::ChangeChat change = request->frame.change_chat();
+  if (const char* fault = wire::change_fault(change))
+    return node.refuse(now, request->asker, client::INVALID_ARGUMENT, fault, out);
+  change.DiscardUnknownFields();
+  log::Command command;
+  command.mutable_change_chat()->set_user(request->user.value());
+  command.mutable_change_chat()->set_change(change.SerializeAsString());
+  node.propose_for(now, shard, request->asker, command, request->deadline, true, chat_response(change.conversation()),
+                   out);
+}
+
+void attention(Service& node, Now now, Shard&, const RequestPtr& request, Outputs& out) {
+  node.set_attention(now, request->user, request->device, request->frame.attention().is_active());
+  client::ServerFrame frame;
+  frame.mutable_pong();
+  node.respond(now, request->asker, std::move(frame), out);
 }
 
 void set_privacy(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {

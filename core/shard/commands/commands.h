@@ -12,37 +12,40 @@ namespace chasqui::shard {
 inline constexpr int marks_max = 1'024;  // in one command, so that an entry of them stays short
 
 // One row per command: its message in log.proto, and the name of both its field and its function.
-#define CHASQUI_COMMANDS(X)        \
-  X(CreateAccount, create_account) \
-  X(AddDevice, add_device)         \
-  X(RemoveDevice, remove_device)   \
-  X(RenewDevice, renew_device)     \
-  X(TouchDevice, touch_device)     \
-  X(NameDevice, name_device)       \
-  X(SetCredential, set_credential) \
-  X(DeleteAccount, delete_account) \
-  X(Send, send)                    \
-  X(Mark, mark)                    \
-  X(Notify, notify)                \
-  X(MoveCursor, move_cursor)       \
-  X(CheckHash, check_hash)         \
-  X(Park, park)                    \
-  X(Unpark, unpark)                \
-  X(Expire, expire)                \
-  X(Hide, hide)                    \
-  X(SetPrivacy, set_privacy)       \
-  X(SetProfile, set_profile)       \
-  X(SetGate, set_gate)             \
-  X(StoreBlob, store_blob)         \
-  X(ForgetBlobs, forget_blobs)     \
-  X(ChangeMap, change_map)         \
-  X(ReplaceStores, replace_stores) \
-  X(RaiseLevel, raise_level)       \
-  X(Scrub, scrub)                  \
-  X(EraseGroup, erase_group)       \
-  X(Transaction, transaction)      \
-  X(FinishWork, finish_work)       \
-  X(ApplyRetention, apply_retention)
+#define CHASQUI_COMMANDS(X)          \
+  X(CreateAccount, create_account)   \
+  X(AddDevice, add_device)           \
+  X(RemoveDevice, remove_device)     \
+  X(RenewDevice, renew_device)       \
+  X(TouchDevice, touch_device)       \
+  X(NameDevice, name_device)         \
+  X(SetCredential, set_credential)   \
+  X(DeleteAccount, delete_account)   \
+  X(Send, send)                      \
+  X(Mark, mark)                      \
+  X(Notify, notify)                  \
+  X(MoveCursor, move_cursor)         \
+  X(CheckHash, check_hash)           \
+  X(Park, park)                      \
+  X(Unpark, unpark)                  \
+  X(Expire, expire)                  \
+  X(Hide, hide)                      \
+  X(SetPrivacy, set_privacy)         \
+  X(SetProfile, set_profile)         \
+  X(SetGate, set_gate)               \
+  X(StoreBlob, store_blob)           \
+  X(ForgetBlobs, forget_blobs)       \
+  X(ChangeMap, change_map)           \
+  X(ReplaceStores, replace_stores)   \
+  X(RaiseLevel, raise_level)         \
+  X(Scrub, scrub)                    \
+  X(EraseGroup, erase_group)         \
+  X(Transaction, transaction)        \
+  X(FinishWork, finish_work)         \
+  X(ApplyRetention, apply_retention) \
+  X(ChangeChat, change_chat)         \
+  X(SetPush, set_push)               \
+  X(FinishPush, finish_push)
 
 #define CHASQUI_COMMAND(Message, name) [[nodiscard]] Effects name(const ShardView& view, const log::Message& command);
 CHASQUI_COMMANDS(CHASQUI_COMMAND)

@@ -19,6 +19,7 @@
 #include "core/shard/commands/commands.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
+#include "core/shard/push_queue.h"
 #include "core/shard/records.h"
 #include "core/shard/versions.h"
 
@@ -49,10 +50,12 @@ client::Gate gate_before(const state::Index* entry, const ConversationId& conver
   return entry == nullptr ? client::OPEN : gate_of(*entry, conversation);
 }
 
-void merge_into_index(const ShardView& view, UserId user, const ByConversation& told, Effects& effects) {
+void merge_into_index(const ShardView& view, UserId user, const state::Account& account, const ByConversation& told,
+                      Effects& effects) {
   const Version now = version_of(view);
   std::map<Version, std::set<std::string>> leaving;
   std::set<std::string> joining;
+  PushUpdate pushes(view, user, account);
   for (const auto& [conversation, owed] : told) {
     const state::Index* stored = view.index_entry(user, conversation);
     const state::Index before = stored == nullptr ? state::Index() : *stored;
@@ -83,9 +86,11 @@ void merge_into_index(const ShardView& view, UserId user, const ByConversation& 
     const bool gate_is_news = gate != gate_before(stored, conversation) || is_invited_anew;
     effects.consequences.push_back(IndexMoved{user, conversation, now_known, is_more, now, after.hides(), gate,
                                               is_invitation(after), gate_is_news});
+    pushes.add(conversation, before, after);
     effects.put(keys::index(view.shard(), user, conversation), std::move(after));
   }
   if (!joining.empty()) move_versions(view, user, now, leaving, joining, effects);
+  pushes.store(effects);
 }
 
 // A bot's new events await its webhook. A deleted user must also leave a group that the index did not list yet.
@@ -130,7 +135,7 @@ Effects notify(const ShardView& view, const log::Notify& command) {
   for (const auto& [user, told] : merged(command)) {
     const state::Account* account = view.account(user);
     add_work(view, user, account, told, effects);
-    if (account != nullptr) merge_into_index(view, user, told, effects);
+    if (account != nullptr) merge_into_index(view, user, *account, told, effects);
     for (const auto& [conversation, owed] : told) {
       if (owed.is_stance()) merge_into_header(view, user, conversation, owed, headers, effects);
     }

@@ -1,0 +1,145 @@
+// Decides which queued conversations need a notification.
+#include <algorithm>
+#include <set>
+
+#include "core/api/chats.h"
+#include "core/api/events.h"
+#include "core/api/push.h"
+#include "core/shard/gates.h"
+#include "core/shard/group.h"
+#include "core/wire/chat_settings.h"
+
+namespace chasqui::api {
+namespace {
+
+using Verdict = PushNews::Verdict;
+
+// A search for the newest message that notifies in one conversation.
+struct NewsSearch {
+  [[nodiscard]] std::uint64_t floor() const { return std::min(after, mentions_after); }
+
+  PushNews* news = nullptr;
+  ConversationId conversation;
+  SeqRanges hidden;
+  std::uint64_t after = 0;  // these two are exclusive, as in the queue
+  std::uint64_t mentions_after = 0;
+};
+
+bool is_notifying_kind(const client::Event& event) {
+  return is_readable_message(event) && !decode<client::Payload>(event.payload()).has_timer();
+}
+
+bool is_news(const NewsSearch& search, const client::Event& event, UserId self) {
+  if (!is_notifying_kind(event)) return false;
+  if (UserId(event.sender()) == self) return false;
+  if (search.hidden.contains(Seq(event.seq()))) return false;
+  if (event.seq() > search.after) return true;
+  const auto payload = decode<client::Payload>(event.payload());
+  return event.seq() > search.mentions_after && std::ranges::count(payload.mentions(), self.value()) != 0;
+}
+
+Task<bool> is_blocked(Call& call, UserId sender) {
+  const std::string key = keys::gate(shard_of(call.caller.id, call.shards()), call.caller.id, sender);
+  const std::string row = co_await get_row(call, key);
+  co_return decode<state::Gate>(row).stance() == state::BLOCKED;
+}
+
+// A former member is not notified, and a new one is not notified of earlier messages.
+Task<> check_membership(Call& call, const ConversationId& conversation, PushNews& news) {
+  Query query(shard_of(conversation, call.shards()));
+  query.body.mutable_get()->add_keys(keys::group(query.shard, conversation));
+  const Result result = co_await call.try_ask(std::move(query));
+  news.verdict = result.ok() ? Verdict::Nothing : Verdict::Unavailable;
+  if (result.rows.rows().empty()) co_return;
+  const auto group = decode<state::Group>(result.rows.rows(0).value());
+  const state::Member* member = shard::find_member(group, call.caller.id);
+  if (member == nullptr || news.event.seq() < member->intervals().rbegin()->joined()) co_return;
+  news.verdict = Verdict::Notifies;
+  news.group_title = group.title();
+}
+
+// A message request notifies only once.
+Task<> check_first_message(Call& call, const ConversationId& conversation, PushNews& news) {
+  if (news.item.after() == 0 || shard::gate_of(news.entry, conversation) != client::REQUEST) co_return;
+  const Result earlier = co_await call.try_ask(history_query(call, conversation, Seq(news.item.after() + 1), 8, true));
+  if (!earlier.ok()) news.verdict = Verdict::Unavailable;
+  if (std::ranges::any_of(earlier.frame.history().events(), is_notifying_kind)) news.verdict = Verdict::Nothing;
+}
+
+Query events_below(const Call& call, const NewsSearch& search, std::uint64_t below, std::uint64_t count_max) {
+  const auto count = static_cast<std::uint32_t>(std::min(count_max, below - 1 - search.floor()));
+  return history_query(call, search.conversation, Seq(below), count, true);
+}
+
+// Reads backwards from `page`, through at most 4,096 further events.
+Task<> search_history(Call& call, const NewsSearch& search, Result page) {
+  std::set<std::uint64_t> blocked;
+  for (int pages = 0; page.ok(); ++pages) {
+    const auto& events = page.frame.history().events();
+    for (int i = events.size() - 1; i >= 0; --i) {
+      if (blocked.contains(events[i].sender()) || !is_news(search, events[i], call.caller.id)) continue;
+      if (search.conversation.is_group()) {
+        const bool is_sender_blocked = co_await is_blocked(call, UserId(events[i].sender()));
+        if (is_sender_blocked) {
+          blocked.insert(events[i].sender());
+          continue;
+        }
+      }
+      search.news->event = events[i];
+      search.news->verdict = Verdict::Notifies;
+      if (search.conversation.is_group()) co_await check_membership(call, search.conversation, *search.news);
+      co_await check_first_message(call, search.conversation, *search.news);
+      co_return;
+    }
+    if (events.empty() || events[0].seq() <= search.floor() + 1 || pages == 64) co_return;
+    Result next = co_await call.try_ask(events_below(call, search, events[0].seq(), 64));
+    page = std::move(next);
+  }
+  if (page.code() != client::PERMISSION_DENIED) search.news->verdict = Verdict::Unavailable;
+}
+
+// Decides what the user's own rows can decide. Returns nullopt if that settles the item.
+std::optional<NewsSearch> plan_search(const Call& call, RowMap& rows, PushNews& news) {
+  const ConversationId conversation = conversation_of(news);
+  const shard::ChatRow chat = decode_chat(rows[chat_key(call, conversation)]);
+  const bool is_muted = wire::is_muted(chat.settings, call.now().wall.ms);
+  news.entry = decode<state::Index>(rows[index_key(call, conversation)]);
+  if (is_muted && !chat.settings.allows_mentions()) return std::nullopt;
+  if (shard::gate_of(news.entry, conversation) == client::BLOCKED) return std::nullopt;
+  if (shard::is_invitation(news.entry)) {
+    news.event.set_seq(news.entry.invited());
+    news.event.set_time_ms(news.item.queued_ms());
+    if (!is_muted) news.verdict = Verdict::Notifies;
+    return std::nullopt;
+  }
+  const std::uint64_t after = is_muted ? news.item.head() : news.item.after();
+  NewsSearch search{&news, conversation, chat.hidden, std::max(after, news.entry.read()),
+                    std::max(news.item.mentions_after(), news.entry.read())};
+  if (search.floor() >= news.item.head()) return std::nullopt;
+  return search;
+}
+
+}  // namespace
+
+Task<> find_push_news(Call& call, std::vector<PushNews>& all) {
+  std::vector<std::string> wanted;
+  for (const PushNews& news : all) {
+    wanted.push_back(index_key(call, conversation_of(news)));
+    wanted.push_back(chat_key(call, conversation_of(news)));
+  }
+  RowMap rows = co_await get_rows(call, wanted);
+
+  std::vector<NewsSearch> searches;
+  std::vector<Query> queries;
+  for (PushNews& news : all) {
+    std::optional<NewsSearch> search = plan_search(call, rows, news);
+    if (!search) continue;
+    queries.push_back(events_below(call, *search, news.item.head() + 1, 2));
+    searches.push_back(*std::move(search));
+  }
+  // Conversations whose shards are down delay the others by a second in total.
+  std::vector<Result> pages = co_await call.try_ask_all(std::move(queries), 1'000);
+  for (std::size_t i = 0; i < searches.size(); ++i) co_await search_history(call, searches[i], std::move(pages[i]));
+}
+
+}  // namespace chasqui::api

@@ -1,0 +1,183 @@
+// Push notifications where real processes cannot easily go: long waits, single shards that are down, and many chats.
+
+#include "absl/strings/str_cat.h"
+#include "core/testing/api_calls.h"
+#include "core/testing/town.h"
+#include "proto/api.pb.h"
+
+namespace chasqui::testing::api_test {
+namespace {
+
+// Beto has accepted Ana and is subscribed.
+class PushDelivery : public ::testing::Test {
+ protected:
+  using enum api::Operation;
+
+  explicit PushDelivery(std::size_t nodes = 3, ShardCount shards = {8}) : world(nodes, shards) {
+    world.on_external_work = [this](const std::string& bytes) { return serve(bytes); };
+    world.run_for(seconds(5));
+    ask(beto, send_message, "to: 'ana' text: 'hello'");
+    ask(beto, set_push, "endpoint: 'https://push.example/1' keys { p256dh: 'p' auth: 'a' }");
+    world.run_for(seconds(1));
+  }
+
+  std::optional<std::string> serve(const std::string& bytes) {
+    api::ExternalRequest request;
+    EXPECT_TRUE(request.ParsePartialFromString(bytes));
+    if (request.has_push()) pushes.push_back(request.push().message());
+    if (!outcome) return std::nullopt;
+    api::ExternalResponse response;
+    response.set_public_key("key");
+    response.mutable_push()->set_outcome(*outcome);
+    return response.SerializePartialAsString();
+  }
+
+  void ask(const Login& login, api::Operation operation, const std::string& fields) {
+    EXPECT_EQ(call(world, &login, operation, fields).message, "");
+  }
+  void write(const Login& sender, const std::string& text, Duration then = seconds(1)) {
+    ask(sender, send_message, absl::StrCat("to: 'beto' text: '", text, "'"));
+    world.run_for(then);
+  }
+  void set_active(const Client& client, bool is_active, Duration then) {
+    client::ClientFrame frame;
+    frame.set_request_id(7);
+    frame.mutable_attention()->set_is_active(is_active);
+    world.send_frame(client, frame);
+    world.run_for(then);
+  }
+  std::uint32_t pending() { return body<api::PushStatus>(call(world, &beto, get_push, "")).pending(); }
+
+  Nodes world;
+  Login ana = world.provision("ana");
+  Login beto = world.provision("beto");
+  std::optional<api::PushResult::Outcome> outcome = api::PushResult::ACCEPTED;  // nullopt: the service hangs
+  std::vector<api::PushMessage> pushes;
+};
+
+class PushOnOneNode : public PushDelivery {
+ protected:
+  PushOnOneNode() : PushDelivery(1, {1}) {}
+};
+
+TEST_F(PushDelivery, a_new_leader_repeats_a_push_that_was_in_flight) {
+  outcome.reset();
+  write(ana, "lunch?");
+  ASSERT_EQ(pushes.size(), 1U);
+  outcome = api::PushResult::ACCEPTED;
+  world.kill(world.leader_of(shard_of(beto.user, world.shards())));
+  world.run_for(seconds(30));
+  ASSERT_EQ(pushes.size(), 2U);
+  EXPECT_EQ(pushes[1].chats(0).text(), "lunch?");
+}
+
+TEST_F(PushDelivery, a_conversation_whose_shard_is_down_waits_without_blocking_the_others) {
+  const auto shard_with = [&](const Login& other) {
+    return shard_of(ConversationId::direct(other.user, beto.user), world.shards());
+  };
+  Login other = ana;
+  for (int i = 0; shard_with(other) == shard_with(ana) || shard_with(other) == shard_of(beto.user, world.shards()) ||
+                  shard_with(other) == shard_of(ana.user, world.shards());
+       ++i)
+    other = world.provision(absl::StrCat("user", i));
+  outcome = api::PushResult::RETRY;
+  write(other, "first");
+  world.mute(shard_with(other), true);
+  world.run_for(seconds(20));
+  outcome = api::PushResult::ACCEPTED;
+  pushes.clear();
+  write(ana, "second", seconds(3));
+  ASSERT_EQ(pushes.size(), 1U);
+  EXPECT_EQ(pushes[0].chats(0).text(), "second");
+
+  world.mute(shard_with(other), false);
+  world.run_for(seconds(15));
+  ASSERT_EQ(pushes.size(), 2U);
+  EXPECT_EQ(pushes[1].chats(0).kind(), api::PushMessage::REQUEST);
+}
+
+TEST_F(PushOnOneNode, retries_back_off_and_end_after_a_day) {
+  outcome = api::PushResult::RETRY;
+  write(ana, "anyone?", seconds(std::int64_t{23} * 3'600));
+  EXPECT_EQ(pending(), 1U);
+  EXPECT_GT(pushes.size(), 23U * 4);
+  EXPECT_LT(pushes.size(), 23U * 6);
+  world.run_for(seconds(std::int64_t{2} * 3'600));
+  EXPECT_EQ(pending(), 0U);
+}
+
+TEST_F(PushOnOneNode, a_flood_is_combined_and_its_last_message_is_pushed) {
+  for (int i = 1; i <= 100; ++i) write(ana, absl::StrCat(i), milliseconds(290));
+  world.run_for(seconds(4));
+  EXPECT_LE(pushes.size(), 10U + 34 / 3);
+  EXPECT_EQ(pushes.at(pushes.size() - 1).chats(0).text(), "100");
+  EXPECT_EQ(pushes.back().unread(), 100U);
+}
+
+TEST_F(PushOnOneNode, one_push_summarizes_an_outage) {
+  outcome = api::PushResult::REJECTED;
+  for (int i = 0; i < 70; ++i) write(world.provision(absl::StrCat("user", i)), "hi");
+  EXPECT_EQ(pending(), 64U);
+  outcome = api::PushResult::ACCEPTED;
+  world.run_for(seconds(3'600));
+  ASSERT_EQ(pushes.size(), 2U);
+  EXPECT_EQ(pushes[1].chats(0).sender(), "@user69");
+  EXPECT_EQ(pushes[1].chats_size(), 5);
+  EXPECT_EQ(pushes[1].more(), 59U);
+}
+
+TEST_F(PushOnOneNode, a_device_is_skipped_only_if_it_is_still_active_after_the_message) {
+  const Client page = world.connect(1, beto);
+  set_active(page, true, seconds(1));
+  write(ana, "seen", seconds(14));
+  set_active(page, true, seconds(10));
+  EXPECT_EQ(pushes.size(), 0U);
+  EXPECT_EQ(pending(), 0U);
+
+  write(ana, "the phone fell asleep", seconds(22));
+  EXPECT_EQ(pushes.size(), 1U);
+
+  set_active(page, true, seconds(1));
+  write(ana, "the page is closed", seconds(2));
+  EXPECT_EQ(pushes.size(), 1U);
+  set_active(page, false, seconds(1));
+  EXPECT_EQ(pushes.size(), 2U);
+}
+
+TEST_F(PushOnOneNode, the_end_of_a_mute_announces_nothing_old) {
+  ask(beto, edit_chat, "conversation: 'ana' mute_for_s: 60");
+  write(ana, "old", seconds(61));
+  ask(ana, set_reaction, "conversation: 'beto' seq: 1 text: '+'");
+  world.run_for(seconds(1));
+  EXPECT_EQ(pushes.size(), 0U);
+  write(ana, "new");
+  EXPECT_EQ(pushes.size(), 1U);
+}
+
+TEST_F(PushOnOneNode, a_retry_has_the_current_text_and_no_deleted_text) {
+  outcome = api::PushResult::RETRY;
+  write(ana, "typo");
+  write(ana, "secret");
+  ask(ana, edit_message, "conversation: 'beto' seq: 2 text: 'fixed'");
+  ask(ana, delete_message, "conversation: 'beto' seq: 3");
+  pushes.clear();
+  outcome = api::PushResult::ACCEPTED;
+  world.run_for(seconds(10));
+  ASSERT_EQ(pushes.size(), 1U);
+  EXPECT_EQ(pushes[0].chats(0).text(), "fixed");
+}
+
+TEST_F(PushOnOneNode, a_request_notifies_once_even_if_its_first_message_was_deleted) {
+  const Login stranger = world.provision("carla");
+  write(stranger, "oops", milliseconds(10));
+  ask(stranger, delete_message, "conversation: 'beto' seq: 1");
+  world.run_for(seconds(1));
+  for (int i = 0; i < 4; ++i) write(stranger, "hello");
+  ASSERT_EQ(pushes.size(), 1U);
+  EXPECT_EQ(pushes[0].chats(0).seq(), 3U);
+  EXPECT_FALSE(pushes[0].chats(0).has_text());
+}
+
+}  // namespace
+
+}  // namespace chasqui::testing::api_test
