@@ -4,6 +4,8 @@
 #include <openssl/x509_vfy.h>
 #include <pthread.h>
 
+#include <algorithm>
+#include <array>
 #include <condition_variable>
 #include <map>
 #include <mutex>
@@ -19,8 +21,8 @@
 namespace chasqui::outbound {
 namespace {
 
-constexpr QueueLimits kInteractiveLimits{.in_flight_max = 32, .probes_per_origin_max = 16, .waiting_max = 256};
-constexpr long kCachedConnectionsMax = 64;
+constexpr std::size_t kIdleConnectionsMax = 128;
+constexpr std::size_t kSlowUrlsMax = 16'384;
 constexpr int kWaitingPollMs = 50;  // For queue deadlines and the lookup of peers, which do not wake the thread.
 constexpr int kIdlePollMs = 60'000;
 
@@ -48,14 +50,19 @@ bool is_ca_file(const std::string& path) {
 
 }  // namespace
 
-absl::Status check_sender_config(const SenderConfig& config) {
-  for (const std::string& origin : config.allowed_origins) {
+absl::Status check_origins(const char* key, const std::vector<std::string>& origins) {
+  for (const std::string& origin : origins) {
     if (const auto url = parse_url(origin); !url.ok() || url->has_path || origin.find('*') != std::string::npos) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "outbound.allow contains \"", origin,
+          key, " contains \"", origin,
           "\", which is not an origin: use a scheme, an exact host and a port, as in \"http://127.0.0.1:9000\""));
     }
   }
+  return absl::OkStatus();
+}
+
+absl::Status check_sender_config(const SenderConfig& config) {
+  CHASQUI_TRY(check_origins("outbound.allow", config.allowed_origins));
   if (!config.ca_file.empty() && !is_ca_file(config.ca_file)) {
     return absl::InvalidArgumentError(absl::StrCat("outbound.ca: cannot load certificates from ", config.ca_file,
                                                    ": check that it is a readable PEM file"));
@@ -89,6 +96,7 @@ class HttpSender::Impl {
     absl::Status status = url.ok() ? check_headers(request) : url.status();
     std::unique_lock lock(mutex_);
     if (is_stopped_) return;
+    if (request.lane == Lane::Push && slow_urls_.contains(url_hash(request))) request.lane = Lane::SlowPush;
     SendQueue& queue = queue_for(request);
     if (status.ok())
       status = queue.has_room(url->origin, Clock::now()) ? ensure_started() : overload_error(url->origin);
@@ -120,19 +128,20 @@ class HttpSender::Impl {
       if (thread_.joinable()) thread_.join();
       transfers_.clear();
       multi_.reset();
-      interactive_ = SendQueue();
-      background_ = SendQueue();
+      for (SendQueue& queue : queues_) queue = SendQueue();
     });
   }
 
  private:
-  SendQueue& queue_for(const Request& request) { return request.is_interactive ? interactive_ : background_; }
+  SendQueue& queue_for(const Request& request) { return queues_.at(static_cast<std::size_t>(request.lane)); }
+
+  static std::size_t url_hash(const Request& request) { return std::hash<std::string>()(request.url); }
 
   Job make_job(const Url& url, Request request, Callback done) const {
     const bool is_allowed = allowed_.contains(url.origin);
     Job job;
     job.origin = url.origin;
-    job.start_deadline = Clock::now() + std::chrono::milliseconds(request.timeout_ms);
+    job.start_deadline = std::min(request.deadline, Clock::now() + std::chrono::milliseconds(request.timeout_ms));
     job.uses_proxy = !config_.proxy.empty() && !is_allowed && !url.is_loopback;
     job.is_guarded = !is_allowed && !request.is_trusted && !job.uses_proxy;
     job.request = std::move(request);
@@ -147,7 +156,6 @@ class HttpSender::Impl {
       multi_.reset();
       return absl::UnavailableError("cannot initialize libcurl: check the server's memory and open file limit");
     }
-    curl_multi_setopt(multi_.get(), CURLMOPT_MAXCONNECTS, kCachedConnectionsMax);
     thread_ = std::thread([this] { run(); });
     return absl::OkStatus();
   }
@@ -158,8 +166,7 @@ class HttpSender::Impl {
       SendQueue::Due due;
       if (has_waiting_jobs()) {
         const bool is_guard_ready = cluster_.refresh(cluster_hosts_);
-        interactive_.pop_due(Clock::now(), is_guard_ready, due);
-        background_.pop_due(Clock::now(), is_guard_ready, due);
+        for (SendQueue& queue : queues_) queue.pop_due(Clock::now(), is_guard_ready, due);
       }
       const int poll_ms = has_waiting_jobs() ? kWaitingPollMs : kIdlePollMs;
       lock.unlock();
@@ -168,7 +175,7 @@ class HttpSender::Impl {
     }
   }
 
-  bool has_waiting_jobs() const { return !interactive_.empty() || !background_.empty(); }
+  bool has_waiting_jobs() const { return !std::ranges::all_of(queues_, &SendQueue::empty); }
 
   void dispatch(SendQueue::Due due) {
     for (const Job& job : due.expired) job.done(overload_error(job.origin));
@@ -185,6 +192,8 @@ class HttpSender::Impl {
 
   // Returns whether a transfer finished, which makes room for a waiting job.
   bool advance_transfers() {
+    // libcurl counts busy connections too, so under a fixed limit hanging requests would prevent all reuse.
+    curl_multi_setopt(multi_.get(), CURLMOPT_MAXCONNECTS, static_cast<long>(transfers_.size() + kIdleConnectionsMax));
     int remaining = 0;
     curl_multi_perform(multi_.get(), &remaining);
     bool has_finished = false;
@@ -203,6 +212,12 @@ class HttpSender::Impl {
     {
       const std::lock_guard lock(mutex_);
       queue_for(job.request).finish(job, has_succeeded, Clock::now());
+      if (code != CURLE_OPERATION_TIMEDOUT) {
+        slow_urls_.erase(url_hash(job.request));
+      } else if (job.request.lane == Lane::Push) {
+        if (slow_urls_.size() >= kSlowUrlsMax) slow_urls_.clear();
+        slow_urls_.insert(url_hash(job.request));
+      }
     }
     job.done(std::move(result));
   }
@@ -213,8 +228,9 @@ class HttpSender::Impl {
 
   std::mutex mutex_;  // Protects this group of members. It is never held during a callback.
   bool is_stopped_ = false;
-  SendQueue interactive_{kInteractiveLimits};
-  SendQueue background_;
+  std::array<SendQueue, 4> queues_{SendQueue(), SendQueue(kInteractiveLimits), SendQueue(kPushLimits),
+                                   SendQueue(kSlowPushLimits)};  // In the order of Lane.
+  std::set<std::size_t> slow_urls_;  // Hashes of the push endpoints whose latest request timed out.
   std::vector<std::string> cluster_hosts_;
   unsigned inline_callbacks_ = 0;  // Callbacks that are running inside send().
   std::condition_variable callback_returned_;

@@ -4,10 +4,11 @@
 // checks the address that is being connected to, so DNS rebinding cannot evade it. Redirects are not followed, and
 // proxy environment variables are ignored. send_queue.h has the limits on concurrency.
 //
-// A process has one sender. It is thread-safe, and its thread starts with the first request. Errors name the origin,
+// A sender is thread-safe, and its thread starts with the first request. Errors name the origin,
 // but never a URL's path or a response body, which can be secret.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -22,10 +23,20 @@
 
 namespace chasqui::outbound {
 
+using Clock = std::chrono::steady_clock;
+
 struct SenderConfig {
   std::vector<std::string> allowed_origins;  // Exempt from the guard, and reached without the proxy.
   std::string ca_file;                       // PEM certificates to trust in addition to the system's.
   std::string proxy;                         // It resolves host names, so it must filter addresses itself.
+};
+
+// Each lane has its own queue and capacity, so that one kind of request cannot starve another.
+enum class Lane : std::uint8_t {
+  Background,
+  Interactive,
+  Push,
+  SlowPush,  // The sender moves a push here if the previous request to its URL timed out.
 };
 
 struct Request {
@@ -34,17 +45,23 @@ struct Request {
   std::optional<std::string> body;        // The method is POST if there is a body, and otherwise GET.
   std::size_t response_bytes_max = 4096;  // A longer response body is truncated.
   std::uint32_t timeout_ms = 10'000;      // Applies separately to the wait in the queue and to the transfer.
-  bool is_interactive = false;            // Uses reserved capacity, which background deliveries cannot exhaust.
-  bool is_trusted = false;  // The operator configured this origin: allows any HTTPS address, and HTTP on loopback.
+  Clock::time_point deadline = Clock::time_point::max();  // Limits the wait and the transfer together.
+  Lane lane = Lane::Background;
+  bool accepts_gzip = false;  // response_bytes_max then applies to the decompressed body.
+  bool is_trusted = false;    // The operator configured this origin: allows any HTTPS address, and HTTP on loopback.
 };
 
 struct Response {
   unsigned status = 0;
   std::string body;
+  std::string content_type;
+  std::string location;
   std::uint32_t retry_after_ms = 0;  // From Retry-After, and at most a day. It is 0 without that header.
   bool is_truncated = false;         // The body was too long, or did not arrive completely.
 };
 
+// Checks a list of exempt origins. The error names the configuration key `key`.
+[[nodiscard]] absl::Status check_origins(const char* key, const std::vector<std::string>& origins);
 [[nodiscard]] absl::Status check_sender_config(const SenderConfig& config);
 
 class HttpSender {

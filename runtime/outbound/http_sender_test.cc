@@ -167,6 +167,16 @@ TEST(HttpSender, a_timeout_names_the_origin_but_not_the_path) {
       AllOf(StartsWith("UNAVAILABLE"), HasSubstr(server.origin()), HasSubstr("50 ms"), Not(HasSubstr("secret"))));
 }
 
+TEST(HttpSender, a_deadline_ends_both_a_transfer_and_a_wait_in_the_queue) {
+  const TestServer server(always(""));
+  HttpSender sender(allowing({server.origin()}));
+  Request request = request_to(server.origin());
+  request.deadline = Clock::now() + std::chrono::milliseconds(20);
+  EXPECT_TRUE(absl::IsUnavailable(fetch(sender, request).status()));
+  for (int i = 0; i < 4; ++i) sender.send(request_to(server.origin()), [](const auto&) {});
+  EXPECT_TRUE(absl::IsResourceExhausted(fetch(sender, request).status()));
+}
+
 TEST(HttpSender, a_dead_endpoint_delays_neither_other_origins_nor_logins_at_its_own) {
   const TestServer dead(
       [](const std::string& request) { return request.starts_with("GET /login") ? echo(request) : ""; });
@@ -180,8 +190,23 @@ TEST(HttpSender, a_dead_endpoint_delays_neither_other_origins_nor_logins_at_its_
   EXPECT_GE(refused, 200 - 128 - 4);
   EXPECT_TRUE(fetch(sender, request_to(alive.origin())).ok());
   Request login = request_to(dead.origin() + "/login");
-  login.is_interactive = true;
+  login.lane = Lane::Interactive;
   EXPECT_TRUE(fetch(sender, login).ok());
+}
+
+TEST(HttpSender, push_endpoints_that_timed_out_cannot_use_the_capacity_of_the_others) {
+  const TestServer service(
+      [](const std::string& request) { return request.starts_with("GET /alive") ? echo(request) : ""; });
+  HttpSender sender(allowing({service.origin()}));
+  const auto push_to = [&](const char* path, std::uint32_t timeout_ms = 600'000) {
+    Request request = request_to(service.origin() + path, timeout_ms);
+    request.lane = Lane::Push;
+    return request;
+  };
+  EXPECT_TRUE(absl::IsUnavailable(fetch(sender, push_to("/dead", 1)).status()));
+  for (std::size_t i = 0; i < kPushLimits.in_flight_per_origin_max; ++i)
+    sender.send(push_to("/dead"), [](const auto&) {});
+  EXPECT_EQ(fetch(sender, push_to("/alive", 30'000)).status(), absl::OkStatus());
 }
 
 TEST(HttpSender, requests_from_many_threads_all_complete) {

@@ -116,7 +116,7 @@ Request OidcProvider::request_for(std::string url) const {
   request.url = std::move(url);
   request.headers = {{"Accept", "application/json, application/jwk-set+json"}};
   request.response_bytes_max = kDocumentBytesMax;
-  request.is_interactive = true;
+  request.lane = Lane::Interactive;
   request.is_trusted = issuer.ok() && target.ok() && issuer->origin == target->origin;
   return request;
 }

@@ -65,6 +65,29 @@ TEST_F(OutboundQueue, the_totals_are_bounded_and_waiting_jobs_expire) {
   EXPECT_TRUE(queue.empty());
 }
 
+TEST_F(OutboundQueue, a_burst_of_pushes_is_queued_and_failures_do_not_throttle_its_origin) {
+  queue = SendQueue(kPushLimits);
+  EXPECT_EQ(offer("service", 5000), 4096);
+  for (int round = 0; round < 4096 / 128; ++round) {
+    const SendQueue::Due due = pop();
+    ASSERT_EQ(due.started.size(), 128U);
+    for (const Job& job : due.started) queue.finish(job, /*has_succeeded=*/false, now);
+  }
+  EXPECT_TRUE(queue.empty());
+}
+
+TEST_F(OutboundQueue, hanging_pushes_soon_make_way_for_others_up_to_a_limit) {
+  queue = SendQueue(kPushLimits);
+  offer("service", 1000);
+  for (const std::size_t expected : {128U, 128U, 128U, 128U, 0U}) {
+    EXPECT_EQ(pop().started.size(), expected);
+    EXPECT_TRUE(pop().started.empty());
+    now += kRecentPeriod;
+  }
+  offer("other", 100);
+  EXPECT_EQ(pop().started.size(), 100U);
+}
+
 TEST_F(OutboundQueue, guarded_jobs_wait_until_the_peers_are_resolved) {
   offer("origin", 1);
   EXPECT_TRUE(pop(/*is_guard_ready=*/false).started.empty());

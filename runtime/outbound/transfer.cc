@@ -1,8 +1,13 @@
 #include "runtime/outbound/transfer.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "core/base/text.h"
 #include "runtime/outbound/address_guard.h"
 
 namespace chasqui::outbound {
@@ -39,7 +44,8 @@ bool Transfer::start(const SenderConfig& config) {
   set(CURLOPT_HTTPHEADER, headers_);
   set(CURLOPT_USERAGENT, "Chasqui");
   set(CURLOPT_NOSIGNAL, 1L);
-  set(CURLOPT_TIMEOUT_MS, std::max<long>(request.timeout_ms, 1));
+  const auto remaining = std::chrono::duration_cast<std::chrono::milliseconds>(request.deadline - Clock::now());
+  set(CURLOPT_TIMEOUT_MS, std::max<long>(std::min<long>(request.timeout_ms, remaining.count()), 1));
   set(CURLOPT_QUICK_EXIT, 1L);  // Otherwise a timeout waits for its DNS lookup, which stalls every other transfer.
   set(CURLOPT_PROXY, job_.uses_proxy ? config.proxy.c_str() : "");  // Empty values override the environment.
   set(CURLOPT_NOPROXY, "");
@@ -50,7 +56,10 @@ bool Transfer::start(const SenderConfig& config) {
   if (!config.ca_file.empty()) {  // The system's certificates stay trusted through the default CURLOPT_CAPATH.
     set(CURLOPT_CAINFO, config.ca_file.c_str());
     set(CURLOPT_PROXY_CAINFO, config.ca_file.c_str());
+  } else {  // The system's bundle suffices. With a directory too, libcurl would parse it again for every connection.
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
+  if (request.accepts_gzip) set(CURLOPT_ACCEPT_ENCODING, "gzip");
   if (request.body) {
     set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body->size()));
     set(CURLOPT_POSTFIELDS, request.body->data());
@@ -59,6 +68,8 @@ bool Transfer::start(const SenderConfig& config) {
     set(CURLOPT_OPENSOCKETFUNCTION, &open_guarded_socket);
     set(CURLOPT_OPENSOCKETDATA, this);
   }
+  // An HTTP/2 connection outlives a timeout, although the connection may have caused it.
+  if (request.lane == Lane::SlowPush) set(CURLOPT_FRESH_CONNECT, 1L);
   if (request.is_trusted) {  // A guarded request must not reuse or multiplex a connection that skipped the guard.
     set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
     set(CURLOPT_FRESH_CONNECT, 1L);
@@ -78,10 +89,24 @@ curl_socket_t Transfer::open_guarded_socket(void* self, curlsocktype /*purpose*/
   return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
 }
 
-std::size_t Transfer::receive_header(char* /*data*/, std::size_t size, std::size_t count, void* self) {
+std::size_t Transfer::receive_header(char* data, std::size_t size, std::size_t count, void* self) {
   auto& transfer = *static_cast<Transfer*>(self);
   transfer.header_bytes_ += size * count;
-  return transfer.header_bytes_ <= kHeaderBytesMax ? size * count : 0;
+  return transfer.header_bytes_ <= kHeaderBytesMax && transfer.accept_header({data, size * count}) ? size * count : 0;
+}
+
+// Permits one layer of compression. libcurl would unpack several, whose inner ones can expand enormously without
+// producing any output that counts towards the size limit.
+bool Transfer::accept_header(std::string_view line) {
+  const std::pair<absl::string_view, absl::string_view> header = absl::StrSplit(text(line), absl::MaxSplits(':', 1));
+  const std::string name = absl::AsciiStrToLower(header.first);
+  const absl::string_view value = absl::StripAsciiWhitespace(header.second);
+  if (name == "content-type") response_.content_type = std::string(value);
+  if (name == "location") response_.location = std::string(value);
+  if (name == "transfer-encoding") return absl::EqualsIgnoreCase(value, "chunked");
+  if (name != "content-encoding" || !job_.request.accepts_gzip || absl::EqualsIgnoreCase(value, "identity"))
+    return true;
+  return absl::EqualsIgnoreCase(value, "gzip") && !std::exchange(is_compressed_, true);
 }
 
 std::size_t Transfer::receive_body(char* data, std::size_t size, std::size_t count, void* self) {

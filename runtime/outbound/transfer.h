@@ -34,6 +34,7 @@ class Transfer {
   static curl_socket_t open_guarded_socket(void* self, curlsocktype purpose, curl_sockaddr* address);
   static std::size_t receive_header(char* data, std::size_t size, std::size_t count, void* self);
   static std::size_t receive_body(char* data, std::size_t size, std::size_t count, void* self);
+  [[nodiscard]] bool accept_header(std::string_view line);
   [[nodiscard]] absl::Status failure(CURLcode code) const;
 
   Job job_;
@@ -43,6 +44,7 @@ class Transfer {
   curl_slist* headers_ = nullptr;
   Response response_;
   std::size_t header_bytes_ = 0;
+  bool is_compressed_ = false;
   bool has_refused_address_ = false;
   bool has_allowed_address_ = false;
 };
