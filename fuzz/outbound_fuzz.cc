@@ -1,5 +1,5 @@
 // Reads the input as a Slack webhook body, and as four lines: a JWKS document, and an ID token's header, claims and
-// signature.
+// signature. The first two lines also serve as the keys of a push subscription.
 #include <boost/json/serialize.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include "core/base/percent_encoding.h"
 #include "runtime/outbound/encoding.h"
 #include "runtime/outbound/id_token.h"
+#include "runtime/outbound/push_encryption.h"
 #include "runtime/outbound/slack_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -27,6 +28,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
 
   std::vector<std::string> lines = absl::StrSplit(bytes, absl::MaxSplits('\n', 3));
   lines.resize(4);
+  if (const auto device = outbound::parse_subscription_keys(lines[0], lines[1]); device.ok()) {
+    CHASQUI_ASSERT(outbound::encrypt_push("{}", *device).ok(), "accepted subscription keys are usable");
+  }
   const std::string token =
       absl::StrCat(absl::WebSafeBase64Escape(lines[1]), ".", absl::WebSafeBase64Escape(lines[2]), ".", lines[3]);
   const auto keys = outbound::parse_object(lines[0]).value_or(nullptr);

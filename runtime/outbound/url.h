@@ -22,6 +22,10 @@ struct Url {
 // Returns INVALID_ARGUMENT unless `url` is an HTTP or HTTPS URL without credentials. The error does not repeat the URL.
 [[nodiscard]] absl::StatusOr<Url> parse_url(std::string_view url);
 
+// Converts a link, as a person or a page writes it, to the URL that a browser would request: absolute, in ASCII and
+// without a fragment. A relative link needs `base`. Returns INVALID_ARGUMENT unless parse_url() accepts the result.
+[[nodiscard]] absl::StatusOr<std::string> resolve_link(std::string_view link, std::string_view base = "");
+
 // Whether `url` is an HTTP or HTTPS URL. It may contain credentials.
 [[nodiscard]] bool is_proxy_url(std::string_view url);
 

@@ -1,0 +1,116 @@
+// Reads ordinary, sloppy and hostile pages.
+#include "runtime/outbound/page_metadata.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <ctime>
+
+#include "absl/strings/str_cat.h"
+
+namespace chasqui::outbound::page_metadata_test {
+
+using ::testing::FieldsAre;
+
+PageMetadata read_page(const std::string& html, const char* content_type = "text/html") {
+  return read_page_metadata(html, content_type, "https://site.invalid/dir/page?q");
+}
+
+std::string meta(const char* name, const std::string& content) {
+  return absl::StrCat("<meta property=\"", name, "\" content=\"", content, "\">");
+}
+
+std::string repeat(const std::string& unit, int count) {
+  std::string result;
+  for (int i = 0; i < count; ++i) result += unit;
+  return result;
+}
+
+TEST(PageMetadata, open_graph_precedes_twitter_which_precedes_plain_html) {
+  EXPECT_THAT(read_page(""), FieldsAre("", "", ""));
+  std::string html = "<!doctype html><TITLE>Plain</TITLE><META content=plain NAME=Description><meta name content>";
+  EXPECT_THAT(read_page(html + meta("og:title", " ")), FieldsAre("Plain", "plain", ""));
+  html += meta("twitter:title", "Card") + meta("twitter:description", "card") + meta("twitter:image", "/card");
+  EXPECT_THAT(read_page(html), FieldsAre("Card", "card", "https://site.invalid/card"));
+  html += "<body><main>" + meta("og:title", "Graph") + meta("og:description", "graph") + meta("og:image", "/graph");
+  EXPECT_THAT(read_page(html + meta("og:title", "Second")), FieldsAre("Graph", "graph", "https://site.invalid/graph"));
+}
+
+TEST(PageMetadata, comments_scripts_and_icons_are_not_metadata) {
+  const std::string wrong = meta("og:title", "Wrong");
+  EXPECT_EQ(read_page(absl::StrCat("<!--", wrong, "--><script>'</head>", wrong,
+                                   "'</script><svg><title>Icon</title></svg><title>Right</title><title>Second</title>"))
+                .title,
+            "Right");
+}
+
+TEST(PageMetadata, entities_are_decoded_once_and_the_text_becomes_one_line) {
+  const std::string input = "\n a &amp;lt; &eacute;&apos;&#x1F600;&#151;&nbsp;\t&lt;b&gt;&#x202E;\x1b Q&A 1 < 2 ";
+  EXPECT_EQ(read_page("<title>" + input + "</title>").title, "a &lt; é'😀— <b> Q&A 1 < 2");
+  EXPECT_EQ(read_page(meta("og:title", input)).title, "a &lt; é'😀— <b> Q&A 1 < 2");
+}
+
+TEST(PageMetadata, long_text_is_shortened_between_characters) {
+  EXPECT_EQ(read_page(meta("og:title", repeat("😀", 64))).title, repeat("😀", 64));
+  EXPECT_EQ(read_page(meta("og:title", repeat("😀", 65))).title, repeat("😀", 63) + "…");
+  EXPECT_EQ(read_page(meta("description", repeat("ñ", 5000))).description, repeat("ñ", 254) + "…");
+}
+
+TEST(PageMetadata, the_charset_comes_from_the_byte_order_mark_the_header_or_a_tag) {
+  EXPECT_EQ(read_page("\xEF\xBB\xBF<title>ñ</title>", "text/html; charset=koi8-r").title, "ñ");
+  std::string utf16 = "\xFF\xFE";
+  for (const char c : std::string("<title>\xF1</title>")) utf16 += {c, '\0'};
+  EXPECT_EQ(read_page(utf16).title, "ñ");
+  EXPECT_EQ(read_page("<meta charset=koi8-r><title>\xF1\x80</title>", "text/html; Charset=\"latin1\"; a=b").title,
+            "ñ€");
+  EXPECT_EQ(read_page("<title>\x93\xFA\x96\x7B</title><meta charset=Shift_JIS>").title, "日本");
+  EXPECT_EQ(
+      read_page("<meta http-equiv=Content-Type content='text/html;charset=windows-1251'><title>\xDF</title>").title,
+      "Я");
+  EXPECT_EQ(read_page("<meta charset=utf-16><title>ñ</title>").title, "ñ");
+}
+
+TEST(PageMetadata, a_missing_or_wrong_charset_still_gives_valid_utf8) {
+  EXPECT_EQ(read_page("<title>ñ</title>\xC3", "text/html; charset=unknown").title, "ñ");
+  EXPECT_EQ(read_page("<title>\xF1</title>").title, "ñ");
+  EXPECT_EQ(read_page("<title>\xF1</title>", "text/html; charset=utf-8").title, "\uFFFD");
+}
+
+TEST(PageMetadata, the_image_url_becomes_absolute_ascii) {
+  const auto image = [](const char* link, const char* prefix = "") {
+    return read_page(prefix + meta("og:image", link)).image_url;
+  };
+  EXPECT_EQ(image(" A.png?x=1&amp;y=2&z=3#part "), "https://site.invalid/dir/A.png?x=1&y=2&z=3");
+  EXPECT_EQ(image("../ñ b.png"), "https://site.invalid/%C3%B1%20b.png");
+  EXPECT_EQ(image("//bücher.invalid/a"), "https://xn--bcher-kva.invalid/a");
+  EXPECT_EQ(image("HTTP://other.invalid:80/a"), "http://other.invalid/a");
+  EXPECT_EQ(image("a", "<base href=/assets/>"), "https://site.invalid/assets/a");
+  for (const char* link :
+       {"#", "data:image/png;base64,AAAA", "javascript:f()", "file:///a", "https://a:b@site.invalid/"})
+    EXPECT_EQ(image(link), "") << link;
+}
+
+TEST(PageMetadata, tags_are_found_wherever_the_parser_refills_its_buffer) {
+  const std::string title = repeat("ñ😀", 20);
+  const std::string tags =
+      absl::StrCat("</script><!-- ñ --><title>", title, "</title>", meta("description", repeat("ñ&amp;", 100)));
+  for (std::size_t size = 7000; size < 8100; ++size) {
+    ASSERT_THAT(read_page("<script>" + std::string(size, 'x') + tags, "text/html; charset=utf-8"),
+                FieldsAre(title, repeat("ñ&", 100), ""))
+        << size;
+  }
+  EXPECT_EQ(read_page("<script>" + repeat("ñ<", 300'000) + tags).title, title);
+}
+
+TEST(PageMetadata, hostile_pages_take_bounded_cpu_time) {
+  std::string attributes = "<p";
+  for (int i = 0; i < 140'000; ++i) absl::StrAppend(&attributes, " a", i);
+  for (const std::string& body :
+       {attributes, repeat("<b>", 150'000) + repeat("</i>", 150'000), repeat("<&", 500'000)}) {
+    const std::clock_t start = std::clock();
+    EXPECT_EQ(read_page("<title>Found</title>" + body).title, "Found");
+    EXPECT_LT(std::clock() - start, 2 * CLOCKS_PER_SEC);
+  }
+}
+
+}  // namespace chasqui::outbound::page_metadata_test
