@@ -59,7 +59,7 @@ bool is_textual(const FieldDescriptor& field) {
   return field.cpp_type() == FieldDescriptor::CPPTYPE_STRING || field.enum_type() != nullptr;
 }
 
-// Requests repeat only strings and messages, and their integers are unsigned.
+// Requests repeat only strings and messages, and their integers are not negative.
 absl::Status set_value(const FieldDescriptor& field, const json::value& value, Message& message) {
   const auto& reflection = *message.GetReflection();
   if (is_textual(field))
@@ -78,13 +78,17 @@ absl::Status set_value(const FieldDescriptor& field, const json::value& value, M
   const std::int64_t most = is_narrow ? UINT32_MAX : INT64_MAX;
   if (!value.is_int64() || value.get_int64() < 0 || value.get_int64() > most)
     return must_be(field, absl::StrCat("an integer from 0 to ", most));
+  if (field.type() == FieldDescriptor::TYPE_INT64) {
+    reflection.SetInt64(&message, &field, value.get_int64());
+    return absl::OkStatus();
+  }
   const auto number = static_cast<std::uint64_t>(value.get_int64());
   is_narrow ? reflection.SetUInt32(&message, &field, static_cast<std::uint32_t>(number))
             : reflection.SetUInt64(&message, &field, number);
   return absl::OkStatus();
 }
 
-// `index` is negative unless the field is repeated. Responses repeat only strings, messages and 32-bit integers.
+// `index` is negative unless the field is repeated. Responses repeat only strings, messages and unsigned integers.
 json::value value_of(const Message& message, const FieldDescriptor* field, int index) {
   const auto& reflection = *message.GetReflection();
   const FieldDescriptor::Type type = field->type();
@@ -93,7 +97,8 @@ json::value value_of(const Message& message, const FieldDescriptor* field, int i
                              : reflection.GetRepeatedMessage(message, field, index));
   if (type == FieldDescriptor::TYPE_UINT32)
     return index < 0 ? reflection.GetUInt32(message, field) : reflection.GetRepeatedUInt32(message, field, index);
-  if (type == FieldDescriptor::TYPE_UINT64) return reflection.GetUInt64(message, field);
+  if (type == FieldDescriptor::TYPE_UINT64)
+    return index < 0 ? reflection.GetUInt64(message, field) : reflection.GetRepeatedUInt64(message, field, index);
   if (type == FieldDescriptor::TYPE_INT64) return reflection.GetInt64(message, field);
   if (type == FieldDescriptor::TYPE_BOOL) return reflection.GetBool(message, field);
   if (type == FieldDescriptor::TYPE_FIXED64) return json::string(absl::StrCat(reflection.GetUInt64(message, field)));

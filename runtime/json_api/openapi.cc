@@ -24,6 +24,13 @@ json::object single(json::string_view name, json::value value) {
   return object;
 }
 
+std::string default_text(const FieldDescriptor& field) {
+  google::protobuf::FieldDescriptorProto definition;
+  field.CopyTo(&definition);
+  const char* quote = field.type() == FieldDescriptor::TYPE_STRING ? "\"" : "";
+  return absl::StrCat(quote, definition.default_value(), quote);
+}
+
 class OpenApiBuilder {
  public:
   // Generated descriptors have no comments, so the build embeds a copy that has them.
@@ -60,6 +67,7 @@ class OpenApiBuilder {
 
   std::string finish() {
     (void)reference(*WebhookEvent::descriptor());
+    (void)reference(*PushMessage::descriptor());
     for (auto& path : document_["paths"].as_object()) {
       for (auto& operation : path.value().as_object()) {
         json::object& responses = operation.value().as_object()["responses"].as_object();
@@ -150,7 +158,7 @@ class OpenApiBuilder {
     google::protobuf::SourceLocation location;
     commented_.FindFieldByName(field.full_name())->GetSourceLocation(&location);
     std::string description = absl::StrReplaceAll(location.trailing_comments, {{"\n", ""}});
-    if (field.has_default_value()) absl::StrAppend(&description, " The default is ", field.default_value_uint32(), ".");
+    if (field.has_default_value()) absl::StrAppend(&description, " The default is ", default_text(field), ".");
     if (!description.empty()) schema["description"] = description.substr(1);
     return schema;
   }
