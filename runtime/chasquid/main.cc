@@ -133,8 +133,9 @@ absl::StatusOr<std::shared_ptr<TlsContext>> load_tls(const Config& config) {
   _exit(storage::exit_code(status));
 }
 
-int serve(const Config& config, std::shared_ptr<TlsContext> tls, std::shared_ptr<PeerTls> peer_tls) {
-  ProcessNodes nodes(config, std::move(tls), std::move(peer_tls), stop_the_process);
+int serve(const Config& config, std::shared_ptr<TlsContext> tls, std::shared_ptr<PeerTls> peer_tls,
+          std::unique_ptr<Integrations> integrations) {
+  ProcessNodes nodes(config, std::move(tls), std::move(peer_tls), std::move(integrations), stop_the_process);
   if (absl::Status status = nodes.open(); !status.ok()) {
     logging::log_fatal("cannot open the store", status);
     return storage::exit_code(status);
@@ -191,8 +192,8 @@ int run(Options& options) {
   if (absl::Status status = check_exposure(*config); !status.ok()) {
     return refuse(2, status);
   }
-  if (const auto integrations = Integrations::open(*config); !integrations.ok())
-    return refuse(2, integrations.status());
+  auto integrations = Integrations::open(*config);
+  if (!integrations.ok()) return refuse(2, integrations.status());
   const auto member = read_member(config->data_dir);
   const bool has_own_key = member.ok() && !member->is_plain();  // it uses TLS without cluster.certificate
   if (absl::Status status = check_peer_exposure(*config); !status.ok() && !has_own_key) {
@@ -217,7 +218,7 @@ int run(Options& options) {
     std::cout << "the configuration is good\n";
     return 0;
   }
-  return serve(*config, *std::move(tls), *std::move(peer_tls));
+  return serve(*config, *std::move(tls), *std::move(peer_tls), *std::move(integrations));
 }
 
 absl::StatusOr<Config> load_file(const std::string& file) {

@@ -88,6 +88,12 @@ struct Config {
   std::string oidc_required_claim;
   bool oidc_create_accounts = true;
 
+  bool push_enabled = true;
+  std::string push_contact;  // empty: the first of http_public
+
+  bool link_previews_enabled = false;
+  std::vector<std::string> link_previews_allow;
+
   std::vector<std::string> outbound_allow;
   std::string outbound_ca;
   std::string outbound_proxy;

@@ -286,17 +286,30 @@ const std::vector<KeyRow>& config_key_rows() {
       bool_row("oidc.create_accounts",
                "Create an account at an identity's first login, regardless of accounts.registration.",
                &Config::oidc_create_accounts),
+      bool_row("push.enabled", "Send push notifications to devices that subscribe to them.", &Config::push_enabled),
+      string_row("push.contact",
+                 "Address at which push services can contact you, such as \"mailto:admin@example.org\" or an HTTPS "
+                 "URL. If empty, the first URL of http.public is used.",
+                 &Config::push_contact),
+      bool_row("link_previews.enabled",
+               "Fetch the title, description and image of a link for the user who is about to send it.",
+               &Config::link_previews_enabled),
+      list_row("link_previews.allow",
+               "Origins that link previews may reach besides public HTTPS servers on port 443, such as "
+               "\"http://wiki.internal:8000\". Every user can then preview their pages. They bypass outbound.proxy.",
+               &Config::link_previews_allow),
       list_row("outbound.allow",
-               "Origins that webhooks and single sign-on may reach besides public HTTPS servers on port 443, such as "
-               "\"http://bot.internal:9000\". They bypass outbound.proxy.",
+               "Origins that webhooks, push notifications and single sign-on may reach besides public HTTPS servers on "
+               "port 443, such as \"http://bot.internal:9000\". Every user can direct push notifications to them. They "
+               "bypass outbound.proxy.",
                &Config::outbound_allow),
-      string_row(
-          "outbound.ca",
-          "PEM file with certificate authorities for webhooks and the identity provider, in addition to the system's.",
-          &Config::outbound_ca),
+      string_row("outbound.ca",
+                 "PEM file with certificate authorities for webhooks, push services, link previews and the identity "
+                 "provider, in addition to the system's.",
+                 &Config::outbound_ca),
       string_row("outbound.proxy",
-                 "URL of an HTTP proxy for webhooks and the identity provider. The proxy must then block private "
-                 "addresses itself.",
+                 "URL of an HTTP proxy for webhooks, push services, link previews and the identity provider. The proxy "
+                 "must then block private addresses itself.",
                  &Config::outbound_proxy),
       string_row("metrics.listen",
                  "IP address and port on which to serve Prometheus metrics over HTTP, such as \"127.0.0.1:9464\". If "

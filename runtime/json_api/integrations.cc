@@ -78,8 +78,15 @@ void sign_on(outbound::OidcClient& oidc, const std::string& redirect_uri, const 
 AccountPolicy account_policy(const Config& config) {
   using enum AccountPolicy::Registration;
   const auto registration = config.registration == "open" ? Open : config.registration == "invite" ? Invite : Closed;
-  return {registration,       config.password_login, config.directory,           config.max_login_age_s,
-          config.oidc_issuer, config.oidc_name,      config.oidc_create_accounts};
+  return {registration,
+          config.password_login,
+          config.directory,
+          config.max_login_age_s,
+          config.oidc_issuer,
+          config.oidc_name,
+          config.oidc_create_accounts,
+          config.push_enabled,
+          config.link_previews_enabled};
 }
 
 absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& config) {
@@ -94,14 +101,35 @@ absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& c
                             config.oidc_scopes, config.oidc_username_claim, config.oidc_required_claim};
   absl::Status status = outbound::check_sender_config(sender);
   status.Update(outbound::check_oidc_config(oidc));
+  status.Update(outbound::check_origins("link_previews.allow", config.link_previews_allow));
+  status.Update(outbound::check_vapid_contact(config.push_contact));
   if (!status.ok()) return status;
-  return std::make_unique<Integrations>(std::move(sender), std::move(oidc), config.http_public);
+  return std::make_unique<Integrations>(config, std::move(sender), std::move(oidc));
+}
+
+Integrations::Integrations(const Config& config, outbound::SenderConfig sender, outbound::OidcConfig oidc)
+    : sender_(std::move(sender)),
+      oidc_(std::move(oidc), sender_),
+      push_(sender_, config.push_contact, config.http_public),
+      previewer_({config.link_previews_allow, config.outbound_ca, config.outbound_proxy}),
+      origins_(config.http_public) {}
+
+void Integrations::set_cluster_hosts(const std::vector<std::string>& host_ports) {
+  sender_.set_cluster_hosts(host_ports);
+  previewer_.set_cluster_hosts(host_ports);
 }
 
 void Integrations::run(const std::string& request, const HealthSource& health, const Done& done) {
   api::ExternalRequest work;
   (void)work.ParsePartialFromString(request);
   if (work.has_delivery()) return deliver_webhook(sender_, work.delivery(), done);
+  const auto respond = [done](absl::StatusOr<api::ExternalResponse> result) {
+    done(result.ok() ? result->SerializePartialAsString() : with_status(result.status()));
+  };
+  if (work.has_new_vapid_key()) return push_.generate_key(respond);
+  if (work.has_check_push()) return push_.check(std::move(*work.mutable_check_push()), respond);
+  if (work.has_push()) return push_.send(std::move(*work.mutable_push()), respond);
+  if (work.has_link_preview()) return previewer_.fetch(work.link_preview(), respond);
   if (work.has_check_url()) {
     const absl::Status status = sender_.check_url(work.check_url());
     return done(with_status(status.ok() ? status : absl::InvalidArgumentError(status.message())));

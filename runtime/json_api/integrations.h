@@ -1,4 +1,5 @@
-// Carries out the ExternalWork of a process's nodes: webhook deliveries, single sign-on and the health report.
+// Carries out the ExternalWork of a process's nodes: webhook deliveries, push notifications, link previews, single
+// sign-on and the health report.
 #pragma once
 
 #include <atomic>
@@ -10,6 +11,8 @@
 #include "absl/status/statusor.h"
 #include "core/base/account_policy.h"
 #include "runtime/config/config.h"
+#include "runtime/json_api/link_previewer.h"
+#include "runtime/json_api/push_sender.h"
 #include "runtime/outbound/http_sender.h"
 #include "runtime/outbound/oidc.h"
 
@@ -24,21 +27,25 @@ class Integrations {
   // Provides the JSON of the admin commands `cluster` and `stats`.
   using HealthSource = std::function<void(std::function<void(const std::string& cluster, const std::string& stats)>)>;
 
-  // Checks the [accounts], [oidc] and [outbound] sections and reads the client secret. It contacts nobody.
+  // Checks the configuration of these services and reads the client secret. It contacts nobody.
   [[nodiscard]] static absl::StatusOr<std::unique_ptr<Integrations>> open(const Config& config);
 
-  Integrations(outbound::SenderConfig sender, outbound::OidcConfig oidc, std::vector<std::string> origins)
-      : sender_(std::move(sender)), oidc_(std::move(oidc), sender_), origins_(std::move(origins)) {}
+  Integrations(const Config& config, outbound::SenderConfig sender, outbound::OidcConfig oidc);
   ~Integrations() { sender_.stop(); }
 
   // Thread-safe. `request` is a serialized api.ExternalRequest.
   void run(const std::string& request, const HealthSource& health, const Done& done);
 
-  [[nodiscard]] outbound::HttpSender& sender() { return sender_; }
+  // Sets the peers, as HOST:PORT, which no outbound request may reach.
+  void set_cluster_hosts(const std::vector<std::string>& host_ports);
+
+  [[nodiscard]] boost::json::object push_attempts() const { return push_.attempts(); }
 
  private:
   outbound::HttpSender sender_;
   outbound::OidcClient oidc_;
+  PushSender push_;
+  LinkPreviewer previewer_;
   std::vector<std::string> origins_;            // http.public
   std::atomic<std::int64_t> logged_minute_{0};  // of the last logged failure of the identity provider
 };

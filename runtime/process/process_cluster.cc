@@ -159,7 +159,7 @@ void ProcessNodes::follow_map() {
   for (const state::Process& process : map_.processes()) {
     if (!process.address().empty() && process.standing() != state::Process::REMOVED) hosts.push_back(process.address());
   }
-  integrations_->sender().set_cluster_hosts(std::move(hosts));
+  integrations_->set_cluster_hosts(hosts);
   const auto has_key = [](const state::Process& process) { return !process.key().empty(); };
   if (!map_.invitations().empty() || std::ranges::any_of(map_.processes(), has_key)) {
     exchange_->links().expect_keys();

@@ -19,24 +19,22 @@ namespace json = boost::json;
 using logging::Level;
 
 ProcessNodes::ProcessNodes(const Config& config, std::shared_ptr<TlsContext> tls, std::shared_ptr<PeerTls> peer_tls,
-                           std::function<void(const absl::Status&)> failed)
+                           std::unique_ptr<Integrations> integrations, std::function<void(const absl::Status&)> failed)
     : config_(config),
       tls_(std::move(tls)),
       peer_tls_(std::move(peer_tls)),
       failed_(std::move(failed)),
-      started_(mono_now()) {}
+      started_(mono_now()),
+      integrations_(std::move(integrations)) {}
 
 // The links go before the reactors on whose loop they live.
 ProcessNodes::~ProcessNodes() {
-  integrations_.reset();  // its thread posts to the reactors
+  integrations_.reset();  // its threads post to the reactors
   exchange_.reset();
   reactors_.clear();
 }
 
 absl::Status ProcessNodes::open() {
-  auto integrations = Integrations::open(config_);
-  if (!integrations.ok()) return integrations.status();
-  integrations_ = *std::move(integrations);
   if (absl::Status status = storage::make_directory(config_.data_dir); !status.ok()) {
     return status;
   }
@@ -320,6 +318,7 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
               (*all)[place]["node"] = plan_.nodes[place].value();
             }
             (*all)[0]["files_missing"] = file_keeper_->missing();
+            (*all)[0]["push_attempts"] = integrations_->push_attempts();
             if (backup_) backup_->add_stats((*all)[0]);
             if (files_.objects) {
               ObjectCounts& counts = files_.objects->counts();

@@ -1,7 +1,7 @@
 // The nodes of one process: each its own reactor, thread, store and log thread; together one client port, one port for
 // peers, one admin socket, one life. Nothing else is shared between them.
 //
-//   ProcessNodes nodes(config, tls, peer_tls, stop_the_process);
+//   ProcessNodes nodes(config, tls, peer_tls, integrations, stop_the_process);
 //   nodes.open() -> listen() -> run(), which returns when a signal has stopped all.
 //
 // The first node's reactor runs on the caller's thread: it hears signals, the admin socket and the peer links.
@@ -42,7 +42,7 @@ class ProcessNodes final : private ReactorOwner {
  public:
   // `failed`: must end the process; from any thread.
   ProcessNodes(const Config& config, std::shared_ptr<TlsContext> tls, std::shared_ptr<PeerTls> peer_tls,
-               std::function<void(const absl::Status&)> failed);
+               std::unique_ptr<Integrations> integrations, std::function<void(const absl::Status&)> failed);
   ~ProcessNodes();
   ProcessNodes(const ProcessNodes&) = delete;
   ProcessNodes& operator=(const ProcessNodes&) = delete;

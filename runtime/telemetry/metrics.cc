@@ -96,6 +96,9 @@ constexpr Figure all_figures[] = {
     {"chasqui_object_store_total", MetricType::Counter, "object_store", 1, "event",
      "Object store activity by kind: files moved and restored, chunks fetched, objects deleted, and failures. Present "
      "only if `media.object_store` is set."},
+    {"chasqui_push_attempts_total", MetricType::Counter, "push_attempts", 1, "outcome",
+     "Attempts to send a push notification by outcome: accepted, gone (the subscription has ended), retry or "
+     "rejected."},
     {"chasqui_peer_links", MetricType::Gauge, "peer_links", 1, "", "Number of established connections to other nodes."},
     {"chasqui_peers", MetricType::Gauge, "peers", 1, "", "Expected number of connections to other nodes."},
     {"chasqui_peer_queued_bytes", MetricType::Gauge, "peer_queued_bytes", 1, "",

@@ -1,0 +1,61 @@
+#include "runtime/json_api/push_payload.h"
+
+#include <algorithm>
+
+#include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/json_api/json_codec.h"
+#include "runtime/outbound/encoding.h"
+#include "runtime/outbound/push_encryption.h"
+#include "runtime/outbound/url.h"
+
+namespace chasqui {
+namespace {
+
+constexpr std::size_t kClickOriginBytesMax = 300;
+
+boost::json::object push_notification(const api::PushMessage& message, const std::string& generic_text,
+                                      const std::string& origin) {
+  boost::json::object notification{{"title", "Chasqui"},
+                                   {"body", generic_text},
+                                   {"tag", message.is_test() ? "test" : "more"},
+                                   {"navigate", origin + "/"},
+                                   {"data", api::to_json(message)}};
+  if (message.chats().empty()) return notification;
+
+  const api::PushMessage::Chat& chat = message.chats(0);
+  const std::string& title = chat.title().empty() ? chat.sender() : chat.title();
+  const std::string& body = chat.text().empty() ? generic_text : chat.text();
+  const std::string conversation = absl::BytesToHexString(chat.conversation());
+  if (!title.empty()) notification["title"] = title;
+  notification["body"] = chat.title().empty() || chat.sender().empty() ? body : absl::StrCat(chat.sender(), ": ", body);
+  notification["tag"] = conversation;
+  notification["navigate"] = absl::StrCat(origin, "/#chat=", conversation, "/", chat.seq());
+  return notification;
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> click_origin(const std::string& requested, const std::vector<std::string>& origins) {
+  const auto url = outbound::parse_url(requested);
+  if (!origins.empty()) return url.ok() && std::ranges::count(origins, url->origin) > 0 ? url->origin : origins.front();
+  if (url.ok() && url->origin.size() <= kClickOriginBytesMax) return url->origin;
+  if (requested.empty()) return "";
+  return absl::InvalidArgumentError(
+      absl::StrCat("origin is ", outbound::quote_value(requested), ": use the form https://chat.example.org"));
+}
+
+std::string push_payload(api::PushMessage message, const std::string& generic_text, const std::string& origin) {
+  while (true) {
+    std::string payload =
+        boost::json::serialize(boost::json::object{{"web_push", 8030},
+                                                   {"mutable", true},
+                                                   {"app_badge", message.unread()},
+                                                   {"notification", push_notification(message, generic_text, origin)}});
+    if (payload.size() <= outbound::kPushPlaintextBytesMax || message.chats().empty()) return payload;
+    message.mutable_chats()->RemoveLast();
+    message.set_more(message.more() + 1);
+  }
+}
+
+}  // namespace chasqui
