@@ -3,6 +3,7 @@
 #include <cstdlib>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/routes.h"
 #include "core/api/rows.h"
@@ -46,7 +47,7 @@ void describe_content(const ConversationId& conversation, const client::Event& e
     out.set_type(Event::TIMER);
     out.set_timer_s(payload.timer().seconds());
   }
-  if (payload.has_link_preview()) {
+  if (payload.has_link_preview() && absl::StrContains(payload.text(), payload.link_preview().url())) {
     const client::LinkPreview& stored = payload.link_preview();
     LinkPreview& preview = *out.mutable_link_preview();
     preview.set_url(stored.url());

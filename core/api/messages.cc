@@ -3,6 +3,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/chats.h"
 #include "core/api/events.h"
@@ -87,6 +88,8 @@ Task<> send_message(Call& call, const SendRequest& request, Accepted& response) 
     file.set_height(attachment.height());
   }
   if (request.has_link_preview()) {
+    if (!absl::StrContains(request.text(), request.link_preview().url()))
+      co_await call.invalid("the text does not contain the link preview's URL: add the link, or omit the preview");
     client::LinkPreview& preview = *payload.mutable_link_preview();
     preview.set_url(request.link_preview().url());
     preview.set_title(request.link_preview().title());
@@ -109,7 +112,7 @@ Task<> edit_message(Call& call, const TextRequest& request, Accepted& response) 
   const auto current = decode<client::Payload>((target.edit.seq() != 0 ? target.edit : target.event).payload());
   client::Payload payload = payload_about(client::About::EDIT, request.seq());
   if (current.has_files()) *payload.mutable_files() = current.files();  // the edit changes only the caption
-  if (current.has_link_preview() && request.text().find(current.link_preview().url()) != std::string::npos)
+  if (current.has_link_preview() && absl::StrContains(request.text(), current.link_preview().url()))
     *payload.mutable_link_preview() = current.link_preview();
   co_await send_text(call, conversation, request.text(), std::move(payload), response);
 }

@@ -18,7 +18,7 @@ constexpr std::uint64_t request_events_max = 4;
 // This may return true for a reaction or for the user's own message, but never false for a message that notifies.
 bool may_notify(const ConversationId& conversation, const state::Index& before, const state::Index& after) {
   if (is_invitation(after)) return !is_invitation(before);
-  const client::Gate gate = gate_of(after, conversation);
+  const client::Gate gate = shard::gate_of(after, conversation);
   if (gate == client::BLOCKED || (gate == client::REQUEST && before.head() >= request_events_max)) return false;
   const bool has_advanced = after.head() > before.head() || after.mentions() > before.mentions();
   return has_advanced && after.head() > after.read() && counts_of(after).unread() > 0;

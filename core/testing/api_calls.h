@@ -9,6 +9,8 @@
 
 namespace chasqui::testing::api_test {
 
+using enum api::Operation;
+
 // Without a login, the request comes from the admin socket.
 inline CallId start(Nodes& world, const Login* login, api::Operation operation, const std::string& fields,
                     std::string key = {}) {

@@ -12,8 +12,6 @@
 namespace chasqui::testing::api_test {
 namespace {
 
-using enum api::Operation;
-
 // Returns the field that names the group in a request.
 std::string new_group(Nodes& world, const Login& owner, const std::string& member) {
   const auto created =

@@ -11,8 +11,6 @@ namespace {
 // Beto has accepted Ana and is subscribed.
 class PushDelivery : public ::testing::Test {
  protected:
-  using enum api::Operation;
-
   explicit PushDelivery(std::size_t nodes = 3, ShardCount shards = {8}) : world(nodes, shards) {
     world.on_external_work = [this](const std::string& bytes) { return serve(bytes); };
     world.run_for(seconds(5));
@@ -104,6 +102,15 @@ TEST_F(PushOnOneNode, retries_back_off_and_end_after_a_day) {
   EXPECT_LT(pushes.size(), 23U * 6);
   world.run_for(seconds(std::int64_t{2} * 3'600));
   EXPECT_EQ(pending(), 0U);
+}
+
+TEST_F(PushOnOneNode, a_subscription_lapses_after_90_days_without_renewal) {
+  constexpr std::int64_t day_s = 86'400;
+  world.run_for(seconds(89 * day_s));
+  write(ana, "in time", seconds(2 * day_s));
+  write(ana, "too late");
+  EXPECT_EQ(pushes.size(), 1U);
+  EXPECT_FALSE(body<api::PushStatus>(call(world, &beto, get_push, "")).is_subscribed());
 }
 
 TEST_F(PushOnOneNode, a_flood_is_combined_and_its_last_message_is_pushed) {
