@@ -81,6 +81,9 @@ int run(int argc, const char* const* argv) {
     case Command::Token: return chasqui::cli::run_token(options);
     case Command::Report: return chasqui::cli::run_report(options);
     case Command::Directory: return chasqui::cli::run_directory(options);
+    case Command::Chats: return chasqui::cli::run_chats(options);
+    case Command::OrganizeChat: return chasqui::cli::run_organize_chat(options);
+    case Command::Starred: return chasqui::cli::run_starred(options);
     case Command::Doctor: return chasqui::cli::run_doctor(options);
 
     case Command::Inbox: return chasqui::cli::run_inbox(options);

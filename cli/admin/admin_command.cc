@@ -131,9 +131,7 @@ absl::Status confirm_admin_action(const ApiClient& api, const AdminOptions& admi
     print_notice(retention_preview_text(*totals));
   }
   if (admin.is_confirmed) return absl::OkStatus();
-  const std::string question = absl::StrReplaceAll(admin.action->question, request.placeholders);
-  if (!is_interactive()) return usage_error(question + " Pass --yes to confirm without a terminal.");
-  return ask_yes_or_no(question) ? absl::OkStatus() : absl::FailedPreconditionError("nothing was changed");
+  return require_confirmation(absl::StrReplaceAll(admin.action->question, request.placeholders));
 }
 
 absl::Status print_admin_list(const ApiClient& api, const Options& options, const AdminRequest& request) {

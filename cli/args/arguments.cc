@@ -20,7 +20,6 @@
 namespace chasqui::cli {
 namespace {
 
-constexpr const char* who_words = "Username (@ is optional), or a group's title or ID, or a prefix of the title or ID";
 constexpr const char* footer =
     "Exit codes: 0 success, 1 request failed (code and message on stderr), 2 usage error, 3 server unreachable or "
     "timeout.\n"
@@ -265,6 +264,7 @@ std::unique_ptr<CLI::App> make_grammar(Options& options) {
     options.text = absl::StrJoin(*words, " ");
   });
 
+  add_organizing_commands(*grammar, options);
   add_group_command(*grammar, options);
   add_people_commands(*grammar, options);
   add_admin_command(*grammar, options);

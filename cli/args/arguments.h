@@ -18,6 +18,9 @@ void add_cluster_command(CLI::App& grammar, Options& options);
 // Adds `chasqui admin` and its actions (arguments_admin.cc). Parsing fills `options.admin`.
 void add_admin_command(CLI::App& grammar, Options& options);
 
+// Adds `chats`, `mute`, `archive`, `star` and related commands (arguments_chats.cc). Parsing fills `options.chats`.
+void add_organizing_commands(CLI::App& grammar, Options& options);
+
 // Adds --limit, --all and --cursor to a command that prints a list.
 void add_paging_options(CLI::App& command, Options& options);
 

@@ -16,12 +16,6 @@ void add_who(CLI::App& sub, Options& options) {
   sub.add_option("WHO", options.who, "Username (@ is optional)")->required();
 }
 
-void add_seq(CLI::App& sub, Options& options) {
-  sub.add_option("SEQ", options.seq, "Sequence number of the message, as shown by `chasqui history --numbers`")
-      ->required()
-      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 62));
-}
-
 // Words are one text, as with send.
 void join_words(CLI::App& sub, Options& options, Command command) {
   sub.final_callback([&options, command] {  // takes the place of add_command()'s
@@ -173,6 +167,12 @@ void add_people(CLI::App& grammar, Options& options) {
 }
 
 }  // namespace
+
+void add_seq(CLI::App& sub, Options& options) {
+  sub.add_option("SEQ", options.seq, "Sequence number of the message, as shown by `chasqui history --numbers`")
+      ->required()
+      ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{1} << 62));
+}
 
 void add_message_commands(CLI::App& grammar, Options& options) {
   add_about(grammar, options);

@@ -7,6 +7,11 @@
 
 namespace chasqui::cli {
 
+constexpr const char* who_words = "Username (@ is optional), or a group's title or ID, or a prefix of the title or ID";
+
+// Adds the required operand SEQ.
+void add_seq(CLI::App& sub, Options& options);
+
 // A command of the grammar, which falls back on the common options.
 CLI::App* add_command(CLI::App& grammar, Options& options, Command command, const char* name, const char* description);
 

@@ -56,7 +56,36 @@ enum class Command {
   Totp,
   Token,
   Report,
-  Directory
+  Directory,
+  Chats,
+  OrganizeChat,
+  Starred
+};
+
+enum class ChatAction {
+  Mute,
+  Unmute,
+  Archive,
+  Unarchive,
+  Pin,
+  Unpin,
+  MarkUnread,
+  MarkRead,
+  Clear,
+  Delete,
+  Star,
+  Unstar
+};
+
+// `chasqui chats`, and the commands that organize a chat.
+struct ChatOptions {
+  ChatAction action = ChatAction::Mute;
+  std::uint32_t mute_for_s = 0;  // 0: indefinitely
+  bool allows_mentions = false;
+  bool is_confirmed = false;
+  bool only_unread = false;
+  bool only_groups = false;
+  bool lists_archived = false;
 };
 
 // `chasqui group ACTION ...`; what belongs to which action says arguments_group.cc.
@@ -155,6 +184,7 @@ struct Options {
   bool others_out = false;  // password: the other devices are logged out
   std::string request;      // api: a ClientFrame in JSON
 
+  ChatOptions chats;
   AdminOptions admin;
   std::string link;    // an invitation or password reset link, or only its token
   std::string totp;    // a TOTP code or a recovery code

@@ -92,6 +92,7 @@ class Chat {
     tail_timer_.async_wait([this, alive = std::weak_ptr<int>(alive_)](boost::system::error_code error) {
       if (!error && !alive.expired()) begin_offline();
     });
+    device_.when_synced([this] { device_.reset_unread_mark(conversation_); });
     if (device_.is_synced()) ask_tail();  // else when it is: then all that was missed is here
   }
 
@@ -475,7 +476,7 @@ class Chat {
       screen_.show_message(conversation_, event, device_.me().handle, names_);
     } else if (sender == device_.me().user) {
       if (!is_pending_own(event)) show_earlier_own(event);
-      own_events_[event.seq()] = event.blobs().empty() ? client::Event() : event;
+      own_events_[event.seq()] = event;
       if (own_events_.size() > own_max) own_events_.erase(own_events_.begin());
     } else {
       name_day(event.time_ms());

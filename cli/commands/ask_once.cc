@@ -24,6 +24,13 @@ absl::StatusOr<json::object> ask_for(const Options& options, json::object reques
   return found;
 }
 
+absl::StatusOr<std::string> resolve_conversation(const Options& options) {
+  if (const auto id = ConversationId::from_hex(options.who)) return id->hex();  // a deleted account has no username
+  const auto found = ask_for(options, {{"place", json::object{{"who", options.who}}}}, "place");
+  if (!found.ok()) return found.status();
+  return string_at(*found, "conversation");
+}
+
 absl::StatusOr<client::ServerFrame> send_request(const Options& options, const client::ClientFrame& frame) {
   const json::object body{{"base64", absl::Base64Escape(frame.SerializeAsString())}};
   const absl::StatusOr<json::object> reply = ask_for(options, {{"frame", body}}, "frame");

@@ -27,6 +27,9 @@ int ask_once(const Options& options, boost::json::object request) {
 [[nodiscard]] absl::StatusOr<boost::json::object> ask_for(const Options& options, boost::json::object request,
                                                           const char* kind);
 
+// Returns the ID of the conversation that `options.who` names. Only the device can resolve a group's title.
+[[nodiscard]] absl::StatusOr<std::string> resolve_conversation(const Options& options);
+
 // Sends a request without client state (Client::request) and waits for its response.
 [[nodiscard]] absl::StatusOr<client::ServerFrame> send_request(const Options& options,
                                                                const client::ClientFrame& frame);

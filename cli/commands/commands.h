@@ -34,6 +34,9 @@ int run_totp(const Options& options);
 int run_token(const Options& options);
 int run_report(const Options& options);
 int run_directory(const Options& options);
+int run_chats(const Options& options);
+int run_organize_chat(const Options& options);  // mute, archive, star and the other ChatActions
+int run_starred(const Options& options);
 int run_doctor(const Options& options);
 
 }  // namespace chasqui::cli

@@ -1,5 +1,6 @@
 // export: all that the account holds, as JSON lines: what its owner shows and has set, the devices, and each
 // conversation with all its messages. What one command prints elsewhere with --json is a line here.
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
 #include <deque>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/commands/chat_list.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/file_command.h"
 #include "cli/format/outcome.h"
@@ -51,6 +53,20 @@ absl::Status download_files(const Options& options, const std::vector<ExportedFi
       line["name"] = file.name();
       std::printf("%s\n", json::serialize(json::object{{status.ok() ? "file" : "error", line}}).c_str());
     }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status export_chat_settings(const Options& options) {
+  const absl::StatusOr<ApiClient> api = ApiClient::logged_in(options);
+  if (!api.ok()) return api.status();
+  const absl::StatusOr<std::vector<ListedChat>> chats = fetch_chats(*api);
+  if (absl::IsUnimplemented(chats.status())) return absl::OkStatus();  // an older server has no settings
+  if (!chats.ok()) return chats.status();
+  for (const ListedChat& chat : *chats) {
+    const bool has_flag = std::ranges::any_of(chat.settings, [](const auto& member) { return member.value() == true; });
+    if (!has_flag && numbers_at(chat.settings, "starred").empty()) continue;
+    print_json_line({{"chat", json::object{{"conversation", chat.id}, {"settings", chat.settings}}}});
   }
   return absl::OkStatus();
 }
@@ -148,6 +164,7 @@ int run_export(const Options& options) {
     status = exporter.run();
     messages = exporter.messages();
     session->reset();  // other commands can run during the downloads
+    if (status.ok()) status = export_chat_settings(options);
     if (status.ok() && !files.empty()) status = download_files(options, files);
   }
   if (status.ok() && std::fflush(stdout) != 0)

@@ -33,10 +33,9 @@ absl::Status submit_report(const Options& options) {
   if (options.seq == 0) {
     request["user"] = options.who;
   } else {
-    // Only the device can resolve a group's title.
-    const auto found = ask_for(options, {{"place", json::object{{"who", options.who}}}}, "place");
+    const absl::StatusOr<std::string> found = resolve_conversation(options);
     if (!found.ok()) return found.status();
-    request["conversation"] = string_at(*found, "conversation");
+    request["conversation"] = *found;
     request["seq"] = options.seq;
   }
   const absl::StatusOr<ApiClient> api = ApiClient::logged_in(options);

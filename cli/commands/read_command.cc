@@ -1,7 +1,5 @@
 // history and inbox: both print messages, as lines or as JSON objects. The inbox marks as shown only what has reached
 // stdout.
-#include <unistd.h>
-
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
@@ -11,13 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/commands/commands.h"
-#include "cli/format/event_text.h"
+#include "cli/commands/message_printer.h"
 #include "cli/format/outcome.h"
-#include "cli/format/printable.h"
 #include "cli/ipc/channel.h"
 #include "cli/ipc/session.h"
-#include "cli/terminal/style.h"
-#include "cli/terminal/terminal_pictures.h"
 
 namespace chasqui::cli {
 namespace {
@@ -28,11 +23,7 @@ constexpr std::uint64_t finish_id = 2;
 
 class Reader {
  public:
-  Reader(Session& session, const Options& options)
-      : session_(session),
-        options_(options),
-        style_(Style::choose(options.color, STDOUT_FILENO)),
-        pictures_(TerminalPictures::choose(options.color)) {}
+  Reader(Session& session, const Options& options) : session_(session), options_(options), printer_(options) {}
 
   int run(json::object request) {
     session_.channel().listen([this](const json::object& reply) { on_reply(reply); },
@@ -60,7 +51,7 @@ class Reader {
     if (const absl::Status status = error_of(reply); !status.ok()) return session_.finish(status);
     if (!follows_) session_.progress();
     if (const json::object* message = object_at(reply, "message")) {
-      print(*message);
+      printer_.print(*message);
       note(*message);
     } else if (const json::object* skip = object_at(reply, "skip")) {
       note(*skip);
@@ -70,30 +61,6 @@ class Reader {
       session_.finish(absl::OkStatus());
     }
     if (follows_) tell_shown();
-  }
-
-  void print(const json::object& message) {
-    if (options_.json) {
-      std::printf("%s\n", json::serialize(message).c_str());
-      return;
-    }
-    const auto time_ms = static_cast<std::int64_t>(number_at(message, "time_ms"));
-    if (options_.numbers) std::printf("%5llu  ", static_cast<unsigned long long>(number_at(message, "seq")));
-    std::printf(
-        "%s  %s %s%s\n", style_.dim(date_time(time_ms)).c_str(),
-        style_.other(introduced(string_at(message, "from_name"), string_at(message, "from")) + where(message) + ":")
-            .c_str(),
-        shown_text(corrected(message)).c_str(), message.contains("edited_by") ? " (edited)" : "");
-    std::fputs(pictures_.show(corrected(message)).bytes.c_str(), stdout);
-  }
-
-  // In the inbox all conversations meet: "ana in Football", and of what one wrote on another device "ana to beto".
-  [[nodiscard]] std::string where(const json::object& message) const {
-    const std::string with = string_at(message, "with");
-    if (options_.command != Command::Inbox || with == string_at(message, "from")) return {};
-    if (!with.empty()) return " to " + printable(with);
-    const std::string title = string_at(message, "title");
-    return title.empty() ? " in group " + string_at(message, "conversation") : " in " + printable(title, " ");
   }
 
   void note(const json::object& place) {
@@ -121,8 +88,7 @@ class Reader {
 
   Session& session_;
   const Options& options_;
-  Style style_;
-  TerminalPictures pictures_;
+  MessagePrinter printer_;
   bool follows_ = false;
   std::map<std::string, std::uint64_t> printed_;  // by conversation, up to which seq, and not yet told
 };

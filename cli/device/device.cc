@@ -244,6 +244,16 @@ void Device::when_online(std::function<void()> go) {
   offline_.push_back(std::move(go));
 }
 
+// The change bypasses the journal. A short command can exit before the confirmation, and the next one would then repeat
+// the change and remove a newer mark. If the request fails, the mark just stays.
+void Device::reset_unread_mark(const ConversationId& conversation) {
+  if (!client().chat_settings(conversation).is_marked_unread()) return;
+  client::ClientFrame frame;
+  frame.mutable_change_chat()->set_conversation(conversation.str());
+  frame.mutable_change_chat()->set_is_marked_unread(false);
+  transport_->request(frame, [](const client::Response&) {});
+}
+
 void Device::watch(const std::vector<UserId>& users) {
   for (const UserId user : users) {
     std::erase(watched_, user);

@@ -77,6 +77,8 @@ class Device {
   void with_titles(const std::vector<ConversationId>& conversations, WithTitles done);
   // From now on PresenceHeard and TypingHeard of that user, too; of the last bounds::watched_max.
   void watch(const std::vector<UserId>& users);
+  // Undoes "mark as unread", because the user has opened or read the chat.
+  void reset_unread_mark(const ConversationId& conversation);
   // The user's handle; "#ID" if the server does not tell.
   void name_of(UserId user, std::function<void(const std::string&)> done);
   // What the server says of them now, once there is a connection. Unavailable: it broke meanwhile.

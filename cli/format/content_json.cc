@@ -131,6 +131,13 @@ absl::Status read_votes(const json::array& votes, Payload& payload) {
   return absl::OkStatus();
 }
 
+json::object link_preview_object(const client::LinkPreview& preview) {
+  json::object object{{"url", preview.url()}, {"title", preview.title()}};
+  if (!preview.description().empty()) object["description"] = preview.description();
+  if (!preview.image().empty()) object["image"] = absl::Base64Escape(preview.image());
+  return object;
+}
+
 }  // namespace
 
 absl::StatusOr<Payload> payload_of(const json::object& object) {
@@ -221,6 +228,13 @@ void add_content(const Payload& payload, json::object& object) {
     object["mentions"] = std::move(users);
   }
   if (payload.forwards() > 0) object["forwards"] = payload.forwards();
+  if (describes_link_in(payload.link_preview(), payload.text())) {
+    object["link_preview"] = link_preview_object(payload.link_preview());
+  }
+}
+
+bool describes_link_in(const client::LinkPreview& preview, std::string_view message) {
+  return !preview.url().empty() && message.find(preview.url()) != std::string_view::npos;
 }
 
 std::string_view content_kind(const Payload& payload) {

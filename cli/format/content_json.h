@@ -5,6 +5,7 @@
 // {"files": [{"hash", "size", "type", "name", "width"?, "height"?, "duration_ms"?, "preview"?}, ...], "caption"}
 // {"mentions": ["USER", ...]}   {"forwards": 2}. Ids of users are decimal strings; degrees are, too: they stay exact. A
 // preview is a small picture (JPEG, PNG or WebP) in base64.
+// {"link_preview": {"url", "title", "description"?, "image"?}} appears only if the text contains the URL.
 #pragma once
 
 #include <boost/json.hpp>
@@ -26,6 +27,7 @@ namespace chasqui::cli {
 [[nodiscard]] boost::json::object file_object(const client::Attachment& file);
 // The other way round, without text and about.
 void add_content(const client::Payload& payload, boost::json::object& object);
+[[nodiscard]] bool describes_link_in(const client::LinkPreview& preview, std::string_view message);
 // "place", "contact", ...: what stands where a text would; "" if it is one, or nothing.
 [[nodiscard]] std::string_view content_kind(const client::Payload& payload);
 // "[place -12.0464, -77.0428]": likewise, in words. Of a vote: what was chosen.

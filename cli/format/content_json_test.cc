@@ -36,6 +36,20 @@ TEST(ContentJson, a_poll_and_a_vote_count_from_one) {
   EXPECT_EQ(again(R"({"about":"vote","seq":3,"votes":[13]})"), "INVALID_ARGUMENT");
 }
 
+TEST(ContentJson, a_link_preview_appears_only_beside_its_link) {
+  client::Payload payload;
+  payload.mutable_link_preview()->set_url("https://example.org");
+  payload.mutable_link_preview()->set_title("Title");
+  payload.mutable_link_preview()->set_image("PNG");
+  payload.set_text("see https://example.com");
+  json::object shown;
+  add_content(payload, shown);
+  EXPECT_TRUE(shown.empty());
+  payload.set_text("see https://example.org");
+  add_content(payload, shown);
+  EXPECT_EQ(json::serialize(shown), R"({"link_preview":{"url":"https://example.org","title":"Title","image":"UE5H"}})");
+}
+
 TEST(ContentJson, a_duration_is_typed_with_its_unit) {
   EXPECT_EQ(parse_seconds("30s"), 30U);
   EXPECT_EQ(parse_seconds("10m"), 600U);

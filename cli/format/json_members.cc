@@ -47,6 +47,18 @@ std::vector<std::string> strings_at(const json::object& object, const char* name
   return elements;
 }
 
+std::vector<std::uint64_t> numbers_at(const json::object& object, const char* name) {
+  std::vector<std::uint64_t> numbers;
+  const json::value* array = object.if_contains(name);
+  if (array == nullptr || !array->is_array()) return numbers;
+  for (const json::value& element : array->get_array()) {
+    boost::system::error_code error;
+    const auto number = element.to_number<std::uint64_t>(error);
+    if (!error) numbers.push_back(number);
+  }
+  return numbers;
+}
+
 std::string scalar_text(const json::value& value) {
   return value.is_string() ? std::string(value.get_string()) : json::serialize(value);
 }

@@ -16,6 +16,7 @@ namespace chasqui::cli {
 // The elements of an array member. Those of another type are skipped.
 [[nodiscard]] std::vector<boost::json::object> objects_at(const boost::json::object& object, const char* name);
 [[nodiscard]] std::vector<std::string> strings_at(const boost::json::object& object, const char* name);
+[[nodiscard]] std::vector<std::uint64_t> numbers_at(const boost::json::object& object, const char* name);
 
 // A string without its quotes, or any other value as JSON.
 [[nodiscard]] std::string scalar_text(const boost::json::value& value);

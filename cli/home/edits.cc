@@ -3,6 +3,9 @@
 #include <cstddef>
 #include <map>
 
+#include "cli/format/content_json.h"
+#include "core/base/bounds.h"
+
 namespace chasqui::cli {
 
 client::Event edited(const client::Event& message, const client::Event& edit) {
@@ -35,7 +38,10 @@ void take_edits(std::vector<client::Event>& events) {
 
 void keep_attachments(const client::Event& target, client::Payload& edit) {
   client::Payload original;
-  if (!edit.has_text() || !original.ParseFromString(target.payload()) || !original.has_files()) return;
+  if (!edit.has_text() || !original.ParseFromString(target.payload())) return;
+  if (describes_link_in(original.link_preview(), edit.text())) *edit.mutable_link_preview() = original.link_preview();
+  if (edit.ByteSizeLong() > Limits().message_bytes_max) edit.clear_link_preview();  // the text has priority
+  if (!original.has_files()) return;
   original.mutable_files()->set_caption(edit.text());
   *edit.mutable_files() = std::move(*original.mutable_files());
 }

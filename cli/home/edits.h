@@ -16,6 +16,7 @@ namespace chasqui::cli {
 void take_edits(std::vector<client::Event>& events);
 
 // An edit replaces the whole content. If `target` has attachments, this turns the text of `edit` into their caption.
+// It also keeps the preview of a link that is still in the text.
 void keep_attachments(const client::Event& target, client::Payload& edit);
 
 }  // namespace chasqui::cli

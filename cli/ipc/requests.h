@@ -104,6 +104,7 @@ class Requests : public std::enable_shared_from_this<Requests> {
   void with_shown_names(Users users, NamesOfUsers names, std::function<void(const NamesOfUsers&)> done);
   // requests_read.cc
   void history(std::uint64_t id, const boost::json::object& request);
+  void ask_hidden(const std::shared_ptr<HistoryWalk>& walk);
   void ask_page(const std::shared_ptr<HistoryWalk>& walk);
   void on_page(const std::shared_ptr<HistoryWalk>& walk, const client::HistoryDone& done);
   void say_events(HistoryWalk& walk, const client::HistoryPage& page);

@@ -36,6 +36,7 @@ struct Requests::HistoryWalk {
   Seq position;         // exclusive: events above it, or with newest below it (0: from the head)
   std::uint64_t left = 0;
   std::vector<client::Event> gathered;  // with newest: later pages come before
+  SeqRanges hidden;
 };
 
 void Requests::history(std::uint64_t id, const json::object& request) {
@@ -48,14 +49,27 @@ void Requests::history(std::uint64_t id, const json::object& request) {
   if (walk->newest) walk->left = std::min(walk->left, history_newest_max);
   if (const auto conversation = ConversationId::from_hex(string_at(request, "conversation"))) {
     walk->conversation = *conversation;
-    return ask_page(walk);
+    return ask_hidden(walk);
   }
   find(string_at(request, "who"), [weak = weak_from_this(), walk](absl::StatusOr<ConversationId> conversation) {
     const auto self = weak.lock();
     if (!self) return;
     if (!conversation.ok()) return self->reply_(error_reply(walk->id, conversation.status()));
     walk->conversation = *conversation;
-    self->ask_page(walk);
+    self->ask_hidden(walk);
+  });
+}
+
+// History does not wait for the sync, so the journal may not know yet that the chat was cleared.
+void Requests::ask_hidden(const std::shared_ptr<HistoryWalk>& walk) {
+  client::ClientFrame frame;
+  frame.mutable_ask_hidden()->set_conversation(walk->conversation.str());
+  device_.transport().request(frame, [this, weak = weak_from_this(), walk](const client::Response& response) {
+    const auto self = weak.lock();
+    if (!self) return;
+    if (passes(response.status)) return later([this, walk] { ask_hidden(walk); });
+    walk->hidden = SeqRanges::from(response.frame.hidden().ranges()).value_or(SeqRanges());
+    ask_page(walk);
   });
 }
 
@@ -102,7 +116,7 @@ void Requests::say_events(HistoryWalk& walk, const client::HistoryPage& page) {
   if (!walk.is_raw) take_edits(now);
   const std::uint64_t last = events.empty() ? 0 : events.back().seq();
   for (std::size_t i = 0; i < events.size(); ++i) {
-    if (events[i].withheld()) continue;
+    if (events[i].withheld() || walk.hidden.contains(Seq(events[i].seq()))) continue;
     const Seq edit(walk.is_raw || events[i].edited_by() <= last ? 0 : events[i].edited_by());
     say_event(walk.id, walk.conversation, events[i], now[i], &page, edit);
   }
@@ -151,6 +165,7 @@ void Requests::inbox_from_journal() {
 // What an earlier command has shown and not marked.
 void Requests::read_what_was_shown() {
   for (const ConversationId& conversation : device_.client().conversations()) {
+    device_.reset_unread_mark(conversation);
     const Seq shown = device_.client().shown(conversation);
     if (!shown) continue;
     device_.transport().call([&](client::Client& client, Now now, client::Outputs& out) {

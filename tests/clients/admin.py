@@ -178,6 +178,7 @@ def help_and_completion(site: Organization) -> None:
     assert subcommands("backup") == ["create", "list", "verify", "prune", "restore"]
     assert complete("--home admin --json admin --data-dir bot user res") == ["restore", "reset-password"]
     assert complete("admin bot token alerts --sc") == ["--scope"]
+    assert complete("pin") == ["pin", "pin-chat"] and complete("mute beto --ex") == ["--except-mentions"]
     assert subcommands("admin") == ["user", "invitation", "bot", "report", "retention", "audit", "health"]
     for topic in subcommands("admin"):
         for action in subcommands(f"admin {topic}") or [""]:

@@ -1,0 +1,142 @@
+#!/usr/bin/env python3
+"""Tests of the commands that organize chats. Usage: chats.py BIN_DIR SCENARIO"""
+
+import contextlib
+import pathlib
+import re
+import subprocess
+import time
+from typing import Any, Iterator
+
+from organization import PASSWORD, Organization, run_scenario, wait_for
+
+
+def open_with_chats(site: Organization) -> None:
+    """Gives ana a second device, a read chat with beto, and a group with one unread message."""
+    site.open("beto")
+    site.cli("laptop", "login", "ana", *PASSWORD)
+    site.cli("ana", "send", "beto", text="one\ntwo\nthree\n")
+    group = site.cli("beto", "group", "create", "Sunday football", "ana").stdout.strip()
+    site.cli("beto", "send", group, "who brings the ball?")
+    wait_for("ana has the message", lambda: names(site, "--unread") == ["Sunday football"])
+
+
+def names(site: Organization, *filters: str, home: str = "laptop") -> list[str]:
+    return [chat.get("with") or chat["title"] for chat in site.objects(home, "chats", *filters)]
+
+
+def texts(site: Organization, home: str, *arguments: str) -> list[str]:
+    return [message.get("now", message)["text"] for message in site.objects(home, *arguments)]
+
+
+def change(site: Organization, *arguments: object) -> Any:
+    [result] = site.objects("ana", *arguments)
+    return result["settings"]
+
+
+@contextlib.contextmanager
+def running_chat(site: Organization, who: str) -> Iterator[None]:
+    output = pathlib.Path("chat.txt")
+    command = [site.programs / "chasqui", "--home", "ana", "chat", who]
+    with output.open("w") as file, subprocess.Popen(command, stdin=subprocess.PIPE, stdout=file, stderr=file) as chat:
+        wait_for("the chat is open", lambda: "online" in output.read_text())
+        yield
+    assert chat.returncode == 0, output.read_text()
+
+
+def settings(site: Organization) -> None:
+    open_with_chats(site)
+    released_output = site.cli("laptop", "conversations").stdout
+    assert names(site, "--groups") == ["Sunday football"]
+    assert site.cli("ana", "pin-chat", " @Beto\n").stdout == "The chat is pinned.\n"
+    assert site.cli("ana", "mute", "sunday", "--except-mentions").stdout == "The chat is muted except for mentions.\n"
+    assert site.cli("laptop", "chats").stdout.splitlines() == [
+        "CHAT             TYPE    UNREAD  STATUS",
+        "beto             direct  0       pinned",
+        "Sunday football  group   1       muted except for mentions",
+    ]
+    assert not re.search("pinned|muted", site.cli("beto", "chats").stdout)
+
+    before = time.time()
+    muted = change(site, "mute", "sunday", "--for", " 8h ")
+    assert before - 5 < muted["muted_until_ms"] / 1000 - 8 * 3600 < time.time() + 5 and not muted["allows_mentions"]
+    assert re.search(r"muted until \d{4}-", site.cli("laptop", "chats").stdout)
+    exported = [line["chat"] for line in site.objects("laptop", "export") if "chat" in line]
+    assert [chat["settings"] for chat in exported] == [chat["settings"] for chat in site.objects("laptop", "chats")]
+    assert not change(site, "unmute", "sunday")["is_muted"]
+    assert not change(site, "unpin-chat", "beto")["is_pinned"]
+
+    site.cli("ana", "archive", "sunday")
+    assert (names(site), names(site, "--archived", "--unread", "--groups")) == (["beto"], ["Sunday football"])
+    assert site.cli("laptop", "chats").stderr == "To list 1 archived chat, pass --archived.\n"
+    assert site.cli("laptop", "conversations").stdout == released_output
+    site.cli("ana", "unarchive", "sunday")
+    assert site.cli("laptop", "chats", "--archived").stderr == "No chats found.\n"
+
+    site.cli("ana", "mark-read", "sunday")
+    wait_for("the group is read", lambda: not names(site, "--unread"))
+    for reading in (("mark-read", "beto"), ("inbox", "--read"), ("chat", "beto")):
+        site.cli("ana", "mark-unread", "beto")
+        site.cli("ana", "inbox")
+        assert names(site, "--unread") == ["beto"]
+        site.cli("ana", *reading)
+        wait_for(f"{reading} has removed the mark", lambda: not names(site, "--unread"))
+
+    for duration in ("8", "off", "0s", "367d"):
+        assert f"invalid duration '{duration}'" in site.cli("ana", "mute", "beto", "--for", duration, code=2).stderr
+    for command in (("archive", "nobody"), ("archive", "ana"), ("mark-read", "ana"), ("delete-chat", "ana", "--yes")):
+        assert "NOT_FOUND" in site.cli("ana", *command, code=1).stderr
+    site.stop(1)
+    site.cli("ana", "--timeout", 1, "archive", "beto", code=3)
+
+
+def stars_and_clearing(site: Organization) -> None:
+    open_with_chats(site)
+    assert site.cli("ana", "starred").stderr == "No starred messages.\n"
+    with running_chat(site, "beto"):  # Another process holds the home.
+        for seq in (3, "#1", 2):
+            site.cli("ana", "star", "beto", seq)
+        assert change(site, "unstar", "beto", 2)["starred"] == [1, 3]
+        assert site.cli("ana", "star", "sunday", 2).stdout == "Message 2 is starred.\n"
+        site.cli("ana", "star", "beto", 99, code=1)
+        site.cli("ana", "edit", "beto", 1, "first")
+        assert sorted(texts(site, "ana", "starred")) == ["first", "three", "who brings the ball?"]
+        assert re.fullmatch(r" +2  \S+ \S+  beto in Sunday football: who brings the ball\?\n", site.cli("ana", "starred", "sunday").stdout)
+        site.cli("ana", "delete", "beto", 3)
+        assert texts(site, "laptop", "starred", "beto") == ["first"]
+
+        for command in ("clear-chat", "delete-chat"):
+            assert re.search('"Sunday football".*--yes', site.cli("ana", command, "sun", code=2).stderr)
+        site.on_terminal("ana", "clear-chat", "beto", prompt="[y/N]", answer=lambda _: "", code=1)
+        assert "two" in texts(site, "ana", "history", "beto")
+        site.on_terminal("ana", "clear-chat", "beto", prompt="[y/N]", answer=lambda _: "y")
+        for home in ("ana", "laptop"):
+            assert texts(site, home, "history", "beto") == []
+    assert texts(site, "laptop", "starred") == list(filter(None, texts(site, "laptop", "inbox"))) == ["who brings the ball?"]
+    assert "two" in texts(site, "beto", "history", "ana") and "beto" in names(site)
+
+    assert change(site, "delete-chat", "beto", "--yes")["is_deleted"]
+    assert names(site) == ["Sunday football"]
+    site.cli("beto", "send", "ana", "still there?")
+    wait_for("the chat has returned", lambda: "beto" in names(site))
+    assert texts(site, "ana", "history", "beto") == ["still there?"]
+
+    site.cli("ana", "star", "beto", 6)
+    site.cli("beto", "group", "delete", "sunday")
+    assert "still there?" in texts(site, "ana", "starred"), "a deleted group does not hide the other stars"
+
+
+def link_previews(site: Organization) -> None:
+    site.open()
+    preview = {"url": "https://example.org/a", "title": "A page", "description": "About it"}
+    message = {"to": "ana", "text": f"see {preview['url']}", "link_preview": preview}
+    assert site.http("/v1/messages", site.cli("ana", "token").stdout, message)[0] == 201
+    assert site.objects("ana", "inbox")[0]["link_preview"] == preview
+    assert site.cli("ana", "history", "ana").stdout.endswith("ana: see https://example.org/a\n")
+    for text, expected in ((f"read {preview['url']}", preview), ("never mind", None)):
+        site.cli("ana", "edit", "ana", 1, text)
+        assert site.objects("ana", "history", "ana")[0]["now"].get("link_preview") == expected
+
+
+if __name__ == "__main__":
+    run_scenario(globals())
