@@ -7,17 +7,18 @@ import { test } from 'node:test';
 import { Operator } from './harness/client.ts';
 import { end, freePort, programPath, run, start, temporaryFolder, until } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
+import { Site } from './harness/site.ts';
 import { password, register } from './harness/users.ts';
 
 const botPort = String(await freePort());
-const server = await Server.start({ 'outbound.allow': [`http://127.0.0.1:${botPort}`] });
+const site = await Site.start();
+const server = await Server.start({ ...site.settings, 'outbound.allow': [`http://127.0.0.1:${botPort}`] });
 const folder = temporaryFolder();
 
 function examples(page: string, language: string): string[] {
-  const text = readFileSync(`../../docs/using/${page}`, 'utf8').replace(
-    /http:\/\/127\.0\.0\.1:8080|\b9000\b/g,
-    (match) => (match === '9000' ? botPort : server.url),
-  );
+  const text = readFileSync(`../../docs/using/${page}`, 'utf8')
+    .replace(/http:\/\/127\.0\.0\.1:8080|\b9000\b/g, (match) => (match === '9000' ? botPort : server.url))
+    .replace(/^link=.*/m, `link=${site.publish('<title>Example</title>')}`);
   return [...text.matchAll(/```(\w+)\n(.*?)```/gs)].flatMap(([, name, code = '']) => (name === language ? [code] : []));
 }
 
@@ -29,13 +30,14 @@ function shell(...scripts: string[]): Promise<string> {
 
 await shell(`chasqui register ana --password-file - <<<'${password}'`);
 await new Operator(server).call('set_admin', { user: 'ana', is_admin: true });
-const [beto] = [await register(server, { handle: 'beto' }), await register(server, { handle: 'carla' })];
+const [beto, carla] = [await register(server, { handle: 'beto' }), await register(server, { handle: 'carla' })];
 
 test('the_curl_examples_work', async () => {
   const report = randomBytes(2_000_000);
   writeFileSync(`${folder}/report.pdf`, report);
   assert.match(await shell(...examples('http_api.md', 'sh')), /ana: Build 1842 passed\nana: hi\n/);
   assert.deepEqual(await beto.texts('ana'), ['Build 1842 passed', 'Are you there?', 'Nightly report']);
+  assert.equal((await carla.call('get_message', { conversation: 'ana', seq: 1 })).link_preview?.title, 'Example');
   assert(readFileSync(`${folder}/copy.pdf`).equals(report));
 });
 

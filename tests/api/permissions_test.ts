@@ -1,6 +1,6 @@
 // Tries every operation of the served document as every kind of caller. An operation without a rule below fails.
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { createECDH, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
 import { URI } from 'otpauth';
@@ -10,6 +10,7 @@ import { Endpoint } from './harness/endpoint.ts';
 import { appendToUpload, createUpload, headerOf, sendFile, tusHeaders } from './harness/files.ts';
 import { type OperationId, routes } from './harness/openapi.ts';
 import { Server } from './harness/server.ts';
+import { Site } from './harness/site.ts';
 import {
   allScopes,
   hashOf,
@@ -24,7 +25,12 @@ import {
 } from './harness/users.ts';
 
 const endpoint = await Endpoint.start();
-const server = await Server.start({ 'accounts.directory': true, 'outbound.allow': [endpoint.origin] });
+const site = await Site.start();
+const server = await Server.start({
+  ...site.settings,
+  'accounts.directory': true,
+  'outbound.allow': [endpoint.origin],
+});
 const operator = new Operator(server);
 const anonymous = new Client(server);
 
@@ -84,6 +90,12 @@ const aReport = async () => {
   const { seq } = await sendFile(member, conversation, 'evidence');
   return { id: (await owner.call('create_report', { conversation, seq })).id };
 };
+const aSubscription = () => ({
+  endpoint: `${endpoint.origin}/push`,
+  keys: { p256dh: createECDH('prime256v1').generateKeys('base64url'), auth: randomBytes(16).toString('base64url') },
+});
+// Chat settings belong to the caller, and non-members have no such chat.
+const chatOwners = (status: number) => ({ ...writing(groupMembers, status), refusals: { nonMember: 404, admin: 404 } });
 const credentials = { handle: bystander.handle, password };
 const random = 'A'.repeat(43);
 // An upload does not exist for any token except the one that created it.
@@ -123,6 +135,18 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   mark_read: { ...reading(groupMembers, 204), input: aMessage },
   post_hook: { ...unscoped(['hook'], 200), input: ({ token = 'none' }) => ({ token, text: 'hi' }) },
 
+  get_chat: {
+    ...reading(groupMembers, 200),
+    refusals: { nonMember: 404, admin: 404 },
+    input: () => ({ conversation }),
+  },
+  edit_chat: { ...chatOwners(200), input: () => ({ conversation, is_pinned: true }) },
+  clear_chat: { ...writing(groupMembers, 204), input: aGroup },
+  delete_chat: { ...writing(groupMembers, 204), input: aGroup },
+  star_message: { ...writing(groupMembers, 204), input: aMessage },
+  unstar_message: { ...chatOwners(204), input: aMessage },
+  preview_link: { ...writing(accounts, 200), input: () => ({ url: site.publish('<title>Page</title>') }) },
+
   create_group: { ...groups(accounts, 201), input: () => ({ title: 'Team' }) },
   get_group: { ...groups(groupMembers, 200), input: () => ({ conversation }) },
   edit_group: { ...groups(groupMembers, 200), input: () => ({ conversation, title: 'Crew' }) },
@@ -154,6 +178,16 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   disable_totp: {
     ...unscoped(people, 204),
     input: (caller) => ({ password, code: recoveryCodes.get(caller) ?? '000000' }),
+  },
+  get_push: unscoped(people, 200),
+  set_push: { ...unscoped(people, 204), input: aSubscription },
+  delete_push: unscoped(people, 204),
+  test_push: {
+    ...unscoped(people, 200),
+    input: async (caller) => {
+      await caller.attempt('set_push', aSubscription());
+      return caller.attempt('test_push');
+    },
   },
   create_report: { ...unscoped(['member', 'owner'], 201), input: () => bystander.send(conversation, 'rude') },
 

@@ -20,8 +20,11 @@ test('the_document_passes_the_linter', async () => {
   const config = await createConfig({ extends: ['recommended'] });
   const problems = await lintFromString({ source: documentText, absoluteRef: 'openapi.json', config });
   const findings = problems.map(({ ruleId, location }) => `${ruleId} ${location[0]?.pointer}`);
-  // The callback only redirects.
-  assert.deepEqual(findings, ['operation-2xx-response #/paths/~1v1~1sso~1callback/get/responses']);
+  // The callback only redirects. PushMessage describes a decrypted notification, which no route returns.
+  assert.deepEqual(findings, [
+    'operation-2xx-response #/paths/~1v1~1sso~1callback/get/responses',
+    'no-unused-components #/components/schemas/PushMessage',
+  ]);
   assert.match(documentText, /"openapi":\s*"3\.1\./);
 });
 

@@ -21,7 +21,13 @@ async function invite(
 
 test('registration_is_open_by_default_and_makes_no_administrator', async () => {
   const first = await register(await Server.start());
-  assert.deepEqual(await first.call('get_settings'), { registration: 'open', password_login: true, directory: false });
+  assert.deepEqual(await first.call('get_settings'), {
+    registration: 'open',
+    password_login: true,
+    directory: false,
+    push: true,
+    link_previews: false,
+  });
   assertHas(await first.call('get_me'), { is_admin: false, has_password: true });
   await first.server.kill();
 });
