@@ -10,7 +10,7 @@ import re
 import sys
 
 CODE_SUFFIXES = {".h", ".cc"}
-SKIPPED = {"build", ".git", ".chasqui", ".cache", "node_modules", "dist", "gen"}
+SKIPPED = {"build", ".git", ".chasqui", ".chasqui-demo", ".cache", "node_modules", "dist", "gen"}
 
 
 def arguments(description):

@@ -110,8 +110,6 @@ test('a_reply_a_reaction_an_edit_and_a_deletion_are_seen_by_both', async () => {
   await ana.confirm('Delete for everyone');
   await beto.sees('This message was deleted.');
   await ana.click('Dismiss');
-  await ana.picture('laptop_chat');
-  await beto.picture('phone_chat');
   await ana.isAccessible('chat');
   await beto.isAccessible('chat on a phone');
 });
