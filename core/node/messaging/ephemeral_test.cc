@@ -370,6 +370,29 @@ TEST(NodeSettings, what_is_hidden_on_one_device_is_told_to_the_others) {
   EXPECT_EQ(world.nodes.received(phone, client::ServerFrame::kHidden).front().hidden().ranges_size(), 2);
 }
 
+TEST(NodeSettings, a_chat_that_ends_in_withheld_messages_can_be_cleared) {
+  World world;
+  const Client ana = world.nodes.connect(1, world.ana);
+  const Client beto = world.nodes.connect(2, world.beto);
+  client::ClientFrame frame;
+  frame.set_request_id(2);
+  frame.mutable_set_gate()->set_user(world.ana.user.value());
+  frame.mutable_set_gate()->set_gate(client::BLOCKED);
+  world.nodes.send_frame(beto, frame);
+  world.nodes.run_for(milliseconds(500));
+  world.nodes.send_frame(ana, send(1, world.both, 1, text("hola")));
+  world.nodes.run_for(milliseconds(500));
+  frame.mutable_hide()->set_conversation(world.both.str());
+  frame.mutable_hide()->set_first_seq(1);
+  for (const std::uint64_t last : {1U, 2U}) {
+    frame.mutable_hide()->set_last_seq(last);
+    world.nodes.send_frame(beto, frame);
+    world.nodes.run_for(milliseconds(500));
+    EXPECT_EQ(world.nodes.received(beto, client::ServerFrame::kHidden).size(), 1U);
+  }
+  EXPECT_EQ(world.nodes.received(beto, client::ServerFrame::kError).at(0).error().code(), client::NOT_FOUND);
+}
+
 TEST(NodeExpiry, a_message_disappears_from_every_replica_when_its_time_is_over) {
   World world;
   const Client ana = world.nodes.connect(1, world.ana);

@@ -42,6 +42,32 @@ void hide_known(Service& node, Now now, Shard& shard, const RequestPtr& request,
                    out);
 }
 
+void refuse_hide(Service& node, Now now, const ShardRequest& request, std::uint64_t head, Outputs& out) {
+  node.refuse(
+      now, request.asker, client::NOT_FOUND,
+      absl::StrCat("the last known message in this conversation is ", head, ": hide messages only up to that one"), out,
+      500);
+}
+
+// Withheld events never reach the index, but a device that clears the chat may have fetched their numbers.
+void hide_beyond_index(Service& node, Now now, Shard& shard, const RequestPtr& request,
+                       const ConversationId& conversation, Outputs& out) {
+  const ShardId home = node.router().of_conversation(conversation).shard;
+  peer::ApiQuery query;
+  query.mutable_get()->add_keys(keys::header(home, conversation));
+  const auto check = [&node, &shard, request](Now then, Outcome& outcome, Outputs& more) {
+    const auto* found = std::get_if<peer::ApiRows>(&outcome);
+    if (found == nullptr)
+      return node.refuse(then, request->asker, client::UNAVAILABLE,
+                         "the conversation cannot be read right now: try again", more, 500);
+    state::Header header;
+    if (!found->rows().empty()) (void)header.ParseFromString(found->rows(0).value());
+    if (request->frame.hide().last_seq() > header.head()) return refuse_hide(node, then, *request, header.head(), more);
+    hide_known(node, then, shard, request, more);
+  };
+  node.ask_shard(now, home, earlier(request->deadline, now.mono + seconds(1)), ShardAsk{std::move(query), check}, out);
+}
+
 }  // namespace
 
 void hide(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
@@ -63,10 +89,8 @@ void hide(Service& node, Now now, Shard& shard, const RequestPtr& request, Outpu
         const std::uint64_t head = std::max(is_there ? entry.head() : 0, mark == pending.end() ? 0 : mark->second.head);
         // What is still to be said would be hidden for good.
         if (request->frame.hide().last_seq() > head) {
-          return node.refuse(then, request->asker, client::NOT_FOUND,
-                             absl::StrCat("the last known message in this conversation is ", head,
-                                          ": hide messages only up to that one"),
-                             more, 500);
+          if (!is_there || conversation.is_group()) return refuse_hide(node, then, *request, head, more);
+          return hide_beyond_index(node, then, shard, request, conversation, more);
         }
         hide_known(node, then, shard, request, more);
       },
