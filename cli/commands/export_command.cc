@@ -61,7 +61,6 @@ absl::Status export_chat_settings(const Options& options) {
   const absl::StatusOr<ApiClient> api = ApiClient::logged_in(options);
   if (!api.ok()) return api.status();
   const absl::StatusOr<std::vector<ListedChat>> chats = fetch_chats(*api);
-  if (absl::IsUnimplemented(chats.status())) return absl::OkStatus();  // an older server has no settings
   if (!chats.ok()) return chats.status();
   for (const ListedChat& chat : *chats) {
     const bool has_flag = std::ranges::any_of(chat.settings, [](const auto& member) { return member.value() == true; });
@@ -85,6 +84,8 @@ class Exporter {
     return session_.run();
   }
   [[nodiscard]] std::uint64_t messages() const { return messages_; }
+  // Always false with an older server, which has no HTTP API to ask.
+  [[nodiscard]] bool has_chat_settings() const { return has_chat_settings_; }
 
  private:
   // Asks what is left to ask: first of the account, then one conversation after the other, each named
@@ -124,6 +125,7 @@ class Exporter {
       return put({{"message", *message}});
     }
     if (const json::value* all = reply.if_contains("conversations"); all != nullptr && all->is_array()) {
+      has_chat_settings_ = flag_at(reply, "has_settings");
       for (const json::value& one : all->get_array()) {
         if (one.is_object()) conversations_.push_back(one.get_object());
       }
@@ -150,6 +152,7 @@ class Exporter {
   std::deque<json::object> conversations_;
   std::uint64_t id_ = 0;
   std::uint64_t messages_ = 0;
+  bool has_chat_settings_ = false;
 };
 
 }  // namespace
@@ -164,7 +167,7 @@ int run_export(const Options& options) {
     status = exporter.run();
     messages = exporter.messages();
     session->reset();  // other commands can run during the downloads
-    if (status.ok()) status = export_chat_settings(options);
+    if (status.ok() && exporter.has_chat_settings()) status = export_chat_settings(options);
     if (status.ok() && !files.empty()) status = download_files(options, files);
   }
   if (status.ok() && std::fflush(stdout) != 0)

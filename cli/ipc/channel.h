@@ -31,7 +31,7 @@
 //                                           ...]}}
 //   {"id", "receipts": {"who", "seq"}}   -> {"id", "receipts": {"conversation", "seq", "members": [...]}}
 //   {"id", "conversations": {}}          -> {"id", "conversations": [{"conversation", "with"?, "title"?, "unread",
-//                                           "mentions", "request"?: true}, ...]}
+//                                           "mentions", "request"?: true}, ...], "has_settings": of any chat}
 //   {"id", "watermarks": {"who"}}        -> {"id", "watermarks": {"conversation", "members": [...]}}; a group: "group"
 //   {"id", "group": {"action", ...}}     -> the same, or {"id", "group": {...}} (group_change.h, group_text.h)
 //   {"id", "history": {"who", "limit", "after"?, "raw"?}}  -> {"id", "message": {...}} each, then {"id", "done": true};

@@ -74,6 +74,7 @@ void Requests::conversations(std::uint64_t id) {
 void Requests::say_conversations(std::uint64_t id, const NamesOfUsers& names, const Device::TitlesOfGroups& titles) {
   const UserId me = device_.me().user;
   json::array all;
+  bool has_settings = false;
   for (const ConversationId& conversation : device_.client().conversations()) {
     const Counts counts = device_.client().unread(conversation);
     json::object one{
@@ -86,9 +87,10 @@ void Requests::say_conversations(std::uint64_t id, const NamesOfUsers& names, co
       if (name != names.end()) one["with"] = name->second;
     }
     if (device_.client().gate(conversation) == client::REQUEST) one["request"] = true;
+    has_settings = has_settings || device_.client().chat_settings(conversation).ByteSizeLong() != 0;
     all.push_back(std::move(one));
   }
-  reply_({{"id", id}, {"conversations", std::move(all)}});
+  reply_({{"id", id}, {"conversations", std::move(all)}, {"has_settings", has_settings}});
 }
 
 // Of a group: its description, which holds them.
