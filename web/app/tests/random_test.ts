@@ -1,5 +1,6 @@
 // Drives the page with seeded random actions, and checks after each step that nothing is lost or misdirected, that
-// erased content has left the browser, and that the screen matches a model.
+// erased content has left the browser, and that the screen matches a model. The page changes its language every 40
+// steps. random/features.ts lists the actions.
 //
 // CHASQUI_STEPS and CHASQUI_SEED choose the run. A long run consists of rounds with new accounts and consecutive seeds,
 // so a failure can be repeated on its own. A seed fixes the actions, but not their timing.
@@ -10,9 +11,12 @@ import type { Browser } from 'playwright-core';
 
 import { FaultyProxy } from '../../sdk/tests/proxy.js';
 import { Server } from '../../sdk/tests/server.js';
+import { texts } from '../src/i18n.js';
+import { languageCodes, setTestLanguage, switchLanguage } from './languages.js';
 import { openBrowser } from './people.js';
-import { Actions, weights } from './random/actions.js';
+import { Actions } from './random/actions.js';
 import { checkAll, eventually } from './random/checks.js';
+import { features } from './random/features.js';
 import { Chat, Model, newItem, tokenPattern } from './random/model.js';
 import { Scene } from './scene.js';
 
@@ -28,9 +32,7 @@ function setting(name: string, fallback: number, min: number): number {
 const steps = setting('CHASQUI_STEPS', 120, 1);
 const firstSeed = setting('CHASQUI_SEED', 1, 0);
 const roundSteps = 250;
-const names = Object.entries(weights).flatMap(([name, weight]) =>
-  Array<string>(weight).fill(name),
-) as (keyof typeof weights)[];
+const languageSteps = 40;
 
 let server: Server;
 let proxy: FaultyProxy;
@@ -53,21 +55,36 @@ async function play(scene: Scene, seed: number, count: number, log: string[]): P
   direct.items.push(newItem('hello', [], true));
   const model = new Model([direct, new Chat('Choir', scene.choir)], seed);
   const actions = new Actions(scene, model, proxy);
-  await checkAll(scene, model);
+  const parts = features.map((create) => create(actions));
+  const choices = parts.flatMap((part) => Object.entries(part.actions));
+  const weighted = choices.flatMap((choice) => Array<typeof choice>(choice[1].weight).fill(choice));
+  const check = async (): Promise<void> => {
+    await checkAll(scene, model);
+    for (const part of parts) if (part.check) await eventually(part.check);
+  };
+  setTestLanguage('en');
+  await check();
   while (log.length < count) {
-    const name = model.pick(names) ?? 'receive';
+    const code = languageCodes[Math.floor(log.length / languageSteps) % languageCodes.length] ?? 'en';
+    if (code !== texts.value.code) {
+      await switchLanguage(scene.page, code);
+      await check();
+    }
+    // Preferring unused actions lets a short run cover the rare ones.
+    const unused = choices.filter(([name]) => !log.includes(name));
+    const [name, action] = model.pick(unused.length > 0 && model.random(4) === 0 ? unused : weighted) ?? assert.fail();
     log.push(name);
-    if ((await actions[name]()) === false) log.pop();
-    else await checkAll(scene, model);
+    if ((await action.run()) === false) log.pop();
+    else await check();
   }
   await actions.reconnect();
-  await checkAll(scene, model);
+  await check();
   await eventually(() => {
     for (const { isMine, isUnread, remote, text } of model.chats.flatMap(({ items }) => items))
       if (!isMine) assert.equal(remote?.state === 'read', !isUnread, `the read receipt of "${text}"`);
   });
   await scene.revoke();
-  await scene.page.getByLabel('Password').waitFor();
+  await scene.page.locator('input[type=password]').waitFor();
   assert.equal(await scene.stores(tokenPattern), false, 'a revoked browser stores nothing');
 }
 

@@ -1,14 +1,11 @@
-// The actions of the random-action test. Each one drives the page or Beto, and updates the model.
+// The basic actions of the random-action test. Each one drives the page or Beto, and updates the model.
 import assert from 'node:assert/strict';
 
-import type { FaultyProxy } from '../../../sdk/tests/proxy.js';
-import type { Scene } from '../scene.js';
-import { sea } from '../sea.js';
 import { checkScreen, checkUnreadPosition, eventually } from './checks.js';
-import { newItem, tokensIn, type Chat, type Item, type Model } from './model.js';
+import { Driver, type Result } from './driver.js';
+import { newItem, tokensIn, type Item } from './model.js';
 
 const editableMs = 10 * 60_000; // safely below the server's limit
-const picture = sea();
 
 export const weights = {
   type: 14,
@@ -34,22 +31,13 @@ export const weights = {
   peerDelete: 3,
 };
 
-// An action returns false, and changes nothing, if it is impossible in the current state.
-type Result = Promise<false | undefined>;
-
-export class Actions implements Record<keyof typeof weights, () => Result> {
-  constructor(
-    private readonly scene: Scene,
-    private readonly model: Model,
-    private readonly proxy: FaultyProxy,
-  ) {}
-
+export class Actions extends Driver implements Record<keyof typeof weights, () => Result> {
   async type(): Result {
     const draft = this.model.open?.draft;
     if (!draft) return false;
     const field = draft.edit ?? draft;
     const typed = `${field.text ? ' ' : ''}${this.model.token()}${this.model.pick(['', 'ñ', '明日', '<b>', '🦙']) ?? ''}`;
-    await this.#focusField();
+    await this.focusField();
     await this.scene.page.keyboard.insertText(typed);
     field.text += typed;
   }
@@ -59,7 +47,7 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     if (!chat) return false;
     const { text, files, replyTo, edit } = chat.draft;
     if (!edit && !text && files.length === 0) return false;
-    await this.#focusField();
+    await this.focusField();
     await this.scene.page.keyboard.press('Enter');
     if (edit) {
       model.edit(edit.item, edit.text);
@@ -71,11 +59,11 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     chat.draft = { text: '', files: [] };
   }
   reply(): Result {
-    return this.#fromMenu(
-      'Reply',
+    return this.fromMenu(
+      this.t.reply,
       () => true,
       async (chat, item) => {
-        await this.#leaveEdit(chat);
+        await this.leaveEdit(chat);
         chat.draft.replyTo = item;
       },
     );
@@ -83,17 +71,17 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
   edit(): Result {
     const isEditable = ({ isMine, text, sentMs }: Item): boolean =>
       isMine && !!text && Date.now() - sentMs < editableMs;
-    return this.#fromMenu('Edit', isEditable, async (chat, item) => {
-      await this.#leaveEdit(chat);
+    return this.fromMenu(this.t.edit, isEditable, async (chat, item) => {
+      await this.leaveEdit(chat);
       chat.draft.edit = { item, text: item.text };
     });
   }
   async cancel(): Result {
     const chat = this.model.open;
     if (!chat || !(chat.draft.edit ?? chat.draft.replyTo)) return false;
-    await this.#focusField();
+    await this.focusField();
     await this.scene.page.keyboard.press('Escape');
-    if (chat.draft.edit) await this.#leaveEdit(chat);
+    if (chat.draft.edit) await this.leaveEdit(chat);
     else chat.draft.replyTo = undefined;
   }
   async attach(): Result {
@@ -107,25 +95,25 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     const draft = this.model.open?.draft;
     const name = draft?.edit ? undefined : draft?.files.shift();
     if (!name) return false;
-    await this.#click(`.tray [aria-label="Remove: ${name}"]`);
+    await this.click(`.tray [aria-label="${this.t.remove}: ${name}"]`);
     this.model.erased.add(name);
   }
   deleteForAll(): Result {
-    return this.#fromMenu(
-      'Delete for everyone',
-      (item) => item.isMine && this.#isDeletable(item),
+    return this.fromMenu(
+      this.t.deleteForAll,
+      (item) => item.isMine && this.isDeletable(item),
       async (chat, item) => {
-        await this.#click('.confirmation .grave');
+        await this.click('.confirmation .grave');
         this.model.whenOnline(() => this.model.erase(chat, item, 'deleted'), item);
       },
     );
   }
   deleteForMe(): Result {
-    return this.#fromMenu(
-      'Delete for me',
+    return this.fromMenu(
+      this.t.deleteForMe,
       () => true,
       async (chat, item) => {
-        await this.#click('.confirmation .grave');
+        await this.click('.confirmation .grave');
         this.model.erase(chat, item, 'hidden');
       },
     );
@@ -134,10 +122,10 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
   async switchChat(): Result {
     const chat = this.model.pick(this.model.chats.filter((one) => one !== this.model.open));
     if (!chat) return false;
-    await this.#click('nav .row-title', chat.title);
+    await this.click('nav .row-title', chat.title);
     this.model.open = chat;
     if (chat.unread.length > 0) await eventually(() => checkUnreadPosition(this.scene, chat));
-    await this.#readToEnd();
+    await this.readToEnd();
   }
   async back(): Result {
     if (!this.model.open) return false;
@@ -145,8 +133,8 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     this.model.open = undefined;
   }
   backFromMenu(): Result {
-    return this.#fromMenu(
-      'Delete for me',
+    return this.fromMenu(
+      this.t.deleteForMe,
       () => true,
       () => this.scene.back(2),
     );
@@ -156,9 +144,9 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     const item = this.model.pick(this.model.chats.flatMap(({ items }) => items));
     const token = tokensIn(item?.text ?? '').at(-1);
     if (!token) return false;
-    await this.#click('.find input');
+    await this.click('.find input');
     await page.keyboard.insertText(` ${token.toUpperCase()} k`); // with two words, it is not offered as a username
-    const expected = this.model.erased.has(token) ? 'No results' : token;
+    const expected = this.model.erased.has(token) ? this.t.nothingFound : token;
     await eventually(async () => {
       const found = await page.locator('.found mark, .found .nothing').allTextContents();
       assert.deepEqual(
@@ -189,27 +177,27 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
     await this.scene.page.context().setOffline(false);
     this.proxy.clear();
     this.model.reconnect();
-    await this.#readToEnd();
+    await this.readToEnd();
   }
 
   async receive(): Result {
     const chat = this.model.pick(this.model.chats);
     if (!chat) return false;
     const isBurst = this.model.random(25) === 0;
-    await this.#peerSends(chat, isBurst ? 45 : 1);
-    await this.#readToEnd();
+    await this.peerSends(chat, isBurst ? 45 : 1);
+    await this.readToEnd();
   }
   async receiveWhileAway(): Result {
     const { scene, model } = this;
     const chat = model.open;
     if (!chat || !model.isOnline) return false;
-    await this.#scrollToEnd();
+    await this.scrollToEnd();
     await scene.setLooking(false);
-    await this.#peerSends(chat, model.pick([1, 3, 20]) ?? 1);
+    await this.peerSends(chat, model.pick([1, 3, 20]) ?? 1);
     await eventually(() => checkScreen(scene, model));
     await scene.setLooking(true);
     await eventually(() => checkUnreadPosition(scene, chat));
-    await this.#readToEnd();
+    await this.readToEnd();
   }
   async receiveExpiring(): Result {
     const chat = this.model.pick(this.model.chats);
@@ -219,13 +207,13 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
       chat.items.push({ ...newItem('', [], false), state: 'timer', remote });
     };
     await setTimer(1);
-    for (const item of await this.#peerSends(chat, 1)) this.model.erase(chat, item, 'expired');
+    for (const item of await this.peerSends(chat, 1)) this.model.erase(chat, item, 'expired');
     await setTimer(0);
-    await this.#readToEnd();
+    await this.readToEnd();
   }
   async peerEdit(): Result {
     const chat = this.model.pick(this.model.chats);
-    const item = this.#recent(chat, ({ isMine, sentMs }) => !isMine && Date.now() - sentMs < editableMs);
+    const item = this.recent(chat, ({ isMine, sentMs }) => !isMine && Date.now() - sentMs < editableMs);
     if (!item?.remote) return false;
     const text = this.model.token();
     await item.remote.edit(text);
@@ -233,98 +221,9 @@ export class Actions implements Record<keyof typeof weights, () => Result> {
   }
   async peerDelete(): Result {
     const chat = this.model.pick(this.model.chats);
-    const item = this.#recent(chat, (one) => !one.isMine && this.#isDeletable(one));
+    const item = this.recent(chat, (one) => !one.isMine && this.isDeletable(one));
     if (!chat || !item?.remote) return false;
     await item.remote.delete();
     this.model.whenOnline(() => this.model.erase(chat, item, 'deleted'), item);
-  }
-
-  async #peerSends(chat: Chat, count: number): Promise<Item[]> {
-    const { model } = this;
-    const send = async (): Promise<Item> => {
-      const item = newItem(model.token(), count === 1 && model.random(6) === 0 ? [model.token()] : [], false);
-      const files = item.files.map((name) => ({
-        name,
-        type: 'image/png',
-        data: Buffer.concat([picture, Buffer.from(name)]),
-      }));
-      item.remote = await chat.remote.send(item.text, { files }).until('accepted');
-      return item;
-    };
-    const items = await Promise.all(Array.from({ length: count }, send));
-    model.whenOnline(() => chat.items.push(...items));
-    return items;
-  }
-  // Ana scrolls down until she has seen all messages of the open chat.
-  async #readToEnd(): Promise<void> {
-    const unread = this.model.open?.unread ?? [];
-    if (unread.length === 0) return;
-    for (const item of unread) item.isUnread = false;
-    await eventually(async () => {
-      await this.#scrollToEnd();
-      await checkScreen(this.scene, this.model);
-    });
-  }
-  async #scrollToEnd(): Promise<void> {
-    await this.scene.page.evaluate(() => {
-      document.querySelector('.messages')?.scrollBy(0, 1e6);
-      return new Promise(requestAnimationFrame);
-    });
-  }
-
-  // Offline, Ana could still send a draft that refers to the message. composer_test.ts covers rejected messages.
-  #isDeletable(item: Item): boolean {
-    return (
-      this.model.isOnline || !this.model.chats.some(({ draft }) => [draft.replyTo, draft.edit?.item].includes(item))
-    );
-  }
-  #recent(chat: Chat | undefined, isWanted: (item: Item) => boolean): Item | undefined {
-    const recent = chat?.bubbles.slice(-5) ?? [];
-    return this.model.pick(
-      recent.filter((item) => item.remote && item.state === 'visible' && !item.isBusy && isWanted(item)),
-    );
-  }
-  async #fromMenu(
-    label: string,
-    isWanted: (item: Item) => boolean,
-    then: (chat: Chat, item: Item) => Promise<void>,
-  ): Result {
-    const chat = this.model.open;
-    const item = this.#recent(chat, isWanted);
-    if (!chat || !item) return false;
-    await this.#click(`[data-number="${String(item.remote?.number)}"] .bubble`, '', 'contextmenu');
-    await this.#click('.actions button', label);
-    await then(chat, item);
-  }
-  async #leaveEdit(chat: Chat): Promise<void> {
-    const { edit } = chat.draft;
-    if (edit && edit.text !== edit.item.text) await this.#click('.confirmation .grave');
-    this.model.discardEdit(chat);
-  }
-  async #focusField(): Promise<void> {
-    await this.scene.page.evaluate(() => {
-      const field = document.querySelector('textarea');
-      field?.focus();
-      field?.setSelectionRange(field.value.length, field.value.length);
-    });
-  }
-  // Checks that nothing covers the element and clicks it, in one round trip. A locator waits for several frames.
-  async #click(selector: string, text = '', type = 'click'): Promise<void> {
-    await eventually(() =>
-      this.scene.page.evaluate(
-        ({ selector, text, type }) => {
-          const target = [...document.querySelectorAll<HTMLElement>(selector)].find((one) =>
-            one.textContent.includes(text),
-          );
-          target?.scrollIntoView({ block: 'nearest' });
-          const { x, y, width, height } = target?.getBoundingClientRect() ?? new DOMRect();
-          if (!target?.contains(document.elementFromPoint(x + width / 2, y + height / 2)))
-            throw new Error(`${selector} "${text}" is missing or covered`);
-          target.focus();
-          target.dispatchEvent(new MouseEvent(type, { bubbles: true, cancelable: true }));
-        },
-        { selector, text, type },
-      ),
-    );
   }
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { texts } from '../../src/i18n.js';
 import { findStored, type Scene } from '../scene.js';
 import { summaryOf, tokenPattern, tokensIn, type Chat, type Model } from './model.js';
 
@@ -31,7 +32,7 @@ interface Screen {
 }
 
 // Runs in the page. One JSON string crosses to the test much faster than nested objects.
-function readScreen(pattern: string): string {
+function readScreen({ pattern, editing }: { pattern: string; editing: string }): string {
   const all = (selector: string, root: ParentNode = document): Element[] => [...root.querySelectorAll(selector)];
   const text = (selector: string, root: ParentNode = document): string =>
     root.querySelector(selector)?.textContent ?? '';
@@ -50,7 +51,7 @@ function readScreen(pattern: string): string {
     composer: {
       text: document.querySelector('textarea')?.value ?? '',
       files: files('.tray'),
-      isEdit: text('.about strong') === 'Edit message',
+      isEdit: text('.about strong') === editing,
       target: text('.about span'),
     },
     bubbles: all('.bubble').map((bubble) => ({
@@ -88,7 +89,9 @@ function checkOpenChat(chat: Chat, screen: Screen): void {
 }
 
 export async function checkScreen({ page }: Scene, model: Model): Promise<void> {
-  const screen = JSON.parse(await page.evaluate(readScreen, tokenPattern)) as Screen;
+  const screen = JSON.parse(
+    await page.evaluate(readScreen, { pattern: tokenPattern, editing: texts.value.editing }),
+  ) as Screen;
   const { open, layers, isOnline, rows } = screen;
   assert.deepEqual(
     { open, layers, isOnline },

@@ -3,6 +3,8 @@
 // Every text and file consists of unique tokens such as "tk12x", so one pattern finds content wherever it is.
 import type { Conversation, Message } from '@chasqui/client';
 
+import { texts } from '../../src/i18n.js';
+
 export const tokenPattern = 'tk\\d+x';
 
 export interface Item {
@@ -48,9 +50,9 @@ export class Chat {
   // The second line of the chat's row ends with this.
   preview(isOpen: boolean): string {
     const { text, files, replyTo, edit } = this.draft;
-    const draft = edit?.text ?? (text || files.join(', ') || (replyTo ? 'Reply' : ''));
+    const draft = edit?.text ?? (text || files.join(', ') || (replyTo ? texts.value.reply : ''));
     const last = this.listed.at(-1);
-    return draft && !isOpen ? `Draft: ${draft}` : last ? summaryOf(last) : '';
+    return draft && !isOpen ? `${texts.value.draft}: ${draft}` : last ? summaryOf(last) : '';
   }
 }
 
@@ -62,9 +64,9 @@ export function newItem(text: string, files: string[], isMine: boolean, replyTo?
   return { text, files, isMine, replyTo, state: 'visible', isUnread: !isMine, tokens, sentMs: Date.now() };
 }
 export function summaryOf({ state, isHidden, text, files }: Item): string {
-  if (state === 'deleted' || isHidden) return 'This message was deleted.';
-  if (state === 'expired') return 'This message has expired.';
-  return text || (files.length > 1 ? `${String(files.length)} files` : files.join());
+  if (state === 'deleted' || isHidden) return texts.value.wasDeleted;
+  if (state === 'expired') return texts.value.hasExpired;
+  return text || (files.length > 1 ? texts.value.files(files.length) : files.join());
 }
 
 export class Model {

@@ -1,0 +1,20 @@
+// The features that the random-action test exercises. To add one, write a file of actions and list it below.
+import { weights, type Actions } from './actions.js';
+import type { Result } from './driver.js';
+
+export interface Feature {
+  // The weights of the basic actions add up to about 100. An action closes every dialog that it opens.
+  actions: Record<string, { weight: number; run: () => Result }>;
+  // Runs after each step of any feature, and is repeated until it stops throwing.
+  check?: () => Promise<void> | void;
+}
+
+function basics(driver: Actions): Feature {
+  const names = Object.keys(weights) as (keyof typeof weights)[];
+  return {
+    actions: Object.fromEntries(names.map((name) => [name, { weight: weights[name], run: () => driver[name]() }])),
+  };
+}
+
+// Each function is called once per round, so it can keep its own part of the model in local variables.
+export const features: ((driver: Actions) => Feature)[] = [basics];
