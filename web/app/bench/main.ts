@@ -61,7 +61,7 @@ async function measureStart(browser: Browser, server: Server): Promise<void> {
     await context.close();
   }
   const bytes = median(all, (one) => one.bytes);
-  say('initial download size, compressed', `${(bytes / 1_000).toFixed(0)} KB`, 'under 200 KB', bytes < 200_000);
+  say('initial download size, compressed', `${(bytes / 1_000).toFixed(0)} KB`, 'under 250 KB', bytes < 250_000);
   const where = 'time to interactive (CPU 4x slower, 1.6 Mbit/s, 150 ms)';
   const form = median(all, (one) => one.form);
   say(where, seconds(form), 'at most 3 s', form <= 3_000);

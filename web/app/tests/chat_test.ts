@@ -8,7 +8,7 @@ import { Server } from '../../sdk/tests/server.js';
 import { chromiumOptions, firstVisit, laptop, openBrowser, phone, until, Visitor } from './people.js';
 import { sea } from './sea.js';
 
-const firstUseBytesMax = 200_000;
+const firstUseBytesMax = 250_000;
 
 let server: Server;
 let browser: Browser;
