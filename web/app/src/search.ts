@@ -1,16 +1,19 @@
 // The message search: the typed words, and results that follow new, edited and erased messages.
 import type { Message } from '@chasqui/client';
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import { useLayoutEffect, useState } from 'preact/hooks';
 
 import { isErased } from './message_lookup.js';
 import { attempt } from './place.js';
+import { chatQuery } from './reading/state.js';
 import { account } from './session.js';
 import { watchNames } from './watch.js';
 
 const delayMs = 200;
 
 export const searchWords = signal('');
+// The words to mark in messages. The open chat's own search takes precedence.
+export const highlightedWords = computed(() => chatQuery.value ?? searchWords.value);
 
 // Returns the matches, newest first, or undefined until the first search has finished.
 export function useSearch(words: string): Message[] | undefined {
