@@ -1,13 +1,14 @@
 // What a message says, in one line: for the list, quotes, notifications and screen readers.
 import type { Content, Message } from '@chasqui/client';
 
+import { stripFormatting } from './formatting/strip.js';
 import type { Texts } from './i18n.js';
 import { isVoiceNote } from './media/kinds.js';
 import { nameOf } from './people.js';
 
 function filesText({ text, files }: Extract<Content, { kind: 'files' }>, t: Texts): string {
   const [first] = files;
-  if (text) return text;
+  if (text) return stripFormatting(text);
   if (files.length > 1) return t.files(files.length);
   if (first?.type.startsWith('image/')) return t.picture;
   if (first && isVoiceNote(first)) return t.voiceNote;
@@ -35,7 +36,7 @@ export function plainText(message: Message, t: Texts): string {
   if (message.conversation.isHidden(message.number ?? -1)) return t.wasDeleted;
   switch (content.kind) {
     case 'text':
-      return content.text;
+      return stripFormatting(content.text);
     case 'files':
       return filesText(content, t);
     case 'place':
