@@ -13,6 +13,7 @@ import {
   type ServerSettings,
 } from './anonymous_api.js';
 import { directId, isGroup, otherOf } from './bytes.js';
+import { ChatTracker } from './chat_tracker.js';
 import { guard } from './checks.js';
 import { Conversation } from './conversation.js';
 import type { Draft } from './conversation_host.js';
@@ -26,6 +27,7 @@ import { Group, parseLink, permissionsMessage, type Permissions } from './group.
 import { HttpApi } from './http_api.js';
 import { Inbox, type InboxEvent } from './inbox.js';
 import { InterruptedError, Lifetime } from './lifetime.js';
+import { fetchPreview, type LinkPreview } from './link_preview.js';
 import { logIn, logInByLink, type LinkedOptions, type LoginOptions, type RegisterOptions } from './login.js';
 import type { Message } from './message.js';
 import type { Ended, Erasure, News, Operations, Overview, OwnDevice } from './news.js';
@@ -40,6 +42,7 @@ import { RestoreLog } from './restore_log.js';
 import { Rewinder } from './rewinder.js';
 import { accountMethods, accountStatics } from './signatures.js';
 import { logInBySso, startSso, type SsoAttempt, type SsoLoginOptions, type StartSsoOptions } from './sso.js';
+import { loadStarred } from './starred.js';
 
 declare module './parents.js' {
   interface Parents {
@@ -71,8 +74,10 @@ export class Account extends Emitter<AccountEvents> {
     emit: (name, message) => this.#emitFor(name, message),
     repliesStored: () => this.#outbox.stored(),
   });
+  readonly #chats: ChatTracker = new ChatTracker(this, (conversation) => void this.emit('chatSettings', conversation));
   readonly restores = new RestoreLog(); // internal
   readonly #rewinder: Rewinder = new Rewinder(this, {
+    chats: this.#chats,
     inbox: this.#inbox,
     outbox: this.#outbox,
     conversation: (id) => this.#conversation(id),
@@ -353,15 +358,25 @@ export class Account extends Emitter<AccountEvents> {
     });
     return messages.filter((message) => message && !message.conversation.isHidden(message.number ?? 0)) as Message[];
   }
+  // The starred messages of all chats or of one, the newest first. In a browser, this works offline.
+  starredMessages({ conversation }: { conversation?: Conversation | undefined } = {}): Promise<Message[]> {
+    return loadStarred(conversation ? [conversation] : this.conversations);
+  }
+  // Has the server fetch a page's preview, for the `linkPreview` option of send(). Fails with PERMISSION_DENIED if the
+  // server has previews turned off, and with NOT_FOUND if the page has none.
+  previewLink(url: string): Promise<LinkPreview> {
+    return fetchPreview((request) => this.ask('http', request), url.trim());
+  }
 
-  // Waits up to `timeoutMs` for the server to accept the queued messages. The rest are sent after the next open().
+  // Waits up to `timeoutMs` for the server to accept the queued messages and chat settings. The rest are sent after the
+  // next open().
   close(options?: { timeoutMs?: number }): Promise<void> {
     return (this.#closing ??= this.#close(options?.timeoutMs ?? flushMs));
   }
   async #close(timeoutMs: number): Promise<void> {
     this.#inbox.stop();
     await new Promise((resolve) => setTimeout(resolve)); // The listener that led to this call may still be returning.
-    await this.#outbox.flush(timeoutMs);
+    await this.#outbox.flush(timeoutMs, () => this.#chats.hasUnconfirmed);
     await this.#inbox.acknowledge();
     const { length } = this.#outbox.messages;
     if (length > 0 && timeoutMs > 0 && !this.#isEndObserved) {
@@ -377,7 +392,7 @@ export class Account extends Emitter<AccountEvents> {
   }
   // This device is out for good, and its store is deleted.
   async logOut(): Promise<void> {
-    await this.#outbox.flush(flushMs);
+    await this.#outbox.flush(flushMs, () => this.#chats.hasUnconfirmed);
     this.#isEndObserved = true;
     await this.ask('logOut');
     await this.close();
@@ -459,7 +474,7 @@ export class Account extends Emitter<AccountEvents> {
       const conversation = this.#conversation(state.conversation);
       const loaded = state.hidden.length > 0 ? [...conversation.messages.keys()] : [];
       const visible = loaded.filter((number) => !conversation.isHidden(number));
-      conversation.update(state);
+      this.#chats.update(conversation, state);
       for (const number of visible) if (conversation.isHidden(number)) this.#tellUpdate(conversation, number);
     }
     for (const sent of sending) this.#outbox.onQueued(this.#conversation(sent.conversation), sent);
@@ -546,6 +561,8 @@ export class Account extends Emitter<AccountEvents> {
       case 'hidden':
         this.#refreshing = this.refresh().catch(() => undefined);
         return;
+      case 'chat':
+        return this.#chats.onChanged(this.#conversation(news.conversation), news);
       case 'restored':
         return this.#rewinder.apply(news.restore);
       case 'synced':

@@ -16,10 +16,13 @@ export interface ServerSettings {
   passwordLogin: boolean;
   directory: boolean;
   ssoName: string | undefined; // the name of the identity provider, if there is one
+  push: boolean;
+  linkPreviews: boolean;
 }
 
-type SettingsJson = Partial<Pick<ServerSettings, 'registration' | 'directory'>> & {
+type SettingsJson = Partial<Pick<ServerSettings, 'registration' | 'directory' | 'push'>> & {
   password_login?: boolean;
+  link_previews?: boolean;
   sso_name?: string;
 };
 
@@ -32,7 +35,8 @@ export async function serverSettings({ server }: ServerOptions): Promise<ServerS
     },
   );
   const { registration = 'open', password_login: passwordLogin = true, directory = false, sso_name: ssoName } = json;
-  return { registration, passwordLogin, directory, ssoName };
+  const { push = false, link_previews: linkPreviews = false } = json;
+  return { registration, passwordLogin, directory, ssoName, push, linkPreviews };
 }
 
 export async function resetPassword({ server, link, password }: ResetPasswordOptions): Promise<{ handle: string }> {

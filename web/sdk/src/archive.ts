@@ -10,7 +10,7 @@ import { toHex } from './bytes.js';
 import { result, type Database } from './database.js';
 import { asError, type ChasquiError } from './error.js';
 import { About_Kind, EventSchema, PayloadSchema, type Event } from './gen/proto/client_pb.js';
-import { hiddenFrom, hiddenUpTo } from './hidden.js';
+import { clearedUpTo, hiddenFrom, hiddenUpTo } from './hidden.js';
 import type { Erasure, KeptConversation, KeptEvents, Stretch } from './news.js';
 import { isRemark } from './remarks.js';
 
@@ -136,8 +136,11 @@ export class Archive {
     if (hidden.join() === ranges.join()) return;
     this.keep(conversation, { hidden: ranges, ...(hiddenFrom(ranges, lastSeq) === undefined ? {} : { last: [] }) });
     this.#soon((transaction) => {
-      for (let i = 0; i + 1 < ranges.length; i += 2)
-        this.#erase(transaction, conversation, ranges[i] ?? 0, ranges[i + 1] ?? 0, {});
+      for (let i = 0; i + 1 < ranges.length; i += 2) {
+        // The part that was cleared earlier can be very long, and is already erased.
+        const [first, last] = [Math.max(ranges[i] ?? 0, clearedUpTo(hidden) + 1), ranges[i + 1] ?? 0];
+        if (first <= last) this.#erase(transaction, conversation, first, last, {});
+      }
     });
   }
 

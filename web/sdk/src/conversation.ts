@@ -3,14 +3,16 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
 import { attach } from './attach.js';
 import { isGroup, otherOf } from './bytes.js';
+import { ChatControls } from './chat_controls.js';
 import { guard } from './checks.js';
 import { contactContent, placeContent, pollContent, timerContent } from './contents.js';
 import type { Contact, PayloadContent, Place, Poll } from './contents.js';
 import type { ConversationHost, Draft } from './conversation_host.js';
 import { ChasquiError } from './error.js';
 import { About_Kind, AboutSchema, Gate, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
-import { hiddenFrom, hiddenUpTo } from './hidden.js';
+import { clearedUpTo, hiddenUpTo } from './hidden.js';
 import { findUnread, loadPage, numberIn, type HistoryOptions } from './history.js';
+import { encodePreview } from './link_preview.js';
 import { Message, type SendOptions } from './message.js';
 import type { ConversationState, Sent } from './news.js';
 import type { Parents } from './parents.js';
@@ -29,8 +31,7 @@ declare module './parents.js' {
 
 const messagesMax = 5_000; // kept; older ones are asked for again
 
-export class Conversation {
-  readonly id: string; // 32 hexadecimal digits
+export class Conversation extends ChatControls {
   readonly account: Parents['account'];
   // Internal: what the account tells.
   readonly messages = new Map<number, Message>();
@@ -38,16 +39,14 @@ export class Conversation {
     (number) => this.othersAt(number),
     (message) => this.host.ticked(message),
   );
-  protected state: ConversationState;
   readonly #remarks = new Map<number, Remarks>();
   #otherId: bigint | undefined; // once it was asked for, which is often
   #last: Message | undefined; // that has a number
   #lastSent: Message | undefined;
 
   constructor(account: Parents['account'], state: ConversationState) {
+    super(state);
     this.account = account;
-    this.id = state.conversation;
-    this.state = state;
   }
 
   protected get host(): ConversationHost {
@@ -120,6 +119,7 @@ export class Conversation {
     }
     const payload = create(PayloadSchema, {
       content: { case: 'text', value: text },
+      linkPreview: encodePreview(options.linkPreview, text, files.length > 0),
       ...(seq === undefined ? {} : { about: create(AboutSchema, { kind: About_Kind.REPLY, seq: BigInt(seq) }) }),
     });
     const handles = mentions.map((who) => (typeof who === 'string' ? who : who.handle));
@@ -145,7 +145,8 @@ export class Conversation {
     const number = numberIn(message.conversation.id, message);
     if (!message.isForwardable || number === undefined)
       throw new ChasquiError('FAILED_PRECONDITION', 'cannot forward an unsent, deleted, expired or system message');
-    const payload = create(PayloadSchema, { content, forwards: message.payload.forwards + 1 });
+    const linkPreview = encodePreview(message.linkPreview, message.text);
+    const payload = create(PayloadSchema, { content, linkPreview, forwards: message.payload.forwards + 1 });
     const original = { conversation: message.conversation.id, seq: number };
     return this.#send(payload, content.case === 'files' ? { original } : {});
   }
@@ -191,6 +192,7 @@ export class Conversation {
     const { before, after, limit = 50, changes = false } = options;
     const isUpwards = after !== undefined;
     let at = numberIn(this.id, isUpwards ? after : before);
+    if (isUpwards) at = Math.max(at ?? 0, clearedUpTo(this.state.hidden));
     const found: Message[] = [];
     while (found.length < limit) {
       const page = await loadPage(this.host, this.id, isUpwards, at, limit);
@@ -202,7 +204,7 @@ export class Conversation {
       if (isUpwards) found.push(...messages);
       else found.unshift(...messages);
       at = page.next;
-      if (page.isLast) break;
+      if (page.isLast || (!isUpwards && at <= clearedUpTo(this.state.hidden))) break;
     }
     if (found.some(({ isLost }) => isLost)) return this.history(options);
     if (found.some((message) => this.receipts.unread.has(message))) void this.#askMarks();
@@ -241,17 +243,12 @@ export class Conversation {
     return first === undefined ? undefined : (await this.history({ before: first + 1, limit: 1 }))[0];
   }
   // Up to that message, or all there is.
-  markRead(message?: Message): Promise<void> {
+  async markRead(message?: Message): Promise<void> {
     const seq = message ? (numberIn(this.id, message) ?? 0) : this.state.taken;
-    return this.host.ask('markRead', { conversation: this.id, seq, generation: this.host.restores.generation });
-  }
-  // From oneself alone, on all devices.
-  async hide(first: number, last: number): Promise<void> {
-    await this.host.ask('hide', { conversation: this.id, first, last, generation: this.host.restores.generation });
-    await this.host.refresh();
-  }
-  isHidden(number: number): boolean {
-    return hiddenFrom(this.state.hidden, number) !== undefined;
+    await Promise.all([
+      this.host.ask('markRead', { conversation: this.id, seq, generation: this.host.restores.generation }),
+      this.state.settings?.isMarkedUnread && this.markUnread(false),
+    ]);
   }
 
   // ---------------------------------------------------------------------------------------------------- who may write
@@ -342,7 +339,8 @@ export class Conversation {
 
   // Drops the events above `last`. Returns the numbers of the remaining messages that those events had modified.
   rewind(last: number): number[] {
-    this.update({ taken: Math.min(this.state.taken, last), hidden: hiddenUpTo(this.state.hidden, last) });
+    const { taken, lastSeq = 0, hidden } = this.state;
+    this.update({ taken: Math.min(taken, last), lastSeq: Math.min(lastSeq, last), hidden: hiddenUpTo(hidden, last) });
     this.receipts.rewind(last);
     this.#dropLost([...this.#remarks.keys()].filter((seq) => seq > last));
     return [...this.#remarks].flatMap(([seq, remarks]) => (remarks.rewind(last) && this.messages.has(seq) ? seq : []));

@@ -2,6 +2,7 @@
 //
 // An account's device at work, for whoever holds its store: client core, transport, names and files in one place.
 import { idBytes, isGroup, otherOf, toHex } from './bytes.js';
+import { ChatWriter } from './chat_writer.js';
 import { pictureId } from './contents.js';
 import type { Core } from './core.js';
 import { asError, ChasquiError, closedError } from './error.js';
@@ -53,6 +54,7 @@ export class Device implements Operations, Holder {
   #offline: (() => void)[] = []; // waiting for the connection
   readonly #groups = new Map<string, Promise<GroupDescription>>(); // as of this connection
   readonly #incoming: Incoming;
+  readonly #chats: ChatWriter;
   #endCause: EndCause = 'other';
   #logouts: (() => void)[] = []; // waiting for the device to end
 
@@ -73,6 +75,7 @@ export class Device implements Operations, Holder {
       },
     });
     this.#incoming = new Incoming(store, this.#transport, () => this.#login, this.#tell.bind(this));
+    this.#chats = new ChatWriter(this.#transport, this.#incoming, this.#tell.bind(this));
     this.#names = new Names(core, store, { ask: (what) => this.#transport.ask(what), online: () => this.#online() });
     this.#outgoing = new Outgoing({
       core,
@@ -206,7 +209,7 @@ export class Device implements Operations, Holder {
         this.#outgoing.bring(body.value);
         return;
       default: {
-        const news = newsOf(body);
+        const news = newsOf(happening);
         if (news?.kind === 'marks') this.#incoming.saveMarks(news);
         if (news?.kind === 'hidden') this.#incoming.eraseHidden(news.conversation);
         if (news) this.#tell(news);
@@ -280,7 +283,13 @@ export class Device implements Operations, Holder {
     return Promise.resolve();
   }
   hide(range: Parameters<Operations['hide']>[0]): Promise<void> {
-    return this.#incoming.hide(range);
+    return this.#chats.hide(range);
+  }
+  changeChat(request: Parameters<Operations['changeChat']>[0]): Promise<void> {
+    return this.#ended ? Promise.reject(this.#ended) : this.#chats.change(request);
+  }
+  clearChat(request: Parameters<Operations['clearChat']>[0]): Promise<void> {
+    return this.#ended ? Promise.reject(this.#ended) : this.#chats.clear(request);
   }
   type({ conversation, isOver }: { conversation: string; isOver: boolean }): Promise<void> {
     this.#transport.call({ case: 'type', value: { conversation: idBytes(conversation), isOver } });

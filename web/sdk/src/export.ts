@@ -53,10 +53,10 @@ export async function* exportLines(account: ExportSource, { files }: ExportOptio
   await account.untilSynced();
   await account.refresh();
   for (const conversation of account.conversations) {
-    const { id, other, isBlocked, isRequest } = conversation;
+    const { id, other, isBlocked, isRequest, settings } = conversation;
     if (other) await account.learn([BigInt(other.id)]);
     const group = conversation instanceof Group ? await conversation.info().catch(closed) : undefined;
-    yield line({ conversation: { id, other, group, isBlocked, isRequest } });
+    yield line({ conversation: { id, other, group, isBlocked, isRequest, settings } });
     yield* await messageLines(account, conversation, save).catch((error: unknown) => [line(closed(error))]);
   }
 }
@@ -80,11 +80,10 @@ async function messageLines(account: ExportSource, conversation: Conversation, s
       } else if (!conversation.isHidden(Number(seq))) {
         const said = remarks.get(seq) ?? new Remarks();
         const message = Message.of(conversation, account.person(sender), sender === account.userId, event, said);
-        const { number, time, from, content, replyTo, isEdited, reactions, votes } = message;
+        const { number, time, from, content, replyTo, isEdited, reactions, votes, linkPreview } = message;
+        const details = { replyTo, isEdited, reactions, votes, linkPreview };
         if (save) lines.push(...(await fileLines(message, save)).reverse());
-        lines.push(
-          line({ message: { conversation: id, number, time, from, ...content, replyTo, isEdited, reactions, votes } }),
-        );
+        lines.push(line({ message: { conversation: id, number, time, from, ...content, ...details } }));
       }
     }
     if (page.isLast) return lines.reverse();

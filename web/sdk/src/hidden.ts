@@ -9,3 +9,8 @@ export function hiddenFrom(ranges: number[], seq: number): number | undefined {
 export function hiddenUpTo(ranges: number[], last: number): number[] {
   return ranges.filter((_, i) => (ranges[i - (i % 2)] ?? 0) <= last).map((seq) => Math.min(seq, last));
 }
+
+// Returns the number up to which all messages are hidden, or 0.
+export function clearedUpTo([first, last = 0]: number[]): number {
+  return first === 1 ? last : 0;
+}

@@ -4,18 +4,15 @@
 import type { Archive } from './archive.js';
 import { alone, idBytes, toHex } from './bytes.js';
 import { shownBy } from './contents.js';
-import { asError, lostError } from './error.js';
 import { About_Kind, type Event } from './gen/proto/client_pb.js';
 import { GroupTitles } from './group_titles.js';
 import { hiddenFrom, hiddenUpTo } from './hidden.js';
-import type { ConversationState, News, Operations } from './news.js';
+import type { ConversationState, News } from './news.js';
 import { stateOf } from './news_of.js';
 import type { Login, Store } from './platform.js';
 import { StoredRestoreLog } from './restore_store.js';
 import { ShownMarks } from './shown.js';
 import type { Transport } from './transport.js';
-
-const hideWaitMs = 2_000;
 
 export class Incoming {
   readonly restores: StoredRestoreLog;
@@ -144,22 +141,6 @@ export class Incoming {
     return event.sender === BigInt(user) && event.device === device;
   }
 
-  // A message from a history page may not have reached the core yet, so OUT_OF_RANGE is retried.
-  async hide({ conversation, first, last, generation }: Parameters<Operations['hide']>[0]): Promise<void> {
-    const value = { conversation: idBytes(conversation), first: BigInt(first), last: BigInt(last) };
-    for (let waitMs = 25; ; waitMs *= 2) {
-      if (last > this.restores.lastValid(conversation, generation)) throw lostError(last);
-      try {
-        this.#transport.call({ case: 'hide', value });
-        this.eraseHidden(conversation);
-        this.#tell({ kind: 'hidden', conversation });
-        return await this.#transport.persisted();
-      } catch (error) {
-        if (asError(error).code !== 'OUT_OF_RANGE' || waitMs > hideWaitMs) throw error;
-      }
-      await new Promise((resolve) => setTimeout(resolve, waitMs));
-    }
-  }
   // Erases the hidden messages of one conversation, or of all, from the archive and the journal.
   eraseHidden(only?: string): void {
     for (const { conversation, hidden } of this.#transport.tell({ case: 'state', value: {} })?.conversations ?? []) {

@@ -3,6 +3,7 @@ export { Account } from './account.js';
 export type { AccountEvents } from './account_events.js';
 export type { ResetPasswordOptions, ServerSettings } from './anonymous_api.js';
 export type { FileDetails, FileToSend } from './attach.js';
+export type { ChatSettings, MuteOptions } from './chat_controls.js';
 export type { Contact, Content, Place, Poll } from './contents.js';
 export { Conversation } from './conversation.js';
 export { useCore } from './core_module.js';
@@ -13,6 +14,7 @@ export { Group, type GroupInfo, type LinkOptions, type Permissions, type Role } 
 export type { HistoryOptions } from './history.js';
 export type { AccountDetails, HttpApi, TotpSetup } from './http_api.js';
 export type { CallOptions } from './http_request.js';
+export type { LinkPreview } from './link_preview.js';
 export type { DeviceOptions, LoginOptions, RegisterOptions } from './login.js';
 export { Message, type MessageState, type Reach, type SendOptions } from './message.js';
 export type { StrippedFile } from './metadata.js';

@@ -8,7 +8,8 @@ import { Emitter } from './emitter.js';
 import { ChasquiError, listenerError, lostError } from './error.js';
 import { About_Kind, AboutSchema, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
 import { InterruptedError, type Lifetime } from './lifetime.js';
-import type { Sent } from './news.js';
+import { decodePreview, encodePreview, previewAfterEdit, type LinkPreview } from './link_preview.js';
+import type { ChatChange, Sent } from './news.js';
 import type { Parents } from './parents.js';
 import type { Person } from './person.js';
 import { applyEdit, Remarks } from './remarks.js';
@@ -26,6 +27,7 @@ export interface SendOptions {
   mentions?: (string | Person)[]; // beside those whom the text names by @handle
   files?: FileToSend[]; // 1 to 10
   stripMetadata?: boolean; // Removes location metadata. The message fails if a file cannot be cleaned.
+  linkPreview?: LinkPreview | undefined; // of a link in the text; not with `files`
 }
 
 type Conversation = Parents['conversation'];
@@ -39,6 +41,8 @@ interface MessageHost {
   say(payload: Payload): Promise<Message>;
   cancel(message: Message): Promise<boolean>;
   hide(first: number, last: number): Promise<void>;
+  hasStar(number: number): boolean;
+  changeChat(change: ChatChange): Promise<void>;
   markRead(message: Message): Promise<void>;
   receiptsOf(seq: number): Promise<{ person: Person; delivered?: Date; read?: Date }[]>;
 }
@@ -254,6 +258,12 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   get searchText(): string {
     return ['deleted', 'expired'].includes(this.content.kind) ? '' : searchTextOf(this.payloadNow);
   }
+  get linkPreview(): LinkPreview | undefined {
+    return decodePreview(this.payloadNow, this.text);
+  }
+  get isStarred(): boolean {
+    return this.#host.hasStar(this.#number ?? 0) && !this.isLost && !['deleted', 'expired'].includes(this.content.kind);
+  }
   get isEdited(): boolean {
     return this.#remarks.edit !== undefined;
   }
@@ -313,10 +323,13 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     return this.#host.send(text, { ...options, replyTo: this });
   }
   // The following resolve once the server has taken them, and reject if it does not.
-  async edit(text: string): Promise<void> {
+  // By default, an edit keeps the link preview if the new text has the same link. Pass null to remove it.
+  async edit(text: string, options: { linkPreview?: LinkPreview | null | undefined } = {}): Promise<void> {
     if (this.#number === undefined) await this.until('accepted'); // The edit repeats the hashes of the attachments.
     const edit = create(PayloadSchema, { content: { case: 'text', value: text } });
-    await this.#say(About_Kind.EDIT, { content: applyEdit(this.payloadNow, edit).content });
+    const { linkPreview: preview = previewAfterEdit(this.linkPreview, text) } = options;
+    const linkPreview = encodePreview(preview, text, this.files.length > 0);
+    await this.#say(About_Kind.EDIT, { content: applyEdit(this.payloadNow, edit).content, linkPreview });
   }
   // For everyone.
   delete(): Promise<void> {
@@ -341,6 +354,13 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     const number = this.#placed();
     return this.#host.hide(number, number);
   }
+  // Stars are private, and sync like the other settings of a chat (chat_controls.ts).
+  star(): Promise<void> {
+    return this.#host.changeChat({ star: [BigInt(this.#placed())] });
+  }
+  unstar(): Promise<void> {
+    return this.#host.changeChat({ unstar: [BigInt(this.#placed())] });
+  }
   markRead(): Promise<void> {
     return this.#host.markRead(this);
   }
@@ -362,7 +382,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
       );
     return this.#number;
   }
-  async #say(kind: About_Kind, said: Partial<Pick<Payload, 'content' | 'votes'>> = {}): Promise<void> {
+  async #say(kind: About_Kind, said: Partial<Pick<Payload, 'content' | 'votes' | 'linkPreview'>> = {}): Promise<void> {
     if (this.#number === undefined) await this.until('accepted');
     const about = create(AboutSchema, { kind, seq: BigInt(this.#placed()) });
     await this.#host.say(create(PayloadSchema, { ...said, about }));

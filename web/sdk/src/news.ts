@@ -2,6 +2,7 @@
 // may live in different tabs. Conversations go by 32 hexadecimal digits.
 import type { ErrorCode } from './error.js';
 import type {
+  ChangeChat,
   Event,
   Gate,
   GroupDescription,
@@ -60,6 +61,18 @@ export interface Position {
   generation?: number;
 }
 
+// See ChatSettings in client.proto.
+export interface StoredChatSettings {
+  mutedUntilMs: number;
+  allowsMentions: boolean;
+  isArchived: boolean;
+  isPinned: boolean;
+  isMarkedUnread: boolean;
+  deletedSeq: number;
+  starred: number[];
+}
+export type ChatChange = Partial<Omit<ChangeChat, '$typeName' | '$unknown' | 'conversation' | 'ifHides'>>;
+
 export type News =
   | { kind: 'connection'; isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean }
   | { kind: 'event'; conversation: string; event: Event }
@@ -74,6 +87,13 @@ export type News =
   | { kind: 'typing'; conversation: string; user: bigint; isOver: boolean }
   | { kind: 'gate'; conversation: string; gate: Gate; isInvitation: boolean }
   | { kind: 'hidden'; conversation: string }
+  | {
+      kind: 'chat';
+      conversation: string;
+      settings: StoredChatSettings | undefined;
+      isConfirmed: boolean;
+      refusal: { code: ErrorCode; reason: string } | undefined;
+    }
   | ({ kind: 'progress'; place: number; doneBytes: number; ofBytes: number } & Place)
   | { kind: 'moved' } // another tab holds the account from now on: look at its overview
   | { kind: 'restored'; restore: Restore }
@@ -113,6 +133,8 @@ export interface ConversationState {
   gate: Gate;
   isInvitation: boolean;
   hidden: number[]; // first, last, first, last, ...
+  settings?: StoredChatSettings | undefined;
+  lastSeq?: number; // of the last message or group change; without an archive, of the last event of any kind
   // As far as it is kept here.
   title?: string | undefined;
   picture?: string | undefined;
@@ -198,6 +220,9 @@ export interface Operations {
   confirmRestore(generation: number): Promise<void>;
   markRead(upTo: Position): Promise<void>;
   hide(stretch: { conversation: string; first: number; last: number; generation?: number }): Promise<void>;
+  changeChat(request: { conversation: string; change: ChatChange; generation?: number }): Promise<void>;
+  // Covers all events that the core has, and at least those up to `seq`.
+  clearChat(request: Position & { deletes: boolean }): Promise<void>;
   type(where: { conversation: string; isOver: boolean }): Promise<void>;
   watch(users: bigint[]): Promise<void>;
   history(page: { conversation: string; afterSeq: number; limit: number; newest: boolean }): Promise<HistoryPage>;

@@ -2,12 +2,24 @@
 import { fromBinary } from '@bufbuild/protobuf';
 
 import { toHex } from './bytes.js';
-import { ChasquiError } from './error.js';
+import { ChasquiError, codeName } from './error.js';
 import { ErrorDetails_Reason, EventSchema, Gate, GoAway_Reason, ServerMessageSchema } from './gen/proto/client_pb.js';
+import type { ChatSettings } from './gen/proto/client_pb.js';
 import type { Conversation, Ended as CoreEnded, Happening } from './gen/web/core/web_pb.js';
-import type { ConversationState, EndCause, KeptConversation, News } from './news.js';
+import type { ConversationState, EndCause, KeptConversation, News, StoredChatSettings } from './news.js';
 
-export function newsOf(body: Happening['body']): News | undefined {
+function settingsOf(settings: ChatSettings | undefined): StoredChatSettings | undefined {
+  if (!settings) return undefined;
+  const { mutedUntilMs, deletedSeq, starred } = settings;
+  return {
+    ...settings,
+    mutedUntilMs: Number(mutedUntilMs),
+    deletedSeq: Number(deletedSeq),
+    starred: starred.map(Number),
+  };
+}
+
+export function newsOf({ body, status }: Happening): News | undefined {
   switch (body.case) {
     case 'marksMoved': {
       const { conversation, user, deliveredSeq, readSeq } = body.value;
@@ -36,6 +48,11 @@ export function newsOf(body: Happening['body']): News | undefined {
     }
     case 'hiddenMoved':
       return { kind: 'hidden', conversation: toHex(body.value) };
+    case 'chatChanged': {
+      const { conversation, settings, isConfirmed } = body.value;
+      const refusal = status?.code ? { code: codeName(status.code), reason: status.message } : undefined;
+      return { kind: 'chat', conversation: toHex(conversation), settings: settingsOf(settings), isConfirmed, refusal };
+    }
     default:
       return undefined;
   }
@@ -89,6 +106,8 @@ export function stateOf(one: Conversation, kept: Partial<KeptConversation> = {})
     gate: one.gate,
     isInvitation: one.isInvitation,
     hidden: one.hidden.map(Number),
+    settings: settingsOf(one.settings),
+    lastSeq: kept.lastSeq ?? Number(one.taken),
     title,
     picture,
     last: last.map((event) => fromBinary(EventSchema, event)),

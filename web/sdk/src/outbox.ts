@@ -90,10 +90,11 @@ export class Outbox {
   async stored(): Promise<void> {
     await Promise.allSettled(this.#storing);
   }
-  // Resolves once the outbox is empty, the account has ended, or `timeoutMs` has passed.
-  async flush(timeoutMs: number): Promise<void> {
+  // Resolves once the outbox is empty and `isBusy` is false, the account has ended, or `timeoutMs` has passed.
+  async flush(timeoutMs: number, isBusy: () => boolean): Promise<void> {
     const deadlineMs = performance.now() + timeoutMs;
-    while (this.#queued.size + this.#unqueued.size > 0 && !this.#host.lifetime.isOver && performance.now() < deadlineMs)
+    const isPending = (): boolean => this.#queued.size + this.#unqueued.size > 0 || isBusy();
+    while (isPending() && !this.#host.lifetime.isOver && performance.now() < deadlineMs)
       await new Promise((resolve) => setTimeout(resolve, flushPollMs));
   }
 }

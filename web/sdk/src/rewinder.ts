@@ -1,5 +1,6 @@
 // Applies a server restore to the objects of one Account, and emits `restored`. incoming.ts applies it to the store.
 import type { AccountEvents } from './account_events.js';
+import type { ChatTracker } from './chat_tracker.js';
 import type { Conversation } from './conversation.js';
 import type { ConversationHost } from './conversation_host.js';
 import { asError } from './error.js';
@@ -12,6 +13,7 @@ import type { Outbox } from './outbox.js';
 import { detachFromLost } from './restore_log.js';
 
 interface Parts {
+  chats: ChatTracker;
   inbox: Inbox;
   outbox: Outbox;
   conversation(id: string): Conversation;
@@ -53,9 +55,10 @@ export class Rewinder {
   onSynced(conversations: Conversation[], states: ConversationState[]): void {
     const byId = new Map(states.map((state) => [state.conversation, state]));
     for (const conversation of conversations) {
-      const { unread, mentions, gate, isInvitation } = byId.get(conversation.id) ?? emptyState(conversation.id);
+      const { unread, mentions, gate, isInvitation, settings } =
+        byId.get(conversation.id) ?? emptyState(conversation.id);
       const hasChanged = unread !== conversation.unread || mentions !== conversation.unreadMentions;
-      conversation.update({ unread, mentions, gate, isInvitation });
+      this.#parts.chats.update(conversation, { unread, mentions, gate, isInvitation, settings });
       if (hasChanged) void this.#parts.emit('unread', conversation);
     }
   }

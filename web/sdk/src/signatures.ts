@@ -21,6 +21,7 @@ import {
 } from './checks.js';
 import { ClientFrameSchema, ServerFrameSchema } from './gen/proto/client_pb.js';
 import { httpMethods } from './http_request.js';
+import { isWebUrl } from './link_preview.js';
 
 const uint32Max = 2 ** 32 - 1;
 const timerMsMax = 2 ** 31 - 1;
@@ -65,6 +66,10 @@ const fileDetails = object(
     preview: nullable(bytes),
   },
 );
+const linkPreview = object(
+  { url: rule('an http or https URL', isWebUrl), title: string },
+  { description: string, image: bytes },
+);
 const send = {
   text: string,
   options: options({
@@ -72,6 +77,7 @@ const send = {
     mentions: array(either(isObject, object({ handle: string }), string)),
     files: array(either(isObject, fileDetails, data)),
     stripMetadata: boolean,
+    linkPreview: nullable(linkPreview),
   }),
 };
 const location = object(
@@ -128,6 +134,8 @@ export const accountMethods = {
     },
     unregister: { password: secret, options: options({ totp: secret }) },
     search: { words: string, options: options({ conversation: nullable(conversation), limit }) },
+    starredMessages: { options: options({ conversation: nullable(conversation) }) },
+    previewLink: { url: string },
     // A bound close() is often a signal handler, so an argument that is not an object is ignored.
     close: { options: either(isObject, options({ timeoutMs: number(0, timerMsMax) }), () => undefined) },
   },
@@ -169,6 +177,22 @@ export const conversationMethods = {
     cancel: { message },
     history: { options: options({ before: nullable(position), after: position, limit, changes: boolean }) },
     markRead: { message: optional(message) },
+  },
+};
+
+const futureDate = rule(
+  'a Date in the future',
+  (value) => typeName(value) === 'Date' && Number(value) > Date.now(),
+  String,
+);
+
+export const chatControlMethods = {
+  async: {
+    // A misspelled duration would otherwise mute the chat indefinitely.
+    muteNotifications: {
+      options: optional(settings({ until: futureDate, seconds: number(1, Infinity), exceptMentions: boolean })),
+    },
+    markUnread: { isUnread: optional(boolean) },
     hide: { first: seq, last: seq },
   },
 };
@@ -194,13 +218,16 @@ export const messageMethods = {
   sync: { reply: send },
   async: {
     until: { state: oneOf(['stored', 'accepted', 'delivered', 'read']) },
-    edit: { text: string },
+    // Released versions ignored a second argument, such as the index that forEach() passes.
+    edit: { text: string, options: either(isObject, options({ linkPreview: nullable(linkPreview) }), () => undefined) },
     delete: {},
     react: { emoji: string },
     pin: {},
     unpin: {},
     vote: { '...options': array(uint32) },
     hide: {},
+    star: {},
+    unstar: {},
     receipts: {},
   },
 };

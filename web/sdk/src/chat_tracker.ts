@@ -1,0 +1,43 @@
+// Applies the chat settings that the device reports to an Account's conversations, and emits `chatSettings`.
+import type { Conversation } from './conversation.js';
+import type { ConversationHost } from './conversation_host.js';
+import { ChasquiError } from './error.js';
+import type { ConversationState, News } from './news.js';
+
+export class ChatTracker {
+  readonly #host: ConversationHost;
+  readonly #emit: (conversation: Conversation) => void;
+  readonly #unconfirmed = new Set<Conversation>();
+
+  constructor(host: ConversationHost, emit: (conversation: Conversation) => void) {
+    this.#host = host;
+    this.#emit = emit;
+  }
+
+  // True while the server has not responded to a change that was made since the account was opened.
+  get hasUnconfirmed(): boolean {
+    return this.#unconfirmed.size > 0;
+  }
+
+  // Updates the conversation, and notifies listeners if that changes its settings or the stars of loaded messages.
+  update(conversation: Conversation, state: Partial<ConversationState>): void {
+    const before = conversation.settings;
+    conversation.update(state);
+    const after = conversation.settings;
+    if (JSON.stringify(before) === JSON.stringify(after)) return;
+    const toggled = new Set(before.starred);
+    for (const number of after.starred) if (!toggled.delete(number)) toggled.add(number);
+    for (const number of toggled) conversation.messages.get(number)?.changed();
+    this.#emit(conversation);
+  }
+
+  onChanged(conversation: Conversation, { settings, isConfirmed, refusal }: Extract<News, { kind: 'chat' }>): void {
+    if (isConfirmed) this.#unconfirmed.delete(conversation);
+    else this.#unconfirmed.add(conversation);
+    this.update(conversation, { settings });
+    if (!refusal) return;
+    const reason = refusal.code === 'UNIMPLEMENTED' ? 'the server is too old: upgrade it' : refusal.reason;
+    const error = new ChasquiError(refusal.code, `cannot change the settings of chat ${conversation.id}: ${reason}`);
+    this.#host.report(error.during('changeChat'));
+  }
+}
