@@ -6,6 +6,8 @@ export interface Settings {
   password_login: boolean;
   directory: boolean;
   sso_name?: string;
+  push?: boolean;
+  link_previews?: boolean;
 }
 
 const defaults: Settings = { registration: 'open', password_login: true, directory: false };
