@@ -218,8 +218,7 @@ export const messageMethods = {
   sync: { reply: send },
   async: {
     until: { state: oneOf(['stored', 'accepted', 'delivered', 'read']) },
-    // Released versions ignored a second argument, such as the index that forEach() passes.
-    edit: { text: string, options: either(isObject, options({ linkPreview: nullable(linkPreview) }), () => undefined) },
+    edit: { text: string, options: options({ linkPreview: nullable(linkPreview) }) },
     delete: {},
     react: { emoji: string },
     pin: {},
