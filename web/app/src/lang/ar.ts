@@ -14,6 +14,8 @@ export const ar: Texts = {
   handle: 'اسم المستخدم',
   handleRule: 'استخدم من 3 إلى 32 من الحروف اللاتينية أو الأرقام أو «_» أو «.». يمكن للآخرين العثور عليك بهذا الاسم.',
   password: 'كلمة المرور',
+  showPassword: 'إظهار كلمة المرور',
+  hidePassword: 'إخفاء كلمة المرور',
   passwordRule: 'استخدم 15 حرفًا على الأقل. يسهل تذكّر عبارة من بضع كلمات.',
   createAccount: 'إنشاء حساب',
   logIn: 'تسجيل الدخول',
@@ -197,6 +199,7 @@ export const ar: Texts = {
   removePicture: 'إزالة الصورة',
   copyMyLink: 'نسخ رابط الملف الشخصي',
   copyLink: 'نسخ الرابط',
+  sections: { notifications: 'الإشعارات', account: 'الحساب' },
   appearance: 'المظهر',
   theme: 'السمة',
   themes: { system: 'حسب النظام', light: 'فاتحة', dark: 'داكنة' },
@@ -378,6 +381,10 @@ export const ar: Texts = {
     },
     user: { NOT_FOUND: 'اسم المستخدم غير موجود.' },
     link: { NOT_FOUND: 'لم يعد هذا الملف متاحًا.', PERMISSION_DENIED: 'لم يعد هذا الملف متاحًا.' },
+    changeChat: {
+      NOT_FOUND: 'أرسل رسالة في هذه الدردشة أولًا.',
+      RESOURCE_EXHAUSTED: 'تغييرات كثيرة جدًا، أو أكثر من 1000 نجمة في هذه الدردشة.',
+    },
     setProfile: { INVALID_ARGUMENT: 'يجب أن يكون الاسم سطرًا واحدًا لا يتجاوز 64 حرفًا.' },
   },
   reasons: {

@@ -13,6 +13,8 @@ export const en = {
   handle: 'Username',
   handleRule: 'Use 3 to 32 letters, numbers, “_” or “.”. People can find you by your username.',
   password: 'Password',
+  showPassword: 'Show password',
+  hidePassword: 'Hide password',
   passwordRule: 'Use at least 15 characters. A phrase of a few words is easy to remember.',
   createAccount: 'Sign up',
   logIn: 'Log in',
@@ -187,6 +189,7 @@ export const en = {
   removePicture: 'Remove photo',
   copyMyLink: 'Copy profile link',
   copyLink: 'Copy link',
+  sections: { notifications: 'Notifications', account: 'Account' },
   appearance: 'Appearance',
   theme: 'Theme',
   themes: { system: 'System', light: 'Light', dark: 'Dark' },
@@ -374,6 +377,10 @@ export const en = {
     },
     user: { NOT_FOUND: 'Username not found.' },
     link: { NOT_FOUND: 'This file is no longer available.', PERMISSION_DENIED: 'This file is no longer available.' },
+    changeChat: {
+      NOT_FOUND: 'Send a message in this chat first.',
+      RESOURCE_EXHAUSTED: 'Too many changes, or more than 1,000 stars in this chat.',
+    },
     setProfile: { INVALID_ARGUMENT: 'Your name must be a single line of up to 64 characters.' },
   },
   // By ChasquiError.reason, which takes precedence over `refusals`.

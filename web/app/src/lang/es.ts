@@ -15,6 +15,8 @@ export const es: Texts = {
   handle: 'Nombre de usuario',
   handleRule: 'Usa de 3 a 32 letras, números, «_» o «.». Los demás podrán encontrarte por este nombre.',
   password: 'Contraseña',
+  showPassword: 'Mostrar contraseña',
+  hidePassword: 'Ocultar contraseña',
   passwordRule: 'Usa al menos 15 caracteres. Una frase de varias palabras es fácil de recordar.',
   createAccount: 'Registrarse',
   logIn: 'Iniciar sesión',
@@ -197,6 +199,7 @@ export const es: Texts = {
   removePicture: 'Eliminar foto',
   copyMyLink: 'Copiar enlace del perfil',
   copyLink: 'Copiar enlace',
+  sections: { notifications: 'Notificaciones', account: 'Cuenta' },
   appearance: 'Apariencia',
   theme: 'Tema',
   themes: { system: 'Sistema', light: 'Claro', dark: 'Oscuro' },
@@ -391,6 +394,10 @@ export const es: Texts = {
     link: {
       NOT_FOUND: 'Este archivo ya no está disponible.',
       PERMISSION_DENIED: 'Este archivo ya no está disponible.',
+    },
+    changeChat: {
+      NOT_FOUND: 'Primero envía un mensaje en este chat.',
+      RESOURCE_EXHAUSTED: 'Demasiados cambios, o más de 1000 destacados en este chat.',
     },
     setProfile: { INVALID_ARGUMENT: 'El nombre debe ser una sola línea de hasta 64 caracteres.' },
   },

@@ -13,9 +13,10 @@ import { download } from '../pictures.js';
 import { attempt, tell } from '../place.js';
 import { account, connection, unregister } from '../session.js';
 import { fullTime, shortTime } from '../times.js';
-import { textOf, TotpField } from './fields.js';
+import { Field, textOf, TotpField } from './fields.js';
 import { Icon, IconButton } from './icon.js';
 import { QrCode } from './qr_code.js';
+import { Section } from './settings_section.js';
 
 const codeMs = 120_000;
 const downloadMs = 60_000; // for the browser to begin with a file
@@ -29,15 +30,17 @@ export function OwnAccount(): JSX.Element {
   return (
     <>
       <Devices />
-      {usesPassword ? <ChangePassword /> : <small>{withoutPassword}</small>}
-      {usesPassword && me && (
-        <details>
-          <summary>{t.totp}</summary>
-          <Totp details={me} />
-        </details>
-      )}
-      <DownloadData />
-      {usesPassword && <DeleteAccount />}
+      <Section icon="user" title={texts.value.sections.account}>
+        {usesPassword ? <ChangePassword /> : <small>{withoutPassword}</small>}
+        {usesPassword && me && (
+          <details>
+            <summary>{t.totp}</summary>
+            <Totp details={me} />
+          </details>
+        )}
+        <DownloadData />
+        {usesPassword && <DeleteAccount />}
+      </Section>
     </>
   );
 }
@@ -54,9 +57,8 @@ function Devices(): JSX.Element {
     attempt(list());
   }, []);
   return (
-    <>
-      <h3 id="devices">{t.devices}</h3>
-      <ul class="devices" aria-labelledby="devices">
+    <Section icon="device" title={t.devices}>
+      <ul class="devices" aria-label={t.devices}>
         {devices.map((device) => (
           <li key={device.number} class="setting">
             {renamed === device.number ? (
@@ -108,7 +110,7 @@ function Devices(): JSX.Element {
           attempt(list());
         }}
       />
-    </>
+    </Section>
   );
 }
 
@@ -198,14 +200,8 @@ function ChangePassword(): JSX.Element {
         }}
       >
         <input type="text" name="username" autocomplete="username" value={account().me.handle} readOnly hidden />
-        <label>
-          {t.presentPassword}
-          <input type="password" name="present" autocomplete="current-password" required />
-        </label>
-        <label>
-          {t.newPassword}
-          <input type="password" name="new" autocomplete="new-password" required />
-        </label>
+        <Field name="present" isPassword autocomplete="current-password" label={t.presentPassword} />
+        <Field name="new" isPassword autocomplete="new-password" label={t.newPassword} />
         {details.value?.hasTotp && <TotpField />}
         <label class="switch">
           <input type="checkbox" name="others" /> {t.endOthers}
@@ -263,10 +259,7 @@ function DeleteAccount(): JSX.Element {
         }}
       >
         <p>{t.deletionMeans(account().me.handle)}</p>
-        <label>
-          {t.password}
-          <input type="password" name="password" autocomplete="current-password" required />
-        </label>
+        <Field name="password" isPassword autocomplete="current-password" label={t.password} />
         {details.value?.hasTotp && <TotpField />}
         <button class="button grave">{t.deleteAccount}</button>
       </form>

@@ -20,6 +20,7 @@ import { Dialog } from './dialog.js';
 import { Icon } from './icon.js';
 import { OwnAccount } from './own_account.js';
 import { PicturePicker } from './picture_picker.js';
+import { Section } from './settings_section.js';
 
 const audiences: Privacy[] = ['everyone', 'contacts', 'nobody'];
 
@@ -33,9 +34,9 @@ export function Settings(): JSX.Element {
   };
   const { me } = account();
   return (
-    <Dialog title={t.settings}>
+    <Dialog title={t.settings} kind="settings">
       <Profile />
-      <div class="buttons">
+      <div class="settings-group">
         <button
           type="button"
           class="button"
@@ -66,39 +67,50 @@ export function Settings(): JSX.Element {
           </a>
         )}
       </div>
-      <h3>{t.appearance}</h3>
-      <Choice
-        label={t.theme}
-        value={theme.value}
-        options={themes.map((one) => [one, t.themes[one]])}
-        choose={(one) => {
-          applyTheme(one as Theme);
-        }}
-      />
-      <Choice label={t.language} value={language.value} options={languages} choose={(one) => void speak(one)} />
-      {canNotify ? (
-        <label class="setting">
-          <span>{t.notifications}</span>
-          <input
-            type="checkbox"
-            checked={notifies.value}
-            onChange={(event) => {
-              const box = event.currentTarget;
-              attempt(setNotifies(box.checked).finally(() => (box.checked = notifies.value)));
-            }}
-          />
-        </label>
-      ) : (
-        <p>{t.installToNotify}</p>
-      )}
-      {isStorageEvictable.value && <small>{t.storageEvictable}</small>}
+      <Section icon="bell" title={t.sections.notifications}>
+        <Notifications />
+      </Section>
+      <Section icon="image" title={t.appearance}>
+        <Choice
+          label={t.theme}
+          value={theme.value}
+          options={themes.map((one) => [one, t.themes[one]])}
+          choose={(one) => {
+            applyTheme(one as Theme);
+          }}
+        />
+        <Choice label={t.language} value={language.value} options={languages} choose={(one) => void speak(one)} />
+      </Section>
       <PrivacyChoices />
       <Blocked />
       <OwnAccount />
-      <button type="button" class="button grave" onClick={confirmLogOut}>
-        <Icon name="logout" /> {t.logOut}
-      </button>
+      <div class="settings-group">
+        {' '}
+        <button type="button" class="button grave" onClick={confirmLogOut}>
+          <Icon name="logout" /> {t.logOut}
+        </button>
+      </div>
+      {isStorageEvictable.value && <small>{t.storageEvictable}</small>}
     </Dialog>
+  );
+}
+
+function Notifications(): JSX.Element {
+  const t = texts.value;
+  return canNotify ? (
+    <label class="setting">
+      <span>{t.notifications}</span>
+      <input
+        type="checkbox"
+        checked={notifies.value}
+        onChange={(event) => {
+          const box = event.currentTarget;
+          attempt(setNotifies(box.checked).finally(() => (box.checked = notifies.value)));
+        }}
+      />
+    </label>
+  ) : (
+    <p>{t.installToNotify}</p>
   );
 }
 
@@ -108,9 +120,8 @@ function Blocked(): JSX.Element | null {
   const blocked = account().conversations.filter(({ isBlocked }) => isBlocked);
   if (blocked.length === 0) return null;
   return (
-    <>
-      <h3 id="blocked">{t.blockedPeople}</h3>
-      <ul class="people" aria-labelledby="blocked">
+    <Section icon="block" title={t.blockedPeople}>
+      <ul class="people" aria-label={t.blockedPeople}>
         {blocked.map((one) => (
           <li key={one.id}>
             <button type="button" class="row" onClick={() => show(one)}>
@@ -122,7 +133,7 @@ function Blocked(): JSX.Element | null {
           </li>
         ))}
       </ul>
-    </>
+    </Section>
   );
 }
 
@@ -203,8 +214,7 @@ function PrivacyChoices(): JSX.Element {
   }, []);
   const options = audiences.map((one): [string, string] => [one, t.audiences[one]]);
   return (
-    <>
-      <h3>{t.privacy}</h3>
+    <Section icon="lock" title={t.privacy}>
       {(['presence', 'profile', 'adds'] as const).map((what) => (
         <Choice
           key={what}
@@ -226,6 +236,6 @@ function PrivacyChoices(): JSX.Element {
           }}
         />
       </label>
-    </>
+    </Section>
   );
 }
