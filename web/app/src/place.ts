@@ -7,9 +7,20 @@ import { followHistory, pushLayer, setAddress } from './layers.js';
 import { isOwnNotes } from './people.js';
 import { reasonOf } from './reason.js';
 import { account } from './session.js';
+import type { IconName } from './views/icon.js';
+
+export interface MenuItem {
+  icon: IconName;
+  label: string;
+  run: () => void;
+}
 
 export type Sheet =
   | { kind: 'settings' }
+  | { kind: 'newChat' }
+  | { kind: 'chatMenu'; conversation: Conversation; at: DOMRect; extra: MenuItem[] }
+  | { kind: 'mute'; conversation: Conversation }
+  | { kind: 'starred'; conversation?: Conversation }
   | { kind: 'newGroup' }
   | { kind: 'about'; conversation: Conversation } // a person or a group
   | { kind: 'message'; message: Message; at: DOMRect }

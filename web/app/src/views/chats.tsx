@@ -5,10 +5,12 @@ import { useEffect, useLayoutEffect } from 'preact/hooks';
 import { AccountNotices } from '../account/notices.js';
 import { question } from '../confirm.js';
 import { texts } from '../i18n.js';
+import { useChatSettings } from '../organize/follow.js';
+import { organizeTexts } from '../organize/texts.js';
 import { followAddress, open, sheet } from '../place.js';
 import { chatVersion } from '../restore/follow.js';
 import { RestoreNotice } from '../restore/notice.js';
-import { connection, listVersion, session } from '../session.js';
+import { connection } from '../session.js';
 import { Chat } from './chat.js';
 import { Confirmation } from './confirmation.js';
 import { Icon } from './icon.js';
@@ -23,7 +25,7 @@ export function Chats(): JSX.Element {
   useLayoutEffect(followAddress, []);
   useLayoutEffect(() => () => question.peek()?.answer(false), []);
   useEffect(sheets.load, []);
-  useTitle();
+  useChatSettings();
   const { value } = open;
   return (
     <div class={value ? 'chats has-open' : 'chats'}>
@@ -44,6 +46,9 @@ export function Chats(): JSX.Element {
           <div class="hint">
             <Icon name="send" />
             <p>{t.chooseSomebody}</p>
+            <button type="button" class="button main" onClick={() => (sheet.value = { kind: 'newChat' })}>
+              {organizeTexts().startChat}
+            </button>
           </div>
         )}
       </main>
@@ -51,15 +56,4 @@ export function Chats(): JSX.Element {
       <Confirmation />
     </div>
   );
-}
-
-function useTitle(): void {
-  void listVersion.value;
-  const { value } = session;
-  const all = value.state === 'in' ? value.account.conversations : [];
-  const unread = all.filter((one) => one.unread > 0 && !one.isBlocked).length;
-  useLayoutEffect(() => {
-    document.title = unread > 0 ? `(${String(unread)}) Chasqui` : 'Chasqui';
-    return () => void (document.title = 'Chasqui');
-  }, [unread]);
 }

@@ -2,6 +2,10 @@
 import type { JSX } from 'preact';
 
 import { Report } from '../account/report.js';
+import { ChatMenu } from '../organize/menu.js';
+import { Mute } from '../organize/mute.js';
+import { NewChat } from '../organize/new_chat.js';
+import { Starred } from '../organize/starred.js';
 import type { Sheet } from '../place.js';
 import { About } from './about.js';
 import { Forward } from './forward.js';
@@ -17,6 +21,14 @@ export function SheetOf({ value }: { value: Sheet }): JSX.Element {
   switch (value.kind) {
     case 'settings':
       return <Settings />;
+    case 'newChat':
+      return <NewChat />;
+    case 'chatMenu':
+      return <ChatMenu {...value} />;
+    case 'mute':
+      return <Mute conversation={value.conversation} />;
+    case 'starred':
+      return <Starred conversation={value.conversation} />;
     case 'newGroup':
       return <NewGroup />;
     case 'about':

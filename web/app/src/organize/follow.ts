@@ -1,0 +1,51 @@
+// Keeps the page in step with chat settings: changes, refusals, the end of a mute, and the count in the page title.
+import type { ChasquiError, Conversation } from '@chasqui/client';
+import { useLayoutEffect } from 'preact/hooks';
+
+import { isUnread } from '../chat_list.js';
+import { attempt, open, tell } from '../place.js';
+import { reasonOf } from '../reason.js';
+import { account, listVersion, raiseList, session } from '../session.js';
+
+const muteCheckMsMax = 30_000; // Timers pause while the device sleeps.
+
+function onError(error: ChasquiError): void {
+  if (error.act === 'changeChat') tell(reasonOf(error));
+  else if (error.code === 'INTERNAL' || error.code === 'UNKNOWN') console.error('chasqui:', error);
+  else console.warn('chasqui:', error); // mostly refused messages, which their chat shows
+}
+
+function follow(): () => void {
+  const stops = [
+    account().on('chatSettings', raiseList),
+    account().on('error', onError),
+    open.subscribe((opened) => {
+      if (opened?.conversation.settings.isMarkedUnread) attempt(opened.conversation.markUnread(false));
+    }),
+  ];
+  return () => stops.forEach((stop) => stop());
+}
+
+function needsAttention(conversation: Conversation): boolean {
+  const { isMuted, allowsMentions } = conversation.settings;
+  if (conversation.isBlocked) return false;
+  return isMuted ? allowsMentions && conversation.unreadMentions > 0 : isUnread(conversation);
+}
+
+export function useChatSettings(): void {
+  useLayoutEffect(follow, []);
+  const all = session.value.state === 'in' ? account().conversations : [];
+
+  const muteEndMs = all.reduce((ms, { settings }) => Math.min(ms, Number(settings.mutedUntil ?? Infinity)), Infinity);
+  useLayoutEffect(() => {
+    if (muteEndMs === Infinity) return undefined;
+    const timer = setTimeout(raiseList, Math.min(muteEndMs - Date.now(), muteCheckMsMax));
+    return () => clearTimeout(timer);
+  }, [listVersion.value]);
+
+  const unread = all.filter(needsAttention).length;
+  useLayoutEffect(() => {
+    document.title = unread > 0 ? `(${String(unread)}) Chasqui` : 'Chasqui';
+    return () => void (document.title = 'Chasqui');
+  }, [unread]);
+}

@@ -1,0 +1,33 @@
+// A search result or starred message. Choosing it opens its chat at that message.
+import type { Message } from '@chasqui/client';
+import type { ComponentChildren, JSX } from 'preact';
+
+import { titleOf } from '../people.js';
+import { show } from '../place.js';
+import { shortTime } from '../times.js';
+import { Avatar } from '../views/avatar.js';
+
+interface Props {
+  message: Message;
+  tabIndex?: number;
+  children: ComponentChildren; // the second line
+}
+
+export function MessageRow({ message: { conversation, number, time }, tabIndex, children }: Props): JSX.Element {
+  return (
+    <button type="button" class="row" tabIndex={tabIndex} onClick={() => show(conversation, number)}>
+      <Avatar conversation={conversation} />
+      <span class="row-text">
+        <span class="row-line">
+          <span class="row-title">
+            <bdi>{titleOf(conversation)}</bdi>
+          </span>
+          <time dateTime={time.toISOString()}>{shortTime(time)}</time>
+        </span>
+        <span class="row-last" dir="auto">
+          {children}
+        </span>
+      </span>
+    </button>
+  );
+}
