@@ -4,7 +4,7 @@ if(CHASQUI_WEB)
   set(web ${CMAKE_SOURCE_DIR}/web)
   set(core ${CMAKE_SOURCE_DIR}/core)
   set(web_files ${CMAKE_BINARY_DIR}/web/web_files.cc)
-  file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS *.html *.js *.svg *.webmanifest src/* ${web}/sdk/src/*.ts
+  file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS *.html *.js *.svg icons/* *.webmanifest src/* ${web}/sdk/src/*.ts
     ${web}/core/*.cc ${web}/core/*.h ${web}/core/wasm/* ${core}/base/*.cc ${core}/base/*.h ${core}/client/*.cc
     ${core}/client/*.h ${CMAKE_SOURCE_DIR}/cli/media/camera_data* ${CMAKE_SOURCE_DIR}/net/http/file_type.*)
   list(FILTER web_sources EXCLUDE REGEX "/gen/|_test[.]cc$")
