@@ -6,6 +6,7 @@ export const releasedDraftPrefix = 'draft '; // released versions stored only th
 export const outboxPrefix = 'outbox ';
 export const restoredPrefix = 'restored ';
 export const dismissedPrefix = 'dismissed ';
+export const emojiPrefix = 'emoji ';
 export const draftFilesCache = 'draft files';
 
 const memoryErasers: (() => void)[] = [];
@@ -34,7 +35,7 @@ async function eraseDraftFiles(): Promise<void> {
 
 export async function eraseLocalData(): Promise<void> {
   for (const erase of memoryErasers) erase();
-  for (const key of [draftPrefix, releasedDraftPrefix, outboxPrefix, restoredPrefix, dismissedPrefix].flatMap(
+  for (const key of [draftPrefix, releasedDraftPrefix, outboxPrefix, restoredPrefix, dismissedPrefix, emojiPrefix].flatMap(
     storedKeys,
   ))
     localStorage.removeItem(key);
