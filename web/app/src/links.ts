@@ -42,12 +42,18 @@ export function findSpans(text: string, hasMentions: boolean): Span[] {
   return [...links, ...mentions].sort((a, b) => a.start - b.start);
 }
 
-function webLinksIn(node: Inline): string[] {
-  if (typeof node !== 'string') return node.tag === 'code' ? [] : node.children.flatMap(webLinksIn);
-  return findSpans(node, false).flatMap((span) => ('href' in span && /^http/i.test(span.href) ? [span.href] : []));
+function textOutsideCode(node: Inline): string[] {
+  if (typeof node === 'string') return [node];
+  return node.tag === 'code' ? [] : node.children.flatMap(textOutsideCode);
 }
 
 // Returns the http and https links of a formatted text, in order. An address inside code is not a link.
-export function webLinks(text: string): string[] {
-  return parseBlocks(text).flatMap(nodesOf).flatMap(webLinksIn);
+// With `needsScheme`, an address such as example.org is omitted.
+export function webLinks(text: string, { needsScheme = false } = {}): string[] {
+  const prose = parseBlocks(text).flatMap(nodesOf).flatMap(textOutsideCode).join(' ');
+  return findSpans(prose, false).flatMap((span) =>
+    'href' in span && /^http/i.test(span.href) && (!needsScheme || prose.startsWith(span.href, span.start))
+      ? [span.href]
+      : [],
+  );
 }

@@ -51,6 +51,7 @@ class LineParser {
   #style(marker: string, tag: Style, at: number): void {
     const depth = this.#open.findIndex((one) => one.marker === marker);
     const opener = this.#open[depth];
+    if (marker === '~' && this.line[at + 1] === '/') return; // a home directory
     if (opener && this.#contentEnd > opener.end && /\S/.test(this.line.charAt(at - 1)) && this.#endsWord(at + 1)) {
       this.#consume(at, at + 1);
       this.#open.length = depth;
@@ -84,7 +85,9 @@ class LineParser {
     this.#consumed = end;
   }
   #startsWord(at: number): boolean {
-    return at === this.#consumed || boundaryBefore.test(this.line.slice(Math.max(0, at - 2), at));
+    const followsMarker =
+      at === this.#consumed || (at > 1 && at === this.#consumed + 1 && /[/-]/.test(this.line.charAt(at - 1)));
+    return followsMarker || boundaryBefore.test(this.line.slice(Math.max(0, at - 2), at));
   }
   #endsWord(at: number): boolean {
     return !wordAfter.test(this.line.slice(at, at + 2));
