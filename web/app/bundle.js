@@ -11,6 +11,7 @@ import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import { build, transformSync } from 'esbuild';
 
 import { describe } from './describe.js';
+import { adaptEmojiPicker, emojiData, emojiPolicy } from './emoji.js';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const [corePath, output] = process.argv.slice(2);
@@ -25,6 +26,11 @@ const languages = readdirSync(join(here, 'src/lang')).map((file) => {
   const code = file.replace(/\.ts$/, '');
   const name = new Intl.DisplayNames([code], { type: 'language' }).of(code);
   return [code, name.charAt(0).toLocaleUpperCase(code) + name.slice(1)];
+});
+
+const emojiFiles = languages.map(([code]) => {
+  const bytes = emojiData(code);
+  return { code, path: `/emoji-${code}-${tagOf(bytes)}.json`, type: 'application/json', bytes, lasts: true };
 });
 
 const usual = {
@@ -55,8 +61,12 @@ const bundled = await build({
     '#platform': join(here, '../sdk/src/platform_web.ts'),
     '#described': join(here, 'src/described.ts'),
   },
-  plugins: [describe],
-  define: { CORE: JSON.stringify(corePlace), LANGUAGES: JSON.stringify(languages) },
+  plugins: [describe, adaptEmojiPicker],
+  define: {
+    CORE: JSON.stringify(corePlace),
+    LANGUAGES: JSON.stringify(languages),
+    EMOJI: JSON.stringify(Object.fromEntries(emojiFiles.map(({ code, path }) => [code, path]))),
+  },
 });
 const scripts = bundled.outputFiles.filter(({ path }) => path.endsWith('.js'));
 const style = bundled.outputFiles.find(({ path }) => path.endsWith('.css'));
@@ -89,8 +99,9 @@ const boot = transformSync(read('boot.js').toString(), {
 const own = (text) => `'sha256-${hash(text, 'base64')}'`;
 const nothing = "default-src 'none'; frame-ancestors 'none'";
 
-// Returns index.html with this inline script and style sheet, and the CSP that allows them.
-function page(script, styleText) {
+// Returns index.html with this inline script and style sheet, and the CSP that allows them and the additional Trusted
+// Types `policies`.
+function page(script, styleText, policies = []) {
   const html = read('index.html')
     .toString()
     .replace(/\n\s*/g, '')
@@ -109,14 +120,14 @@ function page(script, styleText) {
     "form-action 'none'",
     "frame-ancestors 'none'",
     "require-trusted-types-for 'script'",
-    'trusted-types chasqui',
+    ['trusted-types chasqui', ...policies].join(' '),
   ].join('; ');
   return { type: 'text/html; charset=utf-8', policy, bytes: Buffer.from(html) };
 }
 
 const javascript = 'text/javascript; charset=utf-8';
 const files = [
-  { path: '/', ...page(boot, style.text.trim()) },
+  { path: '/', ...page(boot, style.text.trim(), [emojiPolicy]) },
   { path: corePlace, type: 'application/wasm', bytes: core, lasts: true },
   ...scripts.map(({ path, contents }) => ({ path, type: javascript, bytes: Buffer.from(contents), lasts: true })),
   { path: '/icon.svg', type: 'image/svg+xml', bytes: read('icon.svg') },
@@ -136,6 +147,9 @@ files.push({
   policy: "default-src 'none'; connect-src 'self'",
   bytes: Buffer.from(worker.outputFiles[0].contents),
 });
+
+// The service worker does not preload the emoji. The browser caches one language's file when the picker first opens.
+files.push(...emojiFiles);
 
 // The admin console is added after the service worker's list, so the chat never downloads it. It is a single file,
 // which also loads behind a proxy while the nodes run different versions.

@@ -1,15 +1,20 @@
 // What can be done with a message: beside it on a wide screen, at the lower edge on a phone.
 import type { Message } from '@chasqui/client';
 import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
 
 import { details } from '../account/details.js';
 import { accountTexts } from '../account/texts.js';
 import { beginEdit, beginReply, isEditable } from '../composer/draft.js';
+import { writingTexts } from '../composer/texts.js';
 import { ifConfirmed } from '../confirm.js';
+import { EmojiPicker } from '../emoji/picker.js';
 import { texts, type Texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
 import { hasLeft } from '../people.js';
 import { attempt, moderatedGroup, pinned, sheet, tell, type Sheet } from '../place.js';
+import { isSelectable, select } from '../reading/state.js';
+import { readingTexts } from '../reading/texts.js';
 import { dropShown } from '../timeline.js';
 import { save } from '../pictures.js';
 import { useMessage } from '../watch.js';
@@ -17,6 +22,10 @@ import { closeSheet, Dialog } from './dialog.js';
 import { Icon, type IconName } from './icon.js';
 
 const signs = ['👍', '❤️', '😂', '😮', '😢', '🙏', '🎉', '👀'];
+// The heights of the menu's parts.
+const reactionsRem = 4;
+const actionRem = 2.5;
+const pickerRem = 25;
 
 interface Action {
   icon: IconName;
@@ -75,6 +84,15 @@ function actionsOf(message: Message, t: Texts): Action[] {
       },
     ],
     [
+      number !== undefined && !isErased(message),
+      {
+        icon: 'star',
+        label: message.isStarred ? readingTexts().unstar : readingTexts().star,
+        run: () => attempt(message.isStarred ? message.unstar() : message.star()),
+      },
+    ],
+    [isSelectable(message), { icon: 'select', label: readingTexts().select, run: () => select(message) }],
+    [
       isMine && number !== undefined,
       { icon: 'info', label: t.messageInfo, run: show({ kind: 'messageInfo', message }) },
     ],
@@ -115,32 +133,53 @@ export function MessageMenu({ message, at }: { message: Message; at: DOMRect }):
   const t = texts.value;
   useMessage(message);
   const own = message.reactions.find(({ from }) => from === message.conversation.account.me)?.text;
+  const [isPicking, setPicking] = useState(false);
+  const react = (emoji: string): void => {
+    attempt(message.react(emoji === own ? '' : emoji));
+    closeSheet();
+  };
+  // The user's reaction is always offered, so that one press removes it.
+  const offered = own && !signs.includes(own) ? [...signs.slice(0, -1), own] : signs;
+  const actions = actionsOf(message, t);
   const below = at.bottom < innerHeight / 2;
   const style = {
     '--x': `${String(Math.round(message.isMine ? at.right : at.left))}px`,
     '--y': `${String(Math.round(below ? at.bottom : innerHeight - at.top))}px`,
+    '--height': `${String(isPicking ? pickerRem : reactionsRem + actions.length * actionRem)}rem`,
   };
-  const kind = `menu ${below ? 'is-below' : 'is-above'} ${message.isMine ? 'is-mine' : ''}`;
+  const kind = `menu of-message ${below ? 'is-below' : 'is-above'} ${message.isMine ? 'is-mine' : ''}`;
+  if (isPicking)
+    return (
+      <Dialog title={t.react} kind={`${kind} has-picker`} style={style}>
+        <EmojiPicker onPick={react} close={closeSheet} />
+      </Dialog>
+    );
   return (
     <Dialog title={t.more} kind={kind} style={style}>
       <div class="signs" role="group" aria-label={t.react}>
-        {signs.map((sign) => (
+        {offered.map((sign) => (
           <button
             key={sign}
             type="button"
             aria-pressed={sign === own}
             disabled={!acceptsActions(message)}
-            onClick={() => {
-              attempt(message.react(sign === own ? '' : sign));
-              closeSheet();
-            }}
+            onClick={() => react(sign)}
           >
             {sign}
           </button>
         ))}
+        <button
+          type="button"
+          aria-label={writingTexts().otherReaction}
+          title={writingTexts().otherReaction}
+          disabled={!acceptsActions(message)}
+          onClick={() => setPicking(true)}
+        >
+          <Icon name="plus" />
+        </button>
       </div>
       <ul class="actions">
-        {actionsOf(message, t).map(({ icon, label, run }) => (
+        {actions.map(({ icon, label, run }) => (
           <li key={label}>
             <button
               type="button"
