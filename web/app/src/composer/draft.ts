@@ -3,6 +3,7 @@ import type { Conversation, Message } from '@chasqui/client';
 
 import { ifConfirmed } from '../confirm.js';
 import { texts, type Texts } from '../i18n.js';
+import { toStored, type StoredPreview } from '../link_preview/stored.js';
 import { draftPrefix, releasedDraftPrefix, storedKeys } from '../local_data.js';
 import { tell } from '../place.js';
 import { raiseList } from '../session.js';
@@ -10,14 +11,22 @@ import { deleteFiles, newFile, storeChunk, type DraftFile } from './files.js';
 import { allEntries } from './outbox.js';
 import { Records } from './records.js';
 
+interface Edit {
+  number: number;
+  text: string;
+  isChanged: boolean;
+  isCaption?: boolean;
+  preview?: StoredPreview | undefined;
+}
 export interface Draft {
   text: string; // includes the mentions, as @username
   files: DraftFile[];
   replyTo?: number | undefined;
+  preview?: StoredPreview | undefined;
   voice?: DraftFile | undefined;
   poll?: { question: string; options: string[]; isSingleChoice: boolean } | undefined;
   // While this is set, the field shows the edit. The new message above is untouched and returns afterwards.
-  edit?: { number: number; text: string; isChanged: boolean } | undefined;
+  edit?: Edit | undefined;
   updatedMs: number;
 }
 
@@ -64,9 +73,18 @@ export function discardDraft(conversation: Conversation): void {
   drafts.set(conversation.id, undefined);
 }
 
+// Changes the edit or, if there is none, the new message. A preview is dropped together with its link.
+function changeField(conversation: Conversation, change: Partial<Pick<Draft, 'text' | 'preview'>>): void {
+  const draft = draftOf(conversation);
+  const { text, preview } = { ...(draft.edit ?? draft), ...change };
+  const field = { text, preview: preview && text.includes(preview.url) ? preview : undefined };
+  updateDraft(conversation, draft.edit ? { edit: { ...draft.edit, ...field, isChanged: true } } : field);
+}
 export function setText(conversation: Conversation, text: string): void {
-  const { edit } = draftOf(conversation);
-  updateDraft(conversation, edit ? { edit: { ...edit, text, isChanged: true } } : { text });
+  changeField(conversation, { text });
+}
+export function setPreview(conversation: Conversation, preview: StoredPreview): void {
+  changeField(conversation, { preview });
 }
 
 export function attachFiles(conversation: Conversation, added: File[]): void {
@@ -94,10 +112,12 @@ function leaveEdit(conversation: Conversation, change: Partial<Draft>): void {
 export function beginReply({ conversation, number }: Message): void {
   leaveEdit(conversation, { replyTo: number });
 }
-export function beginEdit({ conversation, number, text }: Message): void {
+export function beginEdit({ conversation, number, text, files, linkPreview }: Message): void {
   if (number === undefined) return;
   const waiting = allEntries().find((entry) => entry.conversation === conversation.id && entry.editOf === number);
-  leaveEdit(conversation, { edit: { number, text: waiting?.text ?? text, isChanged: false } });
+  const preview = waiting ? waiting.preview : linkPreview && toStored(linkPreview);
+  const isCaption = files.length > 0;
+  leaveEdit(conversation, { edit: { number, text: waiting?.text ?? text, isChanged: false, isCaption, preview } });
 }
 // Cancels the edit or, if there is none, the reply.
 export function cancelTarget(conversation: Conversation): void {

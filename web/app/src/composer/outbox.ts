@@ -10,6 +10,7 @@ import { signal } from '@preact/signals';
 
 import { confirm } from '../confirm.js';
 import { texts } from '../i18n.js';
+import { fromStored, type StoredPreview } from '../link_preview/stored.js';
 import { outboxPrefix } from '../local_data.js';
 import { findMessage, isErased, isErasedAt } from '../message_lookup.js';
 import { rememberOwn } from '../pictures.js';
@@ -25,6 +26,7 @@ export interface Submission {
   files: DraftFile[];
   replyTo?: number | undefined;
   editOf?: number | undefined;
+  preview?: StoredPreview | undefined;
   poll?: Poll;
   place?: Place;
 }
@@ -149,7 +151,7 @@ class Outbox {
     const message = await findMessage(conversation, number);
     if (!this.#isActive(entry) || !entries.get(entry.id)?.editOf) return; // a server restore clears editOf
     if (!message) throw new Error(texts.value.messageUnavailable);
-    if (!isErased(message)) await message.edit(entry.text);
+    if (!isErased(message)) await message.edit(entry.text, { linkPreview: fromStored(entry.preview) ?? null });
     removeEntry(entry);
   }
 
@@ -159,10 +161,11 @@ class Outbox {
     const reply =
       replyTo && !(await isErasedAt(conversation, replyTo)) && entries.get(entry.id)?.replyTo ? { replyTo } : {};
     if (!this.#isActive(entry)) return;
+    const attached = files.length > 0 ? { files } : { linkPreview: fromStored(entry.preview) };
     let message: Message;
     if (poll) message = conversation.sendPoll(poll);
     else if (place) message = conversation.sendLocation(place);
-    else message = conversation.send(text, { ...reply, ...(files.length > 0 ? { files } : {}) });
+    else message = conversation.send(text, { ...reply, ...attached });
     rememberOwn(
       message,
       files.map(({ data }) => data),

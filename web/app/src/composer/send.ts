@@ -2,6 +2,7 @@
 import type { Conversation } from '@chasqui/client';
 
 import { texts } from '../i18n.js';
+import { previewToSend } from '../link_preview/rules.js';
 import { partsOf } from '../parts.js';
 import { tell } from '../place.js';
 import { draftOf, filesMax, updateDraft } from './draft.js';
@@ -9,18 +10,24 @@ import { removeEntry, submit, type Entry } from './outbox.js';
 import { stopRecording } from './recording.js';
 
 export function sendDraft(conversation: Conversation): void {
-  const { text, files, replyTo, edit } = draftOf(conversation);
+  const { text, files, replyTo, edit, preview } = draftOf(conversation);
   if (edit) {
-    const isCaption = conversation.messages.get(edit.number)?.content.kind === 'files';
+    const isCaption = edit.isCaption ?? conversation.messages.get(edit.number)?.content.kind === 'files';
     if (edit.isChanged && (isCaption || edit.text.trim()))
-      submit(conversation, { editOf: edit.number, text: edit.text.trim() });
+      submit(conversation, {
+        editOf: edit.number,
+        text: edit.text.trim(),
+        preview: previewToSend(edit.text, edit.preview),
+      });
     return updateDraft(conversation, { edit: undefined });
   }
   const parts = partsOf(text.trim());
   if (parts.length === 0 && files.length === 0) return;
   if (files.length > 0 && parts.length !== 1) parts.unshift(''); // a caption must fit into one message
-  parts.forEach((part, i) => submit(conversation, i === 0 ? { text: part, files, replyTo } : { text: part }));
-  updateDraft(conversation, { text: '', files: [], replyTo: undefined });
+  parts.forEach((part, i) =>
+    submit(conversation, { text: part, preview: previewToSend(part, preview), ...(i === 0 && { files, replyTo }) }),
+  );
+  updateDraft(conversation, { text: '', files: [], replyTo: undefined, preview: undefined });
   conversation.typing(true).catch(() => undefined);
 }
 
@@ -44,6 +51,11 @@ export function returnToDraft(conversation: Conversation, entry: Entry): void {
   if (draft.edit) return tell(texts.value.finishEditFirst);
   if (files.length > filesMax) return tell(texts.value.filesMost(filesMax));
   const text = [draft.text, entry.text].filter(Boolean).join('\n');
-  updateDraft(conversation, { text, files, replyTo: draft.replyTo ?? entry.replyTo });
+  updateDraft(conversation, {
+    text,
+    files,
+    replyTo: draft.replyTo ?? entry.replyTo,
+    preview: draft.preview ?? entry.preview,
+  });
   removeEntry(entry, { keepsFiles: true });
 }

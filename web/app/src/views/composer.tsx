@@ -4,9 +4,12 @@ import type { JSX, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 
 import { attachFiles, beginEdit, cancelTarget, isEditable, setText, watchDraft } from '../composer/draft.js';
+import { isTouched, useGlobalInput } from '../composer/field.js';
 import { recording, startRecording, stopRecording } from '../composer/recording.js';
 import { sendDraft } from '../composer/send.js';
+import { EmojiButton } from '../emoji/button.js';
 import { texts } from '../i18n.js';
+import { DraftPreview } from '../link_preview/draft_preview.js';
 import { nameOf } from '../people.js';
 import { plainText } from '../plain_text.js';
 import type { Timeline } from '../timeline.js';
@@ -15,8 +18,6 @@ import { Add, Tray, useDrops } from './attachments.js';
 import { Icon, IconButton } from './icon.js';
 import { useMentions } from './mentions.js';
 import { Recorder } from './recorder.js';
-
-const isTouched = matchMedia('(pointer: coarse)');
 
 interface Props {
   conversation: Conversation;
@@ -55,6 +56,7 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
     attachFiles(conversation, [...more]);
     area.current?.focus();
   };
+  useGlobalInput(area, take);
   const mentions = useMentions(timeline, area, write);
   const onKeyDown = (event: TargetedKeyboardEvent<HTMLTextAreaElement>): void => {
     if (mentions.onKeyDown(event)) return;
@@ -77,6 +79,7 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
       {mentions.list}
       {target && <Target conversation={conversation} number={target} isEdit={edit !== undefined} />}
       {!edit && files.length > 0 && <Tray conversation={conversation} files={files} />}
+      {!isRecording && <DraftPreview conversation={conversation} />}
       {isRecording ? (
         <Recorder conversation={conversation} />
       ) : (
@@ -87,6 +90,7 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
           }}
         >
           {!edit && <Add conversation={conversation} take={take} />}
+          <EmojiButton field={area} />
           <textarea
             ref={area}
             rows={1}
@@ -103,14 +107,6 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
             onBlur={mentions.close}
             {...mentions.attributes}
             onKeyDown={onKeyDown}
-            onPaste={(event) => {
-              const pasted = [...(event.clipboardData?.files ?? [])];
-              // Office programs add a picture of the text that was copied.
-              const isText = ['text/plain', 'text/html'].every((type) => event.clipboardData?.getData(type));
-              if (pasted.length === 0 || isText) return;
-              event.preventDefault();
-              take(pasted);
-            }}
           />
           {text.trim() || files.length > 0 || edit ? (
             <button class="icon-button send" aria-label={edit ? t.save : t.send} title={edit ? t.save : t.send}>

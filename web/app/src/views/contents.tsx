@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
+import { MessagePreview } from '../link_preview/card.js';
 import { AudioPlayer } from '../media/audio_player.js';
 import { FileCard } from '../media/file_card.js';
 import { attachmentsIn, kindOf, type Attachment } from '../media/kinds.js';
@@ -23,7 +24,12 @@ export function ContentOf({ message }: { message: Message }): JSX.Element {
   const { content } = message;
   switch (content.kind) {
     case 'text':
-      return <RichText key={content.text} text={content.text} message={message} />;
+      return (
+        <>
+          {message.linkPreview && <MessagePreview message={message} />}
+          <RichText key={content.text} text={content.text} message={message} />
+        </>
+      );
     case 'files':
       return <Files message={message} content={content} />;
     case 'poll':
