@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { texts } from '../../src/i18n.js';
 import { findStored, type Scene } from '../scene.js';
-import { summaryOf, tokenPattern, tokensIn, type Chat, type Model } from './model.js';
+import { summaryOf, tokenPattern, tokensIn, withoutMarkers, type Chat, type Model } from './model.js';
 
 const patienceMs = 30_000;
 
@@ -78,7 +78,7 @@ function checkOpenChat(chat: Chat, screen: Screen): void {
   const bubbles = chat.bubbles.slice(-Math.max(10, screen.bubbles.length)).map((item) =>
     item.state === 'visible'
       ? {
-          text: item.text,
+          text: withoutMarkers(item.text),
           files: item.files,
           quote: item.replyTo ? summaryOf(item.replyTo) : '',
           isSending: chat.queued.includes(item),

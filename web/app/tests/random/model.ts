@@ -6,6 +6,7 @@ import type { Conversation, Message } from '@chasqui/client';
 import { texts } from '../../src/i18n.js';
 
 export const tokenPattern = 'tk\\d+x';
+export const formattedToken = new RegExp(`([*_~\`])(${tokenPattern})\\1`, 'g');
 
 export interface Item {
   text: string;
@@ -59,6 +60,9 @@ export class Chat {
 export function tokensIn(...texts: string[]): string[] {
   return texts.join().match(new RegExp(tokenPattern, 'g')) ?? [];
 }
+export function withoutMarkers(text: string): string {
+  return text.replace(formattedToken, '$2');
+}
 export function newItem(text: string, files: string[], isMine: boolean, replyTo?: Item): Item {
   const tokens = tokensIn(text, ...files);
   return { text, files, isMine, replyTo, state: 'visible', isUnread: !isMine, tokens, sentMs: Date.now() };
@@ -66,7 +70,7 @@ export function newItem(text: string, files: string[], isMine: boolean, replyTo?
 export function summaryOf({ state, isHidden, text, files }: Item): string {
   if (state === 'deleted' || isHidden) return texts.value.wasDeleted;
   if (state === 'expired') return texts.value.hasExpired;
-  return text || (files.length > 1 ? texts.value.files(files.length) : files.join());
+  return withoutMarkers(text) || (files.length > 1 ? texts.value.files(files.length) : files.join());
 }
 
 export class Model {
