@@ -131,6 +131,11 @@ const files = [
   { path: corePlace, type: 'application/wasm', bytes: core, lasts: true },
   ...scripts.map(({ path, contents }) => ({ path, type: javascript, bytes: Buffer.from(contents), lasts: true })),
   { path: '/icon.svg', type: 'image/svg+xml', bytes: read('icon.svg') },
+  ...readdirSync(join(here, 'icons')).map((name) => ({
+    path: `/${name}`,
+    type: 'image/png',
+    bytes: read(`icons/${name}`),
+  })),
   { path: '/manifest.webmanifest', type: 'application/manifest+json', bytes: read('manifest.webmanifest') },
 ];
 const worker = await build({
@@ -144,7 +149,7 @@ const worker = await build({
 files.push({
   path: '/worker.js',
   type: javascript,
-  policy: "default-src 'none'; connect-src 'self'",
+  policy: "default-src 'none'; connect-src 'self'; img-src 'self'",
   bytes: Buffer.from(worker.outputFiles[0].contents),
 });
 
