@@ -60,12 +60,10 @@ export abstract class ChatControls {
     };
   }
   get #isDeleted(): boolean {
-    const { settings, isInvitation } = this.state;
+    const { settings, isInvitation, lastSeq = 0 } = this.state;
     if (!settings?.deletedSeq || isInvitation) return false;
-    return this.#lastNumber <= settings.deletedSeq && this.last?.state !== 'sending';
-  }
-  get #lastNumber(): number {
-    return Math.max(this.state.lastSeq ?? 0, this.lastIncludingHidden?.number ?? 0);
+    const newest = Math.max(lastSeq, this.lastIncludingHidden?.number ?? 0);
+    return newest <= settings.deletedSeq && this.last?.state !== 'sending';
   }
 
   muteNotifications({ until, seconds, exceptMentions = false }: MuteOptions = {}): Promise<void> {
@@ -106,7 +104,8 @@ export abstract class ChatControls {
   }
   async #clear(deletes: boolean): Promise<void> {
     const { generation } = this.host.restores;
-    await this.host.ask('clearChat', { conversation: this.id, seq: this.#lastNumber, generation, deletes });
+    const seq = this.lastIncludingHidden?.number ?? 0;
+    await this.host.ask('clearChat', { conversation: this.id, seq, generation, deletes });
     await this.host.refresh();
   }
   // Deletes a range of messages for this user only, on all devices.

@@ -75,7 +75,13 @@ export class Device implements Operations, Holder {
       },
     });
     this.#incoming = new Incoming(store, this.#transport, () => this.#login, this.#tell.bind(this));
-    this.#chats = new ChatWriter(this.#transport, this.#incoming, this.#tell.bind(this));
+    this.#chats = new ChatWriter({
+      transport: this.#transport,
+      incoming: this.#incoming,
+      tell: (news) => this.#tell(news),
+      history: (page) => this.history(page),
+      isOnline: () => this.#isOnline,
+    });
     this.#names = new Names(core, store, { ask: (what) => this.#transport.ask(what), online: () => this.#online() });
     this.#outgoing = new Outgoing({
       core,

@@ -24,6 +24,7 @@ export class Incoming {
   readonly #titles: GroupTitles;
   readonly #hidden = new Map<string, number[]>(); // by conversation
   // Each of these maps a conversation to a sequence number.
+  readonly #lastReceived = new Map<string, number>(); // in this run
   readonly #lastUnhandled = new Map<string, number>(); // of other devices
   readonly #lastOwn = new Map<string, number>(); // of this device, whose events need no handling
   readonly #compactAt = new Map<string, number>(); // the last hidden content that the journal may still contain
@@ -75,7 +76,7 @@ export class Incoming {
     this.#transport.persistAfter(Promise.all([this.restores.save(), this.#archive?.settled()]));
     this.#shown.rewind(conversation, last);
     this.#hidden.set(conversation, hiddenUpTo(this.#hidden.get(conversation) ?? [], last));
-    for (const positions of [this.#lastUnhandled, this.#lastOwn, this.#compactAt])
+    for (const positions of [this.#lastReceived, this.#lastUnhandled, this.#lastOwn, this.#compactAt])
       if ((positions.get(conversation) ?? 0) > last) positions.set(conversation, last);
     this.#tell({ kind: 'restored', restore });
   }
@@ -106,9 +107,17 @@ export class Incoming {
   }
   #store(conversation: string, event: Event): void {
     this.#archive?.add(conversation, event);
+    this.#archive?.keep(conversation, { lastEventSeq: Number(event.seq) });
+    this.#lastReceived.set(conversation, Number(event.seq));
     const hidden = this.#hidden.get(conversation) ?? [];
     if (event.about?.kind === About_Kind.EDIT && hiddenFrom(hidden, Number(event.about.seq)) !== undefined)
       this.#compactAfter(conversation, Number(event.seq));
+  }
+  // Unlike the core's position, this omits the withheld events of a blocked user. Without an archive, it is unknown
+  // until an event arrives.
+  lastReceived(conversation: string): number | undefined {
+    const kept = this.#archive?.conversation(conversation);
+    return this.#lastReceived.get(conversation) ?? kept?.lastEventSeq ?? kept?.lastSeq;
   }
   #compactAfter(conversation: string, seq: number): void {
     this.#compactAt.set(conversation, Math.max(seq, this.#compactAt.get(conversation) ?? 0));
@@ -177,7 +186,10 @@ export class Incoming {
   states(lastVisible: Map<string, Event[]>): ConversationState[] {
     return this.#transport.call({ case: 'state', value: {} }).conversations.map((one) => {
       const id = toHex(one.conversation);
-      const state = stateOf(one, this.#archive?.conversation(id) ?? { title: this.#titles.get(id) });
+      const state = stateOf(
+        one,
+        this.#archive?.conversation(id) ?? { title: this.#titles.get(id), lastSeq: this.lastReceived(id) },
+      );
       state.last?.push(...(lastVisible.get(id) ?? []));
       return state;
     });

@@ -1,5 +1,5 @@
 // Link previews. The server fetches one for the sender, who stores it in the message, so readers contact nobody.
-import { create } from '@bufbuild/protobuf';
+import { create, toBinary } from '@bufbuild/protobuf';
 
 import { ChasquiError } from './error.js';
 import { LinkPreviewSchema, type Payload } from './gen/proto/client_pb.js';
@@ -13,6 +13,7 @@ export interface LinkPreview {
 }
 
 const imageBytesMax = 16 * 1024;
+const textAndPreviewBytesMax = 64 * 1024;
 
 export function isWebUrl(url: unknown): boolean {
   return typeof url === 'string' && /^https?:\/\/\S+$/i.test(url);
@@ -33,6 +34,7 @@ export async function fetchPreview(
 }
 
 // Converts a preview for a message with this text. Throws INVALID_ARGUMENT if readers would not display it.
+// Omits the preview if the text leaves no room for it.
 export function encodePreview(
   preview: LinkPreview | null | undefined,
   text: string,
@@ -48,7 +50,9 @@ export function encodePreview(
       `the text lacks the previewed link ${url}: add it, or omit "linkPreview"`,
     );
   const fits = image && image.length <= imageBytesMax;
-  return create(LinkPreviewSchema, { url, title, description, image: fits ? image : undefined });
+  const encoded = create(LinkPreviewSchema, { url, title, description, image: fits ? image : undefined });
+  const sizeBytes = new TextEncoder().encode(text).length + toBinary(LinkPreviewSchema, encoded).length;
+  return sizeBytes <= textAndPreviewBytesMax ? encoded : undefined;
 }
 
 // The sender controls the preview, so it counts only if it describes a web link that `text` contains.

@@ -105,6 +105,7 @@ export type News =
 export interface KeptConversation {
   conversation: string;
   lastSeq?: number;
+  lastEventSeq?: number; // also counts edits and reactions
   last?: Uint8Array[]; // the last message, and its last edit; empty if they must be read from the archive
   lastExpires?: number; // ms
   hidden?: number[]; // as in ConversationState

@@ -107,7 +107,7 @@ export function stateOf(one: Conversation, kept: Partial<KeptConversation> = {})
     isInvitation: one.isInvitation,
     hidden: one.hidden.map(Number),
     settings: settingsOf(one.settings),
-    lastSeq: kept.lastSeq ?? Number(one.taken),
+    lastSeq: kept.lastSeq ?? (one.gate === Gate.BLOCKED ? 0 : Number(one.taken)),
     title,
     picture,
     last: last.map((event) => fromBinary(EventSchema, event)),

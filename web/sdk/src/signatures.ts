@@ -183,7 +183,7 @@ export const conversationMethods = {
 const futureDate = rule(
   'a Date in the future',
   (value) => typeName(value) === 'Date' && Number(value) > Date.now(),
-  String,
+  (value) => (typeName(value) === 'Date' ? String(value) : `of type ${typeName(value)}`),
 );
 
 export const chatControlMethods = {

@@ -74,7 +74,8 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
     durationMs: 1,
     preview: Buffer.from('x'),
   };
-  const send = { mentions: ['bot'], files: [file], stripMetadata: false };
+  const linkPreview = { url: server.url, title: 'x', description: 'x', image: file.data };
+  const send = { mentions: ['bot'], files: [file], stripMetadata: false, linkPreview };
   const location = { latitude: 1, longitude: 1, accuracyMeters: 1, name: 'x' };
   const permissions = { send: 'admin', edit: 'admin', add: 'admin', historyToNewcomers: true };
   const listener = (): void => undefined;
@@ -124,6 +125,8 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         export: [{ files: store }],
         unregister: [password, { totp: '1' }],
         search: ['x', { conversation: group, limit: 1 }],
+        starredMessages: [{ conversation: group }],
+        previewLink: [server.url],
         close: [{ timeoutMs: 1 }],
       },
       others: `${emitter} untilSynced devices linkDevice logOut
@@ -157,6 +160,8 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         history: [{ before: 1, after: message, limit: 1, changes: true }],
         markRead: [message],
         hide: [1, 1],
+        muteNotifications: [{ until: new Date(8e15), seconds: 1, exceptMentions: true }],
+        markUnread: [true],
         add: ['bot'],
         remove: ['bot', { ban: true }],
         liftBan: ['bot'],
@@ -169,12 +174,20 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         revokeLink: [group.id],
       },
       others: `toJSON standing firstUnread accept block unblock picture info leave dissolve say isHidden person links
-        receiptsOf update take accepted left othersAt rewind onMarks change applyChange forget describe`,
+        receiptsOf update take accepted left othersAt rewind onMarks change applyChange forget describe
+        unmuteNotifications archive unarchive pinChat unpinChat clearChat deleteChat hasStar changeChat`,
     },
     {
       target: message,
-      calls: { ...events('change'), until: ['accepted'], reply: ['x', send], edit: ['x'], react: ['👍'], vote: [0, 1] },
-      others: `${emitter} delete pin unpin hide markRead receipts cancel
+      calls: {
+        ...events('change'),
+        until: ['accepted'],
+        reply: ['x', send],
+        edit: ['x', { linkPreview }],
+        react: ['👍'],
+        vote: [0, 1],
+      },
+      others: `${emitter} delete pin unpin star unstar hide markRead receipts cancel
         adopt complete place expireAt isReplacedBy markLost reach fail changed progress`,
     },
     {
