@@ -6,8 +6,11 @@ import { drafts, eraseFromDraft, filesOf, migrateDrafts } from './composer/draft
 import { deleteOrphans } from './composer/files.js';
 import { allEntries, removeEditsOf, startOutbox } from './composer/outbox.js';
 import { isErasedAt } from './message_lookup.js';
-import { closeNotification, notifiedMessages, notify, updateNotification } from './notifications.js';
+import { closeNotification, followNotifications, notifiedMessages } from './notifications.js';
 import { pinned, sheet } from './place.js';
+import { reportAttention } from './push/attention.js';
+import { followSubscription } from './push/subscription.js';
+import { followUnreadCount } from './push/unread_count.js';
 import { followRestores } from './restore/follow.js';
 import { raiseList } from './session.js';
 
@@ -55,11 +58,10 @@ export function startBackground(account: Account, recovered: Message[]): () => v
       ...allEntries().flatMap(({ files }) => files),
     ]),
     account.on('erased', ({ conversation, number }) => eraseCopies(conversation, number)),
-    account.on('message', notify),
-    account.on('update', updateNotification),
-    account.on('unread', (conversation) => {
-      if (conversation.unread === 0) closeNotification(conversation);
-    }),
+    followNotifications(account),
+    followSubscription(account),
+    followUnreadCount(account),
+    reportAttention(account),
   ];
   void eraseStaleCopies(account);
   // No event reports a message that this device sent just before a reload, so the list is read again.

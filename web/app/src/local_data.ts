@@ -1,11 +1,14 @@
 // Everything that the page stores about an account outside the SDK's database, and the one function that erases it.
 import { eraseAllMedia } from './media/cache.js';
+import { setBadge } from './push/display.js';
+import { eraseNotificationStore, withNotificationLock } from './push/store.js';
 
 export const draftPrefix = 'composer ';
 export const releasedDraftPrefix = 'draft '; // released versions stored only the text
 export const outboxPrefix = 'outbox ';
 export const restoredPrefix = 'restored ';
 export const dismissedPrefix = 'dismissed ';
+export const notificationsPrefix = 'chasqui notifications';
 export const emojiPrefix = 'emoji ';
 export const draftFilesCache = 'draft files';
 
@@ -25,6 +28,18 @@ export async function shownNotifications(): Promise<Notification[]> {
   return (await registration?.getNotifications?.()) ?? [];
 }
 
+export async function unsubscribeBrowser(): Promise<void> {
+  const registration = await navigator.serviceWorker?.getRegistration();
+  await (await registration?.pushManager?.getSubscription())?.unsubscribe();
+}
+
+async function eraseNotifications(): Promise<void> {
+  // This may need the network, and the server's subscription ends with the device anyway.
+  unsubscribeBrowser().catch(() => undefined);
+  await Promise.all([eraseNotificationStore(), setBadge(0)]);
+  for (const notification of await shownNotifications().catch(() => [])) notification.close();
+}
+
 async function eraseDraftFiles(): Promise<void> {
   if (!(await caches.has(draftFilesCache))) return;
   // A deleted cache stays on disk while any tab refers to it, so it is emptied first.
@@ -35,10 +50,15 @@ async function eraseDraftFiles(): Promise<void> {
 
 export async function eraseLocalData(): Promise<void> {
   for (const erase of memoryErasers) erase();
-  for (const key of [draftPrefix, releasedDraftPrefix, outboxPrefix, restoredPrefix, dismissedPrefix, emojiPrefix].flatMap(
-    storedKeys,
-  ))
-    localStorage.removeItem(key);
-  await Promise.all([eraseDraftFiles(), eraseAllMedia()]);
-  for (const notification of await shownNotifications().catch(() => [])) notification.close();
+  const prefixes = [
+    draftPrefix,
+    releasedDraftPrefix,
+    outboxPrefix,
+    restoredPrefix,
+    dismissedPrefix,
+    emojiPrefix,
+    notificationsPrefix,
+  ];
+  for (const key of prefixes.flatMap(storedKeys)) localStorage.removeItem(key);
+  await Promise.all([eraseDraftFiles(), eraseAllMedia(), withNotificationLock(eraseNotifications)]);
 }

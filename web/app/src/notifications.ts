@@ -1,88 +1,124 @@
-// Tells of new messages while the page is open and nobody looks at it.
-import type { Conversation, Message } from '@chasqui/client';
-import { signal } from '@preact/signals';
+// Notifies of new messages while the page is open in the background, and closes notifications that are outdated.
+// push/receive.ts does the same for pushes. Whichever of the two gets a message first makes the sound.
+import type { Account, Conversation, Message } from '@chasqui/client';
+import { computed } from '@preact/signals';
 
-import { texts } from './i18n.js';
+import { language, texts } from './i18n.js';
 import { shownNotifications } from './local_data.js';
 import { isErased } from './message_lookup.js';
 import { nameOf, titleOf } from './people.js';
+import { open } from './place.js';
 import { plainText } from './plain_text.js';
-import { session } from './session.js';
+import { isPageActive } from './push/attention.js';
+import { appName, display, generalTag, isAboutChat, seqOf, workerChannel } from './push/display.js';
+import { labelsIn } from './push/labels.js';
+import { notifies, permission, showsPreviews } from './push/preferences.js';
+import { claimAlert, withNotificationLock } from './push/store.js';
+import { updateBadge } from './push/unread_count.js';
+import { connection, session } from './session.js';
 
-const memory = 'chasqui notifications';
 const ageMsMax = 60_000; // older messages are history that a new login downloads
 
-// False in a Safari tab on iOS, where only an installed app can notify.
-export const canNotify = typeof Notification !== 'undefined';
-const isAllowed = (): boolean => canNotify && Notification.permission === 'granted';
-
-export const notifies = signal(localStorage.getItem(memory) === 'on' && isAllowed());
-
-export async function setNotifies(on: boolean): Promise<void> {
-  if (on && !isAllowed()) await Notification.requestPermission();
-  notifies.value = on && isAllowed();
-  localStorage.setItem(memory, notifies.value ? 'on' : 'off');
-  if (on && !isAllowed()) throw new Error(texts.value.browserRefusals.NotAllowedError);
-}
-
-// Each conversation has at most one notification. Its tag is the conversation's ID, and its data the message's number.
 const latest = new Map<Conversation, Message>(); // waiting to be shown; a burst of messages shows only its last one
+const closing: ((shown: Notification) => boolean)[] = []; // A burst of erasures reads the notifications only once.
 let queue: Promise<unknown> = Promise.resolve();
 
 // Changes run in order, so that a deletion cannot overtake the notification that it must close.
-function change(conversation: Conversation, apply: (shown: Notification | undefined) => unknown): void {
-  if (!isAllowed()) return;
+function change(apply: (visible: Notification[]) => unknown): void {
   queue = queue
-    .then(() => shownNotifications().catch(() => []))
-    .then((all) => apply(all.find(({ tag }) => tag === conversation.id)))
+    .then(() => withNotificationLock(async () => apply(await shownNotifications().catch(() => []))))
     .catch((error: unknown) => console.warn('cannot update a notification', error));
 }
 
-// Uses the service worker, because phones support no other notifications.
-async function display(message: Message, alerts: boolean): Promise<void> {
+function closeIf(isOutdated: (shown: Notification) => boolean): void {
+  if (permission.peek() !== 'granted' || closing.push(isOutdated) > 1) return;
+  change((visible) => {
+    const conditions = closing.splice(0);
+    for (const shown of visible) if (conditions.some((holds) => holds(shown))) shown.close();
+  });
+}
+
+function describe(message: Message): { title: string; body: string } {
+  if (!showsPreviews.peek()) return { title: appName, body: labelsIn(language.peek()).message };
   const { conversation } = message;
-  const registration = await navigator.serviceWorker.ready;
-  if (isErased(message) || session.peek().state !== 'in') return;
   // A closed page cannot remove a notification, so a disappearing message never puts its text into one.
   const text = message.disappears ? texts.value.disappearingMessage : plainText(message, texts.value);
   const body = `${conversation.isGroup ? `${nameOf(message.from)}: ` : ''}${text}`.slice(0, 200);
-  const options = { body, tag: conversation.id, data: message.number, icon: '/icon.svg' };
-  await registration.showNotification(titleOf(conversation), {
-    ...options,
-    ...(alerts ? { renotify: true } : { silent: true }),
-  });
+  return { title: titleOf(conversation), body };
 }
 
-export function notify(message: Message): void {
+// Uses the service worker, because phones support no other notifications.
+async function show(message: Message, alerts: boolean, visible: Notification[]): Promise<void> {
+  if (isErased(message) || session.peek().state !== 'in' || !notifies.peek()) return;
+  const [tag, seq, timeMs] = [message.conversation.id, message.number ?? 0, message.time.getTime()];
+  const previous = visible.find((one) => one.tag === tag);
+  if (alerts ? await claimAlert(tag, seq, timeMs) : previous && seqOf(previous) === seq)
+    await display(await navigator.serviceWorker.ready, { ...describe(message), tag, seq, timeMs, alerts }, previous);
+}
+
+function isSilenced({ conversation, from, mentions }: Message): boolean {
+  const { account, settings } = conversation;
+  if (settings.isMuted && !(settings.allowsMentions && mentions.includes(account.me.id))) return true;
+  return conversation.isRequest || account.conversations.some((one) => one.isBlocked && one.other?.id === from.id);
+}
+
+function notify(message: Message): void {
   const { conversation, time } = message;
-  if (!notifies.value || !isAllowed() || document.hasFocus()) return;
-  if (conversation.isRequest || Date.now() - time.getTime() > ageMsMax) return;
+  if (!notifies.peek() || isPageActive() || Date.now() - time.getTime() > ageMsMax || isSilenced(message)) return;
   const isQueued = latest.has(conversation);
   latest.set(conversation, message);
   if (isQueued) return;
-  change(conversation, async (shown) => {
-    const newest = latest.get(conversation) ?? message;
-    latest.delete(conversation);
-    if (conversation.unread === 0 || shown?.data === newest.number) return; // another tab was faster
-    // Safari and Firefox lack `renotify`, and alert again only after the previous notification is closed.
-    if (!('renotify' in Notification.prototype)) shown?.close();
-    await display(newest, true);
-  });
+  void navigator.serviceWorker.ready.then(() =>
+    change((visible) => {
+      const newest = latest.get(conversation) ?? message;
+      latest.delete(conversation);
+      return conversation.unread > 0 && show(newest, true, visible);
+    }),
+  );
 }
 
-export function updateNotification(message: Message): void {
-  if (message.isEdited)
-    change(message.conversation, (shown) => shown?.data === message.number && display(message, false));
+function updateNotification(message: Message): void {
+  if (notifies.peek() && message.isEdited) change((visible) => show(message, false, visible));
 }
 
 // Closes the conversation's notification. With `number`, only if it shows that message.
-export function closeNotification(conversation: Conversation, number?: number): void {
-  change(conversation, (shown) => {
-    // The notifications of released versions have no number.
-    if (number === undefined || (shown?.data ?? number) === number) shown?.close();
-  });
+export function closeNotification({ id }: Conversation, number?: number): void {
+  // The notifications of released versions have no number.
+  closeIf((shown) => shown.tag === id && (number === undefined || (seqOf(shown) || number) === number));
 }
 
 export async function notifiedMessages(): Promise<{ conversation: string; number: number }[]> {
-  return (await shownNotifications()).map(({ tag, data }) => ({ conversation: tag, number: Number(data) }));
+  return (await shownNotifications()).filter(isAboutChat).map((one) => ({ conversation: one.tag, number: seqOf(one) }));
+}
+
+// A push can arrive before its message, or long after the message was read or deleted.
+function isOutdated(account: Account, shown: Notification): boolean {
+  const conversation = account.conversations.find(({ id }) => id === shown.tag);
+  if (!conversation) return shown.tag === generalTag && isPageActive();
+  const seq = seqOf(shown);
+  const message = conversation.messages.get(seq);
+  if (conversation.isBlocked || conversation.isHidden(seq) || (message && isErased(message))) return true;
+  return conversation.unread === 0 && (conversation.last?.number ?? 0) >= seq;
+}
+
+// Returns the function that stops notifying.
+export function followNotifications(account: Account): () => void {
+  const closeOutdated = (): void => closeIf((shown) => isOutdated(account, shown));
+  const worker = new BroadcastChannel(workerChannel);
+  worker.onmessage = () => {
+    closeOutdated();
+    updateBadge(account);
+  };
+  addEventListener('focus', closeOutdated);
+  const stops = [
+    () => worker.close(),
+    () => removeEventListener('focus', closeOutdated),
+    account.on('message', notify),
+    account.on('update', updateNotification),
+    account.on('unread', ({ unread }) => unread === 0 && closeOutdated()),
+    computed(() => connection.value.isSynced).subscribe(closeOutdated),
+    open.subscribe((opened) => opened && isPageActive() && closeNotification(opened.conversation)),
+    showsPreviews.subscribe((isOn) => isOn || closeIf(({ title }) => title !== appName)),
+  ];
+  return () => stops.forEach((stop) => stop());
 }

@@ -1,11 +1,12 @@
-// The service worker: the page opens without a server. What the page says and hears is none of its business.
+// The service worker: it lets the page open offline, and receives pushes and clicks on notifications.
 //
 // Each build brings a worker of its own, with all files of that build; those of the build before stay for pages that
 // are still open.
+import { hashOf, seqOf, workerChannel, type WorkerEvent } from './push/display.js';
+import { askToRenew, receivePush, type PushEvent } from './push/receive.js';
+
 declare const FILES: string[]; // by bundle.js
 declare const BUILD: string;
-
-export {}; // names of its own
 
 interface Waiting extends Event {
   waitUntil(work: Promise<unknown>): void;
@@ -18,12 +19,18 @@ interface Clicked extends Waiting {
   notification: Notification;
 }
 interface Page {
+  url: string;
   focus(): Promise<unknown>;
   postMessage(message: unknown): void;
 }
 interface Worker extends EventTarget {
+  registration: ServiceWorkerRegistration;
   skipWaiting(): Promise<void>;
-  clients: { claim(): Promise<void>; matchAll(): Promise<Page[]>; openWindow(url: string): Promise<unknown> };
+  clients: {
+    claim(): Promise<void>;
+    matchAll(options: ClientQueryOptions): Promise<Page[]>;
+    openWindow(url: string): Promise<unknown>;
+  };
 }
 
 const worker = globalThis as unknown as Worker;
@@ -67,13 +74,37 @@ function sameKind(file: string, path: string): boolean {
   return file === path || (/^\/[\w-]+\.(js|wasm)$/.test(path) && path !== '/worker.js');
 }
 
+// The most recently focused page, unless it is the admin console.
+async function chatPage(): Promise<Page | undefined> {
+  return (await worker.clients.matchAll({ includeUncontrolled: true })).find(
+    ({ url }) => new URL(url).pathname === '/',
+  );
+}
+
+function informPages(event: WorkerEvent): void {
+  const channel = new BroadcastChannel(workerChannel);
+  channel.postMessage(event);
+  channel.close();
+}
+
+worker.addEventListener('push', (event) => {
+  const push = event as Waiting & PushEvent;
+  push.waitUntil(receivePush(worker.registration, push).then(() => informPages('pushed')));
+});
+
+worker.addEventListener('pushsubscriptionchange', (event) => {
+  (event as Waiting).waitUntil(
+    chatPage().then((page) => (page ? informPages('subscriptionChanged') : askToRenew(worker.registration))),
+  );
+});
+
 worker.addEventListener('notificationclick', (event) => {
   const { notification } = event as Clicked;
   notification.close();
   const focus = async (): Promise<unknown> => {
-    const [page] = await worker.clients.matchAll();
-    const hash = `#chat=${notification.tag}/${String(Number(notification.data))}`; // place.ts opens it
-    page?.postMessage({ hash });
+    const page = await chatPage();
+    const hash = hashOf(notification.tag, seqOf(notification));
+    if (hash) page?.postMessage({ hash });
     return page ? page.focus() : worker.clients.openWindow(`/${hash}`);
   };
   (event as Clicked).waitUntil(focus());

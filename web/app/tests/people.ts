@@ -9,6 +9,7 @@ import { chromium, type Browser, type BrowserContextOptions, type Locator, type 
 
 import { chromiumFlags } from '../../sdk/tests/chromium.js';
 import { password } from '../../sdk/tests/server.js';
+import { stubKey, stubPushManager } from './push_stub.js';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const pictures = process.env['CHASQUI_PICTURES'];
@@ -92,6 +93,7 @@ export class Visitor {
   static async arrive(browser: Browser, address: string, options: BrowserContextOptions): Promise<Visitor> {
     const context = await browser.newContext({ locale: 'en-GB', reducedMotion: 'reduce', ...options });
     context.setDefaultTimeout(patienceMs);
+    await context.addInitScript(stubPushManager, stubKey);
     const visitor = new Visitor(await context.newPage());
     await visitor.page.goto(address);
     return visitor;

@@ -28,7 +28,7 @@ export const ar: Texts = {
   forgotPassword: 'إذا تعذّر تسجيل الدخول، فاطلب رابط إعادة تعيين من أحد المسؤولين.',
   totpCode: 'رمز المصادقة',
   totpHint: 'أدخل الرمز من تطبيق المصادقة أو أحد رموز الاسترداد.',
-  needsHttps: 'يحتاج تشاسكي إلى اتصال آمن لحفظ البيانات. استخدم HTTPS، أو localhost على الخادم نفسه.',
+  needsHttps: 'يحتاج تشاسكي إلى اتصال آمن لحفظ البيانات وعرض الإشعارات. استخدم HTTPS، أو localhost على الخادم نفسه.',
   tooManyDevices: 'بلغت الحد الأقصى لعدد الأجهزة. اختر جهازًا لتسجيل الخروج منه.',
   seenDaysAgo: (days) =>
     days === 0
@@ -203,7 +203,6 @@ export const ar: Texts = {
   appearance: 'المظهر',
   theme: 'السمة',
   themes: { system: 'حسب النظام', light: 'فاتحة', dark: 'داكنة' },
-  notifications: 'الإشعارات أثناء فتح هذه الصفحة',
   privacy: 'الخصوصية',
   privacyOf: {
     presence: 'من يمكنه رؤية حالة اتصالي',
@@ -263,7 +262,6 @@ export const ar: Texts = {
   inviteLink: 'رابط الدعوة',
   copyByHand: 'منع المتصفح النسخ. حدّد الرابط وانسخه.',
   blockedPeople: 'الأشخاص المحظورون',
-  installToNotify: 'لتلقي الإشعارات، ثبّت Chasqui. على iPhone أو iPad، اضغط «مشاركة» ثم «إضافة إلى الشاشة الرئيسية».',
   storageEvictable: 'قد يحذف المتصفح جلستك ومسوداتك إذا قلّت زياراتك. ثبّت Chasqui كتطبيق للاحتفاظ بها.',
 
   confirm: {

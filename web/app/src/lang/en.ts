@@ -27,7 +27,8 @@ export const en = {
   forgotPassword: 'If you can’t log in, ask an administrator for a reset link.',
   totpCode: 'Authentication code',
   totpHint: 'Enter the code from your authenticator app, or a recovery code.',
-  needsHttps: 'Chasqui needs a secure connection to store data. Use https://, or localhost on the server itself.',
+  needsHttps:
+    'Chasqui needs a secure connection for storage and notifications. Use https://, or localhost on the server itself.',
   tooManyDevices: 'You have reached the device limit. Choose a device to log out.',
   seenDaysAgo: (days: number): string =>
     days === 0 ? 'last active today' : plural(days, { one: 'last active # day ago', other: 'last active # days ago' }),
@@ -193,7 +194,6 @@ export const en = {
   appearance: 'Appearance',
   theme: 'Theme',
   themes: { system: 'System', light: 'Light', dark: 'Dark' },
-  notifications: 'Notifications while this page is open',
   privacy: 'Privacy',
   privacyOf: {
     presence: 'Who can see when I’m online',
@@ -254,7 +254,6 @@ export const en = {
   inviteLink: 'Invite link',
   copyByHand: 'Your browser blocked copying. Select the link and copy it.',
   blockedPeople: 'Blocked people',
-  installToNotify: 'To get notifications, install Chasqui. On an iPhone or iPad, tap Share, then Add to Home Screen.',
   storageEvictable:
     'Your browser may delete your login and drafts if you rarely visit. Install Chasqui as an app to keep them.',
 

@@ -30,7 +30,8 @@ export const es: Texts = {
   totpCode: 'Código de autenticación',
   totpHint: 'Introduce el código de tu aplicación de autenticación o un código de recuperación.',
   needsHttps:
-    'Chasqui necesita una conexión segura para guardar datos. Usa https://, o localhost en el propio servidor.',
+    'Chasqui necesita una conexión segura para guardar datos y mostrar notificaciones. ' +
+    'Usa https://, o localhost en el propio servidor.',
   tooManyDevices: 'Has alcanzado el límite de dispositivos. Elige en cuál cerrar sesión.',
   seenDaysAgo: (days) =>
     days === 0 ? 'usado hoy' : plural(days, { one: 'usado hace # día', other: 'usado hace # días' }),
@@ -203,7 +204,6 @@ export const es: Texts = {
   appearance: 'Apariencia',
   theme: 'Tema',
   themes: { system: 'Sistema', light: 'Claro', dark: 'Oscuro' },
-  notifications: 'Notificaciones mientras esta página esté abierta',
   privacy: 'Privacidad',
   privacyOf: {
     presence: 'Quién puede ver cuándo estoy en línea',
@@ -265,9 +265,6 @@ export const es: Texts = {
   inviteLink: 'Enlace de invitación',
   copyByHand: 'El navegador no permitió copiar. Selecciona el enlace y cópialo.',
   blockedPeople: 'Personas bloqueadas',
-  installToNotify:
-    'Para recibir notificaciones, instala Chasqui. ' +
-    'En un iPhone o iPad, toca Compartir y luego Añadir a pantalla de inicio.',
   storageEvictable:
     'El navegador puede borrar tu sesión y tus borradores si entras poco. ' +
     'Instala Chasqui como aplicación para conservarlos.',

@@ -1,8 +1,7 @@
-// Keeps the page in step with chat settings: changes, refusals, the end of a mute, and the count in the page title.
-import type { ChasquiError, Conversation } from '@chasqui/client';
+// Keeps the page in step with chat settings: changes, refusals and the end of a mute.
+import type { ChasquiError } from '@chasqui/client';
 import { useLayoutEffect } from 'preact/hooks';
 
-import { isUnread } from '../chat_list.js';
 import { attempt, open, tell } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { account, listVersion, raiseList, session } from '../session.js';
@@ -26,12 +25,6 @@ function follow(): () => void {
   return () => stops.forEach((stop) => stop());
 }
 
-function needsAttention(conversation: Conversation): boolean {
-  const { isMuted, allowsMentions } = conversation.settings;
-  if (conversation.isBlocked) return false;
-  return isMuted ? allowsMentions && conversation.unreadMentions > 0 : isUnread(conversation);
-}
-
 export function useChatSettings(): void {
   useLayoutEffect(follow, []);
   const all = session.value.state === 'in' ? account().conversations : [];
@@ -42,10 +35,4 @@ export function useChatSettings(): void {
     const timer = setTimeout(raiseList, Math.min(muteEndMs - Date.now(), muteCheckMsMax));
     return () => clearTimeout(timer);
   }, [listVersion.value]);
-
-  const unread = all.filter(needsAttention).length;
-  useLayoutEffect(() => {
-    document.title = unread > 0 ? `(${String(unread)}) Chasqui` : 'Chasqui';
-    return () => void (document.title = 'Chasqui');
-  }, [unread]);
 }

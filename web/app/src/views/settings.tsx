@@ -10,8 +10,8 @@ import { allEntries } from '../composer/outbox.js';
 import { ifConfirmed } from '../confirm.js';
 import { showFace } from '../faces.js';
 import { language, languages, speak, texts } from '../i18n.js';
-import { canNotify, notifies, setNotifies } from '../notifications.js';
 import { attempt, personLink, show } from '../place.js';
+import { NotificationSettings } from '../push/settings.js';
 import { account, isStorageEvictable, logOut, raiseList } from '../session.js';
 import { applyTheme, theme, themes, type Theme } from '../theme.js';
 import { watchNames } from '../watch.js';
@@ -68,7 +68,7 @@ export function Settings(): JSX.Element {
         )}
       </div>
       <Section icon="bell" title={t.sections.notifications}>
-        <Notifications />
+        <NotificationSettings />
       </Section>
       <Section icon="image" title={t.appearance}>
         <Choice
@@ -92,25 +92,6 @@ export function Settings(): JSX.Element {
       </div>
       {isStorageEvictable.value && <small>{t.storageEvictable}</small>}
     </Dialog>
-  );
-}
-
-function Notifications(): JSX.Element {
-  const t = texts.value;
-  return canNotify ? (
-    <label class="setting">
-      <span>{t.notifications}</span>
-      <input
-        type="checkbox"
-        checked={notifies.value}
-        onChange={(event) => {
-          const box = event.currentTarget;
-          attempt(setNotifies(box.checked).finally(() => (box.checked = notifies.value)));
-        }}
-      />
-    </label>
-  ) : (
-    <p>{t.installToNotify}</p>
   );
 }
 

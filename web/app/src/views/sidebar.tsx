@@ -9,6 +9,7 @@ import { Folders } from '../organize/folders.js';
 import { Found, goTo } from '../organize/found.js';
 import { organizeTexts } from '../organize/texts.js';
 import { sheet } from '../place.js';
+import { NotificationOffer } from '../push/offer.js';
 import { searchWords } from '../search.js';
 import { connection } from '../session.js';
 import { Icon, IconButton } from './icon.js';
@@ -69,6 +70,7 @@ export function Sidebar(): JSX.Element {
       ) : (
         <Folders />
       )}
+      {words === '' && <NotificationOffer />}
       <StorageHint />
     </nav>
   );

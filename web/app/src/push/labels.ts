@@ -1,0 +1,58 @@
+// The texts inside notifications. They are separate from lang/, because the service worker cannot load modules later.
+const en = {
+  message: 'New message',
+  photo: 'Photo',
+  video: 'Video',
+  audio: 'Audio',
+  file: 'File',
+  location: 'Location',
+  contact: 'Contact',
+  poll: 'Poll',
+  request: 'New message request',
+  invitation: 'Group invitation',
+  more: 'You have new messages in other chats.',
+  test: 'Notifications work on this device.',
+  openApp: 'Open Chasqui to check for messages.',
+  renew: 'Open Chasqui to keep getting notifications.',
+};
+export type Labels = typeof en;
+
+const es: Labels = {
+  message: 'Mensaje nuevo',
+  photo: 'Foto',
+  video: 'Vídeo',
+  audio: 'Audio',
+  file: 'Archivo',
+  location: 'Ubicación',
+  contact: 'Contacto',
+  poll: 'Encuesta',
+  request: 'Nueva solicitud de mensaje',
+  invitation: 'Invitación a un grupo',
+  more: 'Tienes mensajes nuevos en otros chats.',
+  test: 'Las notificaciones funcionan en este dispositivo.',
+  openApp: 'Abre Chasqui para ver si tienes mensajes.',
+  renew: 'Abre Chasqui para seguir recibiendo notificaciones.',
+};
+
+const ar: Labels = {
+  message: 'رسالة جديدة',
+  photo: 'صورة',
+  video: 'فيديو',
+  audio: 'مقطع صوتي',
+  file: 'ملف',
+  location: 'الموقع',
+  contact: 'جهة اتصال',
+  poll: 'استطلاع',
+  request: 'طلب مراسلة جديد',
+  invitation: 'دعوة إلى مجموعة',
+  more: 'لديك رسائل جديدة في محادثات أخرى.',
+  test: 'الإشعارات تعمل على هذا الجهاز.',
+  openApp: 'افتح Chasqui للتحقق من الرسائل.',
+  renew: 'افتح Chasqui لمواصلة تلقي الإشعارات.',
+};
+
+const translations: Record<string, Labels> = { es, ar };
+
+export function labelsIn(language = navigator.language): Labels {
+  return translations[language.replace(/-.*/, '')] ?? en;
+}

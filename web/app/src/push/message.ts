@@ -1,0 +1,30 @@
+// The JSON of a decrypted push message: Declarative Web Push, with PushMessage of proto/api.proto as its data.
+export type PushKind =
+  'message' | 'photo' | 'video' | 'audio' | 'file' | 'location' | 'contact' | 'poll' | 'request' | 'invitation';
+
+export interface PushChat {
+  conversation: string;
+  seq: number;
+  time_ms: number;
+  unread: number;
+  kind: PushKind;
+  title?: string;
+  sender?: string;
+  text?: string;
+}
+
+export interface PushMessage {
+  user: string;
+  chats: PushChat[]; // newest first
+  more: number;
+  unread: number;
+  read: { conversation: string; seq: number }[];
+  is_test: boolean;
+}
+
+export interface PushPayload {
+  web_push: number;
+  mutable: boolean;
+  app_badge: number;
+  notification: { title: string; body: string; tag: string; navigate: string; data: PushMessage };
+}

@@ -1,0 +1,100 @@
+// Turns a push into notifications, in the service worker. It opens no session and contacts no server.
+//
+// Browsers revoke a subscription whose pushes show nothing, so even a duplicate or unreadable push shows something.
+import { stripFormatting } from '../formatting/strip.js';
+import { appName, display, generalTag, hashOf, seqOf, setBadge, testTag, type NotificationContent } from './display.js';
+import { labelsIn, type Labels } from './labels.js';
+import type { PushChat, PushMessage, PushPayload } from './message.js';
+import { claimAlert, load, withNotificationLock, type Recipient } from './store.js';
+
+export interface PushEvent {
+  data: { json(): unknown } | null;
+  notification?: Notification | null; // A browser with Declarative Web Push sets this instead of `data`.
+}
+
+function general(body: string, alerts: boolean): NotificationContent {
+  return { title: appName, body, tag: generalTag, alerts };
+}
+
+function describe(chat: Partial<PushChat>, labels: Labels): { title: string; body: string } {
+  const { kind = 'message', title, sender, text } = chat;
+  const label = kind === 'message' ? undefined : labels[kind];
+  const content = [label, text && stripFormatting(text)].filter(Boolean).join(': ') || labels.message;
+  return { title: title || sender || appName, body: title && sender ? `${sender}: ${content}` : content };
+}
+
+// Returns at least one notification, the most important one first. Only that one may make a sound.
+async function compose(
+  message: PushMessage,
+  { language, previews }: Recipient,
+  visible: Notification[],
+): Promise<NotificationContent[]> {
+  const labels = labelsIn(language);
+  if (message.is_test) return [{ ...general(labels.test, true), tag: testTag }];
+  const contents: NotificationContent[] = [];
+  for (const chat of message.chats) {
+    const { conversation: tag, seq, time_ms: timeMs } = chat;
+    if (await claimAlert(tag, seq, timeMs))
+      contents.push({ ...describe(previews ? chat : {}, labels), tag, seq, timeMs, alerts: contents.length === 0 });
+  }
+  if (message.more > 0) contents.push(general(labels.more, false));
+  if (contents.length > 0) return contents;
+
+  // The text of a duplicate is not used, because the message may have been edited or deleted since it alerted.
+  const [chat] = message.chats;
+  if (!chat) throw new Error('the push names no conversation');
+  const shown = visible.find(({ tag }) => tag === chat.conversation);
+  const { title, body } = shown ?? describe(previews ? { ...chat, text: '' } : {}, labels);
+  return [{ title, body, tag: chat.conversation, seq: shown ? seqOf(shown) : chat.seq, alerts: false }];
+}
+
+// Closes the notifications of messages that were read on another device, and returns the others.
+function closeRead(visible: Notification[], { read }: PushMessage): Notification[] {
+  const isRead = (one: Notification): boolean =>
+    read.some(({ conversation, seq }) => conversation === one.tag && seq >= seqOf(one));
+  for (const notification of visible.filter(isRead)) notification.close();
+  return visible.filter((one) => !isRead(one));
+}
+
+async function showAll(
+  registration: ServiceWorkerRegistration,
+  event: PushEvent,
+  contents: NotificationContent[],
+  visible: Notification[] = [],
+): Promise<void> {
+  // A declarative event accepts one replacement for its notification, which needs a URL. WebKit may leave that call's
+  // promise pending, and shows the server's version if the call fails.
+  for (const content of event.notification ? contents.slice(0, 1) : contents.toReversed()) {
+    const previous = visible.find(({ tag }) => tag === content.tag);
+    const url = `${location.origin}/${hashOf(content.tag, content.seq)}`;
+    if (event.notification) void display(registration, content, previous, url);
+    else await display(registration, content, previous);
+  }
+}
+
+export function receivePush(registration: ServiceWorkerRegistration, event: PushEvent): Promise<void> {
+  return withNotificationLock(async () => {
+    let recipient: Recipient | undefined;
+    try {
+      recipient = await load('recipient');
+      const message = (event.notification ?? (event.data?.json() as PushPayload).notification).data as PushMessage;
+      if (recipient && recipient.user === message.user) {
+        const visible = closeRead(await registration.getNotifications(), message);
+        if (!message.is_test) await setBadge(message.unread);
+        await showAll(registration, event, await compose(message, recipient, visible), visible);
+      } else {
+        // The push was in flight when its user logged out or turned notifications off.
+        await showAll(registration, event, [general(labelsIn(recipient?.language).openApp, false)]);
+      }
+    } catch (error) {
+      console.warn('cannot read a push', error);
+      await showAll(registration, event, [general(labelsIn(recipient?.language).openApp, recipient !== undefined)]);
+    }
+  });
+}
+
+// Only a page has the credentials to register a new subscription with the server.
+export async function askToRenew(registration: ServiceWorkerRegistration): Promise<void> {
+  const recipient = await load('recipient');
+  if (recipient) await display(registration, general(labelsIn(recipient.language).renew, false), undefined);
+}

@@ -1,0 +1,102 @@
+// The notification settings of this device: the switches, the state of its push subscription, and a test.
+import type { JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+
+import { attempt } from '../place.js';
+import { reasonOf } from '../reason.js';
+import { account } from '../session.js';
+import { fullTime } from '../times.js';
+import { notifies, permission, setNotifies, setShowsPreviews, showsPreviews } from './preferences.js';
+import { pushRoute, pushState, renewSubscription, type PushResult, type PushStatus } from './subscription.js';
+import { pushTexts } from './texts.js';
+
+export function NotificationSettings(): JSX.Element {
+  const t = pushTexts();
+  if (permission.value === 'unsupported') return <p class="push-settings">{`${t.unsupported} ${t.install}`}</p>;
+  return (
+    <div class="push-settings">
+      <label class="setting">
+        <span>{t.notifications}</span>
+        <input
+          type="checkbox"
+          checked={notifies.value}
+          onChange={({ currentTarget: box }) =>
+            attempt(setNotifies(box.checked).finally(() => (box.checked = notifies.value)))
+          }
+        />
+      </label>
+      {permission.value === 'denied' && <p class="trouble">{t.denied}</p>}
+      {notifies.value && (
+        <>
+          <SubscriptionState />
+          <label class="setting">
+            <span>{t.previews}</span>
+            <input
+              type="checkbox"
+              checked={showsPreviews.value}
+              onChange={({ currentTarget }) => setShowsPreviews(currentTarget.checked)}
+            />
+          </label>
+          {pushState.value.kind === 'active' && <PushTest />}
+        </>
+      )}
+    </div>
+  );
+}
+
+function SubscriptionState(): JSX.Element {
+  const t = pushTexts();
+  const { kind, error } = pushState.value;
+  return (
+    <>
+      <small aria-live="polite">
+        {t.states[kind]} {kind === 'serverFailed' && <bdi>{reasonOf(error)}</bdi>}
+      </small>
+      {error !== undefined && (
+        <button type="button" class="button" onClick={renewSubscription}>
+          {t.retry}
+        </button>
+      )}
+    </>
+  );
+}
+
+// Shows the result of the test, or before any test the last push if it has failed.
+function PushTest(): JSX.Element {
+  const t = pushTexts();
+  const [status, setStatus] = useState<PushStatus>();
+  const [result, setResult] = useState<PushResult>();
+  const [isBusy, setBusy] = useState(false);
+  useEffect(() => {
+    const { api } = account();
+    api.call<PushStatus>('GET', pushRoute).then(setStatus, () => undefined); // The test works without it.
+  }, []);
+
+  const send = (): void => {
+    if (isBusy) return;
+    setBusy(true);
+    setStatus(undefined);
+    setResult(undefined);
+    const sent = account().api.call<PushResult>('POST', `${pushRoute}/test`);
+    attempt(
+      sent.then(setResult).finally(() => {
+        setBusy(false);
+        renewSubscription(); // The server may have dropped it, now or earlier.
+      }),
+    );
+  };
+  const { last_error_ms: failedMs = 0, last_success_ms: succeededMs = 0 } = status ?? {};
+  const [summary, detail] = result
+    ? [t.outcomes[result.outcome], result.status ? `HTTP ${String(result.status)}` : result.error]
+    : [failedMs > succeededMs && t.lastFailure(fullTime(new Date(failedMs))), status?.last_error];
+  return (
+    <>
+      <button type="button" class="button" aria-busy={isBusy} onClick={send}>
+        {t.sendTest}
+      </button>
+      <small class="push-result" aria-live="polite">
+        {summary} {summary && <bdi>{detail}</bdi>}
+      </small>
+    </>
+  );
+}

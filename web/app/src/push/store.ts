@@ -1,0 +1,47 @@
+// The state that the page and the service worker share. It is in a cache, because a worker has no localStorage.
+// It contains neither names nor message text. Change it only inside withNotificationLock().
+interface Stored {
+  // Exists only while a logged-in user has notifications on.
+  recipient: { user: string; language: string; previews: boolean };
+  // The last message of each conversation that has alerted, most recent first.
+  alerted: { conversation: string; seq: number; timeMs: number }[];
+}
+export type Recipient = Stored['recipient'];
+
+const cacheName = 'notifications';
+const alertedMax = 256;
+const lockWaitMsMax = 5_000;
+
+// Orders the changes of all tabs and the worker. A frozen tab may never release the lock, so the wait is bounded.
+export async function withNotificationLock(task: () => Promise<unknown>): Promise<void> {
+  let result: Promise<unknown> | undefined;
+  await navigator.locks
+    .request('chasqui notifications', { signal: AbortSignal.timeout(lockWaitMsMax) }, () => (result = task()))
+    .catch(() => result ?? task());
+}
+
+export async function load<Key extends keyof Stored>(key: Key): Promise<Stored[Key] | undefined> {
+  return (await (await caches.match(`/${key}`, { cacheName }))?.json()) as Stored[Key] | undefined;
+}
+
+export async function save<Key extends keyof Stored>(key: Key, value: Stored[Key]): Promise<void> {
+  await (await caches.open(cacheName)).put(`/${key}`, new Response(JSON.stringify(value)));
+}
+
+export function eraseNotificationStore(): Promise<boolean> {
+  return caches.delete(cacheName);
+}
+
+// Records that a message alerts. Returns false if it, or a later message of its conversation, already has.
+export async function claimAlert(conversation: string, seq: number, timeMs: number): Promise<boolean> {
+  try {
+    const all = (await load('alerted')) ?? [];
+    const last = all.find((one) => one.conversation === conversation);
+    // A restored server reuses seqs, but with later times.
+    if (last && seq <= last.seq && timeMs <= last.timeMs) return false;
+    await save('alerted', [{ conversation, seq, timeMs }, ...all.filter((one) => one !== last)].slice(0, alertedMax));
+  } catch (error) {
+    console.warn('cannot record a notification, so it may alert twice', error);
+  }
+  return true;
+}
