@@ -15,14 +15,6 @@ const picker = (selector: string): Locator => page.locator(`emoji-picker ${selec
 const result = (emoji: string): Locator => picker('#search-results').getByText(emoji, { exact: true });
 const fieldHas = (text: string): Promise<boolean> => until(async () => (await ana.field.inputValue()) === text);
 
-test('a_message_full_of_markers_and_links_creates_a_bounded_number_of_elements', async () => {
-  const message = await scene.direct.send(`${'*a* b.co '.repeat(7_000)}end`).until('accepted');
-  await page.locator('.more-text').click();
-  const text = page.locator('.text', { hasText: /end$/ });
-  assert.ok((await text.evaluate((element) => element.querySelectorAll('*').length)) <= 2_000);
-  await message.delete();
-});
-
 test('formatting_is_displayed_but_the_source_is_sent_copied_and_edited', async () => {
   await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   await ana.write(formatted);
@@ -44,8 +36,16 @@ test('formatting_is_displayed_but_the_source_is_sent_copied_and_edited', async (
   await page.locator('.quote', { hasText: 'Plan for Friday' }).waitFor();
 });
 
+test('a_message_full_of_markers_and_links_creates_a_bounded_number_of_elements', async () => {
+  const message = await scene.direct.send(`${'*a* b.co '.repeat(7_000)}end`).until('accepted');
+  await page.locator('.more-text').click();
+  const text = page.locator('.text', { hasText: /end$/ });
+  assert.ok((await text.evaluate((element) => element.querySelectorAll('*').length)) <= 2_000);
+  await message.delete();
+});
+
 test('typing_and_pasting_reach_the_composer_from_anywhere', async () => {
-  await scene.row('beto').focus();
+  await scene.row('Choir').focus();
   await page.keyboard.type('Hi');
   await ana.field.blur();
   await page.keyboard.type(' all');
@@ -93,6 +93,9 @@ test('the_emoji_load_on_demand_and_a_failed_download_can_be_retried', async () =
   await page.context().setOffline(false);
   await ana.click('Retry');
   await picker('[role=tabpanel]').getByText('😀').waitFor();
+  await picker('input').fill('zzzzz');
+  const hint = await picker('#search-results:empty').evaluate((list) => getComputedStyle(list, '::before').content);
+  assert.equal(hint, '"No results"');
   await page.keyboard.press('Escape');
   await picker('').waitFor({ state: 'detached' });
 });

@@ -5,6 +5,7 @@ import es from 'emoji-picker-element/i18n/es.js';
 import Picker from 'emoji-picker-element/picker.js';
 
 import { writingTexts } from '../composer/texts.js';
+import { texts } from '../i18n.js';
 import { loadEmoji } from './database.js';
 
 const translations: Record<string, typeof en> = { es, ar };
@@ -15,6 +16,7 @@ layout.replaceSync(`
   .emoji-menu { grid-template-columns: repeat(var(--num-columns), minmax(0, 1fr)); justify-items: center; }
   .nav-button { min-width: 0; }
   .favorites { border-top: 1px solid var(--line); }
+  #search-results:empty::before { content: var(--no-results); grid-column: 1 / -1; padding: 2rem; color: var(--faint); }
 `);
 
 export async function createPicker(locale: string): Promise<Picker> {
@@ -22,5 +24,6 @@ export async function createPicker(locale: string): Promise<Picker> {
   const i18n = { ...(translations[locale] ?? en), favoritesLabel: writingTexts().recentEmoji };
   const picker = new Picker({ locale, i18n });
   picker.shadowRoot?.adoptedStyleSheets.push(layout);
+  picker.style.setProperty('--no-results', JSON.stringify(texts.peek().nothingFound));
   return picker;
 }
