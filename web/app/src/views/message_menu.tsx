@@ -21,7 +21,7 @@ import { useMessage } from '../watch.js';
 import { closeSheet, Dialog } from './dialog.js';
 import { Icon, type IconName } from './icon.js';
 
-const signs = ['👍', '❤️', '😂', '😮', '😢', '🙏', '🎉', '👀'];
+const signs = ['👍', '❤️', '😂', '😮', '😢', '🙏', '🎉'];
 // The heights of the menu's parts.
 const reactionsRem = 4;
 const actionRem = 2.5;
