@@ -381,7 +381,7 @@ export const ar: Texts = {
     link: { NOT_FOUND: 'لم يعد هذا الملف متاحًا.', PERMISSION_DENIED: 'لم يعد هذا الملف متاحًا.' },
     changeChat: {
       NOT_FOUND: 'أرسل رسالة في هذه الدردشة أولًا.',
-      RESOURCE_EXHAUSTED: 'تغييرات كثيرة جدًا، أو أكثر من 1000 نجمة في هذه الدردشة.',
+      FAILED_PRECONDITION: 'في هذه الدردشة 1000 نجمة بالفعل، أو أن تحديث الخادم لم يكتمل بعد.',
     },
     setProfile: { INVALID_ARGUMENT: 'يجب أن يكون الاسم سطرًا واحدًا لا يتجاوز 64 حرفًا.' },
   },

@@ -378,7 +378,7 @@ export const en = {
     link: { NOT_FOUND: 'This file is no longer available.', PERMISSION_DENIED: 'This file is no longer available.' },
     changeChat: {
       NOT_FOUND: 'Send a message in this chat first.',
-      RESOURCE_EXHAUSTED: 'Too many changes, or more than 1,000 stars in this chat.',
+      FAILED_PRECONDITION: 'This chat already has 1,000 stars, or the server is still being updated.',
     },
     setProfile: { INVALID_ARGUMENT: 'Your name must be a single line of up to 64 characters.' },
   },

@@ -394,7 +394,7 @@ export const es: Texts = {
     },
     changeChat: {
       NOT_FOUND: 'Primero envía un mensaje en este chat.',
-      RESOURCE_EXHAUSTED: 'Demasiados cambios, o más de 1000 destacados en este chat.',
+      FAILED_PRECONDITION: 'Este chat ya tiene 1000 destacados, o el servidor aún se está actualizando.',
     },
     setProfile: { INVALID_ARGUMENT: 'El nombre debe ser una sola línea de hasta 64 caracteres.' },
   },
