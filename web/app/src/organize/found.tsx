@@ -15,13 +15,13 @@ import { ChatRow } from './chat_row.js';
 import { MessageRow } from './message_row.js';
 import { organizeTexts } from './texts.js';
 
-let firstInDirectory: Person | undefined; // of the results that are shown
+let shownPeople: Person[] = []; // the directory's results
 
 // Opens the typed link or username, or else the first chat or directory entry that matches. Returns false if none does.
-export function goTo(words: string, chats: Conversation[], fromDirectory = firstInDirectory): boolean {
+export function goTo(words: string, chats: Conversation[], people = shownPeople): boolean {
   const address = parseAddress(words);
   const called = /^\s*(@|$)/.test(words) ? undefined : chats.find(isCalled(words));
-  const listed = words.includes('@') ? undefined : fromDirectory;
+  const listed = words.includes('@') ? undefined : people[0];
   if (address && 'join' in address) {
     sheet.value = { kind: 'join', link: address.join };
   } else if (address) {
@@ -76,8 +76,8 @@ export function Found({ words, done }: { words: string; done: () => void }): JSX
   const address = parseAddress(words);
   const people = useDirectory(words)?.filter(({ id }) => !known.some(({ other }) => other?.id === id));
   useLayoutEffect(() => {
-    firstInDirectory = people?.[0];
-    return () => (firstInDirectory = undefined);
+    shownPeople = people ?? [];
+    return () => (shownPeople = []);
   });
   return (
     <div class="found">

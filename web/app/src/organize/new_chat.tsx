@@ -33,7 +33,7 @@ export function NewChat(): JSX.Element {
         class="form"
         onSubmit={(event) => {
           event.preventDefault();
-          goTo(words, known, people?.[0]);
+          goTo(words, known, people ?? []);
         }}
       >
         <input
