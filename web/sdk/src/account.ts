@@ -53,6 +53,8 @@ declare module './parents.js' {
 export interface SearchOptions {
   conversation?: Conversation;
   limit?: number;
+  before?: number | undefined; // only messages with a lower number, for paging through one conversation
+  has?: 'media' | 'files' | 'links' | undefined;
 }
 
 const watchedMax = 64;
@@ -346,9 +348,9 @@ export class Account extends Emitter<AccountEvents> {
   }
 
   // Messages with all these words, the newest first, in a page: among what is kept there, also offline.
-  async search(words: string, { conversation, limit = 100 }: SearchOptions = {}): Promise<Message[]> {
+  async search(words: string, { conversation, limit = 100, before, has }: SearchOptions = {}): Promise<Message[]> {
     const found = await this.restores.read(async () => {
-      const all = await this.ask('search', { words, conversation: conversation?.id, limit });
+      const all = await this.ask('search', { words, conversation: conversation?.id, limit, before, has });
       await this.learn(all.flatMap(({ events }) => events.map(({ sender }) => sender)));
       return all;
     });
@@ -583,7 +585,9 @@ export class Account extends Emitter<AccountEvents> {
   }
   async #onErased(erasures: Erasure[]): Promise<void> {
     await this.#refreshing; // Listeners must see which messages are hidden.
-    for (const erasure of erasures) {
+    for (const [i, erasure] of erasures.entries()) {
+      // Clearing a long chat must not freeze the page.
+      if (i % 1_000 === 999) await new Promise((resolve) => setTimeout(resolve));
       const { seq: number, fileIds } = erasure;
       const conversation = this.#conversation(erasure.conversation);
       conversation.messages.get(number)?.changed();

@@ -33,6 +33,7 @@ export type Write = (stores: string[], act: Act) => Promise<void>;
 const stores = ['messages', 'remarks', 'conversations'];
 const waitMsMax = 60_000; // between checks for expired messages, because timers pause while the device sleeps
 const searchRows = 500; // read at once
+const dropRows = 1_000; // deleted with one request
 
 export function createArchive(database: IDBDatabase): void {
   database.createObjectStore('messages', { keyPath: ['conversation', 'seq'] }).createIndex('expires', 'expires');
@@ -136,9 +137,11 @@ export class Archive {
     if (hidden.join() === ranges.join()) return;
     this.keep(conversation, { hidden: ranges, ...(hiddenFrom(ranges, lastSeq) === undefined ? {} : { last: [] }) });
     this.#soon((transaction) => {
+      // The last row stays as a tombstone, which holds the chat's time and the user's membership.
+      const dropped = Math.min(clearedUpTo(ranges), lastSeq - 1);
+      this.#drop(transaction, conversation, clearedUpTo(hidden) + 1, dropped);
       for (let i = 0; i + 1 < ranges.length; i += 2) {
-        // The part that was cleared earlier can be very long, and is already erased.
-        const [first, last] = [Math.max(ranges[i] ?? 0, clearedUpTo(hidden) + 1), ranges[i + 1] ?? 0];
+        const [first, last] = [Math.max(ranges[i] ?? 0, dropped + 1), ranges[i + 1] ?? 0];
         if (first <= last) this.#erase(transaction, conversation, first, last, {});
       }
     });
@@ -180,16 +183,31 @@ export class Archive {
       const { seq, event: bytes } = cursor.value as Row;
       if (seq > (this.#rewound.get(conversation) ?? Infinity)) return; // An update would recreate the row.
       const event = fromBinary(EventSchema, bytes);
-      if (event.body.case === 'payload') {
-        const erasure = { conversation, seq, fileIds: fileIdsOf(event.body.value) };
-        if (erasure.fileIds.length > 0) transaction.objectStore('notes').put(erasure, ['erased', conversation, seq]);
-        this.#erasures.push(erasure);
-      }
+      this.#noteErasure(transaction, conversation, event);
       if (event.body.case === 'payload' || Object.keys(change).length > 0)
         cursor.update({ conversation, seq, event: without(event, change) } satisfies Row);
       cursor.continue();
     };
     transaction.objectStore('remarks').delete(IDBKeyRange.bound([conversation, first], [conversation, last, Infinity]));
+  }
+  // Deletes the rows of a cleared chat in batches, because rewriting each one would block the database for too long.
+  #drop(transaction: IDBTransaction, conversation: string, first: number, last: number): void {
+    if (first > last) return;
+    const end = Math.min(first + dropRows - 1, last);
+    const range = IDBKeyRange.bound([conversation, first], [conversation, end, Infinity]);
+    const rows = transaction.objectStore('messages').getAll(range) as IDBRequest<Row[]>;
+    for (const name of ['messages', 'remarks']) transaction.objectStore(name).delete(range);
+    rows.onsuccess = () => {
+      for (const { event } of rows.result) this.#noteErasure(transaction, conversation, fromBinary(EventSchema, event));
+      this.#drop(transaction, conversation, end + 1, last);
+    };
+  }
+  #noteErasure(transaction: IDBTransaction, conversation: string, { seq, body }: Event): void {
+    if (body.case !== 'payload') return;
+    const erasure = { conversation, seq: Number(seq), fileIds: fileIdsOf(body.value) };
+    if (erasure.fileIds.length > 0)
+      transaction.objectStore('notes').put(erasure, ['erased', conversation, erasure.seq]);
+    this.#erasures.push(erasure);
   }
 
   // Erased messages whose files the application may still have cached. There is at most one for each stored message.
@@ -302,15 +320,29 @@ export class Archive {
   }
 
   // Everything in turn, the newest of each conversation first; `look` returns whether to continue in that one.
-  async read(of: string | undefined, look: (conversation: string, events: Event[]) => boolean): Promise<void> {
+  // It starts below the number `start`, and omits the cleared part.
+  async read(
+    of: string | undefined,
+    start: number | undefined,
+    look: (conversation: string, events: Event[]) => boolean,
+  ): Promise<void> {
     await this.settled();
     for (const conversation of of === undefined ? this.#conversations.keys() : [of]) {
-      for (let before: number | undefined; ;) {
-        const { messages, remarks } = await this.page({ conversation, before, after: undefined, limit: searchRows });
-        if (messages.length === 0) break;
-        if (!look(conversation, [...messages, ...remarks])) break;
-        before = Number(messages[0]?.seq);
+      const { hidden = [], lastSeq = 0 } = this.conversation(conversation) ?? {};
+      const cleared = clearedUpTo(hidden);
+      for (let last = Math.min(lastSeq, (start ?? Infinity) - 1); last > cleared; last -= searchRows) {
+        const events = await this.#readRange(conversation, Math.max(cleared, last - searchRows) + 1, last);
+        if (!look(conversation, events)) break;
       }
     }
+  }
+  // Returns the messages, followed by their remarks. Unlike a cursor, getAll() needs no round trip for each row.
+  #readRange(conversation: string, first: number, last: number): Promise<Event[]> {
+    const range = IDBKeyRange.bound([conversation, first], [conversation, last, Infinity]);
+    const names = ['messages', 'remarks'];
+    return this.#database.run(names, 'readonly', async (transaction) => {
+      const rows = await Promise.all(names.map((name) => result(transaction.objectStore(name).getAll(range))));
+      return (rows.flat() as (Row | Remark)[]).map(({ event }) => fromBinary(EventSchema, event));
+    });
   }
 }

@@ -233,7 +233,10 @@ export class Conversation extends ChatControls {
     const asked = { conversation: this.id, afterSeq: 0, limit: 1, newest: true };
     const { pins, timerS } = await this.host.ask('history', asked);
     const pinned = await Promise.all(pins.map((seq) => this.history({ before: Number(seq) + 1, limit: 1 })));
-    return { pinned: pinned.flat(), timerSeconds: timerS };
+    return {
+      pinned: pinned.flatMap((found, i) => found.filter(({ number }) => number === Number(pins[i]))),
+      timerSeconds: timerS,
+    };
   }
 
   // The oldest unread message that is not hidden.

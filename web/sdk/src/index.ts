@@ -1,5 +1,5 @@
 // @chasqui/client: an account of a Chasqui server, in Node and in pages. docs/reference/sdk.md shows how.
-export { Account } from './account.js';
+export { Account, type SearchOptions } from './account.js';
 export type { AccountEvents } from './account_events.js';
 export type { ResetPasswordOptions, ServerSettings } from './anonymous_api.js';
 export type { FileDetails, FileToSend } from './attach.js';

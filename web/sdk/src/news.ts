@@ -229,7 +229,13 @@ export interface Operations {
   history(page: { conversation: string; afterSeq: number; limit: number; newest: boolean }): Promise<HistoryPage>;
   // undefined: the server knows more, or nothing is kept.
   kept(stretch: Stretch): Promise<KeptEvents | undefined>;
-  search(what: { words: string; conversation: string | undefined; limit: number }): Promise<Found[]>;
+  search(what: {
+    words: string;
+    conversation: string | undefined;
+    limit: number;
+    before: number | undefined;
+    has: 'media' | 'files' | 'links' | undefined;
+  }): Promise<Found[]>;
   receipts(of: { conversation: string; seq: number }): Promise<ReceiptsOf>;
   marks(conversation: string): Promise<MarksPage>;
   describe(group: string): Promise<GroupDescription>;

@@ -9,6 +9,11 @@ import { About_Kind, PayloadSchema, type Event, type Payload } from './gen/proto
 import type { Found, Operations } from './news.js';
 import { applyEdit, isRemark } from './remarks.js';
 
+type Query = Parameters<Operations['search']>[0];
+
+// A URL scheme, or a dot that may precede a top-level domain.
+const addressLike = /:\/\/|[^\s.]\.\p{L}[\p{L}\p{M}]/u;
+
 function payloadOf(event: Event | undefined): Payload | undefined {
   return event?.body.case === 'payload' ? fromBinary(PayloadSchema, event.body.value) : undefined;
 }
@@ -16,15 +21,19 @@ function timeOf(found: Found | undefined): bigint {
   return found?.events[0]?.timeMs ?? 0n;
 }
 
+function contains({ content }: Payload, kind: NonNullable<Query['has']>): boolean {
+  if (content.case === 'text') return kind === 'links' && addressLike.test(content.value);
+  if (content.case !== 'files') return false;
+  if (kind === 'links') return addressLike.test(content.value.caption);
+  return content.value.attachments.some(({ type }) => /^(image|video)\//.test(type) === (kind === 'media'));
+}
+
 // Returns the newest `limit` matches of all conversations, the newest first.
-export async function search(
-  archive: Archive,
-  { words, conversation, limit }: Parameters<Operations['search']>[0],
-): Promise<Found[]> {
+export async function search(archive: Archive, { words, conversation, limit, before, has }: Query): Promise<Found[]> {
   const wanted = searchTerms(words);
   const found: Found[] = [];
-  if (wanted.length === 0 || limit === 0) return found;
-  await archive.read(conversation, (where, events) => {
+  if ((wanted.length === 0 && !has) || limit === 0) return found;
+  await archive.read(conversation, before, (where, events) => {
     const edits = new Map<number, Event>();
     for (const event of events) {
       if (event.about?.kind !== About_Kind.EDIT) continue;
@@ -37,7 +46,9 @@ export async function search(
       const payload = payloadOf(event);
       if (!payload || (event.expiresMs !== 0n && event.expiresMs <= Date.now())) continue;
       const edit = edits.get(Number(event.seq));
-      const text = folded(searchTextOf(applyEdit(payload, payloadOf(edit))));
+      const current = applyEdit(payload, payloadOf(edit));
+      if (has && !contains(current, has)) continue;
+      const text = folded(searchTextOf(current));
       if (!wanted.every((word) => text.includes(word))) continue;
       const index = found.findLastIndex((other) => timeOf(other) >= event.timeMs) + 1;
       found.splice(index, 0, { conversation: where, events: edit ? [event, edit] : [event] });

@@ -133,7 +133,15 @@ export const accountMethods = {
       options: optional(settings({ endsOthers: boolean, totp: secret })),
     },
     unregister: { password: secret, options: options({ totp: secret }) },
-    search: { words: string, options: options({ conversation: nullable(conversation), limit }) },
+    search: {
+      words: string,
+      options: options({
+        conversation: nullable(conversation),
+        limit,
+        before: integer(1, Number.MAX_SAFE_INTEGER),
+        has: oneOf(['media', 'files', 'links']),
+      }),
+    },
     starredMessages: { options: options({ conversation: nullable(conversation) }) },
     previewLink: { url: string },
     // A bound close() is often a signal handler, so an argument that is not an object is ignored.
