@@ -4,7 +4,7 @@ import type { Account, Conversation, Message } from '@chasqui/client';
 import { batch, signal } from '@preact/signals';
 
 import { ReadPosition } from './read_position.js';
-import { unsent } from './session.js';
+import { listVersion, unsent } from './session.js';
 
 const pageMessages = 40;
 const shownMax = 160;
@@ -28,7 +28,7 @@ export function dropShown(message: Message): void {
 }
 
 // Where the view scrolls. Each request is a new object, so the same message can be requested twice.
-export type Target = { kind: 'end' } | { kind: 'unread' | 'message'; number: number };
+export type Target = { kind: 'end' } | { kind: 'unread' | 'message' | 'day'; number: number };
 
 export class Timeline {
   readonly conversation: Conversation;
@@ -68,7 +68,7 @@ export class Timeline {
         if (message.state === 'accepted' && message.conversation === conversation)
           this.messages.value = [...this.messages.value];
       }),
-      account.on('erased', refresh),
+      listVersion.subscribe(() => this.#dropHidden()),
     ];
     if (!account.isSynced) this.#addOwnAfterSync().catch(() => undefined); // rejects when the account closes
   }
@@ -82,18 +82,33 @@ export class Timeline {
       message.changed();
     }
   }
+  #dropHidden(): void {
+    const messages = this.messages.peek();
+    if (!messages.some(({ number = -1 }) => this.conversation.isHidden(number))) return;
+    this.#show(messages);
+    if (this.messages.peek().length > 0) return;
+    // No row is left to scroll from, but the chat may have other messages.
+    this.hasNewer.value = false;
+    this.goTo('unread').catch(() => undefined); // Opening the chat again reports the error.
+  }
   close(): void {
     if (shown === this) shown = undefined;
     for (const stop of this.#stops) stop();
   }
 
   // Goes to a message, to the first unread one, or to the end. Supersedes a load that is in flight.
-  goTo(where: number | 'unread' | 'end'): Promise<void> {
+  // A 'message' is centred and outlined, and the first message of a 'day' goes to the top.
+  goTo(where: number | 'unread' | 'end', kind: 'message' | 'day' = 'message'): Promise<void> {
     const { conversation, read } = this;
     this.isLoading.value = true;
     return this.#load(async () => {
       const lastBefore = conversation.last?.number ?? 0;
-      const unread = where === 'end' ? undefined : (await conversation.firstUnread())?.number;
+      // firstUnread() reads every unread message, so a jump reuses the position that the view already has.
+      const known =
+        typeof where === 'number' && conversation.unread > 0
+          ? (read.bypassed.peek() ?? read.firstUnseen(this.messages.peek())?.number)
+          : undefined;
+      const unread = where === 'end' ? undefined : (known ?? (await conversation.firstUnread())?.number);
       const number = where === 'end' ? undefined : where === 'unread' ? unread : where;
       const page = { limit: pageMessages, changes: true };
       const [older, newer = []] = await Promise.all([
@@ -110,7 +125,7 @@ export class Timeline {
         read.start(unread, readUpTo, typeof where === 'number');
         this.isAtEnd = !number;
         if (where === 'end') read.skip(found);
-        this.target.value = number ? { kind: where === 'unread' ? 'unread' : 'message', number } : { kind: 'end' };
+        this.target.value = number ? { kind: where === 'unread' ? 'unread' : kind, number } : { kind: 'end' };
       };
     });
   }

@@ -54,6 +54,9 @@ export function shortTime(time: Date): string {
   if (days < 7) return format(time, { weekday: 'short' });
   return format(time, { day: 'numeric', month: 'numeric', year: '2-digit' });
 }
+export function monthName(time: Date): string {
+  return format(time, { month: 'long', year: 'numeric' });
+}
 export function fullTime(time: Date): string {
   return format(time, { dateStyle: 'medium', timeStyle: 'short' });
 }

@@ -12,6 +12,7 @@ const paths = {
   next: 'M9 5l7 7-7 7',
   'zoom-in': `${lens}M11 8v6`,
   'zoom-out': lens,
+  chat: 'M4 5h16v12H9l-5 4zM8 9h8M8 13h5',
   download: 'M12 4v11M7 11l5 5 5-5M5 20h14',
 };
 

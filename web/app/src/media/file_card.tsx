@@ -13,7 +13,8 @@ export function FileCard({
   index,
   file,
   isUnsupported,
-}: Attachment & { isUnsupported?: boolean }): JSX.Element {
+  detail,
+}: Attachment & { isUnsupported?: boolean; detail?: JSX.Element }): JSX.Element {
   return (
     <button
       type="button"
@@ -26,6 +27,7 @@ export function FileCard({
       <span>
         <bdi>{file.name}</bdi>
         <small>{size(file.sizeBytes)}</small>
+        {detail}
         {isUnsupported && <small>{mediaTexts().unsupported}</small>}
       </span>
     </button>

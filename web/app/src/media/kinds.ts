@@ -30,3 +30,8 @@ export function attachmentsIn(message: Message): Attachment[] {
   if (content.kind !== 'files' || (number !== undefined && conversation.isHidden(number))) return [];
   return content.files.map((file, index) => ({ message, index, file }));
 }
+
+// True for every image and video, even in a format that the browser cannot display.
+export function isVisual({ file }: Attachment): boolean {
+  return /^(image|video)\//.test(file.type);
+}

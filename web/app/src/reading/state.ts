@@ -10,12 +10,20 @@ const selectedMax = 100;
 export const chatQuery = signal<string | undefined>(undefined); // undefined while the search bar is closed
 export const currentMatch = signal<number | undefined>(undefined); // the number of the search result in view
 export const selection = signal<Message[] | undefined>(undefined); // oldest first; undefined unless selecting
-export const chatDialog = signal<'gallery' | 'date' | 'forward' | undefined>(undefined);
+export const chatDialog = signal<'gallery' | 'date' | 'forward' | 'delete' | undefined>(undefined);
 
 export function resetTools(): void {
   batch(() => {
     chatQuery.value = currentMatch.value = selection.value = chatDialog.value = undefined;
   });
+}
+
+export function closeDialog(): void {
+  chatDialog.value = undefined;
+}
+
+export function endSelection(): void {
+  selection.value = chatDialog.value = undefined;
 }
 
 export function isSelectable({ number, content }: Message): boolean {

@@ -5,7 +5,6 @@ import { pluralOf } from '../plural.js';
 const plural = { en: pluralOf('en'), es: pluralOf('es'), ar: pluralOf('ar') };
 
 const en = {
-  chatMenu: 'Chat menu',
   search: 'Search in chat',
   closeSearch: 'Close search',
   searching: 'Searching…',
@@ -45,7 +44,6 @@ const en = {
 };
 
 const es: typeof en = {
-  chatMenu: 'Menú del chat',
   search: 'Buscar en el chat',
   closeSearch: 'Cerrar la búsqueda',
   searching: 'Buscando…',
@@ -88,7 +86,6 @@ const arabicMessages = (count: number): string =>
   plural.ar(count, { one: 'رسالة واحدة', two: 'رسالتين', few: '# رسائل', other: '# رسالة' });
 
 const ar: typeof en = {
-  chatMenu: 'قائمة المحادثة',
   search: 'البحث في المحادثة',
   closeSearch: 'إغلاق البحث',
   searching: 'جارٍ البحث…',

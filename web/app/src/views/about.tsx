@@ -8,7 +8,9 @@ import { accountTexts } from '../account/texts.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { hasLeft, isOwnNotes, shownHandle, titleOf } from '../people.js';
-import { attempt, personLink, sheet } from '../place.js';
+import { attempt, open, personLink, sheet } from '../place.js';
+import { chatDialog } from '../reading/state.js';
+import { readingTexts } from '../reading/texts.js';
 import { connection, raiseList } from '../session.js';
 import { showSent } from '../timeline.js';
 import { watchNames } from '../watch.js';
@@ -45,6 +47,18 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
           </button>
         )}
       </div>
+      {open.value?.conversation === conversation && (
+        <button
+          type="button"
+          class="button"
+          onClick={() => {
+            closeSheet();
+            chatDialog.value = 'gallery';
+          }}
+        >
+          <Icon name="image" /> {readingTexts().gallery}
+        </button>
+      )}
       {hasLeft(conversation) ? (
         <p>{t.notMember}</p>
       ) : (

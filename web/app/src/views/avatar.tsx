@@ -15,6 +15,10 @@ function hueOf(id: string): number {
   for (const letter of id) sum = (sum * 31 + letter.charCodeAt(0)) % 9_973;
   return sum % hues;
 }
+// The class that gives a person's name the hue of their avatar.
+export function senderClass({ id }: Person): string {
+  return `sender-${String(hueOf(id))}`;
+}
 function initials(name: string): string {
   const words = name.split(/[\s_.]+/).filter(Boolean);
   const letters = words.length > 1 ? [words[0], words.at(-1)] : [words[0]];

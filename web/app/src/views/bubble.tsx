@@ -4,20 +4,28 @@ import type { JSX } from 'preact';
 
 import { beginReply } from '../composer/draft.js';
 import { texts } from '../i18n.js';
+import { attachmentsIn, isVisual } from '../media/kinds.js';
+import { Thumbnail } from '../media/thumbnail.js';
 import { nameOf } from '../people.js';
-import { attempt, sheet, show, tell } from '../place.js';
+import { attempt, sheet, tell } from '../place.js';
 import { changeText, plainText } from '../plain_text.js';
+import { MessageCheckbox } from '../reading/selection.js';
+import { isSelectable, selection } from '../reading/state.js';
+import { readingTexts } from '../reading/texts.js';
 import { reasonOf } from '../reason.js';
 import { clock, fullTime } from '../times.js';
 import { showSent, type Timeline } from '../timeline.js';
 import { useMessage, useMessageAt, watch } from '../watch.js';
-import { Face, Name } from './avatar.js';
+import { Face, Name, senderClass } from './avatar.js';
 import { ContentOf } from './contents.js';
 import { Icon, IconButton } from './icon.js';
 import { Tick } from './tick.js';
 
 // One to three emoji and nothing else: shown large. What belongs to one of them are its marks and joiners.
-const signs = /^(\p{Extended_Pictographic}(\p{M}|\p{Emoji_Modifier}|\u200d\p{Extended_Pictographic})*){1,3}$/u;
+const signs =
+  /^(\p{RI}{2}|[\d#*]\ufe0f?\u20e3|\p{Extended_Pictographic}(\p{M}|\p{Emoji_Modifier}|[\u{e0020}-\u{e007f}]|\u200d\p{Extended_Pictographic})*){1,3}$/u;
+// These characters can move the end of a line to its other side, where no space is reserved for the time.
+const directionOverrides = /[\u202a-\u202e\u2066-\u2068]/;
 const isTouched = matchMedia('(pointer: coarse)');
 
 export function openMenu(message: Message, near: Element): void {
@@ -44,13 +52,27 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
   const showsFace = conversation.isGroup && !isMine;
   const isWhole = content.kind !== 'deleted' && content.kind !== 'expired';
   const isSign = content.kind === 'text' && signs.test(content.text);
+  const isSelecting = selection.value !== undefined;
+  const isStarred = isWhole && message.isStarred;
+  const edited = message.isEdited && isWhole ? t.edited : '';
+  const time = clock(message.time);
+  const label = `${isMine ? t.you : nameOf(from)}, ${time}: ${plainText(message, t)}`;
+  const layout = isSign ? 'is-sign' : directionOverrides.test(message.text) ? '' : 'has-inline-time';
   return (
     <div class={`line ${isMine ? 'is-mine' : ''} ${isFirst ? 'is-first' : ''}`}>
+      {isSelecting && isSelectable(message) && (
+        <MessageCheckbox message={message} timeline={timeline} label={label} tabIndex={tabIndex} />
+      )}
       {showsFace && <span class="line-face">{isFirst && <Face person={from} size="small" />}</span>}
       <article
-        class={`bubble is-${content.kind} ${isSign ? 'is-sign' : ''}`}
+        class={`bubble is-${content.kind} ${layout}`}
+        style={{
+          '--foot-text': JSON.stringify(`${edited} ${time}`),
+          '--foot-icons': String(Number(isMine) + Number(isStarred)),
+        }}
+        inert={isSelecting}
         tabIndex={tabIndex}
-        aria-label={`${isMine ? t.you : nameOf(from)}, ${clock(message.time)}: ${plainText(message, t)}`}
+        aria-label={label}
         onClick={(event) => {
           const isOther = (event.target as Element).closest('a, button, input, label, audio, video');
           if (isTouched.matches && !isOther && !getSelection()?.toString()) openMenu(message, event.currentTarget);
@@ -67,7 +89,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
         }}
       >
         {showsFace && isFirst && (
-          <header class="bubble-from">
+          <header class={`bubble-from ${senderClass(from)}`}>
             <Name person={from} />
           </header>
         )}
@@ -76,19 +98,24 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
             <Icon name="forward" /> {t.forwarded}
           </p>
         )}
-        {message.replyTo !== undefined && isWhole && <Quote message={message} number={message.replyTo} />}
+        {message.replyTo !== undefined && isWhole && <Quote timeline={timeline} number={message.replyTo} />}
         <ContentOf message={message} />
         <footer class="bubble-foot">
-          {message.isEdited && isWhole && <span>{t.edited}</span>}
+          {isStarred && (
+            <span class="starred" role="img" aria-label={readingTexts().starred}>
+              <Icon name="star" />
+            </span>
+          )}
+          {edited && <span>{edited}</span>}
           <time dateTime={message.time.toISOString()} title={fullTime(message.time)}>
-            {clock(message.time)}
+            {time}
           </time>
           {isMine && <Tick message={message} />}
         </footer>
         {message.state === 'failed' && <Failed message={message} timeline={timeline} />}
         <Reactions message={message} />
       </article>
-      {isWhole && message.number !== undefined && (
+      {isWhole && message.number !== undefined && !isSelecting && (
         <span class="line-actions">
           <IconButton
             icon="reply"
@@ -112,23 +139,25 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
   );
 }
 
-function Quote({ message, number }: { message: Message; number: number }): JSX.Element {
+function Quote({ timeline, number }: { timeline: Timeline; number: number }): JSX.Element {
   const t = texts.value;
-  const { conversation } = message;
+  const { conversation } = timeline;
   const quoted = useMessageAt(conversation, number);
   const isHidden = conversation.isHidden(number);
   const placeholder = isHidden ? t.wasDeleted : quoted === null ? t.messageUnavailable : '';
+  const visual = quoted && attachmentsIn(quoted).find(isVisual);
   return (
     <button
       type="button"
-      class="quote"
+      class={`quote ${quoted && !quoted.isMine ? senderClass(quoted.from) : ''}`}
       onClick={() => {
         if (isHidden || quoted === null) tell(t.messageUnavailable);
-        else show(conversation, number);
+        else attempt(timeline.goTo(number));
       }}
     >
       <bdi class="name">{quoted ? (quoted.isMine ? t.you : nameOf(quoted.from)) : '…'}</bdi>
       <span dir="auto">{quoted ? plainText(quoted, t).slice(0, 200) : placeholder}</span>
+      {visual && <Thumbnail {...visual} />}
     </button>
   );
 }
@@ -145,7 +174,7 @@ function Failed({ message, timeline }: { message: Message; timeline: Timeline })
           class="button"
           onClick={() => {
             timeline.remove(message);
-            showSent(conversation.send(text));
+            showSent(conversation.send(text, { linkPreview: message.linkPreview }));
           }}
         >
           {t.sendAgain}

@@ -1,5 +1,5 @@
 // The open conversation: who it is with, what was said, and where one writes.
-import type { Conversation, Message } from '@chasqui/client';
+import type { Conversation, Group, Message, Person } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
@@ -7,9 +7,15 @@ import { confirm } from '../confirm.js';
 import { refreshFace } from '../faces.js';
 import { texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
-import { isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
-import { attempt, pinned, sheet, show, type Open } from '../place.js';
+import { ChatMenuButton } from '../organize/menu_button.js';
+import { hasLeft, isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
+import { attempt, open, pinned, sheet, show, type Open } from '../place.js';
 import { plainText } from '../plain_text.js';
+import { memberLine } from '../reading/member_line.js';
+import { openSearch, SearchBar, useSearchShortcut } from '../reading/search_bar.js';
+import { SelectionBar } from '../reading/selection.js';
+import { chatDialog, chatQuery, resetTools, select, selection } from '../reading/state.js';
+import { readingTexts } from '../reading/texts.js';
 import { connection, listVersion, raiseList } from '../session.js';
 import { shortTime } from '../times.js';
 import { hearWriters, Timeline } from '../timeline.js';
@@ -17,9 +23,13 @@ import { useMessage, watchNames } from '../watch.js';
 import { Avatar, BotBadge } from './avatar.js';
 import { Composer } from './composer.js';
 import { IconButton, Icon } from './icon.js';
+import { later } from './later.js';
 import { Messages } from './messages.js';
 import { ReadOnly, useRestriction } from './read_only.js';
 import { Unsent } from './unsent.js';
+
+const dialogs = later(async () => (await import('../reading/dialogs.js')).ChatDialog);
+const pinsDelayMs = 50; // combines a burst of updates into one request
 
 export function Chat({ request }: { request: Open }): JSX.Element {
   const { conversation, at } = request;
@@ -28,23 +38,35 @@ export function Chat({ request }: { request: Open }): JSX.Element {
   useLayoutEffect(() => {
     if (at !== undefined || timeline.isLoading.peek()) attempt(timeline.goTo(at ?? 'unread'));
   }, [timeline, request]);
+  useLayoutEffect(() => open.subscribe(resetTools), []);
+  useEffect(dialogs.load, []); // now, in case the connection is lost later
+  useSearchShortcut();
+  const isSearching = chatQuery.value !== undefined;
+  const isSelecting = selection.value !== undefined;
+  const needsDecision = conversation.isRequest || conversation.isBlocked;
   const restriction = useRestriction(conversation);
   void listVersion.value;
   return (
-    <section class="chat" aria-label={titleOf(conversation)}>
+    <section
+      class={`chat ${isSearching ? 'is-searching' : ''} ${isSelecting ? 'is-selecting' : ''}`}
+      aria-label={titleOf(conversation)}
+    >
       <h1 class="unseen">{titleOf(conversation)}</h1>
       <Head conversation={conversation} />
-      <Pins conversation={conversation} />
-      <Messages timeline={timeline} />
+      {isSelecting && <SelectionBar />}
+      {isSearching && <SearchBar timeline={timeline} />}
+      <Pins timeline={timeline} />
+      <Messages timeline={timeline} canSend={!needsDecision && !restriction} />
       <Spoken conversation={conversation} />
       <Unsent conversation={conversation} />
-      {conversation.isRequest || conversation.isBlocked ? (
+      {needsDecision ? (
         <Decision conversation={conversation} />
       ) : restriction ? (
         <ReadOnly conversation={conversation} reason={restriction} />
       ) : (
         <Composer key={conversation.id} conversation={conversation} timeline={timeline} />
       )}
+      {chatDialog.value && <dialogs.View timeline={timeline} />}
     </section>
   );
 }
@@ -52,6 +74,7 @@ export function Chat({ request }: { request: Open }): JSX.Element {
 function Head({ conversation }: { conversation: Conversation }): JSX.Element {
   watchNames();
   const { other } = conversation;
+  const t = readingTexts();
   const state = useCondition(conversation);
   return (
     <header class="bar">
@@ -80,31 +103,44 @@ function Head({ conversation }: { conversation: Conversation }): JSX.Element {
           <small>{state}</small>
         </span>
       </button>
+      <IconButton icon="search" class="open-search" label={t.search} onClick={openSearch} />
+      <ChatMenuButton
+        conversation={conversation}
+        extra={[
+          { icon: 'image', label: t.gallery, run: () => (chatDialog.value = 'gallery') },
+          { icon: 'calendar', label: t.goToDate, run: () => (chatDialog.value = 'date') },
+          { icon: 'select', label: t.selectMessages, run: () => select() },
+        ]}
+      />
     </header>
   );
 }
 
-// Online, writing, last seen; or that we are offline ourselves.
+// Online, writing, last seen, a group's members; or that we are offline ourselves.
 function useCondition(conversation: Conversation): string {
   const t = texts.value;
   const { other, account } = conversation;
   const [presence, setPresence] = useState<{ isOnline: boolean; lastSeen?: Date }>();
   const [writers, setWriters] = useState<string[]>([]);
+  const [members, setMembers] = useState<Person[]>([]);
   const isOnline = connection.value.isOnline;
   useEffect(() => {
+    const loadMembers = async (): Promise<Person[]> => {
+      const people = (await (conversation as Group).info()).members.map(({ person }) => person);
+      setMembers(people);
+      return people;
+    };
     const stops = [
+      account.on('group', ({ group }) => {
+        if (group === conversation) loadMembers().catch(() => setMembers([]));
+      }),
       hearWriters(account, conversation, setWriters),
       account.on('presence', (heard) => {
         if (heard.person === other) setPresence(heard);
       }),
     ];
     const watch = async (): Promise<void> => {
-      const group = conversation as Conversation & {
-        info?: () => Promise<{ members: { person: { handle: string } }[] }>;
-      };
-      const handles = other
-        ? [other.handle]
-        : ((await group.info?.())?.members ?? []).map(({ person }) => person.handle);
+      const handles = (other ? [other] : await loadMembers()).map(({ handle }) => handle);
       await account.watch();
       await account.watch(...handles.filter((handle) => handle !== account.me.handle).slice(0, 60));
       if (other) await refreshFace(other);
@@ -117,15 +153,19 @@ function useCondition(conversation: Conversation): string {
   }, [conversation, isOnline]);
   if (!isOnline) return t.waitingForNetwork;
   if (writers.length > 0) return other ? t.isWriting : t.areWriting(writers.join(', '));
+  if (!other) return hasLeft(conversation) ? '' : memberLine(members, account.me);
   if (presence?.isOnline) return t.isOnline;
   return presence?.lastSeen ? t.lastSeen(shortTime(presence.lastSeen)) : '';
 }
 
-function Pins({ conversation }: { conversation: Conversation }): JSX.Element | null {
+function Pins({ timeline }: { timeline: Timeline }): JSX.Element | null {
+  const { conversation } = timeline;
   const isOnline = connection.value.isOnline;
   useEffect(() => {
     let isHere = true;
+    let timer: ReturnType<typeof setTimeout> | undefined;
     const look = (): void => {
+      timer = undefined;
       conversation.standing().then(
         (standing) => {
           if (isHere) pinned.value = standing.pinned.filter((message) => !isErased(message));
@@ -135,10 +175,11 @@ function Pins({ conversation }: { conversation: Conversation }): JSX.Element | n
     };
     if (isOnline && conversation.last) look();
     const stop = conversation.account.on('update', (message) => {
-      if (message.conversation === conversation) look();
+      if (message.conversation === conversation) timer ??= setTimeout(look, pinsDelayMs);
     });
     return () => {
       isHere = false;
+      clearTimeout(timer);
       pinned.value = [];
       stop();
     };
@@ -152,7 +193,7 @@ function Pins({ conversation }: { conversation: Conversation }): JSX.Element | n
       class="pins"
       aria-label={`${texts.value.pinned}: ${plainText(last, texts.value)}`}
       onClick={() => {
-        show(conversation, last.number);
+        attempt(timeline.goTo(last.number ?? 'end'));
         pinned.value = [last, ...pinned.value.slice(0, -1)]; // the next one is next
       }}
     >

@@ -11,6 +11,7 @@ import { isErased } from '../message_lookup.js';
 import { hasLeft, titleOf } from '../people.js';
 import { rememberOriginal } from '../pictures.js';
 import { attempt, show, tell } from '../place.js';
+import { readingTexts } from '../reading/texts.js';
 import { account } from '../session.js';
 import { showSent } from '../timeline.js';
 import { Avatar } from './avatar.js';
@@ -18,23 +19,29 @@ import { Dialog } from './dialog.js';
 import { DirectoryResults, useDirectory } from './directory.js';
 import { Rows } from './rows.js';
 
-export function Forward({ message }: { message: Message }): JSX.Element {
+// Several messages are sent in the given order.
+export function Forward({ message, close }: { message: Message | Message[]; close?: () => void }): JSX.Element {
+  const messages = [message].flat();
   const t = texts.value;
   const [words, setWords] = useState('');
   const found = conversations('known')
     .filter(isCalled(words))
     .filter((one) => !hasLeft(one));
   const people = useDirectory(words)?.filter(({ id }) => !found.some(({ other }) => other?.id === id));
+  const consequence = (name: string): string =>
+    messages.length > 1 ? readingTexts().forwardSeveral(messages.length, name) : t.confirm.forward(name);
   const forwardTo = (one: Conversation): void =>
-    ifConfirmed(t.forward, t.confirm.forward(titleOf(one)), () => {
-      if (isErased(message)) return tell(t.messageUnavailable);
-      const sent = one.forward(message);
-      rememberOriginal(sent, message);
-      showSent(sent);
+    ifConfirmed(t.forward, consequence(titleOf(one)), () => {
+      if (messages.some(isErased)) return tell(t.messageUnavailable);
+      for (const original of messages) {
+        const sent = one.forward(original);
+        rememberOriginal(sent, original);
+        showSent(sent);
+      }
       show(one);
     });
   return (
-    <Dialog title={t.forwardTo}>
+    <Dialog title={t.forwardTo} close={close}>
       <input
         type="search"
         aria-label={t.findConversation}

@@ -5,8 +5,12 @@ import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { question } from '../confirm.js';
-import { texts } from '../i18n.js';
+import { region, texts } from '../i18n.js';
 import { attempt, sheet } from '../place.js';
+import { EmptyChat } from '../reading/empty_chat.js';
+import { chatDialog, currentMatch } from '../reading/state.js';
+import { SwipeToReply } from '../reading/swipe.js';
+import { readingTexts } from '../reading/texts.js';
 import { connection, listVersion } from '../session.js';
 import { dayName, isSameDay } from '../times.js';
 import type { Timeline } from '../timeline.js';
@@ -18,6 +22,7 @@ const endPx = 60;
 const clippedPx = 16; // a message counts as seen even if this much of its bottom edge is cut off
 const soughtMs = 2_500; // that a message which was looked for stands out
 const togetherMs = 300_000;
+const countShownMax = 999;
 
 const keys = new WeakMap<Message, string>();
 let lastKey = 0;
@@ -33,10 +38,10 @@ function belongTogether(a: Message | undefined, b: Message): boolean {
 }
 
 function isUserLooking(): boolean {
-  return document.hasFocus() && !document.hidden && !sheet.peek() && !question.peek();
+  return document.hasFocus() && !document.hidden && !sheet.peek() && !question.peek() && !chatDialog.peek();
 }
 
-export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
+export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: boolean }): JSX.Element {
   const t = texts.value;
   const frame = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
@@ -113,10 +118,11 @@ export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
     const row = target.kind === 'end' ? undefined : rowOf(messages.find(({ number = 0 }) => number >= target.number));
     timeline.isAtEnd = !row;
     if (!row) return undefined;
-    row.scrollIntoView({ block: target.kind === 'unread' ? 'start' : 'center' });
+    if (target.kind === 'message') (row.querySelector('mark') ?? row).scrollIntoView({ block: 'center' });
+    else row.scrollIntoView({ block: 'start' });
     settledTop.current = frame.current?.scrollTop ?? 0;
     trackPosition();
-    if (target.kind === 'unread') return undefined;
+    if (target.kind !== 'message') return undefined;
     const unmark = (): void => row.classList.remove('is-sought');
     row.classList.add('is-sought');
     const timer = setTimeout(unmark, soughtMs);
@@ -143,7 +149,7 @@ export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
       request = requestAnimationFrame(markRead);
     };
     const stops = [
-      ...[sheet, question, connection, listVersion].map((changing) => changing.subscribe(markSoon)),
+      ...[sheet, question, chatDialog, connection, listVersion].map((changing) => changing.subscribe(markSoon)),
       conversation.account.on('unread', (changed) => {
         if (changed === conversation && changed.unread === 0) read.skip(rendered.current); // read on any device
       }),
@@ -160,7 +166,7 @@ export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
   // The arrow keys go from message to message.
   const onKeyDown = (event: KeyboardEvent): void => {
     const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
-    const all = [...(list.current?.querySelectorAll<HTMLElement>('.bubble') ?? [])];
+    const all = [...(list.current?.querySelectorAll<HTMLElement>('.bubble:not([inert]), .line-select') ?? [])];
     const now = all.indexOf(event.target as HTMLElement);
     if (step === undefined || now < 0) return;
     event.preventDefault();
@@ -169,6 +175,7 @@ export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
     next?.scrollIntoView({ block: 'nearest' });
   };
 
+  const lastBubble = messages.findLastIndex(({ content }) => content.kind !== 'change' && content.kind !== 'timer');
   return (
     <div class="messages-frame">
       <div class="messages" ref={frame} onScroll={onScroll} aria-busy={timeline.isLoading.value}>
@@ -178,36 +185,56 @@ export function Messages({ timeline }: { timeline: Timeline }): JSX.Element {
             const isNewDay = !before || !isSameDay(before.time, message.time);
             const isFirstUnread = message.number !== undefined && message.number === read.divider.value;
             return (
-              <li key={keyOf(message)} data-number={message.number}>
+              <li
+                key={keyOf(message)}
+                data-number={message.number}
+                data-current-match={message.number === (currentMatch.value ?? 0) ? '' : undefined}
+              >
                 {isNewDay && <h2 class="day">{dayName(message.time)}</h2>}
                 {isFirstUnread && <p class="unread-from">{t.newMessages}</p>}
                 <Bubble
                   message={message}
                   timeline={timeline}
                   isFirst={isFirstUnread || !belongTogether(before, message)}
-                  tabIndex={i === messages.length - 1 ? 0 : -1}
+                  tabIndex={i === lastBubble ? 0 : -1}
                 />
               </li>
             );
           })}
         </ol>
-        {!timeline.isLoading.value && messages.length === 0 && <p class="nothing">{t.nothingYet}</p>}
+        {!timeline.isLoading.value && messages.length === 0 && (
+          <EmptyChat conversation={conversation} canSend={canSend} />
+        )}
       </div>
       {read.bypassed.value !== undefined && (
         <button type="button" class="button to-unread" onClick={() => attempt(timeline.goTo('unread'))}>
           {t.toFirstUnread}
         </button>
       )}
-      {showsEnd && (
-        <IconButton
-          icon="down"
-          class="to-end"
-          label={t.toNewest}
-          onClick={() => {
-            attempt(timeline.goTo('end'));
-          }}
-        />
-      )}
+      {showsEnd && messages.length > 0 && <ToEnd timeline={timeline} />}
+      {canSend && <SwipeToReply timeline={timeline} list={list} />}
     </div>
+  );
+}
+
+function ToEnd({ timeline }: { timeline: Timeline }): JSX.Element {
+  void listVersion.value;
+  const { conversation } = timeline;
+  const unread = conversation.isRequest ? 0 : conversation.unread; // A request stays unread until it is accepted.
+  return (
+    <>
+      <IconButton
+        icon="down"
+        class="to-end"
+        label={texts.value.toNewest}
+        onClick={() => attempt(timeline.goTo('end'))}
+      />
+      {unread > 0 && (
+        <span class="to-end-count" role="img" aria-label={readingTexts().unread(unread)}>
+          {Math.min(unread, countShownMax).toLocaleString(region.value)}
+          {unread > countShownMax && '+'}
+        </span>
+      )}
+    </>
   );
 }

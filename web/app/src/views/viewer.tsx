@@ -15,7 +15,8 @@ import { mediaTexts } from '../media/texts.js';
 import { scaleMax, Zoom } from '../media/zoom.js';
 import { nameOf } from '../people.js';
 import { save } from '../pictures.js';
-import { attempt } from '../place.js';
+import { attempt, show } from '../place.js';
+import { readingTexts } from '../reading/texts.js';
 import { fullTime } from '../times.js';
 import { useMessage } from '../watch.js';
 import { closeSheet, Dialog } from './dialog.js';
@@ -82,6 +83,11 @@ export function Viewer(first: { message: Message; place: number }): JSX.Element 
           label={t.zoomIn}
           isDisabled={scale === scaleMax}
           onClick={() => zoom.transform(zoomStep)}
+        />
+        <MediaButton
+          icon="chat"
+          label={readingTexts().showInChat}
+          onClick={() => show(message.conversation, message.number)}
         />
         <MediaButton
           icon="download"

@@ -1,0 +1,98 @@
+// The stored messages of one chat that match a query. They load in pages, and follow new, edited and erased messages.
+import type { Conversation, Message, SearchOptions } from '@chasqui/client';
+import { batch, signal } from '@preact/signals';
+
+import { serialRunner } from '../media/serial.js';
+import { isErased } from '../message_lookup.js';
+
+const pageMessages = 50;
+const resultsMax = 1_000;
+
+// A scan cannot be cancelled. Queueing lets the scans of abandoned queries be dropped before they start.
+const inTurn = serialRunner();
+
+export interface Query extends Pick<SearchOptions, 'has' | 'before'> {
+  words: string;
+  matches: (message: Message) => boolean; // must not accept a message that the other fields exclude
+}
+
+export class Results {
+  readonly messages = signal<Message[]>([]); // newest first
+  // Messages below this number have not been searched. It is 0 once all have been.
+  readonly cursor = signal(Infinity);
+  readonly #conversation: Conversation;
+  readonly #query: Query;
+  #loading: Promise<void> | undefined;
+  #changedDuringLoad: Message[] = [];
+  #isStopped = false;
+
+  constructor(conversation: Conversation, query: Query) {
+    this.#conversation = conversation;
+    this.#query = query;
+    this.cursor.value = query.before ?? Infinity;
+  }
+
+  get hasMore(): boolean {
+    return this.cursor.value > 0;
+  }
+  get isFull(): boolean {
+    return this.messages.value.length >= resultsMax;
+  }
+
+  // Keeps the results current until the returned function is called.
+  follow(): () => void {
+    const { account } = this.#conversation;
+    const stops = [
+      ...(['message', 'sent', 'receipt', 'update'] as const).map((event) =>
+        account.on(event, (message) => {
+          if (message.conversation === this.#conversation) this.#onChanged(message);
+        }),
+      ),
+      account.on('erased', ({ conversation, number }) => {
+        if (conversation === this.#conversation) this.#remove(number);
+      }),
+    ];
+    return () => {
+      this.#isStopped = true;
+      for (const stop of stops) stop();
+    };
+  }
+
+  // Loads the next page, unless one is already loading.
+  loadMore(): Promise<void> {
+    return (this.#loading ??= inTurn(() => this.#loadPage().finally(() => (this.#loading = undefined))));
+  }
+
+  async #loadPage(): Promise<void> {
+    if (this.#isStopped || !this.hasMore || this.isFull) return;
+    const conversation = this.#conversation;
+    const { words, has } = this.#query;
+    const before = Math.min(this.cursor.peek(), Number.MAX_SAFE_INTEGER);
+    const page = await conversation.account.search(words, { conversation, has, before, limit: pageMessages });
+    batch(() => {
+      this.cursor.value = page.length < pageMessages ? 0 : Math.min(...page.map(({ number = 0 }) => number));
+      this.#add([...page, ...this.#changedDuringLoad.splice(0)].filter(this.#query.matches));
+    });
+  }
+  #onChanged(message: Message): void {
+    if (!this.#query.matches(message)) return this.#remove(message.number);
+    if (this.#loading) this.#changedDuringLoad = [...this.#changedDuringLoad, message].slice(-resultsMax);
+    this.#add([message]);
+  }
+  #add(messages: Message[]): void {
+    const { before = Infinity } = this.#query;
+    const added = messages.filter(
+      (message) => (message.number ?? -1) >= this.cursor.peek() && (message.number ?? 0) < before && !isErased(message),
+    );
+    const byNumber = new Map([...this.messages.peek(), ...added].map((message) => [message.number, message]));
+    const all = [...byNumber.values()].sort((a, b) => (b.number ?? 0) - (a.number ?? 0));
+    if (all.length > resultsMax) this.cursor.value = all[resultsMax - 1]?.number ?? 0;
+    this.messages.value = all.slice(0, resultsMax);
+  }
+  #remove(number: number | undefined): void {
+    const kept = this.messages
+      .peek()
+      .filter((one) => one.number !== number && !one.conversation.isHidden(one.number ?? 0));
+    if (kept.length < this.messages.peek().length) this.messages.value = kept;
+  }
+}
