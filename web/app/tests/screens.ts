@@ -3,6 +3,7 @@
 // By default, three variants cover the languages, both themes and both widths. CHASQUI_SCREENS=all runs all twelve.
 import assert from 'node:assert/strict';
 
+import { switchLanguage } from './languages.js';
 import { laptop, phone, type Visitor } from './people.js';
 
 const devices = { laptop, phone };
@@ -41,8 +42,7 @@ export async function checkScreens(visitor: Visitor, visit: (screens: Screens) =
     await session.send('Emulation.setTouchEmulationEnabled', { enabled: hasTouch });
     await page.setViewportSize(viewport);
     await page.emulateMedia({ colorScheme });
-    await page.evaluate((code) => localStorage.setItem('chasqui language', code), language);
-    await page.reload();
+    await switchLanguage(page, language);
     await page.locator(`html[lang=${language}] :is(.chats, .welcome)`).waitFor();
     const check = async (name: string, part?: string): Promise<void> => {
       const fullName = [name, language, device, colorScheme].join('_');
