@@ -1,6 +1,7 @@
 // The features that the random-action test exercises. To add one, write a file of actions and list it below.
 import { weights, type Actions } from './actions.js';
 import type { Result } from './driver.js';
+import { organize } from './organize.js';
 import { writing } from './writing_actions.js';
 
 export interface Feature {
@@ -18,4 +19,4 @@ function basics(driver: Actions): Feature {
 }
 
 // Each function is called once per round, so it can keep its own part of the model in local variables.
-export const features: ((driver: Actions) => Feature)[] = [basics, writing];
+export const features: ((driver: Actions) => Feature)[] = [basics, organize, writing];

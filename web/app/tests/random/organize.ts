@@ -1,0 +1,130 @@
+// Random actions on the chat list. After each step, its indicators and Ana's other device must match the model.
+import assert from 'node:assert/strict';
+
+import { organizeTexts } from '../../src/organize/texts.js';
+import { eventually } from './checks.js';
+import type { Driver, Result } from './driver.js';
+import type { Feature } from './features.js';
+import { tokensIn, type Chat } from './model.js';
+
+interface Flags {
+  isPinned: boolean;
+  isMuted: boolean;
+  isMarkedUnread: boolean;
+}
+
+// Runs in the page.
+function readRows(): { title: string; isPinned: boolean; isMuted: boolean; isUnread: boolean }[] {
+  return [...document.querySelectorAll('nav .row')].map((row) => ({
+    title: row.querySelector('.row-title')?.textContent ?? '',
+    isPinned: row.querySelector('.icon-pin') !== null,
+    isMuted: row.querySelector('.icon-muted') !== null,
+    isUnread: row.querySelector('.badge') !== null,
+  }));
+}
+
+export function organize(driver: Driver): Feature {
+  const { model, scene } = driver;
+  const flags = new Map(model.chats.map((chat) => [chat, { isPinned: false, isMuted: false, isMarkedUnread: false }]));
+  const flagsOf = (chat: Chat): Flags => flags.get(chat) ?? assert.fail();
+  const isUnread = (chat: Chat): boolean => chat.unread.length > 0 || flagsOf(chat).isMarkedUnread;
+  const others = (chat: Chat): Chat[] => model.chats.filter((one) => one !== chat);
+
+  async function choose(chat: Chat, label: string, { closes = false } = {}): Promise<void> {
+    await driver.click('nav .row-title', chat.title, 'contextmenu');
+    await driver.click('.actions button', label);
+    if (closes && model.open === chat) model.open = undefined;
+  }
+  function lists(chats: Chat[]): Promise<void> {
+    const titles = (all: { title: string }[]): string[] => all.map(({ title }) => title).sort();
+    return eventually(async () => assert.deepEqual(titles(await scene.page.evaluate(readRows)), titles(chats)));
+  }
+  function markRead(chat: Chat): void {
+    for (const item of chat.items) item.isUnread = false;
+    flagsOf(chat).isMarkedUnread = false;
+  }
+  async function confirmErasure(chat: Chat): Promise<void> {
+    await driver.click('.confirmation .grave');
+    for (const item of chat.items) model.erase(chat, item, 'hidden');
+    markRead(chat);
+  }
+
+  const actions: Record<string, (chat: Chat, t: ReturnType<typeof organizeTexts>) => Result> = {
+    async pinChat(chat, t): Result {
+      await choose(chat, flagsOf(chat).isPinned ? t.unpin : t.pin);
+      flagsOf(chat).isPinned = !flagsOf(chat).isPinned;
+    },
+    async pinChatElsewhere(chat): Result {
+      if (!model.isOnline || flagsOf(chat).isPinned) return false;
+      await (await scene.anaElsewhere.conversation(chat.remote.id)).pinChat();
+      flagsOf(chat).isPinned = true;
+    },
+    async muteChat(chat, t): Result {
+      const { isMuted } = flagsOf(chat);
+      await choose(chat, isMuted ? t.unmute : t.mute);
+      if (!isMuted) {
+        await driver.click('.mute label', model.pick([t.eightHours, t.oneWeek, t.always]));
+        await driver.click('.mute .main');
+      }
+      flagsOf(chat).isMuted = !isMuted;
+    },
+    async markChat(chat, t): Result {
+      await choose(chat, isUnread(chat) ? t.markRead : t.markUnread, { closes: !isUnread(chat) });
+      if (isUnread(chat)) markRead(chat);
+      else flagsOf(chat).isMarkedUnread = true;
+    },
+    async archiveChat(chat, t): Result {
+      await choose(chat, t.archive, { closes: true });
+      flagsOf(chat).isPinned = false;
+      await lists(others(chat));
+      await driver.click('.archived');
+      await lists([chat]);
+      await choose(chat, t.unarchive);
+    },
+    async filterChats(_, t): Result {
+      await driver.click('.filter', t.filters.unread);
+      await lists(model.chats.filter(isUnread));
+      await driver.click('.filter', t.filters.groups);
+      await lists(model.chats.filter(({ remote }) => remote.isGroup));
+      await driver.click('.filter', t.filters.all);
+    },
+    async clearChat(chat, t): Result {
+      if (chat.listed.length === 0 || chat.items.some(({ isBusy }) => isBusy)) return false;
+      await choose(chat, t.clear);
+      await confirmErasure(chat);
+    },
+    async deleteChat(chat, t): Result {
+      if (!model.isOnline) return false;
+      await choose(chat, t.delete, { closes: true });
+      await confirmErasure(chat);
+      for (const token of tokensIn(chat.draft.text, ...chat.draft.files)) model.erased.add(token);
+      chat.draft = { text: '', files: [] };
+      flagsOf(chat).isPinned = false;
+      await lists(others(chat));
+      await driver.peerSends(chat, 1);
+    },
+  };
+
+  async function check(): Promise<void> {
+    if (model.open) flagsOf(model.open).isMarkedUnread = false;
+    const rows = await scene.page.evaluate(readRows);
+    assert.equal(
+      rows[0]?.isPinned,
+      rows.some(({ isPinned }) => isPinned),
+      'pinned chats come first',
+    );
+    for (const [chat, expected] of flags) {
+      const { isPinned, isMuted } = expected;
+      const row = rows.find(({ title }) => title === chat.title);
+      assert.deepEqual(row, { title: chat.title, isPinned, isMuted, isUnread: isUnread(chat) });
+      const { settings } = await scene.anaElsewhere.conversation(chat.remote.id);
+      if (model.isOnline) assert.deepEqual(settings, { ...settings, ...expected, isArchived: false, isDeleted: false });
+    }
+  }
+
+  const entries = Object.entries(actions).map(([name, act]) => {
+    const run = (): Result => act(model.pick(model.chats) ?? assert.fail(), organizeTexts());
+    return [name, { weight: 1, run }] as const;
+  });
+  return { actions: Object.fromEntries(entries), check };
+}
