@@ -2,6 +2,7 @@
 //
 //   start    what is loaded before the first use, and how long that takes with a slow phone on a slow line
 //   scroll   frames a second in a conversation of 100,000 messages, and in a list of 5,000 conversations
+//   read     searching, jumping to a date, the gallery and clearing in that conversation
 //   return   until a device that was away shows what is new in 10 of its 5,000 conversations
 //
 // Prints what it found beside what must hold, and ends with 1 if something does not.
@@ -134,11 +135,24 @@ async function timed(what: string, action: () => Promise<unknown>): Promise<void
   say(what, seconds(performance.now() - began));
 }
 
+// Five of every seven messages have formatting or a link.
+function textOf(i: number): string {
+  const endings = [
+    '',
+    '*Bold*, _italic_ and ~struck~',
+    '\n- the ball\n- two `nets`',
+    '',
+    '\n> as agreed\nYes 👍',
+    '\n```\ngate 4711\n```',
+    'https://example.org/pitch',
+  ];
+  return `${String(i)}: ${'who brings the ball on Sunday? '.repeat(1 + (i % 5))}${endings[i % endings.length] ?? ''}`;
+}
+
 async function writeHistory(a: Writer, b: Writer): Promise<void> {
   const conversation = directId(a.user, b.user);
   const write = async (writer: Writer): Promise<void> => {
-    for (let i = 0; i < messages / 2; i++)
-      await writer.write(conversation, `${String(i)}: ${'who brings the ball on Sunday? '.repeat(1 + (i % 5))}`);
+    for (let i = 0; i < messages / 2; i++) await writer.write(conversation, textOf(i));
     await writer.settled();
   };
   await Promise.all([write(a), write(b)]);
@@ -181,15 +195,41 @@ async function measureConversation(browser: Browser, server: Server): Promise<vo
   const [ana, beto] = [await Writer.register(server.url, 'ana'), await Writer.register(server.url, 'beto')];
   await timed(`send ${String(messages)} messages`, () => writeHistory(ana, beto));
   await Promise.all([ana.stop(), beto.stop()]);
-  const { page } = await logIn(browser, server, 'ana');
+  const visitor = await logIn(browser, server, 'ana');
+  const { page } = visitor;
   await timed('initial sync of a new device', () => untilKept(page, messages));
   await page.getByRole('button', { name: /^beto/ }).click();
   await page.locator('.bubble').first().waitFor();
   await page.getByRole('button', { name: 'Jump to latest messages' }).click(); // it opens at the first unread message
   await page.locator('.to-end').waitFor({ state: 'detached' });
   const session = await page.context().newCDPSession(page);
-  sayFrames(`a conversation of ${String(messages)}, upwards`, await scroll(page, session, '.messages', 20_000));
+  if (isWanted('scroll'))
+    sayFrames(`a conversation of ${String(messages)}, upwards`, await scroll(page, session, '.messages', 20_000));
+  if (isWanted('read')) await measureReading(visitor);
   await page.context().close();
+}
+
+async function measureReading(visitor: Visitor): Promise<void> {
+  const { page } = visitor;
+  page.setDefaultTimeout(syncMs);
+  const measure = (what: string, action: () => Promise<unknown>, result: string): Promise<void> =>
+    timed(what, () => action().then(() => page.locator(result).first().waitFor()));
+  const openMenu = (): Promise<void> => page.locator('.chat .chat-menu-button').click();
+  const field = page.locator('.chat-search input');
+  await visitor.click('Search in chat');
+  await measure('search for a frequent word', () => field.fill('ball'), '[data-current-match]');
+  await measure('search for an absent word', () => field.fill('racket'), '.chat-search :text("No results")');
+  await visitor.click('Go to date');
+  await page.getByLabel('Date', { exact: true }).fill('2000-01-01');
+  await measure('jump to the first day', () => visitor.click('Go'), '[data-number="1"]');
+  await visitor.click('Close search');
+  await openMenu();
+  await measure('open a gallery without media', () => visitor.click('Media, files and links'), '.gallery .hint');
+  await visitor.click('Close');
+  await openMenu();
+  await visitor.click('Clear chat');
+  await measure('clear the conversation', () => visitor.confirm('Clear chat'), '.empty-chat');
+  await measure('reload the page with the cleared conversation', () => page.reload(), '.empty-chat');
 }
 
 async function measureList(browser: Browser, server: Server): Promise<void> {
@@ -262,7 +302,7 @@ async function main(): Promise<void> {
   const browser = await openBrowser();
   try {
     if (isWanted('start')) await measureStart(browser, server);
-    if (isWanted('scroll')) await measureConversation(browser, server);
+    if (isWanted('scroll') || isWanted('read')) await measureConversation(browser, server);
     if (isWanted('scroll') || isWanted('return')) await measureList(browser, server);
   } finally {
     await browser.close();
