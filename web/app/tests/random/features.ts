@@ -2,6 +2,7 @@
 import { weights, type Actions } from './actions.js';
 import type { Result } from './driver.js';
 import { organize } from './organize.js';
+import { reading } from './reading_actions.js';
 import { writing } from './writing_actions.js';
 
 export interface Feature {
@@ -19,4 +20,4 @@ function basics(driver: Actions): Feature {
 }
 
 // Each function is called once per round, so it can keep its own part of the model in local variables.
-export const features: ((driver: Actions) => Feature)[] = [basics, organize, writing];
+export const features: ((driver: Actions) => Feature)[] = [basics, organize, reading, writing];
