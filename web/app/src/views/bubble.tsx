@@ -3,6 +3,7 @@ import type { Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 
 import { beginReply } from '../composer/draft.js';
+import { isTouched } from '../composer/field.js';
 import { texts } from '../i18n.js';
 import { attachmentsIn, isVisual } from '../media/kinds.js';
 import { Thumbnail } from '../media/thumbnail.js';
@@ -26,7 +27,6 @@ const signs =
   /^(\p{RI}{2}|[\d#*]\ufe0f?\u20e3|\p{Extended_Pictographic}(\p{M}|\p{Emoji_Modifier}|[\u{e0020}-\u{e007f}]|\u200d\p{Extended_Pictographic})*){1,3}$/u;
 // These characters can move the end of a line to its other side, where no space is reserved for the time.
 const directionOverrides = /[\u202a-\u202e\u2066-\u2068]/;
-const isTouched = matchMedia('(pointer: coarse)');
 
 export function openMenu(message: Message, near: Element): void {
   sheet.value = { kind: 'message', message, at: near.getBoundingClientRect() };
@@ -78,7 +78,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
           if (isTouched.matches && !isOther && !getSelection()?.toString()) openMenu(message, event.currentTarget);
         }}
         onContextMenu={(event) => {
-          if ((event.target as Element).closest('a')) return;
+          if ((event.target as Element).closest('a:not(.link-card)')) return;
           event.preventDefault();
           openMenu(message, event.currentTarget);
         }}
@@ -113,7 +113,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
           {isMine && <Tick message={message} />}
         </footer>
         {message.state === 'failed' && <Failed message={message} timeline={timeline} />}
-        <Reactions message={message} />
+        {isWhole && <Reactions message={message} />}
       </article>
       {isWhole && message.number !== undefined && !isSelecting && (
         <span class="line-actions">
