@@ -137,7 +137,7 @@ test('links_are_found_in_styles_and_long_words_but_not_in_code', () => {
 
 test('only_a_whole_public_link_gets_a_preview', () => {
   const own = 'https://chat.example';
-  const skipped = `notes.md ${own}/#join=1 https://ana:secret@a.example https://a.example/${'a'.repeat(2_048)}`;
+  const skipped = `setup.py ${own}/#join=1 https://ana:secret@a.example https://a.example/${'a'.repeat(2_048)}`;
   assert.equal(linkToPreview(`${skipped} *https://b.example/c* https://d.example`, own), 'https://b.example/c');
   const preview = { url: 'https://a.example' };
   assert.equal(previewFor('See https://a.example.', preview), preview);

@@ -15,7 +15,7 @@ function parseUrl(link: string): URL | undefined {
   }
 }
 
-// Returns the first link that was typed with its scheme, so that a file name such as notes.md is never fetched. Links
+// Returns the first link that was typed with its scheme, so that a file name such as setup.py is never fetched. Links
 // with a password are skipped, and so are links to this server, which can be invitations or logins.
 export function linkToPreview(text: string, ownOrigin: string): string | undefined {
   if (!text.includes('://') || bytesOf(text) > textBytesMax) return undefined;
