@@ -67,7 +67,7 @@ export function NewChat(): JSX.Element {
           render={(one, tabIndex) => (
             <button type="button" class="row" tabIndex={tabIndex} onClick={() => show(one)}>
               <Avatar conversation={one} size="small" />
-              <span>{one.other ? <Name person={one.other} /> : <bdi>{titleOf(one)}</bdi>}</span>
+              <span>{one.other ? <Name person={one.other} /> : <bdi class="name">{titleOf(one)}</bdi>}</span>
             </button>
           )}
         />

@@ -53,7 +53,7 @@ export function Starred({ conversation }: { conversation: Conversation | undefin
           render={(message, tabIndex) => (
             <div class="row-with-button">
               <MessageRow message={message} tabIndex={tabIndex}>
-                <bdi>{message.isMine ? texts.value.you : nameOf(message.from)}</bdi>: {plainText(message, texts.value)}
+                {message.isMine ? texts.value.you : nameOf(message.from)}: {plainText(message, texts.value)}
               </MessageRow>
               <IconButton icon="star" label={t.unstar} tabIndex={tabIndex} onClick={() => attempt(message.unstar())} />
             </div>
