@@ -554,7 +554,7 @@ export class Account extends Emitter<AccountEvents> {
       }
       case 'gate': {
         const conversation = this.#conversation(news.conversation);
-        conversation.update({ gate: news.gate, isInvitation: news.isInvitation });
+        this.#chats.update(conversation, { gate: news.gate, isInvitation: news.isInvitation });
         if (!conversation.isRequest && !conversation.isInvitation) return;
         const other = conversation.isGroup ? this.userId : otherOf(conversation.id, this.userId);
         void this.#named(other).then(() => this.emit('request', conversation));

@@ -19,12 +19,12 @@ export class ChatTracker {
     return this.#unconfirmed.size > 0;
   }
 
-  // Updates the conversation, and notifies listeners if that changes its settings or the stars of loaded messages.
+  // Updates the conversation, and notifies listeners if that changes its settings, its stars or its block.
   update(conversation: Conversation, state: Partial<ConversationState>): void {
-    const before = conversation.settings;
+    const { settings: before, isBlocked: wasBlocked } = conversation;
     conversation.update(state);
     const after = conversation.settings;
-    if (JSON.stringify(before) === JSON.stringify(after)) return;
+    if (JSON.stringify(before) === JSON.stringify(after) && wasBlocked === conversation.isBlocked) return;
     const toggled = new Set(before.starred);
     for (const number of after.starred) if (!toggled.delete(number)) toggled.add(number);
     for (const number of toggled) conversation.messages.get(number)?.changed();

@@ -154,7 +154,7 @@ test('a_deleted_chat_returns_with_its_next_message_and_stays_muted', options, as
 
 test('a_blocked_chat_with_withheld_messages_can_be_deleted', options, async () => {
   const [here, there, sender] = await newChat();
-  await here.block();
+  await Promise.all([phone.once('chatSettings', ({ isBlocked }) => isBlocked), here.block()]);
   await sendAll(sender, 'withheld');
   const firstRun = await logIn('tablet');
   await firstRun.untilSynced();
