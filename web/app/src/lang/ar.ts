@@ -1,4 +1,5 @@
 // ما يقوله التطبيق بالعربية.
+// Over 400 lines because it translates every text of en.ts.
 import type { Texts } from '../i18n.js';
 import { pluralOf, spanOf } from '../plural.js';
 

@@ -1,4 +1,5 @@
 // What the client says in English. Another language is a file like this one, beside it.
+// Over 400 lines because it is one table of texts.
 import { pluralOf, spanOf } from '../plural.js';
 
 const plural = pluralOf('en');

@@ -73,7 +73,7 @@ const es: typeof en = {
   unarchive: 'Desarchivar chat',
   clear: 'Vaciar chat',
   clearMeans: (name) =>
-    `Todos los mensajes de «${name}», incluso los destacados, se eliminarán de tus dispositivos, pero no para los demás.`,
+    `Los mensajes de «${name}», incluso los destacados, se eliminarán de tus dispositivos, pero no para los demás.`,
   delete: 'Eliminar chat',
   deleteMeans: (name) =>
     `El chat «${name}», sus mensajes y tu borrador se eliminarán para ti. Los demás conservan sus mensajes.`,

@@ -49,17 +49,17 @@ export function organize(driver: Driver): Feature {
     markRead(chat);
   }
 
-  const actions: Record<string, (chat: Chat, t: ReturnType<typeof organizeTexts>) => Result> = {
-    async pinChat(chat, t): Result {
+  const actions: Record<string, (chat: Chat, t: ReturnType<typeof organizeTexts>) => Promise<false | void>> = {
+    async pinChat(chat, t) {
       await choose(chat, flagsOf(chat).isPinned ? t.unpin : t.pin);
       flagsOf(chat).isPinned = !flagsOf(chat).isPinned;
     },
-    async pinChatElsewhere(chat): Result {
+    async pinChatElsewhere(chat) {
       if (!model.isOnline || flagsOf(chat).isPinned) return false;
       await (await scene.anaElsewhere.conversation(chat.remote.id)).pinChat();
       flagsOf(chat).isPinned = true;
     },
-    async muteChat(chat, t): Result {
+    async muteChat(chat, t) {
       const { isMuted } = flagsOf(chat);
       await choose(chat, isMuted ? t.unmute : t.mute);
       if (!isMuted) {
@@ -68,12 +68,12 @@ export function organize(driver: Driver): Feature {
       }
       flagsOf(chat).isMuted = !isMuted;
     },
-    async markChat(chat, t): Result {
+    async markChat(chat, t) {
       await choose(chat, isUnread(chat) ? t.markRead : t.markUnread, { closes: !isUnread(chat) });
       if (isUnread(chat)) markRead(chat);
       else flagsOf(chat).isMarkedUnread = true;
     },
-    async archiveChat(chat, t): Result {
+    async archiveChat(chat, t) {
       await choose(chat, t.archive, { closes: true });
       flagsOf(chat).isPinned = false;
       await lists(others(chat));
@@ -81,19 +81,19 @@ export function organize(driver: Driver): Feature {
       await lists([chat]);
       await choose(chat, t.unarchive);
     },
-    async filterChats(_, t): Result {
+    async filterChats(_, t) {
       await driver.click('.filter', t.filters.unread);
       await lists(model.chats.filter(isUnread));
       await driver.click('.filter', t.filters.groups);
       await lists(model.chats.filter(({ remote }) => remote.isGroup));
       await driver.click('.filter', t.filters.all);
     },
-    async clearChat(chat, t): Result {
+    async clearChat(chat, t) {
       if (chat.listed.length === 0 || chat.items.some(({ isBusy }) => isBusy)) return false;
       await choose(chat, t.clear);
       await confirmErasure(chat);
     },
-    async deleteChat(chat, t): Result {
+    async deleteChat(chat, t) {
       if (!model.isOnline) return false;
       await choose(chat, t.delete, { closes: true });
       await confirmErasure(chat);
@@ -123,7 +123,7 @@ export function organize(driver: Driver): Feature {
   }
 
   const entries = Object.entries(actions).map(([name, act]) => {
-    const run = (): Result => act(model.pick(model.chats) ?? assert.fail(), organizeTexts());
+    const run = async (): Result => (await act(model.pick(model.chats) ?? assert.fail(), organizeTexts())) ?? undefined;
     return [name, { weight: 1, run }] as const;
   });
   return { actions: Object.fromEntries(entries), check };
