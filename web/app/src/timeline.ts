@@ -130,6 +130,11 @@ export class Timeline {
     });
   }
 
+  // Loads another page, unless that would drop messages at the other end.
+  async extend(): Promise<void> {
+    if (this.messages.value.length + pageMessages > shownMax) return;
+    await (this.hasNewer.value ? this.newer() : this.older());
+  }
   async older(): Promise<void> {
     const [first] = this.messages.value;
     if (this.#arrived || !this.#hasOlder || !first?.number) return;

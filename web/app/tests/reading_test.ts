@@ -45,6 +45,15 @@ test('the_jump_button_counts_the_unread_messages_below', async () => {
   await count.waitFor({ state: 'detached' });
 });
 
+test('a_tall_window_is_filled_with_messages', async () => {
+  await until(() => lines.at(-1)?.state === 'read');
+  await scene.open('beto');
+  await page.setViewportSize({ width: 800, height: 2_160 });
+  await scene.open('Choir');
+  await hasCount(page.locator('.bubble'), 80);
+  await page.setViewportSize({ width: 1_280, height: 800 });
+});
+
 test('search_steps_through_all_matches_of_this_chat', async () => {
   await scene.direct.send('a cafe elsewhere').until('delivered');
   await ana.field.press('Control+f');

@@ -133,6 +133,11 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
   }, [target]);
   useLayoutEffect(settle, [messages, target, settle]);
   useEffect(markRead, [messages, target, markRead]);
+  // Scrolling loads more messages, but one page of short ones may be too little to scroll in a tall window.
+  useEffect(() => {
+    const box = frame.current;
+    if (box && box.scrollHeight <= box.clientHeight) attempt(timeline.extend());
+  }, [messages, target]);
   useEffect(() => {
     const watcher = new ResizeObserver(() => {
       settle();
