@@ -20,7 +20,7 @@ export function senderClass({ id }: Person): string {
   return `sender-${String(hueOf(id))}`;
 }
 function initials(name: string): string {
-  const words = name.split(/[\s_.]+/).filter(Boolean);
+  const words = name.split(/[\s_.()[\]"“«]+/).filter(Boolean);
   const letters = words.length > 1 ? [words[0], words.at(-1)] : [words[0]];
   return letters.map((word) => [...(word ?? '')][0]?.toLocaleUpperCase() ?? '').join('');
 }
