@@ -115,6 +115,7 @@ export function followNotifications(account: Account): () => void {
     () => removeEventListener('focus', closeOutdated),
     account.on('message', notify),
     account.on('update', updateNotification),
+    account.on('chatSettings', closeOutdated),
     account.on('unread', ({ unread }) => unread === 0 && closeOutdated()),
     computed(() => connection.value.isSynced).subscribe(closeOutdated),
     open.subscribe((opened) => opened && isPageActive() && closeNotification(opened.conversation)),

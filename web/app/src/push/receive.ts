@@ -80,7 +80,7 @@ export function receivePush(registration: ServiceWorkerRegistration, event: Push
       const message = (event.notification ?? (event.data?.json() as PushPayload).notification).data as PushMessage;
       if (recipient && recipient.user === message.user) {
         const visible = closeRead(await registration.getNotifications(), message);
-        if (!message.is_test) await setBadge(message.unread);
+        await setBadge(message.unread);
         await showAll(registration, event, await compose(message, recipient, visible), visible);
       } else {
         // The push was in flight when its user logged out or turned notifications off.
