@@ -36,9 +36,9 @@ def provision(server: Server, count: int, prefix: str) -> list[User]:
 
 
 @contextlib.contextmanager
-def running_server() -> Iterator[Server]:
+def running_server(config: str = "") -> Iterator[Server]:
     with tempfile.TemporaryDirectory(prefix="chasqui-api-") as folder:
-        server = Server(pathlib.Path(folder))
+        server = Server(pathlib.Path(folder), config)
         try:
             server.port()
             wait_for("a ready server", lambda: bool(json.loads(admin(server, "stats"))["ready"]))

@@ -1,4 +1,4 @@
-"""Blocking HTTP and WebSocket clients for api.py. Both write each request in one system call, and exit on any error."""
+"""Blocking HTTP and WebSocket clients for api.py and push.py. Both write each request in one system call, and exit on any error."""
 
 import base64
 import http.client
@@ -29,7 +29,11 @@ class Http:
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=60)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.reader = self.socket.makefile("rb")
-        self._headers = {"Host": f"127.0.0.1:{port}", "Authorization": f"Bearer {user.id}.{user.device}.{user.secret}"}
+        self._headers = {"Host": f"127.0.0.1:{port}"}
+        self.act_as(user)
+
+    def act_as(self, user: User) -> None:
+        self._headers["Authorization"] = f"Bearer {user.id}.{user.device}.{user.secret}"
 
     def request(self, method: str, target: str, body: object = None, idempotency_key: str = "") -> bytes:
         text = "" if body is None else json.dumps(body)
