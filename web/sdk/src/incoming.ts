@@ -4,18 +4,15 @@
 import type { Archive } from './archive.js';
 import { alone, idBytes, toHex } from './bytes.js';
 import { shownBy } from './contents.js';
-import { asError, lostError } from './error.js';
 import { About_Kind, type Event } from './gen/proto/client_pb.js';
 import { GroupTitles } from './group_titles.js';
 import { hiddenFrom, hiddenUpTo } from './hidden.js';
-import type { ConversationState, News, Operations } from './news.js';
+import type { ConversationState, News } from './news.js';
 import { stateOf } from './news_of.js';
 import type { Login, Store } from './platform.js';
 import { StoredRestoreLog } from './restore_store.js';
 import { ShownMarks } from './shown.js';
 import type { Transport } from './transport.js';
-
-const hideWaitMs = 2_000;
 
 export class Incoming {
   readonly restores: StoredRestoreLog;
@@ -27,6 +24,7 @@ export class Incoming {
   readonly #titles: GroupTitles;
   readonly #hidden = new Map<string, number[]>(); // by conversation
   // Each of these maps a conversation to a sequence number.
+  readonly #lastReceived = new Map<string, number>(); // in this run
   readonly #lastUnhandled = new Map<string, number>(); // of other devices
   readonly #lastOwn = new Map<string, number>(); // of this device, whose events need no handling
   readonly #compactAt = new Map<string, number>(); // the last hidden content that the journal may still contain
@@ -78,7 +76,7 @@ export class Incoming {
     this.#transport.persistAfter(Promise.all([this.restores.save(), this.#archive?.settled()]));
     this.#shown.rewind(conversation, last);
     this.#hidden.set(conversation, hiddenUpTo(this.#hidden.get(conversation) ?? [], last));
-    for (const positions of [this.#lastUnhandled, this.#lastOwn, this.#compactAt])
+    for (const positions of [this.#lastReceived, this.#lastUnhandled, this.#lastOwn, this.#compactAt])
       if ((positions.get(conversation) ?? 0) > last) positions.set(conversation, last);
     this.#tell({ kind: 'restored', restore });
   }
@@ -109,9 +107,17 @@ export class Incoming {
   }
   #store(conversation: string, event: Event): void {
     this.#archive?.add(conversation, event);
+    this.#archive?.keep(conversation, { lastEventSeq: Number(event.seq) });
+    this.#lastReceived.set(conversation, Number(event.seq));
     const hidden = this.#hidden.get(conversation) ?? [];
     if (event.about?.kind === About_Kind.EDIT && hiddenFrom(hidden, Number(event.about.seq)) !== undefined)
       this.#compactAfter(conversation, Number(event.seq));
+  }
+  // Unlike the core's position, this omits the withheld events of a blocked user. Without an archive, it is unknown
+  // until an event arrives.
+  lastReceived(conversation: string): number | undefined {
+    const kept = this.#archive?.conversation(conversation);
+    return this.#lastReceived.get(conversation) ?? kept?.lastEventSeq ?? kept?.lastSeq;
   }
   #compactAfter(conversation: string, seq: number): void {
     this.#compactAt.set(conversation, Math.max(seq, this.#compactAt.get(conversation) ?? 0));
@@ -144,22 +150,6 @@ export class Incoming {
     return event.sender === BigInt(user) && event.device === device;
   }
 
-  // A message from a history page may not have reached the core yet, so OUT_OF_RANGE is retried.
-  async hide({ conversation, first, last, generation }: Parameters<Operations['hide']>[0]): Promise<void> {
-    const value = { conversation: idBytes(conversation), first: BigInt(first), last: BigInt(last) };
-    for (let waitMs = 25; ; waitMs *= 2) {
-      if (last > this.restores.lastValid(conversation, generation)) throw lostError(last);
-      try {
-        this.#transport.call({ case: 'hide', value });
-        this.eraseHidden(conversation);
-        this.#tell({ kind: 'hidden', conversation });
-        return await this.#transport.persisted();
-      } catch (error) {
-        if (asError(error).code !== 'OUT_OF_RANGE' || waitMs > hideWaitMs) throw error;
-      }
-      await new Promise((resolve) => setTimeout(resolve, waitMs));
-    }
-  }
   // Erases the hidden messages of one conversation, or of all, from the archive and the journal.
   eraseHidden(only?: string): void {
     for (const { conversation, hidden } of this.#transport.tell({ case: 'state', value: {} })?.conversations ?? []) {
@@ -196,7 +186,10 @@ export class Incoming {
   states(lastVisible: Map<string, Event[]>): ConversationState[] {
     return this.#transport.call({ case: 'state', value: {} }).conversations.map((one) => {
       const id = toHex(one.conversation);
-      const state = stateOf(one, this.#archive?.conversation(id) ?? { title: this.#titles.get(id) });
+      const state = stateOf(
+        one,
+        this.#archive?.conversation(id) ?? { title: this.#titles.get(id), lastSeq: this.lastReceived(id) },
+      );
       state.last?.push(...(lastVisible.get(id) ?? []));
       return state;
     });

@@ -21,6 +21,7 @@ import {
 } from './checks.js';
 import { ClientFrameSchema, ServerFrameSchema } from './gen/proto/client_pb.js';
 import { httpMethods } from './http_request.js';
+import { isWebUrl } from './link_preview.js';
 
 const uint32Max = 2 ** 32 - 1;
 const timerMsMax = 2 ** 31 - 1;
@@ -65,6 +66,10 @@ const fileDetails = object(
     preview: nullable(bytes),
   },
 );
+const linkPreview = object(
+  { url: rule('an http or https URL', isWebUrl), title: string },
+  { description: string, image: bytes },
+);
 const send = {
   text: string,
   options: options({
@@ -72,6 +77,7 @@ const send = {
     mentions: array(either(isObject, object({ handle: string }), string)),
     files: array(either(isObject, fileDetails, data)),
     stripMetadata: boolean,
+    linkPreview: nullable(linkPreview),
   }),
 };
 const location = object(
@@ -127,7 +133,17 @@ export const accountMethods = {
       options: optional(settings({ endsOthers: boolean, totp: secret })),
     },
     unregister: { password: secret, options: options({ totp: secret }) },
-    search: { words: string, options: options({ conversation: nullable(conversation), limit }) },
+    search: {
+      words: string,
+      options: options({
+        conversation: nullable(conversation),
+        limit,
+        before: integer(1, Number.MAX_SAFE_INTEGER),
+        has: oneOf(['media', 'files', 'links']),
+      }),
+    },
+    starredMessages: { options: options({ conversation: nullable(conversation) }) },
+    previewLink: { url: string },
     // A bound close() is often a signal handler, so an argument that is not an object is ignored.
     close: { options: either(isObject, options({ timeoutMs: number(0, timerMsMax) }), () => undefined) },
   },
@@ -169,6 +185,22 @@ export const conversationMethods = {
     cancel: { message },
     history: { options: options({ before: nullable(position), after: position, limit, changes: boolean }) },
     markRead: { message: optional(message) },
+  },
+};
+
+const futureDate = rule(
+  'a Date in the future',
+  (value) => typeName(value) === 'Date' && Number(value) > Date.now(),
+  (value) => (typeName(value) === 'Date' ? String(value) : `of type ${typeName(value)}`),
+);
+
+export const chatControlMethods = {
+  async: {
+    // A misspelled duration would otherwise mute the chat indefinitely.
+    muteNotifications: {
+      options: optional(settings({ until: futureDate, seconds: number(1, Infinity), exceptMentions: boolean })),
+    },
+    markUnread: { isUnread: optional(boolean) },
     hide: { first: seq, last: seq },
   },
 };
@@ -194,13 +226,15 @@ export const messageMethods = {
   sync: { reply: send },
   async: {
     until: { state: oneOf(['stored', 'accepted', 'delivered', 'read']) },
-    edit: { text: string },
+    edit: { text: string, options: options({ linkPreview: nullable(linkPreview) }) },
     delete: {},
     react: { emoji: string },
     pin: {},
     unpin: {},
     vote: { '...options': array(uint32) },
     hide: {},
+    star: {},
+    unstar: {},
     receipts: {},
   },
 };

@@ -1,4 +1,5 @@
 // ما يقوله التطبيق بالعربية.
+// Over 400 lines because it translates every text of en.ts.
 import type { Texts } from '../i18n.js';
 import { pluralOf, spanOf } from '../plural.js';
 
@@ -14,6 +15,8 @@ export const ar: Texts = {
   handle: 'اسم المستخدم',
   handleRule: 'استخدم من 3 إلى 32 من الحروف اللاتينية أو الأرقام أو «_» أو «.». يمكن للآخرين العثور عليك بهذا الاسم.',
   password: 'كلمة المرور',
+  showPassword: 'إظهار كلمة المرور',
+  hidePassword: 'إخفاء كلمة المرور',
   passwordRule: 'استخدم 15 حرفًا على الأقل. يسهل تذكّر عبارة من بضع كلمات.',
   createAccount: 'إنشاء حساب',
   logIn: 'تسجيل الدخول',
@@ -26,7 +29,7 @@ export const ar: Texts = {
   forgotPassword: 'إذا تعذّر تسجيل الدخول، فاطلب رابط إعادة تعيين من أحد المسؤولين.',
   totpCode: 'رمز المصادقة',
   totpHint: 'أدخل الرمز من تطبيق المصادقة أو أحد رموز الاسترداد.',
-  needsHttps: 'يحتاج تشاسكي إلى اتصال آمن لحفظ البيانات. استخدم HTTPS، أو localhost على الخادم نفسه.',
+  needsHttps: 'يحتاج تشاسكي إلى اتصال آمن لحفظ البيانات وعرض الإشعارات. استخدم HTTPS، أو localhost على الخادم نفسه.',
   tooManyDevices: 'بلغت الحد الأقصى لعدد الأجهزة. اختر جهازًا لتسجيل الخروج منه.',
   seenDaysAgo: (days) =>
     days === 0
@@ -197,10 +200,10 @@ export const ar: Texts = {
   removePicture: 'إزالة الصورة',
   copyMyLink: 'نسخ رابط الملف الشخصي',
   copyLink: 'نسخ الرابط',
+  sections: { notifications: 'الإشعارات', account: 'الحساب' },
   appearance: 'المظهر',
   theme: 'السمة',
   themes: { system: 'حسب النظام', light: 'فاتحة', dark: 'داكنة' },
-  notifications: 'الإشعارات أثناء فتح هذه الصفحة',
   privacy: 'الخصوصية',
   privacyOf: {
     presence: 'من يمكنه رؤية حالة اتصالي',
@@ -260,7 +263,6 @@ export const ar: Texts = {
   inviteLink: 'رابط الدعوة',
   copyByHand: 'منع المتصفح النسخ. حدّد الرابط وانسخه.',
   blockedPeople: 'الأشخاص المحظورون',
-  installToNotify: 'لتلقي الإشعارات، ثبّت Chasqui. على iPhone أو iPad، اضغط «مشاركة» ثم «إضافة إلى الشاشة الرئيسية».',
   storageEvictable: 'قد يحذف المتصفح جلستك ومسوداتك إذا قلّت زياراتك. ثبّت Chasqui كتطبيق للاحتفاظ بها.',
 
   confirm: {
@@ -378,6 +380,10 @@ export const ar: Texts = {
     },
     user: { NOT_FOUND: 'اسم المستخدم غير موجود.' },
     link: { NOT_FOUND: 'لم يعد هذا الملف متاحًا.', PERMISSION_DENIED: 'لم يعد هذا الملف متاحًا.' },
+    changeChat: {
+      NOT_FOUND: 'أرسل رسالة في هذه الدردشة أولًا.',
+      FAILED_PRECONDITION: 'في هذه الدردشة 1000 نجمة بالفعل، أو أن تحديث الخادم لم يكتمل بعد.',
+    },
     setProfile: { INVALID_ARGUMENT: 'يجب أن يكون الاسم سطرًا واحدًا لا يتجاوز 64 حرفًا.' },
   },
   reasons: {

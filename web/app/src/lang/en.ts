@@ -1,4 +1,5 @@
 // What the client says in English. Another language is a file like this one, beside it.
+// Over 400 lines because it is one table of texts.
 import { pluralOf, spanOf } from '../plural.js';
 
 const plural = pluralOf('en');
@@ -13,6 +14,8 @@ export const en = {
   handle: 'Username',
   handleRule: 'Use 3 to 32 letters, numbers, “_” or “.”. People can find you by your username.',
   password: 'Password',
+  showPassword: 'Show password',
+  hidePassword: 'Hide password',
   passwordRule: 'Use at least 15 characters. A phrase of a few words is easy to remember.',
   createAccount: 'Sign up',
   logIn: 'Log in',
@@ -25,7 +28,8 @@ export const en = {
   forgotPassword: 'If you can’t log in, ask an administrator for a reset link.',
   totpCode: 'Authentication code',
   totpHint: 'Enter the code from your authenticator app, or a recovery code.',
-  needsHttps: 'Chasqui needs a secure connection to store data. Use https://, or localhost on the server itself.',
+  needsHttps:
+    'Chasqui needs a secure connection for storage and notifications. Use https://, or localhost on the server itself.',
   tooManyDevices: 'You have reached the device limit. Choose a device to log out.',
   seenDaysAgo: (days: number): string =>
     days === 0 ? 'last active today' : plural(days, { one: 'last active # day ago', other: 'last active # days ago' }),
@@ -187,10 +191,10 @@ export const en = {
   removePicture: 'Remove photo',
   copyMyLink: 'Copy profile link',
   copyLink: 'Copy link',
+  sections: { notifications: 'Notifications', account: 'Account' },
   appearance: 'Appearance',
   theme: 'Theme',
   themes: { system: 'System', light: 'Light', dark: 'Dark' },
-  notifications: 'Notifications while this page is open',
   privacy: 'Privacy',
   privacyOf: {
     presence: 'Who can see when I’m online',
@@ -251,7 +255,6 @@ export const en = {
   inviteLink: 'Invite link',
   copyByHand: 'Your browser blocked copying. Select the link and copy it.',
   blockedPeople: 'Blocked people',
-  installToNotify: 'To get notifications, install Chasqui. On an iPhone or iPad, tap Share, then Add to Home Screen.',
   storageEvictable:
     'Your browser may delete your login and drafts if you rarely visit. Install Chasqui as an app to keep them.',
 
@@ -374,6 +377,10 @@ export const en = {
     },
     user: { NOT_FOUND: 'Username not found.' },
     link: { NOT_FOUND: 'This file is no longer available.', PERMISSION_DENIED: 'This file is no longer available.' },
+    changeChat: {
+      NOT_FOUND: 'Send a message in this chat first.',
+      FAILED_PRECONDITION: 'This chat already has 1,000 stars, or the server is still being updated.',
+    },
     setProfile: { INVALID_ARGUMENT: 'Your name must be a single line of up to 64 characters.' },
   },
   // By ChasquiError.reason, which takes precedence over `refusals`.

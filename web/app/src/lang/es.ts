@@ -15,6 +15,8 @@ export const es: Texts = {
   handle: 'Nombre de usuario',
   handleRule: 'Usa de 3 a 32 letras, números, «_» o «.». Los demás podrán encontrarte por este nombre.',
   password: 'Contraseña',
+  showPassword: 'Mostrar contraseña',
+  hidePassword: 'Ocultar contraseña',
   passwordRule: 'Usa al menos 15 caracteres. Una frase de varias palabras es fácil de recordar.',
   createAccount: 'Registrarse',
   logIn: 'Iniciar sesión',
@@ -28,7 +30,8 @@ export const es: Texts = {
   totpCode: 'Código de autenticación',
   totpHint: 'Introduce el código de tu aplicación de autenticación o un código de recuperación.',
   needsHttps:
-    'Chasqui necesita una conexión segura para guardar datos. Usa https://, o localhost en el propio servidor.',
+    'Chasqui necesita una conexión segura para guardar datos y mostrar notificaciones. ' +
+    'Usa https://, o localhost en el propio servidor.',
   tooManyDevices: 'Has alcanzado el límite de dispositivos. Elige en cuál cerrar sesión.',
   seenDaysAgo: (days) =>
     days === 0 ? 'usado hoy' : plural(days, { one: 'usado hace # día', other: 'usado hace # días' }),
@@ -197,10 +200,10 @@ export const es: Texts = {
   removePicture: 'Eliminar foto',
   copyMyLink: 'Copiar enlace del perfil',
   copyLink: 'Copiar enlace',
+  sections: { notifications: 'Notificaciones', account: 'Cuenta' },
   appearance: 'Apariencia',
   theme: 'Tema',
   themes: { system: 'Sistema', light: 'Claro', dark: 'Oscuro' },
-  notifications: 'Notificaciones mientras esta página esté abierta',
   privacy: 'Privacidad',
   privacyOf: {
     presence: 'Quién puede ver cuándo estoy en línea',
@@ -262,9 +265,6 @@ export const es: Texts = {
   inviteLink: 'Enlace de invitación',
   copyByHand: 'El navegador no permitió copiar. Selecciona el enlace y cópialo.',
   blockedPeople: 'Personas bloqueadas',
-  installToNotify:
-    'Para recibir notificaciones, instala Chasqui. ' +
-    'En un iPhone o iPad, toca Compartir y luego Añadir a pantalla de inicio.',
   storageEvictable:
     'El navegador puede borrar tu sesión y tus borradores si entras poco. ' +
     'Instala Chasqui como aplicación para conservarlos.',
@@ -391,6 +391,10 @@ export const es: Texts = {
     link: {
       NOT_FOUND: 'Este archivo ya no está disponible.',
       PERMISSION_DENIED: 'Este archivo ya no está disponible.',
+    },
+    changeChat: {
+      NOT_FOUND: 'Primero envía un mensaje en este chat.',
+      FAILED_PRECONDITION: 'Este chat ya tiene 1000 destacados, o el servidor aún se está actualizando.',
     },
     setProfile: { INVALID_ARGUMENT: 'El nombre debe ser una sola línea de hasta 64 caracteres.' },
   },
