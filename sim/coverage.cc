@@ -43,6 +43,8 @@ std::span<const std::string_view> known_answers() {
       "ask_receipts NOT_FOUND",
       "ask_receipts OK",
       "ask_receipts PERMISSION_DENIED",
+      "attention OK",
+      "change_chat OK",
       "describe_group OK",
       "describe_group PERMISSION_DENIED",
       "end_device OK",

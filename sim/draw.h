@@ -66,6 +66,9 @@ enum class Concern : std::uint32_t {
   ApiActions = 141,
   ApiNetwork = 142,
   ApiServers = 143,
+  PushPlan = 150,
+  PushActions = 151,
+  PushService = 152,
 };
 
 __extension__ using Wide = unsigned __int128;

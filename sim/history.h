@@ -580,6 +580,8 @@ struct InvalidPayloadSent {  // the protocol requires the server to refuse it
 // These point to data (sim/api/exchange.h) that is valid while the fact is checked.
 struct ApiExchange;
 struct WebhookDelivery;
+struct PushAttempt;
+struct ChatObservation;
 struct ApiRequested {
   std::uint32_t node = 0;
   const ApiExchange* exchange = nullptr;
@@ -591,6 +593,14 @@ struct ApiResponded {  // also if the node crashes first, with UNAVAILABLE
 struct WebhookCalled {
   std::uint32_t node = 0;
   const WebhookDelivery* delivery = nullptr;
+};
+struct PushServiceCalled {
+  std::uint32_t node = 0;
+  const PushAttempt* attempt = nullptr;
+};
+struct ChatObserved {
+  std::uint32_t node = 0;
+  const ChatObservation* observation = nullptr;
 };
 struct ShardRowsFound {  // on an up-to-date replica, at the end of the run
   std::uint32_t node = 0;
@@ -674,22 +684,21 @@ struct NodeStarted {  // it found its disk in order
   std::string lost;  // what it had acknowledged and is gone, as the world knows; empty: nothing
 };
 
-using FactKinds =
-    std::variant<DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed,
-                 MarksHeard, ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed,
-                 AnswerLeft, RequestTaken, RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken,
-                 MarksLeft, JournalReplaced, DeviceGone, RequestAsked, AnswerHeard, ConnectionLost, OperatorStep,
-                 HostileJoined, HostileSent, DeviceRevoked, ToldDevice, HistoryAsked, HistoryLeft, ListSeen,
-                 EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued, ConnectTried, TrafficCounted,
-                 IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged, EntryApplied, LeaderSpoke,
-                 VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced, StateRotted,
-                 ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
-                 CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed,
-                 PresenceListed, NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound,
-                 SessionsRegistered, AskRepeated, ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown,
-                 TellsLost, ShardPlaced, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored,
-                 LoneClockJumped, AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent,
-                 BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled, ShardRowsFound>;
+using FactKinds = std::variant<
+    DeviceJoined, MessageSent, MessageForgotten, AcceptedHeard, RefusalHeard, EventSeen, PhoneCrashed, MarksHeard,
+    ReadByPerson, Healed, Settled, NotSettled, AppendHandedOut, AppendDurable, NodeCrashed, AnswerLeft, RequestTaken,
+    RequestAnswered, SessionOver, NodeHindered, DiskFilled, ContractBroken, MarksLeft, JournalReplaced, DeviceGone,
+    RequestAsked, AnswerHeard, ConnectionLost, OperatorStep, HostileJoined, HostileSent, DeviceRevoked, ToldDevice,
+    HistoryAsked, HistoryLeft, ListSeen, EntryCommitted, AuditAsked, AuditAnswered, NodeMeasured, SessionQueued,
+    ConnectTried, TrafficCounted, IdleFrame, NodeStarted, NodeRefused, PathChanged, PathSlowed, EntryLogged,
+    EntryApplied, LeaderSpoke, VoteLeft, ResultLeft, LeadChanged, PeersLinked, RejectionLeft, EventTold, ShardSilenced,
+    StateRotted, ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
+    CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed, PresenceListed,
+    NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound, SessionsRegistered, AskRepeated,
+    ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost, ShardPlaced, GroupChanged,
+    ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped, AccountCallMade, AccountCallAnswered,
+    AccountRowFound, InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled,
+    ShardRowsFound, PushServiceCalled, ChatObserved>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

@@ -51,6 +51,8 @@
 #include "sim/invariants/i48_records.h"
 #include "sim/invariants/i49_moderation.h"
 #include "sim/invariants/i50_retention.h"
+#include "sim/invariants/i51_pushes.h"
+#include "sim/invariants/i52_chat_settings.h"
 
 namespace chasqui::sim {
 
@@ -140,6 +142,8 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<AdminRecords>(model_));
   invariants_.push_back(std::make_unique<Moderation>(model_));
   invariants_.push_back(std::make_unique<RetentionPeriod>(model_));
+  invariants_.push_back(std::make_unique<Pushes>(model_, limits));
+  invariants_.push_back(std::make_unique<ChatSettingsSync>(model_));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -1,4 +1,4 @@
-// What the simulated HTTP clients and webhook endpoints observe. The checkers I44 to I50 read it.
+// What the simulated HTTP clients, external servers and devices observe. The checkers I44 to I52 read it.
 #pragma once
 
 #include <memory>
@@ -68,6 +68,29 @@ struct WebhookDelivery {
   std::string id;
   api::Event event;
   bool is_processed = false;  // the node may never learn of it
+};
+
+struct PushAttempt {
+  api::ExternalRequest::Push push;
+  bool is_processed = false;  // the node may never learn of it
+};
+
+// What the application on a device knows about the settings of a chat.
+struct ChatObservation {
+  enum class Step : std::uint8_t {
+    Changed,    // the user has made `change`
+    Journaled,  // the device's changes to this chat will survive a crash
+    Confirmed,  // the client core reports that the server has them all
+    Refused,    // it reports that the server has refused one with `code`
+    Listed,     // the run has settled
+  };
+  Step step{};
+  std::uint32_t device = 0;
+  UserId user;
+  ConversationId conversation;
+  client::ChatSettings settings = {};  // as the device displays them
+  client::ChangeChat change = {};
+  client::Code code{};
 };
 
 }  // namespace chasqui::sim

@@ -9,6 +9,8 @@ void ExternalServers::serve(VirtualNode& node, const ExternalWork& work) {
   api::ExternalRequest request;
   if (!request.ParsePartialFromString(work.request))
     return see(ContractBroken{node.index, "its external request does not parse"});
+  if (const auto reply = push_service_.serve(node, request))
+    return respond(node, work, reply->response, reply->delay_ms);
   const bool has_faults = plan_.plan_class != PlanClass::Calm && !healed();
   bool fails = has_faults && !request.has_check_url() && dice_.chance(200'000);
   if (request.has_delivery()) {
@@ -31,6 +33,11 @@ void ExternalServers::serve(VirtualNode& node, const ExternalWork& work) {
   std::uint64_t delay_ms = dice_.log_roll(1, has_faults ? 1'000 : 10);
   const bool has_time_to_hang = now() + 60 * second < Time{plan_.seconds} * second;
   if (fails && has_time_to_hang && dice_.chance(50'000)) delay_ms = 65'000;  // after the core's own timeout
+  respond(node, work, response, delay_ms);
+}
+
+void ExternalServers::respond(VirtualNode& node, const ExternalWork& work, const api::ExternalResponse& response,
+                              std::uint64_t delay_ms) {
   const ExternalDone done{work.id, response.SerializeAsString()};
   world_.http_api.after(delay_ms, [this, &node, incarnation = node.incarnation, done] {
     if (node.incarnation == incarnation) world_.nodes.feed(node, done);

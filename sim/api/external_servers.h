@@ -7,6 +7,7 @@
 #include <string>
 
 #include "sim/api/exchange.h"
+#include "sim/api/push_service.h"
 #include "sim/virtual_node.h"
 #include "sim/world/part.h"
 
@@ -14,11 +15,16 @@ namespace chasqui::sim {
 
 class ExternalServers : public Part {
  public:
-  using Part::Part;
+  ExternalServers(Course& course, Parts& world, PushService& push_service)
+      : Part(course, world), push_service_(push_service) {}
 
   void serve(VirtualNode& node, const ExternalWork& work);
 
  private:
+  void respond(VirtualNode& node, const ExternalWork& work, const api::ExternalResponse& response,
+               std::uint64_t delay_ms);
+
+  PushService& push_service_;
   Dice dice_{plan_.seed, Concern::ApiServers, 0};
   std::map<std::string, int> failures_;  // by webhook ID
 };

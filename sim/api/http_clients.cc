@@ -1,6 +1,7 @@
 #include "sim/api/http_clients.h"
 
 #include "absl/strings/str_cat.h"
+#include "core/base/digest.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -28,6 +29,13 @@ Input input_of(const ApiExchange& exchange, CallId call) {
 }
 
 }  // namespace
+
+ApiExchange exchange_of(const Device& device) {
+  const client::Credentials& credentials = device.credentials;
+  ApiExchange exchange;
+  exchange.token = {credentials.user, credentials.device, std::string(view(blake2b_256(credentials.secret)))};
+  return exchange;
+}
 
 void HttpClients::call(const ApiExchange& exchange, const OnSuccess& then) {
   const bool has_key = !exchange.idempotency_key.empty();

@@ -6,10 +6,14 @@
 #include <utility>
 
 #include "sim/api/exchange.h"
+#include "sim/device.h"
 #include "sim/virtual_node.h"
 #include "sim/world/part.h"
 
 namespace chasqui::sim {
+
+// Starts a request with the token of a simulated device.
+[[nodiscard]] ApiExchange exchange_of(const Device& device);
 
 class HttpClients : public Part {
  public:

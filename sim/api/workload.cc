@@ -1,7 +1,6 @@
 #include "sim/api/workload.h"
 
 #include "absl/strings/str_cat.h"
-#include "core/base/digest.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -65,9 +64,7 @@ ApiExchange ApiWorkload::as_user(UserId user) {
   const auto account = std::ranges::find(accounts_, user, &Account::id);
   if (account != accounts_.end() && !account->tokens.empty()) exchange.token = usually_last(account->tokens);
   for (const auto& device : world_.devices) {
-    if (!device->has_account || device->credentials.user != user) continue;
-    exchange.token = {user, device->credentials.device, std::string(view(blake2b_256(device->credentials.secret)))};
-    break;
+    if (device->has_account && device->credentials.user == user) return exchange_of(*device);
   }
   return exchange;
 }

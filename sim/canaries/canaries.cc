@@ -431,6 +431,13 @@ constexpr Canary all_canaries[] = {
     {236, "deleted_user_stays_member", "a deleted user stays in groups that have no further events", {49}, ""},
     {237, "retention_ignores_age", "the retention sweep also erases young messages", {50}, ""},
     {238, "restore_lifts_suspension", "a restore ends the suspension of an account", {43}, ""},
+    {239, "push_queues_not_resumed", "a new leader does not look for queued pushes", {51}, "push"},
+    {240, "failed_push_finished", "a notification leaves the queue although its push has failed", {51}, "push"},
+    {241, "late_gone_unsubscribes", "a late 410 for an old endpoint removes the new subscription", {51}, "push"},
+    {242, "news_in_flight_lost", "a message that arrives while a push is in flight never notifies", {51}, "push"},
+    {243, "push_ignores_mute", "a muted chat notifies", {51}, "push"},
+    {244, "own_message_notifies", "users are notified of their own messages", {51}, "push"},
+    {245, "chat_change_uncounted", "other devices do not learn of a change to a chat's settings", {52}, "push"},
 };
 }  // namespace
 

@@ -35,6 +35,14 @@ PlanOverrides where_it_shows(const Canary& canary, PlanOverrides overrides) {
   return overrides;
 }
 
+// Most plans have no subscribers, and I51 does not require delivery after a clock jump.
+bool can_show(const Canary& canary, std::uint64_t seed, const PlanOverrides& overrides) {
+  if (canary.plans != "push") return true;
+  const Plan plan = draw_plan(seed, overrides);
+  const auto has = [&](ItemKind kind) { return std::ranges::count(plan.items, kind, &Item::kind) > 0; };
+  return has(ItemKind::Push) && !has(ItemKind::WallJump);
+}
+
 Report run_with(const Canary& canary, std::uint64_t seed, const PlanOverrides& overrides) {
   WorldOptions options;
   options.canary = canary.name;
@@ -79,6 +87,7 @@ int run_seed(const Canary& canary, std::uint64_t seed, const PlanOverrides& over
   std::uint64_t runs = 0;
   for (; runs < options.seeds_max; ++seed) {
     ++runs;
+    if (!can_show(canary, seed, overrides)) continue;
     found = run_seed(canary, seed, overrides);
     if (found == by_crash && std::find(canary.trips.begin(), canary.trips.end(), 28) == canary.trips.end()) {
       std::printf("%2d %-22s seed %llu: the run crashed, and that is not what it should trip\n", canary.number,

@@ -1,4 +1,4 @@
-// The base of the checkers of the HTTP API, I44 to I50.
+// The base of the checkers of the HTTP API, I44 to I52.
 #pragma once
 
 #include <map>
@@ -30,6 +30,8 @@ class ApiInvariant : public Invariant {
       has_clock_jumped_ = true;
     } else if (std::holds_alternative<Settled>(fact)) {
       has_settled_ = true;
+    } else {
+      observed(fact);
     }
   }
   // A run that has not settled violates I23 instead.
@@ -49,6 +51,8 @@ class ApiInvariant : public Invariant {
   virtual void found_conversation(const RowsFound&) {}
   // The model has already applied the whole entry.
   virtual void committed(const LoggedCommand&, const EntryCommitted&) {}
+  // Receives every other fact.
+  virtual void observed(const Fact&) {}
 
   void require(bool holds, const std::string& subject, const char* failure) {
     check(holds, now_, [&] { return absl::StrCat(subject, " ", failure); });

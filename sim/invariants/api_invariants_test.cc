@@ -1,9 +1,11 @@
-// I44 to I50 accept a correct history, and reject one with a single mistake.
+// I44 to I52 accept a correct history, and reject one with a single mistake.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "core/base/levels.h"
 #include "core/shard/records.h"
+#include "core/wire/chat_settings.h"
+#include "sim/api/push_endpoint.h"
 #include "sim/invariants/i44_api_sends.h"
 #include "sim/invariants/i45_webhooks.h"
 #include "sim/invariants/i46_access.h"
@@ -11,6 +13,8 @@
 #include "sim/invariants/i48_records.h"
 #include "sim/invariants/i49_moderation.h"
 #include "sim/invariants/i50_retention.h"
+#include "sim/invariants/i51_pushes.h"
+#include "sim/invariants/i52_chat_settings.h"
 
 namespace chasqui::sim::api_invariants_test {
 namespace {
@@ -25,9 +29,9 @@ const ConversationId chat = ConversationId::direct(ana, bot);
 // Each function returns the first violation that it causes, or an empty string.
 class ApiCheckers : public ::testing::Test {
  protected:
-  template <class Checker>
-  void begin() {
-    checker_ = std::make_unique<Checker>(model_);
+  template <class Checker, class... Arguments>
+  void begin(const Arguments&... arguments) {
+    checker_ = std::make_unique<Checker>(model_, arguments...);
     commit(LoggedLevel{levels::newest});
     commit(LoggedAccount{.what = LoggedAccount::What::Create,
                          .user = ana,
@@ -44,7 +48,7 @@ class ApiCheckers : public ::testing::Test {
   }
   std::string see(const Fact& fact) {
     const std::size_t before = checker_->violations().size();
-    checker_->see(0, fact);
+    checker_->see(++now_, fact);
     return checker_->violations().size() == before ? "" : checker_->violations()[before].what;
   }
   std::string commit(const LoggedCommand& command) {
@@ -91,6 +95,7 @@ class ApiCheckers : public ::testing::Test {
     return respond();
   }
 
+  Time now_ = 0;
   Model model_;
   std::unique_ptr<Invariant> checker_;
   ApiExchange exchange_;
@@ -193,6 +198,122 @@ TEST_F(ApiCheckers, retention_erases_all_old_messages_and_no_young_ones) {
   EXPECT_EQ(commit(LoggedRetention{chat, 40'000}), "");
   EXPECT_EQ(checker_->outstanding(), "");
   EXPECT_THAT(commit(LoggedRetention{chat, 50'000}), HasSubstr("younger"));
+}
+
+// Ana has subscribed without previews, and has one unread message.
+class PushChecker : public ApiCheckers {
+ protected:
+  void SetUp() override {
+    begin<Pushes>(Limits{});
+    commit(LoggedGate{ana, bot, state::ACCEPTED});
+    LoggedSubscription set;
+    set.command.set_user(ana.value());
+    set.command.set_device(1);
+    set.command.mutable_subscription()->set_endpoint(PushEndpoint{PushEndpoint::Kind::Prompt, DeviceId(1)}.url(1));
+    commit(set);
+    attempt_.push.set_public_key("key");
+    attempt_.push.mutable_subscription()->set_endpoint(set.command.subscription().endpoint());
+    attempt_.push.mutable_message()->set_user(ana.value());
+    attempt_.push.mutable_message()->add_chats()->set_conversation(chat.str());
+    post(bot);
+  }
+  void post(UserId sender) {
+    LoggedSend send = message(absl::StrCat(model_.head(chat).value()));
+    send.sender = sender;
+    commit(send);
+    commit(LoggedNotice{ana, chat, model_.head(chat), Seq()});
+    attempt_.push.mutable_message()->mutable_chats(0)->set_seq(model_.head(chat).value());
+  }
+  std::string push(bool is_processed = true) {
+    attempt_.is_processed = is_processed;
+    return see(PushServiceCalled{0, &attempt_});
+  }
+  // The first push may have been decided before the command, but the second cannot have been.
+  std::string push_twice_after(const LoggedCommand& command) {
+    commit(command);
+    EXPECT_EQ(checker_->violations().size(), 0U);
+    EXPECT_EQ(push(), "");
+    return push();
+  }
+
+  PushAttempt attempt_;
+};
+
+TEST_F(PushChecker, a_message_is_due_until_the_service_has_processed_its_push) {
+  EXPECT_EQ(push(false), "");
+  EXPECT_THAT(checker_->outstanding(), HasSubstr("never notified"));
+  EXPECT_EQ(push(), "");
+  EXPECT_EQ(checker_->outstanding(), "");
+  post(ana);
+  EXPECT_THAT(push(), HasSubstr("own"));
+}
+
+TEST_F(PushChecker, a_read_message_does_not_notify) {
+  EXPECT_THAT(push_twice_after(LoggedNotice{ana, chat, Seq(1), Seq(1)}), HasSubstr("was read"));
+}
+
+TEST_F(PushChecker, a_hidden_message_does_not_notify) {
+  EXPECT_THAT(push_twice_after(LoggedHide{ana, chat, 1, 1}), HasSubstr("was hidden"));
+}
+
+TEST_F(PushChecker, a_blocked_sender_does_not_notify) {
+  EXPECT_THAT(push_twice_after(LoggedGate{ana, bot, state::BLOCKED}), HasSubstr("was blocked"));
+}
+
+TEST_F(PushChecker, a_muted_chat_does_not_notify) {
+  LoggedChat mute{ana, chat, {}};
+  mute.change.set_muted_until_ms(wire::muted_indefinitely_ms);
+  EXPECT_THAT(push_twice_after(mute), HasSubstr("was muted"));
+}
+
+TEST_F(PushChecker, a_device_that_has_logged_out_is_not_notified) {
+  EXPECT_THAT(push_twice_after(LoggedAccount{LoggedAccount::What::RemoveDevice, ana, DeviceId(1)}),
+              HasSubstr("had ended"));
+}
+
+TEST_F(PushChecker, a_push_has_no_text_if_previews_are_off) {
+  attempt_.push.mutable_message()->mutable_chats(0)->set_text("hi");
+  EXPECT_THAT(push(), HasSubstr("previews are off"));
+}
+
+TEST_F(PushChecker, pushes_are_neither_late_nor_too_frequent) {
+  now_ += 20 * second;
+  EXPECT_THAT(push(), HasSubstr("too late"));
+  for (std::uint64_t i = 0; i < Limits{}.push_device_burst; ++i) EXPECT_EQ(push(), "");
+  EXPECT_THAT(push(), HasSubstr("too quickly"));
+}
+
+TEST_F(PushChecker, only_a_subscriber_causes_push_commands) {
+  LoggedPushResult result;
+  result.command.set_user(ana.value());
+  result.command.set_device(1);
+  EXPECT_EQ(commit(result), "");
+  result.command.set_device(2);
+  EXPECT_THAT(commit(result), HasSubstr("never subscribed"));
+}
+
+TEST_F(ApiCheckers, a_chat_change_survives_a_crash_and_reaches_only_its_user) {
+  using enum ChatObservation::Step;
+  begin<ChatSettingsSync>();
+  commit(LoggedNotice{ana, chat, Seq(1), Seq()});
+  ChatObservation seen{Changed, 0, ana, chat};
+  seen.change.set_is_pinned(true);
+  seen.settings.set_is_pinned(true);
+  const auto observe = [&](ChatObservation::Step step) {
+    seen.step = step;
+    return see(ChatObserved{0, &seen});
+  };
+  EXPECT_EQ(observe(Changed), "");
+  EXPECT_THAT(observe(Confirmed), HasSubstr("not committed"));
+  observe(Changed);
+  observe(Journaled);
+  see(PhoneCrashed{0, {}});
+  EXPECT_THAT(checker_->outstanding(), HasSubstr("never saved"));
+  commit(LoggedChat{ana, chat, seen.change});
+  EXPECT_EQ(observe(Confirmed), "");
+  EXPECT_EQ(observe(Listed), "");
+  seen.user = bot;
+  EXPECT_THAT(observe(Listed), HasSubstr("does not have its user's settings"));
 }
 
 }  // namespace

@@ -33,6 +33,7 @@ std::string conversation_of(const ClientFrame& frame) {
     case ClientFrame::kDescribeGroup: return frame.describe_group().conversation();
     case ClientFrame::kHide: return frame.hide().conversation();
     case ClientFrame::kAskHidden: return frame.ask_hidden().conversation();
+    case ClientFrame::kChangeChat: return frame.change_chat().conversation();
     case ClientFrame::kTyping: return frame.typing().conversation();
     case ClientFrame::kAskReceipts: return frame.ask_receipts().conversation();
     case ClientFrame::kHello:
@@ -50,6 +51,7 @@ std::string conversation_of(const ClientFrame& frame) {
     case ClientFrame::kNameDevice:
     case ClientFrame::kEndDevice:
     case ClientFrame::kAddDevice:
+    case ClientFrame::kAttention:
     case ClientFrame::BODY_NOT_SET: return {};
   }
   return {};
@@ -422,6 +424,9 @@ std::string Theirs::fault(const Reader& reader, const client::HiddenEvents& hidd
   const bool all = std::all_of(hidden.ranges().begin(), hidden.ranges().end(), [&](std::uint64_t edge) {
     return model_.is_hidden(reader.user, *conversation, Seq(edge));
   });
+  if (hidden.settings().SerializeAsString() !=
+      model_.chat_settings(reader.user, *conversation, hidden.hides()).SerializeAsString())
+    return "these are not this user's settings of the chat";
   return all ? "" : "this user has not hidden that";
 }
 

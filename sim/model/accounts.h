@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -41,6 +42,7 @@ class AccountsModel {
     std::int64_t inherited_login_ms = 0;   // of a linked or renewed device
     std::vector<std::string> scopes = {};  // of a bot's token
     std::string hook_conversation = {};
+    std::optional<state::PushSubscription> push = {};
 
     [[nodiscard]] std::int64_t login_ms() const { return inherited_login_ms != 0 ? inherited_login_ms : created.ms; }
   };
@@ -63,6 +65,8 @@ class AccountsModel {
   void apply(const LoggedAccount& command, LogTime now, std::uint32_t level, std::uint64_t device_limit);
   // Returns the result. TOTP is not modelled: I47 checks it from the responses alone.
   client::Code apply(const log::AccountChange& change, LogTime now, std::uint32_t level);
+  void apply(const log::SetPush& command, const LoggedEntry& entry);
+  void apply(const log::FinishPush& command, LogTime now);
   void apply(const LoggedPrivacy& command);
   void apply(const LoggedProfile& command);
   void apply(const LoggedGate& command) { stances_[{command.user, command.other}] = command.stance; }
@@ -71,6 +75,8 @@ class AccountsModel {
   [[nodiscard]] client::Code overtaken(const LoggedAccount& command, std::uint32_t level) const;
   [[nodiscard]] const Account* find(UserId user) const;
   [[nodiscard]] UserId owner_of(const std::string& handle) const;  // 0: the handle is free
+  // Null unless the device is logged in and subscribed.
+  [[nodiscard]] const state::PushSubscription* subscription(UserId user, DeviceId id) const;
   // The deleted users who must leave their groups, and whether each was suspended.
   [[nodiscard]] const std::map<UserId, bool>& departed() const { return departed_; }
   // That device has, or had, the secret with that hash.

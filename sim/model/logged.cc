@@ -99,6 +99,12 @@ std::optional<LoggedAccount> decode_account(const log::Command& command) {
   return std::nullopt;
 }
 
+LoggedChat decode_chat_change(const log::ChangeChat& command) {
+  client::ChangeChat change;
+  if (!change.ParseFromString(command.change())) change.Clear();
+  return {UserId(command.user()), ConversationId::parse(change.conversation()).value_or(ConversationId()), change};
+}
+
 // "One batch or several; merged by max": of all that a user has said of another by then the conversation hears the
 // last.
 std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> newest_stances(const log::Notify& notify) {
@@ -207,6 +213,12 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
     } else if (command.has_apply_retention()) {
       const auto id = ConversationId::parse(command.apply_retention().conversation());
       if (id) entry.commands.emplace_back(LoggedRetention{*id, command.apply_retention().before_ms()});
+    } else if (command.has_change_chat()) {
+      entry.commands.emplace_back(decode_chat_change(command.change_chat()));
+    } else if (command.has_set_push()) {
+      entry.commands.emplace_back(LoggedSubscription{command.set_push()});
+    } else if (command.has_finish_push()) {
+      entry.commands.emplace_back(LoggedPushResult{command.finish_push()});
     } else if (command.has_check_hash()) {
       entry.commands.emplace_back(LoggedCheck{});
     } else if (auto account = decode_account(command)) {

@@ -128,6 +128,17 @@ struct LoggedRetention {
   ConversationId conversation;
   std::int64_t before_ms = 0;
 };
+struct LoggedChat {
+  UserId user;
+  ConversationId conversation;  // the default ID if the change names none
+  client::ChangeChat change;
+};
+struct LoggedSubscription {
+  log::SetPush command;
+};
+struct LoggedPushResult {
+  log::FinishPush command;
+};
 struct LoggedWork {};    // progress of a background job; the checkers observe its effects instead
 struct LoggedCheck {};   // replicas compare their states
 struct LoggedStores {};  // nodes have others than before
@@ -166,10 +177,11 @@ struct LoggedProfile {  // likewise
   std::optional<std::string> name = std::nullopt;
   std::optional<std::string> picture = std::nullopt;  // its bytes; empty: none
 };
-using LoggedCommand = std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked,
-                                   LoggedDue, LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy,
-                                   LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub,
-                                   LoggedGroupErasure, LoggedTransaction, LoggedRetention, LoggedWork>;
+using LoggedCommand =
+    std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked, LoggedDue,
+                 LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy, LoggedProfile, LoggedBlob,
+                 LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure, LoggedTransaction,
+                 LoggedRetention, LoggedWork, LoggedChat, LoggedSubscription, LoggedPushResult>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

@@ -65,6 +65,7 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
   event.change = send.change;
   event.text = send.text;
   event.by_moderator = send.key && send.key->by_moderator();
+  event.sets_timer = send.timer_s.has_value();
   event.mentions = send.mentions;
   if (const GroupModel* named_in = group(send.conversation)) {
     std::erase_if(event.mentions, [named_in](UserId user) { return !named_in->is_member(user); });

@@ -58,6 +58,7 @@ class Model {
     std::uint64_t messages = 0;  // of the conversation, up to this event
     std::string text = {};       // only of an event that was sent with a key
     bool by_moderator = false;
+    bool sets_timer = false;
   };
   struct Answer {
     client::Code code{};  // OK: it is the event `seq`
@@ -77,7 +78,7 @@ class Model {
     bool opened = false;  // the user has written there
     Seq invited = {};     // by that event; above the head: and has not joined since
     LoggedCounts counts = {};
-    std::uint64_t hides = 0;  // how often the user has hidden something there
+    std::uint64_t hides = 0;  // counts the changes to the hidden events and the chat settings
     friend bool operator==(const IndexEntry&, const IndexEntry&) = default;
   };
   struct Gate {  // of a member of a direct conversation, towards the other
@@ -154,6 +155,9 @@ class Model {
   [[nodiscard]] const std::map<ConversationId, Conversation>& conversations() const { return conversations_; }
   [[nodiscard]] bool is_hidden(UserId user, const ConversationId& id, Seq seq) const;
   [[nodiscard]] const Ranges& hidden(UserId user, const ConversationId& id) const;
+  // As they were when IndexEntry::hides had the given value; by default, as they are now.
+  [[nodiscard]] const client::ChatSettings& chat_settings(UserId user, const ConversationId& id,
+                                                          std::uint64_t hides = UINT64_MAX) const;
   [[nodiscard]] std::uint64_t erased() const { return erased_; }  // payloads
   // A server without peers withholds disappearing messages by its unconfirmed clock, although it does not erase them.
   void allow_hiding() { may_hide_ = true; }
@@ -177,7 +181,7 @@ class Model {
   }
   // The records that transactions and sends with a key have written, by key.
   [[nodiscard]] const std::map<std::string, std::string>& records() const { return records_; }
-  // The result of the last transaction or send with a key.
+  // The result of the last transaction, send with a key, or chat change. A conflict is ABORTED.
   [[nodiscard]] const Answer& last_result() const { return last_result_; }
   // Of the last apply(): what its cursors or unparks said to be done although it is not.
   [[nodiscard]] const std::vector<Untold>& untold() const { return untold_; }
@@ -197,6 +201,15 @@ class Model {
   }
   void apply(const LoggedEntry& entry, const LoggedRetention& retention);
   void apply(const LoggedEntry&, const LoggedWork&) {}
+  client::Code change_chat(const LoggedEntry& entry, const LoggedChat& chat);
+  void store_chat(const LoggedEntry& entry, UserId user, const ConversationId& id, client::ChatSettings settings);
+  void apply(const LoggedEntry& entry, const LoggedChat& chat) {
+    last_result_ = {change_chat(entry, chat), Seq(), entry.time};
+  }
+  void apply(const LoggedEntry& entry, const LoggedSubscription& logged) {
+    if (level_ >= 9) accounts_.apply(logged.command, entry);
+  }
+  void apply(const LoggedEntry& entry, const LoggedPushResult& logged) { accounts_.apply(logged.command, entry.time); }
   void erase_content(Conversation& conversation, Seq seq, LogTime now);
   Seq append(const LoggedEntry& entry, const LoggedSend& send);
   // A client.Code; 0: it may be stored.
@@ -252,7 +265,8 @@ class Model {
   std::map<std::string, std::string> records_;
   Answer last_result_;
   std::map<std::pair<UserId, ConversationId>, Ranges> hidden_;
-  Ranges none_;  // for who has hidden nothing
+  std::map<std::pair<UserId, ConversationId>, std::vector<client::ChatSettings>> chats_;  // by IndexEntry::hides - 1
+  Ranges none_;                                                                           // for who has hidden nothing
   std::uint64_t erased_ = 0;
   bool may_hide_ = false;
   Blobs blobs_;

@@ -48,9 +48,7 @@ void Model::apply(const LoggedEntry& entry, const LoggedHide& hide) {
   ranges[first] = last;
   if (ranges.size() > hidden_ranges_most) return;
   hidden_[{hide.user, hide.conversation}] = std::move(ranges);
-  IndexEntry& known = index->second[hide.conversation];
-  ++known.hides;
-  known.changed = entry.index;
+  store_chat(entry, hide.user, hide.conversation, chat_settings(hide.user, hide.conversation));
 }
 
 const Model::Ranges& Model::hidden(UserId user, const ConversationId& id) const {

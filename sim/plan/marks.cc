@@ -123,6 +123,12 @@ constexpr std::string_view all_marks[] = {
     "owner_succeeded",
     "member_named",
     "group_receipts_told",
+    // Only plans with push notifications and chat settings aim at these.
+    "push_sent",
+    "chat_change_conflict",
+    "push_item_changed",
+    "push_queue_found",
+    "push_result_outdated",
     // Of shards that move: only plans with changing nodes aim at these.
     "replica_comes_here",
     "map_change_proposed",
@@ -131,6 +137,7 @@ constexpr std::string_view all_marks[] = {
     "log_erased",
 };
 constexpr std::size_t of_moves = 5;
+constexpr std::size_t of_push = 5;
 constexpr std::size_t of_groups = 12;
 }  // namespace
 
@@ -153,8 +160,16 @@ std::span<const std::string_view> marks_without_moves() {
   return std::span(all_marks).first(std::size(all_marks) - of_moves);
 }
 
+std::span<const std::string_view> marks_of_push() {
+  return marks_without_moves().last(of_push);
+}
+
+std::span<const std::string_view> marks_without_push() {
+  return std::span(all_marks).first(std::size(all_marks) - of_moves - of_push);
+}
+
 std::span<const std::string_view> marks_without_groups() {
-  return std::span(all_marks).first(std::size(all_marks) - of_moves - of_groups);
+  return std::span(all_marks).first(std::size(all_marks) - of_moves - of_push - of_groups);
 }
 
 }  // namespace chasqui::sim

@@ -11,6 +11,10 @@ namespace chasqui::sim {
 [[nodiscard]] std::span<const std::string_view> marks_of_moves();
 [[nodiscard]] std::span<const std::string_view> marks_without_moves();
 
+// The latter, split into those that need the workload of plan_push.h and the others.
+[[nodiscard]] std::span<const std::string_view> marks_of_push();
+[[nodiscard]] std::span<const std::string_view> marks_without_push();
+
 // Of the latter, those that a plan without a group can reach.
 [[nodiscard]] std::span<const std::string_view> marks_without_groups();
 

@@ -55,6 +55,8 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
     "device `subject` of somebody, drawn by `object`: size 0 accepts, 1 blocks, 2 neither; 3 to 5: who may add it")    \
   X(Ask, "ask", "device `subject` asks its server for something, drawn by `object`: old messages, message info, ...")  \
   X(File, "file", "device `subject` sends a file to somebody, or into a group; drawn by `object`")                     \
+  X(Push, "push", "device `subject` subscribes to push, unsubscribes, tests it or reports attention; by `object`")     \
+  X(Chat, "chat", "device `subject` changes or reads the settings of a chat, drawn by `object`")                       \
   X(Fetch, "fetch", "device `subject`, or who was to get it, fetches a file that was sent; drawn by `object`")
 
 #define CHASQUI_SIM_ITEMS(X)                                                                                           \
@@ -191,6 +193,7 @@ struct Item {
   X(busy_s, 0, "from the start, in which most logins and some connections are told to come again")                     \
   X(late_scan_ms, 0, "maximum extra delay of a scan for expired messages or unreferenced files")                       \
   X(api, 0, "1: nodes have single sign-on, and turn on the directory and invitations (sim/world/http_api.h)")          \
+  X(unread_ppm, 150000, "share of the users who read nothing in the second half of the run")                           \
   X(few, 0, "most that is kept where a bound of the core (CHASQUI_FEW) allows more; 0: as much as the bound")
 
 struct Knobs {

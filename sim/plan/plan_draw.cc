@@ -15,6 +15,7 @@
 #include "sim/plan/plan_groups.h"
 #include "sim/plan/plan_hostile.h"
 #include "sim/plan/plan_integrity.h"
+#include "sim/plan/plan_push.h"
 #include "sim/plan/plan_requests.h"
 #include "sim/plan/plan_stops.h"
 #include "sim/plan/time_left.h"
@@ -226,7 +227,7 @@ void draw_more(Plan& plan, bool points_off) {
   // A tenth of the crashes is aimed at a rare branch, so that they land in the middle of what seldom happens.
   const bool has_groups =
       std::any_of(plan.items.begin(), plan.items.end(), [](const Item& item) { return item.kind == ItemKind::Group; });
-  const std::span<const std::string_view> marks = has_groups ? marks_without_moves() : marks_without_groups();
+  const std::span<const std::string_view> marks = has_groups ? marks_without_push() : marks_without_groups();
   for (Item& item : plan.items) {
     if (item.kind != ItemKind::Crash || !dice.chance(100'000)) continue;
     item.mark = marks[dice.roll(0, marks.size() - 1)];
@@ -377,6 +378,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_rare_requests(plan);
   draw_integrity(plan);
   draw_api(plan);
+  draw_push(plan, !overrides.points_off);
   if (!overrides.seconds) draw_last_words(plan);
   std::stable_sort(plan.items.begin(), plan.items.end(), [](const Item& a, const Item& b) { return a.at < b.at; });
   return plan;

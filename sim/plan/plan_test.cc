@@ -45,7 +45,8 @@ TEST(Plan, calm_has_no_faults_and_single_only_one_family) {
              item.kind == ItemKind::GroupTalk || item.kind == ItemKind::GroupChange ||
              item.kind == ItemKind::GroupDoor || item.kind == ItemKind::GroupRole || item.kind == ItemKind::Gate ||
              item.kind == ItemKind::Ask || item.kind == ItemKind::File || item.kind == ItemKind::Fetch ||
-             item.kind == ItemKind::Api || item.kind == ItemKind::Retention;
+             item.kind == ItemKind::Api || item.kind == ItemKind::Retention || item.kind == ItemKind::Push ||
+             item.kind == ItemKind::Chat;
     }));
   }
   EXPECT_NEAR(seen[PlanClass::Calm], 30, 20);

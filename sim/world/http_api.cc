@@ -1,6 +1,9 @@
 #include "sim/world/http_api.h"
 
+#include "sim/api/chat_workload.h"
 #include "sim/api/external_servers.h"
+#include "sim/api/push_service.h"
+#include "sim/api/push_workload.h"
 #include "sim/api/workload.h"
 #include "sim/world/parts.h"
 
@@ -8,11 +11,19 @@ namespace chasqui::sim {
 
 struct HttpApi::Actors {
   Actors(Course& course, Parts& world)
-      : clients(course, world), servers(course, world), workload(course, world, clients) {}
+      : clients(course, world),
+        workload(course, world, clients),
+        chats(course, world, clients),
+        pushes(course, world, clients),
+        push_service(course, world, pushes),
+        servers(course, world, push_service) {}
 
   HttpClients clients;
-  ExternalServers servers;
   ApiWorkload workload;
+  ChatWorkload chats;
+  PushWorkload pushes;
+  PushService push_service;
+  ExternalServers servers;
 };
 
 HttpApi::HttpApi(Course& course, Parts& world)
@@ -34,6 +45,8 @@ AccountPolicy HttpApi::configure(const VirtualNode& node) {
 }
 
 void HttpApi::start(const Item& item) {
+  if (item.kind == ItemKind::Push) return actors_->pushes.start(item);
+  if (item.kind == ItemKind::Chat) return actors_->chats.start(item);
   actors_->workload.start(item);
 }
 
@@ -49,6 +62,14 @@ void HttpApi::node_crashed(const VirtualNode& node) {
 
 bool HttpApi::has_open_requests() const {
   return actors_->clients.has_open_requests();
+}
+
+void HttpApi::chat_changed(const Device& device, const client::ChatChanged& changed) {
+  actors_->chats.report(device, changed);
+}
+
+void HttpApi::list_chats() {
+  actors_->chats.list();
 }
 
 void HttpApi::after(std::uint64_t delay_ms, std::function<void()> action) {

@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 
+#include "sim/device.h"
 #include "sim/virtual_node.h"
 #include "sim/world/part.h"
 
@@ -24,6 +25,10 @@ class HttpApi : public Part {
   bool carry_out(VirtualNode& node, const Output& output);
   void node_crashed(const VirtualNode& node);
   [[nodiscard]] bool has_open_requests() const;
+
+  // These pass a device's chat settings to the checkers: as the client core reports them, and at the end of the run.
+  void chat_changed(const Device& device, const client::ChatChanged& changed);
+  void list_chats();
 
   void after(std::uint64_t delay_ms, std::function<void()> action);
   void timer_due(std::uint64_t token) { timers_.extract(token).mapped()(); }

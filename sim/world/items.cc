@@ -69,6 +69,8 @@ void Items::start(const Item& item) {
     case ItemKind::Audit: return world_.auditors.ask(device.person, item.object);
     case ItemKind::Reupload: return world_.transfers.reupload(device, item);
     case ItemKind::AccountCall: return world_.account_calls.start(item);
+    case ItemKind::Push:
+    case ItemKind::Chat:
     case ItemKind::Api:
     case ItemKind::Retention: return world_.http_api.start(item);
     case ItemKind::OwnGroup:

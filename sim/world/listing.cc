@@ -23,6 +23,7 @@ void Findings::list_all(Time known_after) const {
   list_gates();
   list_levels();
   list_presences();
+  world_.http_api.list_chats();
 }
 
 void Findings::list_heads() const {

@@ -50,7 +50,8 @@ void People::write(Device& device, const Item& item) {
 void People::read(Device& device) {
   device.reading = false;
   // Some read nothing any more in the second half, so that what is unread is not 0 for everybody in the end.
-  const bool is_fed_up = chance_ppm(noise(Concern::About, std::uint64_t{1} << 40, device.person), 150'000);
+  const bool is_fed_up =
+      chance_ppm(noise(Concern::About, std::uint64_t{1} << 40, device.person), plan_.knobs.unread_ppm);
   if (!device.up() || (is_fed_up && now() > Time{plan_.seconds} * second / 2)) return;
   client::Outputs outputs;
   for (const auto& [conversation, seq] : device.seen) {

@@ -1,0 +1,70 @@
+#include "sim/api/push_workload.h"
+
+#include "sim/api/push_endpoint.h"
+#include "sim/world/parts.h"
+
+namespace chasqui::sim {
+
+void PushWorkload::start(const Item& item) {
+  dice_ = Dice(plan_.seed, Concern::PushActions, item.object);
+  Device& device = world_.phones.of(item.subject);
+  if (model().accounts().subscription(device.credentials.user, device.credentials.device) == nullptr) {
+    call(device, api::Operation::get_push);
+    return subscribe(device, dice_.chance(300'000));
+  }
+  const std::uint64_t choice = dice_.roll(0, 99);
+  if (choice < 50) return subscribe(device, choice < 20);
+  if (choice < 60) return call(device, api::Operation::delete_push);
+  if (choice < 70) return call(device, api::Operation::test_push);
+  if (choice < 80) return call(device, api::Operation::get_push);
+  attend(device, dice_.roll(1, 3));
+}
+
+void PushWorkload::replace(const std::string& url) {
+  for (const auto& [index, current] : urls_) {
+    if (current == url && world_.devices[index]->has_account) return subscribe(*world_.devices[index], false);
+  }
+}
+
+void PushWorkload::subscribe(const Device& device, bool keeps_endpoint) {
+  using Kind = PushEndpoint::Kind;
+  std::string& url = urls_[device.index];
+  if (!keeps_endpoint || PushEndpoint::parse(url).device != device.credentials.device) {
+    constexpr Kind broken[] = {Kind::Dead, Kind::Rejecting, Kind::Gone, Kind::Gone};
+    PushEndpoint endpoint{plan_.plan_class == PlanClass::Calm ? Kind::Prompt : Kind::Flaky, device.credentials.device};
+    if (dice_.chance(300'000)) {
+      endpoint.kind = broken[dice_.roll(0, std::size(broken) - 1)];
+    }
+    url = endpoint.url(++last_number_);
+  }
+  ApiExchange exchange = exchange_of(device);
+  exchange.target = url;
+  auto& request = exchange.prepare<api::SetPushRequest>(api::Operation::set_push);
+  request.set_endpoint(url);
+  request.mutable_keys()->set_p256dh("key");
+  request.mutable_keys()->set_auth("secret");
+  request.set_previews(dice_.chance(600'000));
+  clients_.call(exchange);
+}
+
+void PushWorkload::call(const Device& device, api::Operation operation) {
+  ApiExchange exchange = exchange_of(device);
+  exchange.prepare<api::Empty>(operation);
+  clients_.call(exchange);
+}
+
+// The device reports activity every 15 s. Then it either reports the end or falls silent, like a phone that sleeps.
+void PushWorkload::attend(Device& device, std::uint64_t reports_left) {
+  if (healed() || !device.is_in_use()) return;
+  client::ClientFrame frame;
+  frame.mutable_attention()->set_is_active(reports_left > 0);
+  client::Outputs outputs;
+  device.client->request(device.now(now()), frame, outputs);
+  world_.traffic.asked();
+  world_.devices.carry_out(device, outputs);
+  if (reports_left == 0 || (reports_left == 1 && dice_.chance(500'000))) return;
+  const std::uint64_t delay_ms = reports_left == 1 ? dice_.roll(100, 15'000) : 15'000;
+  world_.http_api.after(delay_ms, [this, &device, reports_left] { attend(device, reports_left - 1); });
+}
+
+}  // namespace chasqui::sim
