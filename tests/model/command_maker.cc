@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/digest.h"
 #include "core/base/levels.h"
+#include "tests/model/push_maker.h"
 #include "tests/model/record_maker.h"
 
 namespace chasqui::model {
@@ -333,6 +334,7 @@ std::vector<log::Command> CommandMaker::make(const Draw& drawn) {
   if (what < 6) return {blob(user, draw)};
   if (what < 16) return {setting(user, draw)};
   if (what < 24) return {expire(user, draw)};
+  if (what >= 192 && what < 204) return {any_push_command(shard_, draw)};
   if (what >= 48 && what < 64) return {any_administration(shard_, draw)};
   if (what < 64) return {with_login_conditions(account_command(draw), shard_, draw)};
   if (what < 168) {
@@ -352,7 +354,7 @@ std::vector<log::Command> CommandMaker::make(const Draw& drawn) {
     }
     return burst;
   }
-  if (what < 204) {
+  if (what < 192) {
     auto& body = *command.mutable_mark();
     body.set_conversation(conversation_bytes(user, draw[2]));
     body.set_user(user.value());

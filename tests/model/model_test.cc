@@ -3,6 +3,7 @@
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "core/shard/state_verifier.h"
 #include "core/testing/mem_store.h"
 #include "tests/model/command_maker.h"
+#include "tests/model/push_maker.h"
 #include "tests/model/right_rows.h"
 #include "tests/model/right_shard.h"
 
@@ -38,7 +40,8 @@ std::string to_text(const shard::Reply& reply) {
       return absl::StrCat("marked ", r.delivered.value(), " ", r.read.value());
     }
     std::string operator()(const shard::HiddenNow& r) const {
-      return absl::StrCat("hidden, change ", r.hides, ": ", absl::StrJoin(r.ranges, " "));
+      return absl::StrCat("hidden, change ", r.hides, ": ", absl::StrJoin(r.ranges, " "), ", settings ",
+                          absl::BytesToHexString(r.settings), r.is_conflict ? ", conflict" : "");
     }
     std::string operator()(const shard::PrivacyNow& r) const {
       return absl::StrCat("presence for ", static_cast<int>(r.presence), ", adds by ", static_cast<int>(r.adds),
@@ -173,6 +176,30 @@ RC_GTEST_PROP(ShardModelLaw, the_machine_answers_and_keeps_what_the_model_does, 
   for (const auto& [key, value] : replica.store().rows()) verifier.add(key, value);
   RC_ASSERT(shard::matches_checksums(verifier.finish()));
   RC_ASSERT(verifier.first_gap() == "");
+}
+
+// Queues come and go, so the rows are compared after every entry.
+RC_GTEST_PROP(ShardModelLaw, push_queues_and_chat_settings_follow_the_model, ()) {
+  const std::vector<Draw> draws = *any_draws();
+  RightShard right;
+  Replica replica;
+  log::Entry entry;
+  const auto end_entry = [&] {
+    entry.set_log_time_ms(right.time().ms + 1'000);
+    const std::string expected = to_text(right.apply(entry));
+    RC_ASSERT(to_text(replica.apply(entry.SerializeAsString(), true).replies) == expected);
+    RC_ASSERT(first_difference(right_rows(right), known_part(replica.store().rows())) == "");
+    entry.Clear();
+  };
+  for (log::Command& command : CommandMaker(right).make_people()) *entry.add_commands() = std::move(command);
+  end_entry();
+  for (const Draw& draw : draws) {
+    Numbers numbers;
+    std::ranges::copy(draw, numbers.begin());
+    *entry.add_commands() = any_push_command(right, numbers);
+    if (draw[7] < 64) end_entry();
+  }
+  end_entry();
 }
 
 RC_GTEST_PROP(ReplicaLaw, two_replicas_fed_the_same_log_are_equal_byte_for_byte, ()) {

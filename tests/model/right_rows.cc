@@ -68,6 +68,10 @@ class Writer {
       device.set_last_seen_ms(known.seen.ms);
       device.set_login_ms(known.inherited_login_ms);
       device.mutable_scopes()->Add(known.scopes.begin(), known.scopes.end());
+      if (known.push) {
+        *device.mutable_push() = *known.push;
+        row.add_push_devices(static_cast<std::uint32_t>(id.value()));
+      }
       put(keys::device(here, user, id), device);
     }
     row.set_presence(static_cast<std::uint32_t>(account.settings.presence));
@@ -103,7 +107,7 @@ class Writer {
       if (other) row.set_stance(model_.accounts().stance(user, other));
       put(keys::index(here, user, id), row);
       versions[entry.changed].add_conversations(id.str());
-      if (!model_.hidden(user, id).empty()) write_hidden(user, id);
+      if (entry.hides != 0) write_hidden(user, id);
     }
     for (const auto& [version, row] : versions) put(keys::version(here, user, Version(version.value())), row);
   }
@@ -114,6 +118,7 @@ class Writer {
       row.add_ranges(first);
       row.add_ranges(last);
     }
+    row.set_settings(model_.chat_settings(user, id).SerializeAsString());
     put(keys::hidden(here, user, id), row);
   }
 

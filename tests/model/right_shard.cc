@@ -45,6 +45,7 @@ std::vector<shard::Reply> RightShard::apply(const log::Entry& entry) {
   for (const log::Command& command : entry.commands()) {
     if (is_old && (command.has_notify() || command.send().has_recipient())) may_have_forgotten_told_ = true;
     answers.push_back(answer(command));
+    pushes_.follow_subscriptions(model_);
   }
   owed_.end_entry(index_);
   level_ = model_.level(place);
@@ -123,6 +124,9 @@ shard::Reply RightShard::answer(const log::Command& command) {
       break;
     case log::Command::kTransaction: return transaction(command);
     case log::Command::kFinishWork: finish_work(command.finish_work()); break;
+    case log::Command::kChangeChat: return change_chat(command);
+    case log::Command::kSetPush: return set_push(command);
+    case log::Command::kFinishPush: pushes_.finish(model_, command.finish_push(), time_); break;
     case log::Command::kReplaceStores: return replace_stores(command.replace_stores());
     case log::Command::kChangeMap: return change_map(command.change_map());
     case log::Command::kTouchDevice:
@@ -268,7 +272,13 @@ shard::Reply RightShard::tell(const log::Command& command) {
       notice = {notice.user, notice.conversation, {}, {}, false, {}, notice.stance};
     return !is_member(notice);
   });
+  std::map<std::pair<UserId, ConversationId>, sim::Model::IndexEntry> before;
+  for (const sim::LoggedCommand& one : told.commands) {
+    if (const auto* notice = std::get_if<sim::LoggedNotice>(&one))
+      before[{notice->user, notice->conversation}] = model_.index_entry(notice->user, notice->conversation);
+  }
   model_.go_on(told);
+  for (const auto& [key, entry] : before) pushes_.add(model_, key.first, key.second, entry, time_);
   return shard::Done{};
 }
 
@@ -281,8 +291,24 @@ shard::Reply RightShard::hide(const log::Command& command) {
   const sim::Model::Index* index = model_.index(user);
   if (index == nullptr || !index->contains(*conversation)) return refused(client::NOT_FOUND);
   go_on(command);
-  shard::HiddenNow now{model_.index_entry(user, *conversation).hides, {}};
-  for (const auto& [first, last] : model_.hidden(user, *conversation)) {
+  return chat_reply(user, *conversation);
+}
+
+shard::Reply RightShard::change_chat(const log::Command& command) {
+  const sim::LoggedEntry entry = logged(command);
+  model_.go_on(entry);
+  const client::Code code = model_.last_result().code;
+  if (code != client::OK && code != client::ABORTED) return refused(code);
+  const auto& chat = std::get<sim::LoggedChat>(entry.commands.at(0));
+  shard::HiddenNow reply = chat_reply(chat.user, chat.conversation);
+  reply.is_conflict = code == client::ABORTED;
+  return reply;
+}
+
+shard::HiddenNow RightShard::chat_reply(UserId user, const ConversationId& conversation) const {
+  shard::HiddenNow now{
+      model_.index_entry(user, conversation).hides, {}, model_.chat_settings(user, conversation).SerializeAsString()};
+  for (const auto& [first, last] : model_.hidden(user, conversation)) {
     now.ranges.push_back(first);
     now.ranges.push_back(last);
   }

@@ -18,6 +18,7 @@
 #include "sim/model/model.h"
 #include "tests/model/answers_kept.h"
 #include "tests/model/owed_rows.h"
+#include "tests/model/push_queues.h"
 
 namespace chasqui::model {
 
@@ -56,7 +57,7 @@ class RightShard {
 
   // The direct conversations in which a member has tried a send with a key. Even a refusal creates the header.
   [[nodiscard]] const std::set<ConversationId>& tried_with_key() const { return tried_with_key_; }
-  // The rows of the model's records, of the index of roles, of deleted users and of pending work.
+  // The rows of the model's records, of the index of roles, of deleted users, of pending work and of pushes.
   [[nodiscard]] std::map<std::string, std::string> record_rows() const;
 
  private:
@@ -78,6 +79,8 @@ class RightShard {
   void owe_event(const ConversationId& conversation, Seq seq);
   shard::Reply mark(const log::Command& command);
   shard::Reply hide(const log::Command& command);
+  shard::Reply change_chat(const log::Command& command);
+  [[nodiscard]] shard::HiddenNow chat_reply(UserId user, const ConversationId& conversation) const;
   shard::Reply set_privacy(log::Command command);
   shard::Reply set_profile(const log::Command& command);
   shard::Reply set_gate(const log::Command& command);
@@ -89,10 +92,12 @@ class RightShard {
   void finish_work(const log::FinishWork& finished);
   void add_work(const sim::LoggedNotice& notice);
   void add_departure(UserId user);
+  shard::Reply set_push(const log::Command& command);
 
   sim::Model model_;
   AnswersKept answers_;
   OwedRows owed_;
+  PushQueues pushes_;
   std::map<BlobKey, RaftIndex> blobs_stored_;
   Stores stores_;
   std::set<ConversationId> tried_with_key_;

@@ -1,4 +1,4 @@
-// The expected responses and rows of administration: transactions, sends with a key, and pending work.
+// The expected responses and rows of administration: transactions, sends with a key, pending work and pushes.
 #include <algorithm>
 
 #include "core/base/levels.h"
@@ -59,8 +59,17 @@ void RightShard::finish_work(const log::FinishWork& finished) {
   if (work->second.done() >= work->second.head()) pending_.erase(work);
 }
 
+shard::Reply RightShard::set_push(const log::Command& command) {
+  if (level() < levels::push) return refused(client::UNAVAILABLE);
+  if (!model_.accounts().stands(UserId(command.set_push().user()), DeviceId(command.set_push().device())))
+    return refused(client::NOT_FOUND);
+  go_on(command);
+  return shard::Done{};
+}
+
 std::map<std::string, std::string> RightShard::record_rows() const {
   std::map<std::string, std::string> rows = model_.records();
+  rows.merge(pushes_.rows(here));
   records::Record record;
   for (const auto& [key, work] : pending_) {
     *record.mutable_pending() = work;
