@@ -30,6 +30,7 @@ namespace {
 
 constexpr Duration time_to_begin = milliseconds(1'500);  // from the socket to its request, on a slow line
 constexpr Duration time_enough = seconds(3);
+constexpr int accepts_per_turn_max = 64;
 
 absl::Status cannot_listen(const Endpoint& endpoint, const ErrorCode& error) {
   return absl::UnavailableError(
@@ -73,6 +74,12 @@ absl::Status Server::listen(const Endpoint& endpoint, bool is_shared) {
   if (!error) {
     acceptor_.listen(asio::socket_base::max_listen_connections, error);
   }
+  if (!error) {
+    acceptor_.non_blocking(true, error);
+  }
+  if (!error) {  // otherwise Asio's accept() blocks after an aborted connection, even in non-blocking mode
+    acceptor_.set_option(asio::socket_base::enable_connection_aborted(true), error);
+  }
   if (error) {
     return cannot_listen(endpoint, error);
   }
@@ -92,8 +99,14 @@ void Server::accept() {
     }
     if (!error) {
       on_accepted(std::move(socket));
+      // On a saturated thread, the next completion waits behind every other handler.
+      for (int i = 0; i < accepts_per_turn_max && !error; ++i) {
+        Socket next = acceptor_.accept(io_.get_executor(), error);
+        if (!error) on_accepted(std::move(next));
+      }
       return accept();
     }
+    if (error == asio::error::connection_aborted) return accept();
     // Out of descriptors, most likely: the sockets that wait are not lost, but trying at once would burn the CPU.
     owner_.on_net_event(absl::StrCat("cannot accept a connection: ", error.message()));
     accept_timer_.expires_after(std::chrono::milliseconds(100));

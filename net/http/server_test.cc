@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <deque>
 #include <string>
 #include <thread>
 #include <vector>
@@ -23,6 +24,19 @@ const std::string login = R"({"handle":"ana","password":"correct horse battery",
 std::string post(const std::string& path, const std::string& body, const std::string& fields = "") {
   return "POST " + path + " HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\n" + fields +
          "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
+}
+
+TEST(ServerAccept, a_busy_thread_accepts_many_sockets_in_one_turn) {
+  Echo echo{Limits()};
+  boost::asio::io_context io;
+  Server server(io, ServerConfig{}, echo);
+  ASSERT_TRUE(server.listen(*parse_endpoint("127.0.0.1:0")).ok());
+  std::deque<RawClient> clients;
+  for (int i = 0; i < 40; ++i) clients.emplace_back(server.endpoint().port());
+  io.run_one();
+  EXPECT_GE(server.sockets_without_session(), 20U);
+  server.abort_all();
+  io.poll();
 }
 
 TEST(ServerContinue, a_client_that_waits_is_asked_for_its_body) {
