@@ -38,6 +38,7 @@ rocksdb::Status RocksStore::get_row(const rocksdb::ReadOptions& options, std::st
 }
 
 std::optional<std::string> RocksStore::get(std::string_view key) const {
+  row_lookups_.fetch_add(1, std::memory_order_relaxed);
   std::string value;
   if (!get_row(rocksdb::ReadOptions(), key, value).ok()) return std::nullopt;
   return value;
@@ -45,6 +46,7 @@ std::optional<std::string> RocksStore::get(std::string_view key) const {
 
 void RocksStore::write(const WriteBatch& batch) {
   if (batch.writes.empty()) return;
+  rows_written_.fetch_add(batch.writes.size(), std::memory_order_relaxed);
   rocksdb::WriteBatch rows;
   rocksdb::Status status;
   for (const Write& write : batch.writes) {

@@ -7,6 +7,7 @@
 // index, per shard, of the rows that are on the disk already. The log may be dropped only behind it.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -51,6 +52,9 @@ class RocksStore final : public Store {
 
   [[nodiscard]] std::optional<std::string> get(std::string_view key) const override;
   void write(const WriteBatch& batch) override;
+  // The number of calls of get(), and of rows that write() has put or deleted, since the store was opened.
+  [[nodiscard]] std::uint64_t row_lookups() const { return row_lookups_.load(std::memory_order_relaxed); }
+  [[nodiscard]] std::uint64_t rows_written() const { return rows_written_.load(std::memory_order_relaxed); }
 
   // Taken on the node's thread when a Read output is handed out, read wherever there is time.
   [[nodiscard]] std::shared_ptr<const ReadSnapshot> snapshot() const;
@@ -83,6 +87,8 @@ class RocksStore final : public Store {
                                                       const RangeRead& range) const;
   RocksDb& rocks_;
   const ShardCount shards_;
+  mutable std::atomic<std::uint64_t> row_lookups_{0};
+  std::atomic<std::uint64_t> rows_written_{0};
 };
 
 }  // namespace chasqui::storage

@@ -25,6 +25,21 @@ struct RocksMaker {
 };
 INSTANTIATE_TYPED_TEST_SUITE_P(Rocks, StoreConformance, RocksMaker);
 
+TEST(RocksStore, counts_lookups_and_written_rows) {
+  const TempDir directory;
+  const auto node = open_store(directory.path());
+  RocksStore& store = node->store();
+  const std::uint64_t lookups = store.row_lookups();
+  const std::uint64_t written = store.rows_written();
+  WriteBatch batch;
+  batch.put("a", "1");
+  batch.remove("b");
+  store.write(batch);
+  EXPECT_EQ(store.get("b"), std::nullopt);
+  EXPECT_EQ(store.row_lookups() - lookups, 1U);
+  EXPECT_EQ(store.rows_written() - written, 2U);
+}
+
 TEST(RocksStore, a_snapshot_does_not_see_later_writes) {
   const TempDir directory;
   const auto node = open_store(directory.path());

@@ -297,6 +297,7 @@ void Reactor::hand_over_appends() {
   std::uint64_t bytes = 0;
   for (const LogAppend& append : appends_) {
     bytes += LogThread::bytes_of(append);
+    log_entries_ += append.entries.size();
   }
   const std::uint64_t appends_handed_over = appends_.size();
   log_thread_.submit(std::exchange(appends_, {}));

@@ -209,6 +209,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   std::vector<PeerSend> peer_sends_;
   Pressure pressure_;
   std::uint64_t steps_ = 0;
+  std::uint64_t log_entries_ = 0;  // appended since the start, as a leader or a follower
   MonoTime started_;
   bool is_ready_ = false;
   bool is_stopping_ = false;

@@ -175,6 +175,9 @@ boost::json::object Reactor::stats() {
   stats["shards_led"] = node_.shards_led();
   stats["sockets_without_session"] = server_.sockets_without_session();
   stats["steps"] = steps_;
+  stats["log_entries"] = log_entries_;
+  stats["rows_written"] = store_.store().rows_written();
+  stats["row_lookups"] = store_.store().row_lookups();
   stats["memory_bytes"] = node_.memory_bytes();
   stats["log_bytes_in_flight"] = log_thread_.bytes_in_flight();
   stats["disk"] = static_cast<int>(pressure_.disk);
