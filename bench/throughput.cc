@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstdio>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,7 +65,7 @@ class Run {
     for (const auto& client : clients_) client->start();
     io_.run_for(std::chrono::seconds(30 + settings_.warm_up_s + settings_.seconds));
     if (result_.accepted_per_s == 0) {
-      return absl::DeadlineExceededError(absl::StrCat(synced_, " of ", clients_.size(), " devices came online"));
+      return absl::DeadlineExceededError(absl::StrCat(online_.size(), " of ", clients_.size(), " devices came online"));
     }
     return result_;
   }
@@ -77,8 +78,9 @@ class Run {
     } else if (const auto* received = std::get_if<client::Received>(&happening)) {
       if (UserId(received->event.sender()) != me.me().user) ++received_;
     } else if (std::holds_alternative<client::Synced>(happening)) {
+      if (!online_.insert(me.me().user).second) return;  // after a reconnect, its window is already in the outbox
       for (std::uint64_t i = 0; i < settings_.window; ++i) send(me, conversation);
-      if (++synced_ == clients_.size()) warm_up();
+      if (online_.size() == clients_.size()) warm_up();
     }
   }
 
@@ -113,7 +115,7 @@ class Run {
   boost::asio::io_context io_{1};
   boost::asio::steady_timer timer_;
   std::vector<std::unique_ptr<LoadClient>> clients_;
-  std::size_t synced_ = 0;
+  std::set<UserId> online_;
   std::uint64_t accepted_ = 0;
   std::uint64_t received_ = 0;
   Result result_;

@@ -10,7 +10,8 @@
 namespace chasqui::bench {
 namespace {
 
-std::unique_ptr<client::Client> open_client(const client::Credentials& me, const LoadClient::Retry& retry) {
+std::unique_ptr<client::Client> open_client(const client::Credentials& me, const LoadClient::Retry& retry,
+                                            const std::vector<std::string>& journal) {
   client::Config config;
   config.program = "chasqui-load";
   config.retry_base = retry.base;
@@ -18,18 +19,18 @@ std::unique_ptr<client::Client> open_client(const client::Credentials& me, const
   CHASQUI_ASSERT(::sodium_init() >= 0, "the system has a random generator");
   Seed seed{};
   ::randombytes_buf(seed.data(), seed.size());
-  auto opened = client::Client::open(me, config, seed, {});
-  CHASQUI_ASSERT(opened.ok(), "an empty journal is one");
+  auto opened = client::Client::open(me, config, seed, journal);
+  CHASQUI_ASSERT(opened.ok(), "the journal is empty or was written by a client");
   return *std::move(opened);
 }
 
 }  // namespace
 
 LoadClient::LoadClient(boost::asio::io_context& io, net::ServerList servers, const client::Credentials& me, Hear hear,
-                       const Retry& retry)
+                       const Retry& retry, const std::vector<std::string>& journal)
     : me_(me),
       hear_(std::move(hear)),
-      transport_(io, std::move(servers), open_client(me, retry),
+      transport_(io, std::move(servers), open_client(me, retry, journal),
                  net::Transport::Hooks{{},
                                        [this](client::Happening&& happening) {
                                          if (const auto* received = std::get_if<client::Received>(&happening)) {
@@ -65,6 +66,27 @@ ConversationId LoadClient::draw_group() {
 std::uint64_t LoadClient::ask_history(const ConversationId& conversation, Seq after) {
   return transport_.call([&](client::Client& client, Now now, client::Outputs& out) {
     return client.history(now, conversation, after, 200, false, out);
+  });
+}
+
+void LoadClient::mark_read(const ConversationId& conversation, Seq seq) {
+  transport_.call([&](client::Client& client, Now now, client::Outputs& out) {
+    client.mark_read(now, conversation, seq, out);
+    return 0;
+  });
+}
+
+void LoadClient::start_typing(const ConversationId& conversation) {
+  transport_.call([&](client::Client& client, Now now, client::Outputs& out) {
+    client.type(now, conversation, false, out);
+    return 0;
+  });
+}
+
+void LoadClient::watch(const std::vector<UserId>& users) {
+  transport_.call([&](client::Client& client, Now now, client::Outputs& out) {
+    client.watch(now, users, out);
+    return 0;
   });
 }
 

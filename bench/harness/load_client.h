@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/client/client.h"
 #include "net/client/transport.h"
@@ -23,8 +24,9 @@ class LoadClient {
   };
   LoadClient(boost::asio::io_context& io, net::ServerList servers, const client::Credentials& me, Hear hear)
       : LoadClient(io, std::move(servers), me, std::move(hear), Retry{}) {}
+  // `journal` is the result of client().compacted() in an earlier run, or empty for a new device.
   LoadClient(boost::asio::io_context& io, net::ServerList servers, const client::Credentials& me, Hear hear,
-             const Retry& retry);
+             const Retry& retry, const std::vector<std::string>& journal = {});
 
   void start() { transport_.start(); }
   void stop() { transport_.stop(); }
@@ -34,6 +36,9 @@ class LoadClient {
   OutboxSeq change(const ConversationId& group, const client::GroupChange& change);
   [[nodiscard]] ConversationId draw_group();
   std::uint64_t ask_history(const ConversationId& conversation, Seq after);
+  void mark_read(const ConversationId& conversation, Seq seq);
+  void start_typing(const ConversationId& conversation);
+  void watch(const std::vector<UserId>& users);
 
   [[nodiscard]] const client::Credentials& me() const { return me_; }
   [[nodiscard]] const client::Client& client() const { return transport_.client(); }

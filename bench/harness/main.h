@@ -2,9 +2,11 @@
 // read once in a build. It runs as the one whose name it is called by: build/release/bin/bench_latency is a link to it.
 #pragma once
 
+int bench_compare(int argc, char** argv);
 int bench_group(int argc, char** argv);
 int bench_idle(int argc, char** argv);
 int bench_isolation(int argc, char** argv);
 int bench_latency(int argc, char** argv);
+int bench_realistic(int argc, char** argv);
 int bench_storm(int argc, char** argv);
 int bench_throughput(int argc, char** argv);

@@ -15,6 +15,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <cstring>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <random>
@@ -24,6 +25,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -73,6 +75,10 @@ class Socket {
   }
   [[nodiscard]] bool send(std::string_view bytes) const {
     return ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(bytes.size());
+  }
+  void set_receive_timeout(std::chrono::seconds timeout) const {
+    const timeval time{timeout.count(), 0};
+    ::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &time, sizeof time);
   }
   // What there is; empty at the end.
   [[nodiscard]] std::string receive() const {
@@ -185,6 +191,8 @@ bool ServerProcess::has_ended() {
 
 absl::Status ServerProcess::wait_until_ready() {
   const auto until = Clock::now() + ready_max;
+  // says_ready() uses plain text, so a server with TLS is asked through its admin socket.
+  const bool has_tls = absl::StrContains(config_, "[tls]");
   while (Clock::now() < until) {
     if (has_ended()) {
       return absl::InternalError(absl::StrCat(program_, " ended at its start:\n", read_text(log_path())));
@@ -193,7 +201,7 @@ absl::Status ServerProcess::wait_until_ready() {
     const std::size_t colon = listen.rfind(':');
     std::uint32_t port = 0;
     if (colon != std::string::npos && absl::SimpleAtoi(listen.substr(colon + 1), &port) && port <= 65'535 &&
-        says_ready(static_cast<std::uint16_t>(port))) {
+        (has_tls ? absl::StrContains(stats(), "\"ready\":true") : says_ready(static_cast<std::uint16_t>(port)))) {
       endpoint_.port = absl::StrCat(port);
       return absl::OkStatus();
     }
@@ -266,18 +274,17 @@ std::string ServerProcess::admin(const std::string& command) const {
   std::memcpy(address.sun_path, path.c_str(), path.size() + 1);
   if (!socket.connect(reinterpret_cast<const sockaddr*>(&address), sizeof address) || !socket.send(command + "\n"))
     return "";
+  socket.set_receive_timeout(std::chrono::seconds(30));  // the server may hang
   return socket.receive();
 }
 
 std::uint64_t ServerProcess::cpu_us() const {
   if (pid_ < 0) return 0;
-  const std::string stat = read_text(absl::StrCat("/proc/", pid_, "/stat"));
-  // Fields behind the name, which may hold anything but ends in ')': utime and stime are numbers 14 and 15 of all.
-  const std::vector<std::string> fields = absl::StrSplit(stat.substr(stat.rfind(')') + 2), ' ');
-  std::uint64_t user = 0;
-  std::uint64_t system = 0;
-  if (fields.size() < 13 || !absl::SimpleAtoi(fields[11], &user) || !absl::SimpleAtoi(fields[12], &system)) return 0;
-  return (user + system) * 1'000'000 / static_cast<std::uint64_t>(::sysconf(_SC_CLK_TCK));
+  // The times in /proc have a resolution of 10 ms, which is too coarse for short rounds.
+  clockid_t clock{};
+  timespec time{};
+  if (::clock_getcpuclockid(pid_, &clock) != 0 || ::clock_gettime(clock, &time) != 0) return 0;
+  return static_cast<std::uint64_t>(time.tv_sec * 1'000'000 + time.tv_nsec / 1'000);
 }
 
 }  // namespace chasqui::bench

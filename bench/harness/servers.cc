@@ -26,7 +26,7 @@ std::int64_t number_in(const std::string& stats, const std::string& name) {
 }  // namespace
 
 Servers::Servers(const std::string& folder, const Options& options) : options_(options) {
-  const std::string program = program_folder() + "/chasquid";
+  const std::string program = options.program.empty() ? program_folder() + "/chasquid" : options.program;
   std::string peers;
   for (std::uint64_t node = 1; node <= options.nodes && options.nodes > 1; ++node) {
     absl::StrAppend(&peers, "{node = ", node, ", address = \"127.0.0.1:", free_port(), "\"}, ");
@@ -38,6 +38,10 @@ Servers::Servers(const std::string& folder, const Options& options) : options_(o
                                       "[node]\nid = ", node, "\nshards = ", options.shards, "\n");
     if (options.nodes > 1) {
       absl::StrAppend(&config, "[cluster]\nid = \"bench\"\nnodes_per_process = 1\npeers = [", peers, "]\n");
+    }
+    if (!options.tls_folder.empty()) {
+      absl::StrAppend(&config, "[tls]\ncertificate = \"", options.tls_folder, "/cert.pem\"\nkey = \"",
+                      options.tls_folder, "/key.pem\"\n");
     }
     all_.push_back(std::make_unique<ServerProcess>(program, own + "/data", options.limits, config));
   }
@@ -74,10 +78,13 @@ absl::StatusOr<std::vector<client::Credentials>> Servers::provision(std::uint64_
 net::ServerList Servers::list(std::size_t first) const {
   std::string urls;
   for (std::size_t i = 0; i < all_.size(); ++i) {
-    absl::StrAppend(&urls, urls.empty() ? "" : ",", all_[(first + i) % all_.size()]->endpoint().url());
+    net::Endpoint endpoint = all_[(first + i) % all_.size()]->endpoint();
+    endpoint.secure = !options_.tls_folder.empty();
+    absl::StrAppend(&urls, urls.empty() ? "" : ",", endpoint.url());
   }
-  const auto list = net::parse_servers(urls);
+  auto list = net::parse_servers(urls);
   CHASQUI_ASSERT(list.ok(), "the servers' own addresses are URLs");
+  if (!options_.tls_folder.empty()) list->set_ca_file(options_.tls_folder + "/cert.pem");
   return *list;
 }
 

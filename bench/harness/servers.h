@@ -17,6 +17,8 @@ class Servers {
     std::uint64_t nodes = 1;
     std::uint64_t shards = 64;
     std::string limits = "bench";
+    std::string program = {};     // empty: the chasquid next to this program
+    std::string tls_folder = {};  // contains cert.pem and key.pem for client connections; empty: no TLS
   };
   // Their data go into `folder`, which must be there.
   Servers(const std::string& folder, const Options& options);

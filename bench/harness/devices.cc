@@ -1,0 +1,73 @@
+// Connects a load generator's devices and waits for their work to finish.
+#include "bench/harness/devices.h"
+
+#include <sys/resource.h>
+
+#include <chrono>
+
+#include "absl/strings/str_cat.h"
+
+namespace chasqui::bench {
+
+absl::Status reserve_descriptors(std::size_t devices) {
+  const std::size_t needed = devices + 500;  // a server inherits the limit and also opens the files of its store
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  limit.rlim_cur = limit.rlim_max;
+  if (limit.rlim_max >= needed && ::setrlimit(RLIMIT_NOFILE, &limit) == 0) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat("this run needs ", needed, " file descriptors, but the limit is ",
+                                                   limit.rlim_max, ": raise `ulimit -Hn` or use fewer devices"));
+}
+
+void Devices::add(const Servers& servers, const client::Credentials& user, const std::vector<std::string>& journal) {
+  const std::size_t device = clients_.size();
+  const auto listener = [this, device](LoadClient&, const client::Happening& event) { on_happening(device, event); };
+  clients_.push_back(
+      std::make_unique<LoadClient>(io_, servers.list(device), user, listener, LoadClient::Retry{}, journal));
+}
+
+absl::Status Devices::connect(const std::function<bool(std::size_t)>& is_selected) {
+  constexpr std::size_t connecting_max = 200;
+  std::size_t next = 0;
+  const auto start_more = [&] {
+    for (; next < size() && connecting_.size() < connecting_max; ++next) {
+      if (is_selected && !is_selected(next)) continue;
+      connecting_.push_back(next);
+      clients_[next]->start();
+    }
+    return size() - next + connecting_.size();
+  };
+  absl::Status status = wait(start_more, "devices did not come online");
+  if (status.ok() || connecting_.empty()) return status;
+  return absl::UnavailableError(
+      absl::StrCat(status.message(), "; connection status: ", clients_[connecting_.front()]->last_error().ToString()));
+}
+
+void Devices::disconnect() {
+  for (const auto& client : clients_) client->stop();
+  io_.poll();
+}
+
+absl::Status Devices::wait(const std::function<std::size_t()>& remaining, std::string_view problem) {
+  std::chrono::steady_clock::time_point deadline;
+  std::size_t previous = 0;
+  while (refusal_.ok()) {
+    const std::size_t count = remaining();
+    if (count == 0) break;
+    const auto time = std::chrono::steady_clock::now();
+    if (count != std::exchange(previous, count)) deadline = time + std::chrono::seconds(30);
+    if (time > deadline) return absl::DeadlineExceededError(absl::StrCat(count, " ", std::string(problem)));
+    io_.run_for(std::chrono::milliseconds(5));
+  }
+  return refusal_;
+}
+
+void Devices::on_happening(std::size_t device, const client::Happening& happening) {
+  if (std::holds_alternative<client::Synced>(happening)) std::erase(connecting_, device);
+  if (const auto* refused = std::get_if<client::SendRefused>(&happening)) {
+    refusal_.Update(absl::InternalError(absl::StrCat("the server refused a message: ", refused->status.ToString())));
+  }
+  if (listener_) listener_(device, happening);
+}
+
+}  // namespace chasqui::bench

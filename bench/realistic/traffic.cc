@@ -1,0 +1,132 @@
+// Schedules the messages of bench_realistic and checks their delivery.
+#include "bench/realistic/traffic.h"
+
+#include <boost/asio/steady_timer.hpp>
+#include <charconv>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
+
+namespace chasqui::bench::realistic {
+namespace {
+
+constexpr std::chrono::seconds typing_time{1};
+constexpr std::chrono::seconds reading_time{1};
+constexpr std::size_t messages_per_open_chat = 10;
+
+}  // namespace
+
+Traffic::Traffic(const Options& options, const Population& population, std::vector<ConversationId> groups,
+                 Devices& devices)
+    : options_(options), population_(population), groups_(std::move(groups)), devices_(devices) {}
+
+void Traffic::start(Clock::time_point measure_from, Clock::time_point measure_until) {
+  measure_from_ = measure_from;
+  measure_until_ = measure_until;
+  devices_.set_listener([this](std::size_t device, const client::Happening& event) { on_happening(device, event); });
+  plan_messages(Clock::now() + lead_time);
+}
+
+absl::Status Traffic::finish() {
+  is_stopped_ = true;
+  CHASQUI_TRY(devices_.wait([this] { return messages_.size() - counts_.accepted; }, "messages were not accepted"));
+  CHASQUI_TRY(devices_.connect([](std::size_t user) { return !Population::is_online(user); }));
+  CHASQUI_TRY(devices_.wait([this] { return deliveries_expected_ - counts_.deliveries; }, "deliveries were lost"));
+  return failure_;
+}
+
+void Traffic::schedule(Clock::time_point time, std::function<void()> action) {
+  const auto timer = std::make_shared<boost::asio::steady_timer>(devices_.io(), time);
+  timer->async_wait([timer, action = std::move(action)](boost::system::error_code) { action(); });
+}
+
+// Plans the message that is due at `due` and all others within the lead time, then schedules the next call.
+void Traffic::plan_messages(Clock::time_point due) {
+  if (is_stopped_) return;
+  std::exponential_distribution<double> gap_s(static_cast<double>(options_.messages_per_s));
+  for (const auto horizon = Clock::now() + lead_time; due <= horizon;) {
+    const std::size_t id = messages_.size();
+    const Message& message = messages_.emplace_back(draw_message(due));
+    deliveries_expected_ += message.recipients.size();
+    const std::size_t watcher = message.recipients.front();
+    if (id % messages_per_open_chat == 0 && Population::is_online(watcher)) {
+      devices_[watcher].watch({devices_.user(message.sender)});
+      schedule(due + reading_time, [this, watcher] { devices_[watcher].watch({}); });
+    }
+    schedule(due - typing_time, [this, &message] { devices_[message.sender].start_typing(message.chat); });
+    schedule(due, [this, id] { send(id); });
+    due += std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(gap_s(random_)));
+  }
+  schedule(due - lead_time, [this, due] { plan_messages(due); });
+}
+
+Traffic::Message Traffic::draw_message(Clock::time_point due) {
+  ConversationId chat;
+  Population::Members members;
+  if (random_() % 100 < options_.group_percent) {
+    const std::size_t group = random_() % groups_.size();
+    members = population_.group_members(group);
+    chat = groups_[group];
+  } else {
+    members = population_.direct_members(random_() % population_.direct_chats);
+    chat = ConversationId::direct(devices_.user(members[0]), devices_.user(members[1]));
+  }
+  const std::size_t drawn = members[random_() % members.size()];
+  const std::size_t sender = Population::is_online(drawn) ? drawn : members.front();
+  std::erase(members, sender);
+  return {due, chat, sender, std::move(members)};
+}
+
+void Traffic::send(std::size_t id) {
+  const Message& message = messages_[id];
+  record(message, latencies_.sent);
+  const OutboxSeq number = devices_[message.sender].send(message.chat, message_text(random_, absl::StrCat(id)));
+  unaccepted_[{message.sender, message.chat, number}] = id;
+}
+
+void Traffic::on_happening(std::size_t device, const client::Happening& happening) {
+  if (const auto* accepted = std::get_if<client::SendAccepted>(&happening)) {
+    if (const auto entry = unaccepted_.extract({device, accepted->conversation, accepted->outbox_seq})) {
+      ++counts_.accepted;
+      record(messages_[entry.mapped()], latencies_.accepted);
+    }
+  } else if (const auto* received = std::get_if<client::Received>(&happening)) {
+    if (UserId(received->event.sender()) != devices_.user(device)) on_received(device, *received);
+  } else if (const auto* marks = std::get_if<client::MarksMoved>(&happening)) {
+    if (marks->user != devices_.user(device)) ++counts_.receipts;
+  } else if (std::holds_alternative<client::ReceiptsCounted>(happening)) {
+    ++counts_.receipts;
+  } else if (std::holds_alternative<client::TypingHeard>(happening)) {
+    ++counts_.typing;
+  } else if (std::holds_alternative<client::Disconnected>(happening)) {
+    failure_.Update(
+        absl::UnavailableError(absl::StrCat("device ", device, " lost its connection: try a lower --rate")));
+  }
+}
+
+void Traffic::on_received(std::size_t device, const client::Received& received) {
+  std::size_t id = messages_.size();
+  if (client::Payload payload; payload.ParseFromString(received.event.payload())) {
+    std::from_chars(payload.text().data(), payload.text().data() + payload.text().size(), id);
+  }
+  const Seq seq(received.event.seq());
+  if (id >= messages_.size() || std::erase(messages_[id].recipients, device) == 0) {
+    failure_.Update(absl::DataLossError(absl::StrCat("device ", device, " received an unexpected or duplicate event: ",
+                                                     received.conversation.hex(), "/", seq.value())));
+    return;
+  }
+  ++counts_.deliveries;
+  if (!Population::is_online(device)) return;
+  record(messages_[id], latencies_.delivered);
+  schedule(Clock::now() + reading_time,
+           [this, device, id, seq] { devices_[device].mark_read(messages_[id].chat, seq); });
+}
+
+void Traffic::record(const Message& message, std::vector<double>& latencies) const {
+  if (message.due < measure_from_ || message.due >= measure_until_) return;
+  latencies.push_back(std::chrono::duration<double, std::milli>(Clock::now() - message.due).count());
+}
+
+}  // namespace chasqui::bench::realistic

@@ -1,0 +1,91 @@
+// The open-loop traffic of bench_realistic.
+//
+// Messages arrive as a Poisson process, whatever the server does, in chats that are chosen uniformly. Latency counts
+// from the scheduled time, so a stall of the server or the generator is never hidden. The sender starts typing 1 s
+// before each message, and online recipients read it 1 s after it arrives. For one message in ten, another member has
+// the chat open, and so watches the sender's presence and typing.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <map>
+#include <random>
+#include <tuple>
+#include <vector>
+
+#include "bench/harness/devices.h"
+#include "bench/realistic/population.h"
+
+namespace chasqui::bench::realistic {
+
+class Traffic {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  // A message is planned this long before it is sent.
+  static constexpr std::chrono::seconds lead_time{2};
+
+  struct Options {
+    std::size_t messages_per_s = 1000;
+    std::size_t group_percent = 20;
+  };
+  // What the devices have seen since the start.
+  struct Counts {
+    std::size_t accepted = 0;
+    std::size_t deliveries = 0;
+    std::size_t receipts = 0;
+    std::size_t typing = 0;
+  };
+  // Milliseconds since the scheduled time, for the messages that were scheduled in the measured period.
+  struct Latencies {
+    std::vector<double> sent;  // the generator's own delay
+    std::vector<double> accepted;
+    std::vector<double> delivered;  // one value per online recipient
+  };
+
+  Traffic(const Options& options, const Population& population, std::vector<ConversationId> groups, Devices& devices);
+
+  // The traffic flows while the caller runs the devices' event loop.
+  void start(Clock::time_point measure_from, Clock::time_point measure_until);
+  // Stops the traffic and connects the offline users. Fails unless every message has reached each of its recipients
+  // exactly once and no device has lost its connection.
+  [[nodiscard]] absl::Status finish();
+
+  [[nodiscard]] const Counts& counts() const { return counts_; }
+  [[nodiscard]] Latencies& latencies() { return latencies_; }
+
+ private:
+  struct Message {
+    Clock::time_point due;
+    ConversationId chat;
+    std::size_t sender = 0;
+    Population::Members recipients;  // those who have not received it yet
+  };
+
+  void schedule(Clock::time_point time, std::function<void()> action);
+  void plan_messages(Clock::time_point due);
+  [[nodiscard]] Message draw_message(Clock::time_point due);
+  void send(std::size_t id);
+  void on_happening(std::size_t device, const client::Happening& happening);
+  void on_received(std::size_t device, const client::Received& received);
+  void record(const Message& message, std::vector<double>& latencies) const;
+
+  Options options_;
+  Population population_;
+  std::vector<ConversationId> groups_;
+  Devices& devices_;
+  std::mt19937_64 random_{1};
+  Clock::time_point measure_from_;
+  Clock::time_point measure_until_;
+  bool is_stopped_ = false;
+  std::deque<Message> messages_;  // by ID, which is the start of the text
+  std::map<std::tuple<std::size_t, ConversationId, OutboxSeq>, std::size_t> unaccepted_;  // IDs
+  std::size_t deliveries_expected_ = 0;
+  absl::Status failure_;
+  Counts counts_;
+  Latencies latencies_;
+};
+
+}  // namespace chasqui::bench::realistic
