@@ -28,7 +28,7 @@ INSTANTIATE_TYPED_TEST_SUITE_P(Rocks, StoreConformance, RocksMaker);
 TEST(RocksStore, counts_lookups_and_written_rows) {
   const TempDir directory;
   const auto node = open_store(directory.path());
-  RocksStore& store = node->store();
+  storage::RocksStore& store = node->store();
   const std::uint64_t lookups = store.row_lookups();
   const std::uint64_t written = store.rows_written();
   WriteBatch batch;
