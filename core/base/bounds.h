@@ -139,11 +139,13 @@
   X(rate_entries_max, 100000, 100000, "entries",                                                                       \
     "Rate-limit buckets kept in memory. The fullest buckets are evicted first.")                                       \
   X(forward_device_burst, 5, 1000000, "forwards",                                                                      \
-    "Burst of forwarded messages per device. A message that was already forwarded 5 times counts as 5. Excess "        \
+    "Burst of forwards per device. Messages to the same conversation within a minute count as one, but each message "  \
+    "that was already forwarded 5 times counts as 5. Excess "                                                          \
     "requests fail with RESOURCE_EXHAUSTED.")                                                                          \
   X(forward_device_refill_ms, 12000, 1, "ms per forward", "Refill interval of `forward_device_burst`.")                \
   X(setting_device_burst, 60, 1000000, "requests",                                                                     \
-    "Burst of HideEvents, SetGate, SetPrivacy, SetProfile and device management requests per device. Excess requests " \
+    "Burst of HideEvents, ChangeChat, SetGate, SetPrivacy, SetProfile and device management requests per device. "     \
+    "Excess requests "                                                                                                 \
     "fail with RESOURCE_EXHAUSTED.")                                                                                   \
   X(setting_device_refill_ms, 1000, 1, "ms per request", "Refill interval of `setting_device_burst`.")                 \
   X(ephemeral_device_burst, 10, 1000000, "requests",                                                                   \

@@ -288,9 +288,11 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
       const std::uint32_t forwards = forwards_in(frame.send().payload());
       const std::uint64_t steps = forwards == 0 ? 0 : forwards > bounds::forwards_viral ? bounds::forwards_viral : 1;
       const Rate rate = Rate::per_token_ms(limits_.forward_device_burst, limits_.forward_device_refill_ms);
-      if (steps > 0 && !take(session.forwards, rate, LimitId::forward_device_burst, "forwards",
-                             std::min(steps, limits_.forward_device_burst))) {
-        return false;
+      if (steps > 1 || (steps == 1 && !session.forward_targets.contains(now.mono, frame.send().conversation()))) {
+        if (!take(session.forwards, rate, LimitId::forward_device_burst, "forwards",
+                  std::min(steps, limits_.forward_device_burst)))
+          return false;
+        session.forward_targets.add(now.mono, frame.send().conversation());
       }
       return take_group_creation(frame.send()) &&
              take(session.sends, Rate::per_token_ms(limits_.send_device_burst, limits_.send_device_refill_ms),

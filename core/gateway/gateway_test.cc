@@ -138,6 +138,21 @@ TEST_F(GatewayTest, what_went_through_many_hands_is_forwarded_to_one_at_a_time) 
   EXPECT_TRUE(forward(5)) << "five times before: the sixth goes to several still";
 }
 
+TEST_F(GatewayTest, a_selection_that_is_forwarded_to_one_conversation_counts_once) {
+  log_in(1, 7);
+  client::Payload payload;
+  payload.set_text("look");
+  payload.set_forwards(1);
+  const std::size_t before = requests.size();
+  for (std::uint64_t i = 0; i < 60; ++i) {
+    client::ClientFrame one;
+    one.mutable_send()->set_conversation(ConversationId::direct(UserId(7), UserId(10 + i % 6)).str());
+    one.mutable_send()->set_payload(payload.SerializeAsString());
+    frame(1, one);
+  }
+  EXPECT_EQ(requests.size() - before, 50U) << "only the sixth conversation is refused";
+}
+
 TEST_F(GatewayTest, typing_over_its_rate_is_dropped_in_silence_and_expects_no_answer) {
   log_in(1, 7);
   const std::size_t before = sent(1).size();

@@ -18,6 +18,7 @@
 #include "core/base/index_marks.h"
 #include "core/base/now.h"
 #include "core/gateway/bucket.h"
+#include "core/gateway/forward_targets.h"
 #include "proto/client.pb.h"
 
 namespace chasqui::gateway {
@@ -148,6 +149,7 @@ struct Session {
   Bucket acks;
   Bucket pages;
   Bucket forwards;
+  ForwardTargets forward_targets;
   Bucket settings;
   Bucket ephemerals;
   std::vector<UserId> watched;   // ascending: presence and typing of others are not for it

@@ -1,0 +1,36 @@
+// The conversations that a session has recently forwarded to. The limit on forwards slows the spread of a message to
+// many conversations, so a selection of messages for one conversation counts once.
+#pragma once
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/base/now.h"
+
+namespace chasqui::gateway {
+
+class ForwardTargets {
+ public:
+  [[nodiscard]] bool contains(MonoTime now, std::string_view conversation) const {
+    return std::ranges::any_of(targets_, [&](const Target& target) {
+      return now < target.until && target.conversation.bytes() == conversation;
+    });
+  }
+
+  void add(MonoTime now, std::string_view conversation) {
+    constexpr std::size_t targets_max = 16;
+    if (targets_.size() == targets_max) targets_.erase(targets_.begin());
+    if (const auto id = ConversationId::parse(conversation)) targets_.push_back({*id, now + seconds(60)});
+  }
+
+ private:
+  struct Target {
+    ConversationId conversation;
+    MonoTime until;
+  };
+  std::vector<Target> targets_;
+};
+
+}  // namespace chasqui::gateway
