@@ -287,6 +287,7 @@ std::optional<std::uint32_t> parse_seconds(std::string_view typed, std::uint32_t
     case 'm': unit = 60; break;
     case 'h': unit = 3'600; break;
     case 'd': unit = 86'400; break;
+    case 'w': unit = 604'800; break;
     default: return std::nullopt;
   }
   std::uint32_t count = 0;
