@@ -37,6 +37,9 @@ test('markers_format_text', () => {
     '*مرحبًا*، _بك_': 'strong⟨مرحبًا⟩، em⟨بك⟩',
     '注意：*重要*。运行`ls`吧': '注意：strong⟨重要⟩。运行code⟨ls⟩吧',
     '❤️*🦙*👍🏽': '❤️strong⟨🦙⟩👍🏽',
+    '_thanks @ana_.': 'em⟨thanks @ana⟩.',
+    '_thanks @ana__': 'em⟨thanks @ana_⟩',
+    '_ask @ana_ today_': 'em⟨ask @ana_ today⟩',
     '*https://a.example/b_c*, *@ana_*': 'strong⟨https://a.example/b_c⟩, strong⟨@ana_⟩',
     '> *a*\r\n>\r\n> b\r\nc': 'blockquote⟨strong⟨a⟩\n\nb⟩|c',
     '- a\n* _b_\n3. c\n٤. d': 'ul⟨a\nem⟨b⟩⟩|ol⟨c\nd⟩',
@@ -52,7 +55,7 @@ test('ordinary_uses_of_markers_stay_as_typed', () => {
     ...['snake_case_name', '_private_name', '__init__', '**a**', 'ملف_جديد_هنا', '𠮷_a_', 'e\u0301_a_'],
     ...['2*3*4', '2 * 3 * 4', '(a+b)*c*(d)', '长*宽*高', '~5 or ~6', '-5', '3.14', '2024. A year', '>5', '>', '- '],
     ...['*.js and *.ts', 'src/*/lib/*', '~/a:~/b', '/* a */', 'don`t and won`t', '```open', '``````', '*a\nb*'],
-    ...['https://a.example/_b_/(_c_)?_d_&e,*f*', 'a.example/?_b_', '@_ana_ @beto_', '_hi @ana_', 'a_b_@c.example'],
+    ...['https://a.example/_b_/(_c_)?_d_&e,*f*', 'a.example/?_b_', '@_ana_ @beto_', 'a_b_@c.example'],
     ...['¯\\_(ツ)_/¯', '^_^ hi ^_^', '*_*', '*️⃣ or*️⃣', '<b>a</b>', '', '\n\na\n'],
   ];
   for (const text of examples) assert.equal(outline(text), text);

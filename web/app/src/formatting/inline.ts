@@ -25,6 +25,7 @@ class LineParser {
   readonly #nodes: Inline[] = [];
   readonly #open: { marker: string; index: number; end: number }[] = []; // `index` is the marker's place in #nodes
   #consumed = 0;
+  #lastUnderscore: number | undefined;
   #contentEnd = 0; // the end of the latest text that is not a marker
 
   constructor(
@@ -38,6 +39,7 @@ class LineParser {
       tokens.lastIndex = position;
       const match = tokens.exec(line);
       if (!match) break;
+      if (match[0].startsWith('@')) tokens.lastIndex = this.#handleEnd(match.index, tokens.lastIndex);
       const marker = match.groups?.['marker'] ?? '';
       const style = styles[marker];
       if (match.index > position || !marker) this.#contentEnd = match.index + (marker ? 0 : 1);
@@ -48,6 +50,12 @@ class LineParser {
     return joinText([...this.#nodes, line.slice(this.#consumed)]);
   }
 
+  // A handle gives up its final underscore if no later one can close the italics, as in _thanks @ana_.
+  #handleEnd(start: number, end: number): number {
+    const at = (this.#lastUnderscore ??= this.line.lastIndexOf('_'));
+    const closes = at > start && at < end && /^\.*$/.test(this.line.slice(at + 1, end));
+    return closes && this.#open.some(({ marker }) => marker === '_') ? at : end;
+  }
   #style(marker: string, tag: Style, at: number): void {
     const depth = this.#open.findIndex((one) => one.marker === marker);
     const opener = this.#open[depth];
