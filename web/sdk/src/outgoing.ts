@@ -172,6 +172,14 @@ export class Outgoing {
       if (detachFromLost(payload, last)) sent.payload = toBinary(PayloadSchema, payload);
     }
   }
+  // Mirrors the mentions that the core adds for the @handles in a queued message's text.
+  addMentions(place: Place, users: bigint[]): void {
+    const sent = this.#sending.get(keyOf(place));
+    if (!sent) return;
+    const payload = fromBinary(PayloadSchema, sent.payload);
+    payload.mentions = [...new Set([...payload.mentions, ...users])];
+    sent.payload = toBinary(PayloadSchema, payload);
+  }
   giveUp(place: Place): boolean {
     const message = { conversation: idBytes(place.conversation), outboxSeq: BigInt(place.outboxSeq) };
     const { isDone } = this.#owner.transport.call({ case: 'giveUp', value: message });
@@ -184,8 +192,9 @@ export class Outgoing {
   // Returns what it said, if that is known.
   accepted(place: Place, seq: number, timeMs: number): Payload | undefined {
     const payload = this.#forget(place);
-    const uploaded = payload?.content.case === 'files' ? { payload: toBinary(PayloadSchema, payload) } : {};
-    this.#owner.tell({ kind: 'accepted', ...place, seq, timeMs, ...uploaded });
+    const hasAdditions = payload && (payload.content.case === 'files' || payload.mentions.length > 0);
+    const completed = hasAdditions ? { payload: toBinary(PayloadSchema, payload) } : {};
+    this.#owner.tell({ kind: 'accepted', ...place, seq, timeMs, ...completed });
     return payload;
   }
   refused({ conversation, outboxSeq }: SentBytes, status: { code: Code; message: string } | undefined): void {

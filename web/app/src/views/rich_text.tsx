@@ -9,6 +9,7 @@ import { texts } from '../i18n.js';
 import { findSpans, type Span } from '../links.js';
 import { attempt, showPerson } from '../place.js';
 import { highlightedWords } from '../search.js';
+import { watch } from '../watch.js';
 import { highlight } from './highlight.js';
 
 const shownAtOnce = 2_500; // characters
@@ -91,6 +92,7 @@ function link(span: Span, label: ComponentChild[]): JSX.Element {
 export function RichText({ text, message }: { text: string; message: Message }): JSX.Element {
   const words = highlightedWords.value;
   const [isExpanded, setExpanded] = useState(text.length <= shownAtOnce * 1.2);
+  watch(message); // An own message gets its mentions when it is accepted.
   const hasMentions = message.mentions.length > 0;
   const { content, isParagraph, isTruncated } = useMemo(() => {
     const isWhole = isExpanded || (words !== '' && (matchRanges(text, words)[0]?.end ?? 0) > shownAtOnce);
