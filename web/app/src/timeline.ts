@@ -122,7 +122,9 @@ export class Timeline {
         this.#show([...found, ...this.#ownAfter(found)]);
         // Messages that arrived during this load are not read, even though firstUnread() did not see them.
         const readUpTo = conversation.unread === 0 ? (found.at(-1)?.number ?? 0) : lastBefore;
-        read.start(unread, readUpTo, typeof where === 'number');
+        // Going to the end passes everything before the last page, even if that page has only own messages.
+        const passed = where === 'end' ? (found[0]?.number ?? 0) : 0;
+        read.start(unread, Math.max(readUpTo, passed), typeof where === 'number');
         this.isAtEnd = !number;
         if (where === 'end') read.skip(found);
         this.target.value = number ? { kind: where === 'unread' ? 'unread' : kind, number } : { kind: 'end' };

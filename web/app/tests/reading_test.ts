@@ -104,6 +104,29 @@ test('clearing_elsewhere_empties_the_chat_its_selection_and_its_storage', async 
   await ana.sees('a fresh start');
 });
 
+test('sending_reads_the_messages_before_a_page_of_own_ones', async () => {
+  await scene.open('beto');
+  const incoming = await accepted(Array.from({ length: 45 }, (_, i) => scene.choir.send(`question ${i}`)));
+  const elsewhere = await scene.anaElsewhere.conversation(scene.choir.id);
+  await accepted(Array.from({ length: 40 }, (_, i) => elsewhere.send(`answer ${i}`)));
+  await scene.row('answer 39').click();
+  await ana.sees('question 0');
+  await ana.write('~ask @beto~ *solved*');
+  await until(() => incoming.at(-1)?.state === 'read');
+});
+
+test('the_sender_sees_a_mention_as_a_link_in_its_style', async () => {
+  const mention = scene.bubble('solved').locator('.mention');
+  assert.match(await mention.evaluate((link) => getComputedStyle(link).textDecorationLine), /line-through/);
+});
+
+test('search_results_omit_formatting_markers', async () => {
+  await page.getByRole('searchbox').fill('solved');
+  const result = await page.locator('.found .row-last').textContent();
+  await page.keyboard.press('Escape');
+  assert.equal(result, 'ask @beto solved');
+});
+
 test('a_deleted_photo_leaves_the_gallery_and_its_quote', async () => {
   const sent = await scene.choir.send('', { files: [{ name: 'sea.png', data: sea() }] }).until('accepted');
   sent.reply('so blue');

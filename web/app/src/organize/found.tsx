@@ -5,6 +5,7 @@ import { useLayoutEffect } from 'preact/hooks';
 
 import { isCalled } from '../called.js';
 import { conversations } from '../chat_list.js';
+import { stripFormatting } from '../formatting/strip.js';
 import { texts } from '../i18n.js';
 import { attempt, parseAddress, sheet, show, showPerson } from '../place.js';
 import { useSearch } from '../search.js';
@@ -95,7 +96,7 @@ export function Found({ words, done }: { words: string; done: () => void }): JSX
       {messages && messages.length > 0 && <h2>{t.messages}</h2>}
       {messages?.map((message) => (
         <MessageRow key={`${message.conversation.id}/${String(message.number)}`} message={message}>
-          {excerpt(message.searchText, words)}
+          {excerpt(stripFormatting(message.searchText), words)}
         </MessageRow>
       ))}
       {!address && known.length === 0 && people?.length === 0 && messages?.length === 0 && (
