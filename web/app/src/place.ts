@@ -43,6 +43,8 @@ export const pinned = signal<Message[]>([]); // in the open conversation
 export const moderatedGroup = signal<Conversation | undefined>(undefined); // the open group, if the user is its admin
 export const notice = signal(''); // says in a line what has happened
 
+const progressDelayMs = 300;
+
 let noticeTimer: ReturnType<typeof setTimeout> | undefined;
 
 export function tell(text: string): void {
@@ -61,6 +63,17 @@ export function attempt(action: Promise<unknown>, done = ''): void {
     (error: unknown) => {
       tell(reasonOf(error));
     },
+  );
+}
+// Like attempt(), and shows `text` for as long as a slow action runs, unless a newer notice replaces it.
+export function attemptWithProgress(action: Promise<unknown>, text: string): void {
+  tell('');
+  const timer = setInterval(() => (notice.value ||= text), progressDelayMs);
+  attempt(
+    action.finally(() => {
+      clearInterval(timer);
+      if (notice.value === text) notice.value = '';
+    }),
   );
 }
 

@@ -109,6 +109,7 @@ test('a_reply_a_reaction_an_edit_and_a_deletion_are_seen_by_both', async () => {
   await ana.choose('from the tunnel', 'Delete for everyone');
   await ana.confirm('Delete for everyone');
   await beto.sees('This message was deleted.');
+  await ana.click('Not now');
   await ana.click('Dismiss');
   await ana.isAccessible('chat');
   await beto.isAccessible('chat on a phone');

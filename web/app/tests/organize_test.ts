@@ -25,6 +25,16 @@ async function closeDialog(): Promise<void> {
   await page.locator('dialog').waitFor({ state: 'detached' });
 }
 
+test('the_storage_hint_waits_for_the_notification_offer_which_reports_a_failure', async () => {
+  await page.context().grantPermissions(['notifications']);
+  await page.locator('.push-offer').waitFor();
+  const hintsBefore = await page.locator('.storage-hint').count();
+  await ana.click('Turn on notifications');
+  await page.locator('.storage-hint').waitFor();
+  await ana.reads('This browser couldn’t set up push');
+  assert.equal(hintsBefore, 0);
+});
+
 test('a_chat_is_pinned_by_keyboard_and_unpinned_by_a_long_press', async () => {
   await lists(['Choir', 'beto']);
   await page.locator('nav .row').first().focus();
@@ -152,6 +162,46 @@ test('new_chat_finds_a_deleted_group_and_a_pasted_link', async () => {
   await inDialog('Message @carla').click();
   await page.locator('.chat[aria-label=carla]').waitFor();
   await scene.back(1);
+});
+
+test('replying_removes_an_unread_mark_from_another_device', async () => {
+  await scene.open('Choir');
+  const choir = await elsewhere(scene.choir);
+  await choir.markUnread();
+  await page.locator('nav .badge.is-dot').waitFor();
+  await ana.write('done');
+  await until(() => !choir.settings.isMarkedUnread);
+  await scene.back(1);
+});
+
+test('archiving_moves_the_keyboard_focus_to_the_nearest_chat', async () => {
+  await choose('Choir', 'Archive chat');
+  await page.locator('nav .row:focus', { hasText: 'beto' }).waitFor();
+  const choir = await elsewhere(scene.choir);
+  await until(() => choir.settings.isArchived);
+  await choir.unarchive();
+});
+
+test('a_slow_clear_shows_a_notice_until_it_ends', async () => {
+  await choose('Choir', 'Clear chat');
+  // Keeps the databases busy, as erasing a long chat does.
+  const storage = await page.evaluateHandle(async () => {
+    const state = { isBusy: true };
+    for (const { name = '' } of await indexedDB.databases()) {
+      const request = indexedDB.open(name);
+      await new Promise((resolve) => (request.onsuccess = resolve));
+      const names = [...request.result.objectStoreNames];
+      const store = request.result.transaction(names, 'readwrite').objectStore(names[0] ?? '');
+      const hold = (): void => void (state.isBusy && (store.get(0).onsuccess = hold));
+      hold();
+      request.result.close();
+    }
+    return state;
+  });
+  await ana.confirm('Clear chat');
+  const notice = page.getByText('Deleting messages…');
+  await notice.waitFor().finally(() => storage.evaluate((state) => (state.isBusy = false)));
+  await notice.waitFor({ state: 'detached' });
 });
 
 test('a_password_is_shown_on_request_until_its_form_is_submitted', async () => {

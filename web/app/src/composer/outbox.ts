@@ -14,6 +14,7 @@ import { fromStored, type StoredPreview } from '../link_preview/stored.js';
 import { outboxPrefix } from '../local_data.js';
 import { findMessage, isErased, isErasedAt } from '../message_lookup.js';
 import { rememberOwn } from '../pictures.js';
+import { attempt } from '../place.js';
 import { attachmentsOf, prepare } from '../prepare_files.js';
 import { reasonOf } from '../reason.js';
 import { raiseList } from '../session.js';
@@ -220,4 +221,6 @@ export function startOutbox(account: Account, recovered: Message[]): () => void 
 export function submit(conversation: Conversation, submission: Partial<Submission>): void {
   if (!outbox) throw new Error('cannot send a message before startOutbox() has run');
   outbox.add(conversation, { text: '', files: [], ...submission });
+  // Another device may have marked the chat while it was open here.
+  if (conversation.settings.isMarkedUnread) attempt(conversation.markUnread(false));
 }

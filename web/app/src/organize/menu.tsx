@@ -7,7 +7,7 @@ import { discardDraft } from '../composer/draft.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { hasLeft, isOwnNotes, titleOf } from '../people.js';
-import { attempt, open, sheet, show, type MenuItem, type Sheet } from '../place.js';
+import { attempt, attemptWithProgress, open, sheet, show, type MenuItem, type Sheet } from '../place.js';
 import { raiseList } from '../session.js';
 import { fullTime } from '../times.js';
 import { closeSheet, Dialog } from '../views/dialog.js';
@@ -51,14 +51,15 @@ function settingItems(chat: Conversation): (MenuItem | false)[] {
 function itemsOf(chat: Conversation): MenuItem[] {
   const t = organizeTexts();
   const title = `\u2068${titleOf(chat)}\u2069`; // isolates a name that has the other writing direction
-  const clear = (): void => attempt(chat.clearChat().then(raiseList));
+  const clear = (): void => attemptWithProgress(chat.clearChat().then(raiseList), t.clearing);
   const remove = (): void => {
     closeIfOpen(chat);
-    attempt(
+    attemptWithProgress(
       chat
         .deleteChat()
         .then(() => discardDraft(chat))
         .then(raiseList),
+      t.clearing,
     );
   };
   const deleteMeans = t.deleteMeans(title) + (chat.isGroup && !hasLeft(chat) ? ` ${t.staysInGroup}` : '');

@@ -24,6 +24,7 @@ const en = {
   archive: 'Archive chat',
   unarchive: 'Unarchive chat',
   clear: 'Clear chat',
+  clearing: 'Deleting messages…',
   clearMeans: (name: string): string =>
     `All messages in “${name}”, including starred ones, will be deleted from all your devices. Others keep them.`,
   delete: 'Delete chat',
@@ -72,6 +73,7 @@ const es: typeof en = {
   archive: 'Archivar chat',
   unarchive: 'Desarchivar chat',
   clear: 'Vaciar chat',
+  clearing: 'Eliminando mensajes…',
   clearMeans: (name) =>
     `Los mensajes de «${name}», incluso los destacados, se eliminarán de tus dispositivos, pero no para los demás.`,
   delete: 'Eliminar chat',
@@ -120,6 +122,7 @@ const ar: typeof en = {
   archive: 'أرشفة الدردشة',
   unarchive: 'إلغاء أرشفة الدردشة',
   clear: 'مسح محتوى الدردشة',
+  clearing: 'جارٍ حذف الرسائل…',
   clearMeans: (name) => `ستُحذف كل رسائل «${name}»، ومنها المميّزة بنجمة، من جميع أجهزتك. ستبقى لدى الآخرين.`,
   delete: 'حذف الدردشة',
   deleteMeans: (name) => `ستُحذف لديك دردشة «${name}» ورسائلها ومسودتك. ستبقى الرسائل لدى الآخرين.`,

@@ -1,9 +1,11 @@
 // Offers notifications once the user has a chat, until they decide. The browser's own prompt appears only on a click.
+import { effect } from '@preact/signals';
 import type { JSX } from 'preact';
 
 import { attempt, tell } from '../place.js';
 import { listVersion, session } from '../session.js';
-import { choice, permission, setNotifies } from './preferences.js';
+import { choice, notifies, permission, setNotifies } from './preferences.js';
+import { pushState } from './subscription.js';
 import { pushTexts } from './texts.js';
 
 function hasChat(): boolean {
@@ -11,16 +13,28 @@ function hasChat(): boolean {
   return session.value.state === 'in' && session.value.account.conversations.some((one) => one.lastActivity);
 }
 
+// The offer is gone by then, and the user would otherwise rely on pushes that never arrive.
+function reportSetupFailure(): void {
+  effect(function (this: { dispose: () => void }) {
+    const { kind } = pushState.value;
+    if (notifies.value && ['off', 'pending', 'offline'].includes(kind)) return;
+    this.dispose();
+    if (notifies.value && kind !== 'active') tell(pushTexts().states[kind]);
+  });
+}
+
 async function turnOn(): Promise<void> {
   await setNotifies(true);
   if (permission.value === 'denied') tell(pushTexts().denied);
+  else reportSetupFailure();
 }
 
-export function NotificationOffer(): JSX.Element | null {
+// Shows `otherwise` if there is nothing to offer, so that the user sees one banner at a time.
+export function NotificationOffer({ otherwise }: { otherwise: JSX.Element }): JSX.Element {
   const t = pushTexts();
   const canAsk = permission.value === 'default' || permission.value === 'granted';
   const isIosTab = permission.value === 'unsupported' && 'standalone' in navigator && navigator.standalone === false;
-  if (choice.value !== null || !(canAsk || isIosTab) || !hasChat()) return null;
+  if (choice.value !== null || !(canAsk || isIosTab) || !hasChat()) return otherwise;
   return (
     <div class="push-offer">
       <p>{canAsk ? t.offer : t.install}</p>

@@ -1,7 +1,7 @@
 // A list of any length: only the rows in sight exist. All are of one height, given in rem, so that they grow with the
 // text. The arrow keys go from row to row; one of them is reached by Tab.
 import type { ComponentChildren, JSX } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 const spare = 12; // rows beyond what is seen: the browser scrolls on while others are drawn
 const few = 3; // that are drawn at once
@@ -54,6 +54,12 @@ export function Rows<Item>({ items, keyOf, rem, label, render }: Props<Item>): J
   const first = Math.max(0, Math.floor(view.top / unit) - spare);
   const last = Math.min(items.length, Math.ceil((view.top + view.height) / unit) + spare);
   const reached = Math.min(Math.max(active, first), last - 1);
+  // If the focused row is removed, its neighbour gets the focus.
+  const hadFocus = frame.current?.contains(document.activeElement);
+  useLayoutEffect(() => {
+    if (hadFocus && document.activeElement === document.body)
+      frame.current?.querySelector<HTMLElement>('[tabindex="0"]')?.focus({ preventScroll: true });
+  }, [items.length]);
   return (
     <div
       class="rows"

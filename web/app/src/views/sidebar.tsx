@@ -70,8 +70,7 @@ export function Sidebar(): JSX.Element {
       ) : (
         <Folders />
       )}
-      {words === '' && <NotificationOffer />}
-      <StorageHint />
+      {words === '' && <NotificationOffer otherwise={<StorageHint />} />}
     </nav>
   );
 }
