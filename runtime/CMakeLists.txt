@@ -2,6 +2,7 @@
 find_package(spdlog REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(pugixml REQUIRED)
+find_package(ZLIB REQUIRED)
 find_package(CLI11 CONFIG)
 find_library(UTF8PROC_LIBRARY utf8proc REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
@@ -11,7 +12,8 @@ pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 add_subdirectory(json_api)
 add_subdirectory(outbound)
 chasqui_library(runtime SUBDIRS admin api auth backup base cluster config json_api maintenance media media/s3 process reactor telemetry
-  TEST_LABELS threads DEPS core_node core_restore backup_proto PkgConfig::ZSTD storage net web_files spdlog::spdlog tomlplusplus::tomlplusplus
+  TEST_LABELS threads TEST_DEPS ZLIB::ZLIB
+  DEPS core_node core_restore backup_proto PkgConfig::ZSTD storage net web_files spdlog::spdlog tomlplusplus::tomlplusplus
   ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml runtime_outbound absl::time)
 target_precompile_headers(runtime PRIVATE base/pch.h)
 
