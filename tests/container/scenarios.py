@@ -196,7 +196,8 @@ def helm_accounts(_: str) -> None:
     wait_for("the server", lambda: responds("http://127.0.0.1:8080/readyz"))
     assert "CHASQUID_" not in pathlib.Path("server.log").read_text()
     settings = json.loads(run("curl", "http://127.0.0.1:8080/v1/settings"))
-    assert settings == {"registration": "invite", "password_login": False, "directory": True, "sso_name": oidc["name"]}
+    assert settings == {"registration": "invite", "password_login": False, "directory": True, "sso_name": oidc["name"],
+                        "push": True, "link_previews": False}
 
 
 def helm_api_server(_):
