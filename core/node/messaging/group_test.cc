@@ -202,6 +202,9 @@ std::optional<client::ClientFrame> request_about(const std::string& kind, const 
     frame.mutable_hide()->set_conversation(id.str());
     frame.mutable_hide()->set_first_seq(1);
     frame.mutable_hide()->set_last_seq(1);
+  } else if (kind == "change_chat") {
+    frame.mutable_change_chat()->set_conversation(id.str());
+    frame.mutable_change_chat()->set_is_pinned(true);
   } else if (kind == "ask_hidden") {
     frame.mutable_ask_hidden()->set_conversation(id.str());
   } else if (kind == "ask_receipts") {
@@ -211,8 +214,8 @@ std::optional<client::ClientFrame> request_about(const std::string& kind, const 
     frame.mutable_typing()->set_conversation(id.str());
   } else {
     static const std::set<std::string> about_none = {
-        "hello",       "lookup",   "ping",        "renew_device", "logout",     "watch",     "set_privacy",
-        "set_profile", "set_gate", "ask_devices", "name_device",  "end_device", "add_device"};
+        "hello",       "lookup",   "ping",        "renew_device", "logout",     "watch",      "set_privacy",
+        "set_profile", "set_gate", "ask_devices", "name_device",  "end_device", "add_device", "attention"};
     EXPECT_TRUE(about_none.contains(kind)) << "a new path: say here what a stranger hears on it";
     return std::nullopt;
   }
