@@ -10,8 +10,8 @@ import { hasLeft, isOwnNotes, titleOf } from '../people.js';
 import { attempt, attemptWithProgress, open, sheet, show, type MenuItem, type Sheet } from '../place.js';
 import { raiseList } from '../session.js';
 import { fullTime } from '../times.js';
-import { closeSheet, Dialog } from '../views/dialog.js';
-import { Icon } from '../views/icon.js';
+import { Dialog } from '../views/dialog.js';
+import { MenuAction } from '../views/menu_action.js';
 import { watchNames } from '../watch.js';
 import { organizeTexts } from './texts.js';
 
@@ -103,18 +103,8 @@ export function ChatMenu({ conversation, at, extra }: Extract<Sheet, { kind: 'ch
         {mutedUntil && <small>{t.mutedUntil(fullTime(mutedUntil))}</small>}
       </p>
       <ul class="actions" onKeyDown={moveFocus}>
-        {items.map(({ icon, label, run }) => (
-          <li key={label}>
-            <button
-              type="button"
-              onClick={() => {
-                closeSheet();
-                run();
-              }}
-            >
-              <Icon name={icon} /> {label}
-            </button>
-          </li>
+        {items.map((item) => (
+          <MenuAction key={item.label} {...item} />
         ))}
       </ul>
     </Dialog>

@@ -20,6 +20,7 @@ import { save } from '../pictures.js';
 import { useMessage } from '../watch.js';
 import { closeSheet, Dialog } from './dialog.js';
 import { Icon, type IconName } from './icon.js';
+import { MenuAction } from './menu_action.js';
 
 const signs = ['👍', '❤️', '😂', '😮', '😢', '🙏', '🎉'];
 // The heights of the menu's parts.
@@ -179,18 +180,8 @@ export function MessageMenu({ message, at }: { message: Message; at: DOMRect }):
         </button>
       </div>
       <ul class="actions">
-        {actions.map(({ icon, label, run }) => (
-          <li key={label}>
-            <button
-              type="button"
-              onClick={() => {
-                closeSheet();
-                run();
-              }}
-            >
-              <Icon name={icon} /> {label}
-            </button>
-          </li>
+        {actions.map((item) => (
+          <MenuAction key={item.label} {...item} />
         ))}
       </ul>
     </Dialog>
