@@ -22,7 +22,7 @@
 #include "bench/harness/figures.h"
 #include "bench/harness/load_client.h"
 #include "bench/harness/main.h"
-#include "bench/harness/servers.h"
+#include "bench/harness/server_options.h"
 
 namespace chasqui::bench::group {
 namespace {
@@ -30,7 +30,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 struct Settings {
-  std::uint64_t nodes = 1;
+  Servers::Options servers{.shards = 0};
   std::uint64_t groups = 4;
   std::uint64_t members = 100;
   std::uint64_t window = 8;
@@ -56,6 +56,7 @@ struct Load {
 };
 
 struct Result {
+  std::uint64_t shards = 0;
   Step created;  // the slowest group
   Step said;     // the first message to all, of the first group
   Step removed;
@@ -99,6 +100,7 @@ class Run {
     drain();
     result_.direct = direct();
     if (absl::Status status = remove(); !status.ok()) return status;
+    result_.shards = servers_.shards();
     result_.memory_kib = servers_.rss_kib();
     return result_;
   }
@@ -298,7 +300,9 @@ void print(const Settings& settings, const DiskFigures& disk, Result& result) {
     const boost::json::object object{{"bench", "group"},
                                      {"machine", machine()},
                                      {"limits", "bench"},
-                                     {"nodes", settings.nodes},
+                                     {"nodes", settings.servers.nodes},
+                                     {"threads", settings.servers.threads},
+                                     {"shards", result.shards},
                                      {"load_average", load_average()},
                                      {"groups", settings.groups},
                                      {"members", settings.members},
@@ -324,7 +328,9 @@ void print(const Settings& settings, const DiskFigures& disk, Result& result) {
   }
   std::printf("machine                    %s, load average %s\nlimits profile             bench\n", machine().c_str(),
               load_average().c_str());
-  std::printf("nodes                      %llu\n", static_cast<unsigned long long>(settings.nodes));
+  std::printf("nodes                      %llu\n", static_cast<unsigned long long>(settings.servers.nodes));
+  std::printf("threads per node           %llu\n", static_cast<unsigned long long>(settings.servers.threads));
+  std::printf("shards                     %llu\n", static_cast<unsigned long long>(result.shards));
   std::printf("load                       %llu groups of %llu, one sender each, %llu bytes a message\n",
               static_cast<unsigned long long>(settings.groups), static_cast<unsigned long long>(settings.members),
               static_cast<unsigned long long>(settings.text_bytes));
@@ -355,7 +361,7 @@ void print(const Settings& settings, const DiskFigures& disk, Result& result) {
 
 absl::Status run(const Settings& settings) {
   const TemporaryFolder folder(settings.folder);
-  Servers servers(folder.path(), {.nodes = settings.nodes});
+  Servers servers(folder.path(), settings.servers);
   if (absl::Status started = servers.start(); !started.ok()) return started;
   const auto users = servers.provision(settings.groups * settings.members, "grp");
   if (!users.ok()) return users.status();
@@ -372,7 +378,8 @@ absl::Status run(const Settings& settings) {
 int bench_group(int argc, char** argv) {
   chasqui::bench::group::Settings settings;
   CLI::App app("cost and latency of messages to groups through a real chasquid, fsync on, all members online");
-  app.add_option("--nodes", settings.nodes, "1, or a cluster of 3 to 9 processes (1)");
+  chasqui::bench::add_server_options(app, settings.servers);
+  app.add_option("--shards", settings.servers.shards, "Shards (the server's default)")->check(CLI::Range(1, 65'536));
   app.add_option("--groups", settings.groups, "at the same time (4)");
   app.add_option("--members", settings.members, "of each (100)")->check(CLI::Range(2, 1024));
   app.add_option("--window", settings.window, "unanswered messages of each group (8)");

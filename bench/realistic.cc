@@ -18,7 +18,9 @@
 #include "absl/strings/str_cat.h"
 #include "bench/harness/figures.h"
 #include "bench/harness/main.h"
+#include "bench/harness/server_options.h"
 #include "bench/realistic/kernel_counters.h"
+#include "bench/realistic/setup.h"
 #include "bench/realistic/store.h"
 #include "bench/realistic/traffic.h"
 #include "net/testing/certificate.h"
@@ -27,21 +29,13 @@
 namespace chasqui::bench::realistic {
 namespace {
 
-struct Settings {
-  Population population;
+struct Settings : Setup {
   Traffic::Options traffic;
-  Servers::Options servers;
   std::size_t warm_up_s = 5;
   std::size_t seconds = 30;  // one keep-alive interval
   std::size_t lag_ms_max = 20;
-  std::string store;
-  std::string folder;
   bool tls = false;
-  bool cold = false;
-  bool json = false;
 };
-
-using Report = boost::json::object;  // null stands for a figure that could not be measured
 
 struct Counter {
   const char* name;
@@ -121,40 +115,6 @@ absl::Status check_pace(const Settings& settings, Traffic::Latencies& latencies,
   return absl::OkStatus();
 }
 
-Report describe(const Settings& settings) {
-  return {{"bench", "realistic"},
-          {"machine", machine()},
-          {"load_average", load_average()},
-          {"limits", settings.servers.limits},
-          {"nodes", settings.servers.nodes},
-          {"shards", settings.servers.shards},
-          {"tls", settings.tls},
-          {"cold_page_cache", settings.cold},
-          {"devices_online", settings.population.online},
-          {"devices_offline", settings.population.users() - settings.population.online},
-          {"direct_conversations", settings.population.direct_chats},
-          {"groups", settings.population.groups()},
-          {"group_message_percent", settings.traffic.group_percent},
-          {"scheduled_per_s", settings.traffic.messages_per_s},
-          {"seconds", settings.seconds}};
-}
-
-void print_table(const Report& report) {
-  for (const auto& entry : report) {
-    std::string label(entry.key());
-    std::replace(label.begin(), label.end(), '_', ' ');
-    std::printf("%-32s", label.c_str());
-    const boost::json::value& value = entry.value();
-    if (value.is_double()) {
-      std::printf("%.2f\n", value.get_double());
-    } else if (value.is_string()) {
-      std::puts(value.get_string().c_str());
-    } else {
-      std::puts(value.is_null() ? "not measured" : boost::json::serialize(value).c_str());
-    }
-  }
-}
-
 absl::Status measure_and_print(const Settings& settings, const std::string& store, Servers& servers, Report& report) {
   Devices devices;
   CHASQUI_ASSIGN(groups, load_devices(store, settings.population, servers, devices));
@@ -177,30 +137,18 @@ absl::Status measure_and_print(const Settings& settings, const std::string& stor
   report["deliveries_verified"] = traffic.counts().deliveries;
   absl::Status pace = check_pace(settings, latencies, accepted);
   report["valid"] = pace.ok();
-  if (settings.json) {
-    std::puts(boost::json::serialize(report).c_str());
-  } else {
-    print_table(report);
-  }
+  print_report(report, settings.json);
   return pace;
 }
 
 absl::Status run(const Settings& settings) {
-  const Population& population = settings.population;
-  if (population.direct_chats > population.direct_chats_max()) {
-    return absl::InvalidArgumentError(absl::StrCat(population.online, " devices can have at most ",
-                                                   population.direct_chats_max(),
-                                                   " conversations: raise --devices or lower --conversations"));
-  }
-  CHASQUI_TRY(reserve_descriptors(population.users()));
-  Report report = describe(settings);
+  Report report{{"bench", "realistic"}};
   const TemporaryFolder folder(settings.folder);
-  const std::string store = settings.store.empty() ? folder.path() + "/store" : settings.store;
-  CHASQUI_TRY(prepare_store(store, population, settings.servers));
-  const std::string copy = folder.path() + "/run";
-  CHASQUI_ASSIGN(table_bytes, copy_server_data(store, copy, settings.cold));
-  report["store_mib_per_node"] = table_bytes / settings.servers.nodes / (1024 * 1024);
-  report["fdatasync_p50_us"] = whole(fdatasync_figures(folder.path()).in_place_p50_us);
+  CHASQUI_ASSIGN(folders, prepare_run(settings, folder.path(), report));
+  report.insert({{"tls", settings.tls},
+                 {"group_message_percent", settings.traffic.group_percent},
+                 {"scheduled_per_s", settings.traffic.messages_per_s},
+                 {"seconds", settings.seconds}});
 
   Servers::Options options = settings.servers;
   if (settings.tls) {
@@ -209,9 +157,9 @@ absl::Status run(const Settings& settings) {
       return absl::InternalError(absl::StrCat("cannot write a certificate to ", options.tls_folder));
     }
   }
-  Servers servers(copy, options);
+  Servers servers(folders.servers, options);
   CHASQUI_TRY(servers.start());
-  return measure_and_print(settings, store, servers, report);
+  return measure_and_print(settings, folders.store, servers, report);
 }
 
 }  // namespace
@@ -220,25 +168,15 @@ absl::Status run(const Settings& settings) {
 int bench_realistic(int argc, char** argv) {
   chasqui::bench::realistic::Settings settings;
   CLI::App app("Measure the cost and latency of messages under an open-loop load from many devices");
-  app.option_defaults()->always_capture_default();
-  const auto number = [&app](const char* name, auto& value, int min, int max, const char* help) {
-    app.add_option(name, value, help)->check(CLI::Range(min, max));
-  };
-  number("--nodes", settings.servers.nodes, 1, 9, "Server processes");
-  number("--shards", settings.servers.shards, 1, 65'536, "Shards");
-  number("--devices", settings.population.online, 10, 1'000'000, "Connected devices; a quarter as many are offline");
-  number("--conversations", settings.population.direct_chats, 1, 100'000'000, "Direct conversations in the store");
-  number("--rate", settings.traffic.messages_per_s, 10, 100'000, "Messages per second");
-  number("--group-percent", settings.traffic.group_percent, 0, 100, "Share of messages that go to groups");
-  number("--warm-up", settings.warm_up_s, 0, 3600, "Seconds of traffic before the measurement");
-  number("--seconds", settings.seconds, 1, 3600, "Measured time");
-  number("--max-lag", settings.lag_ms_max, 0, 60'000, "Fail if over 1 % of the sends are this many ms late");
+  using chasqui::bench::add_number;
+  add_setup_options(app, settings);
+  add_number(app, "--rate", settings.traffic.messages_per_s, 10, 100'000, "Messages per second");
+  add_number(app, "--group-percent", settings.traffic.group_percent, 0, 100, "Share of messages that go to groups");
+  add_number(app, "--warm-up", settings.warm_up_s, 0, 3600, "Seconds of traffic before the measurement");
+  add_number(app, "--seconds", settings.seconds, 1, 3600, "Measured time");
+  add_number(app, "--max-lag", settings.lag_ms_max, 0, 60'000, "Fail if over 1 % of the sends are this many ms late");
   app.add_flag("--tls", settings.tls, "Connect the devices with TLS");
-  app.add_flag("--cold", settings.cold, "Drop the store from the page cache before the servers start");
-  app.add_option("--store", settings.store, "Keep the filled store in this directory, or reuse the one there");
-  app.add_option("--server", settings.servers.program, "Another chasquid to measure")->check(CLI::ExistingFile);
-  app.add_option("--folder", settings.folder, "Directory for temporary server data")->check(CLI::ExistingDirectory);
-  app.add_flag("--json", settings.json, "Print one JSON object");
+  app.add_flag("--cold", settings.cold_page_cache, "Drop the store from the page cache before the servers start");
   CLI11_PARSE(app, argc, argv);
   const absl::Status status = chasqui::bench::realistic::run(settings);
   if (!status.ok()) std::fprintf(stderr, "bench_realistic: %s\n", std::string(status.message()).c_str());

@@ -14,6 +14,7 @@
 #include <chrono>
 #include <cstdio>
 #include <memory>
+#include <numeric>
 #include <set>
 #include <string>
 #include <vector>
@@ -23,13 +24,14 @@
 #include "bench/harness/figures.h"
 #include "bench/harness/load_client.h"
 #include "bench/harness/main.h"
-#include "bench/harness/servers.h"
+#include "bench/harness/reactor_threads.h"
+#include "bench/harness/server_options.h"
 
 namespace chasqui::bench::throughput {
 namespace {
 
 struct Settings {
-  std::uint64_t nodes = 1;
+  Servers::Options servers{.shards = 0};
   std::uint64_t pairs = 50;
   std::uint64_t window = 16;
   std::uint64_t text_bytes = 100;
@@ -41,17 +43,37 @@ struct Settings {
 };
 
 struct Result {
+  std::uint64_t shards = 0;
   double accepted_per_s = 0;
   double received_per_s = 0;
   double server_cpu_us = 0;     // per accepted message
   double generator_cpu_us = 0;  // likewise
   double server_cores = 0;
+  boost::json::object by_thread = {};  // an array of integers for each figure; empty with one thread
 };
+
+std::vector<double> as_percentages(std::vector<double> values) {
+  const double total = std::accumulate(values.begin(), values.end(), 0.0);
+  if (total == 0) return {};
+  for (double& value : values) value *= 100 / total;
+  return values;
+}
+
+void print_threads(const Result& result) {
+  for (const auto& figure : result.by_thread) {
+    std::string label = absl::StrCat(figure.key_c_str(), " by thread");
+    std::replace(label.begin(), label.end(), '_', ' ');
+    std::printf("%-26s", label.c_str());
+    const boost::json::array& row = figure.value().get_array();
+    for (const auto& value : row) std::printf(" %6lld", static_cast<long long>(value.get_int64()));
+    std::puts(row.empty() ? " not measured" : "");
+  }
+}
 
 class Run {
  public:
-  Run(const Settings& settings, const Servers& servers, const std::vector<client::Credentials>& users)
-      : settings_(settings), servers_(servers), timer_(io_) {
+  Run(const Settings& settings, Servers& servers, const std::vector<client::Credentials>& users)
+      : settings_(settings), servers_(servers), threads_(servers, settings.servers.threads), timer_(io_) {
     for (std::size_t i = 0; i < users.size(); ++i) {
       const client::Credentials& other = users[i ^ 1U];
       const ConversationId conversation = ConversationId::direct(users[i].user, other.user);
@@ -98,20 +120,41 @@ class Run {
     const std::uint64_t received = received_;
     const std::uint64_t server_us = servers_.cpu_us();
     const std::uint64_t own_us = own_cpu_us();
+    const std::vector<double> threads_us = threads_.cpu_us();
     const auto since = std::chrono::steady_clock::now();
     timer_.expires_after(std::chrono::seconds(settings_.seconds));
     timer_.async_wait([=, this](boost::system::error_code) {
       const double seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - since).count();
       const auto messages = static_cast<double>(accepted_ - accepted);
       const auto server_spent = static_cast<double>(servers_.cpu_us() - server_us);
-      result_ = {messages / seconds, static_cast<double>(received_ - received) / seconds, server_spent / messages,
-                 static_cast<double>(own_cpu_us() - own_us) / messages, server_spent / 1e6 / seconds};
+      result_ = {servers_.shards(),
+                 messages / seconds,
+                 static_cast<double>(received_ - received) / seconds,
+                 server_spent / messages,
+                 static_cast<double>(own_cpu_us() - own_us) / messages,
+                 server_spent / 1e6 / seconds};
+      if (settings_.servers.threads > 1) measure_threads(threads_us);
       io_.stop();
     });
   }
 
+  void measure_threads(const std::vector<double>& before_us) {
+    std::vector<double> spent_us = threads_.cpu_us();
+    if (spent_us.size() != before_us.size()) spent_us.clear();
+    for (std::size_t i = 0; i < spent_us.size(); ++i) spent_us[i] -= before_us[i];
+    const auto add = [this](const char* name, const std::vector<double>& values) {
+      boost::json::array& row = result_.by_thread[name].emplace_array();
+      for (const double value : values) row.push_back(whole(value));
+    };
+    add("cpu_percent", as_percentages(spent_us));
+    add("accepted_percent", as_percentages(threads_.metric("chasqui_accepted_seconds_count")));
+    add("sessions", threads_.metric("chasqui_sessions"));
+    add("shards_led", threads_.metric("chasqui_shards_led"));
+  }
+
   const Settings& settings_;
   const Servers& servers_;
+  ReactorThreads threads_;
   boost::asio::io_context io_{1};
   boost::asio::steady_timer timer_;
   std::vector<std::unique_ptr<LoadClient>> clients_;
@@ -123,7 +166,7 @@ class Run {
 
 absl::StatusOr<Result> one_run(const Settings& settings, DiskFigures& disk) {
   const TemporaryFolder folder(settings.folder);
-  Servers servers(folder.path(), {.nodes = settings.nodes});
+  Servers servers(folder.path(), settings.servers);
   if (absl::Status started = servers.start(); !started.ok()) return started;
   const auto users = servers.provision(2 * settings.pairs, "thr");
   if (!users.ok()) return users.status();
@@ -146,7 +189,9 @@ absl::Status run(const Settings& settings) {
     const boost::json::object object{{"bench", "throughput"},
                                      {"machine", machine()},
                                      {"limits", "bench"},
-                                     {"nodes", settings.nodes},
+                                     {"nodes", settings.servers.nodes},
+                                     {"threads", settings.servers.threads},
+                                     {"shards", median.shards},
                                      {"load_average", load_average()},
                                      {"devices", 2 * settings.pairs},
                                      {"window", settings.window},
@@ -159,13 +204,16 @@ absl::Status run(const Settings& settings) {
                                      {"received_per_s", whole(median.received_per_s)},
                                      {"server_cpu_us_per_message", whole(median.server_cpu_us)},
                                      {"server_cpu_percent_of_a_core", whole(100 * median.server_cores)},
+                                     {"by_thread", median.by_thread},
                                      {"generator_cpu_us_per_message", whole(median.generator_cpu_us)}};
     std::printf("%s\n", boost::json::serialize(object).c_str());
     return absl::OkStatus();
   }
   std::printf("machine                    %s, load average %s\nlimits profile             bench\n", machine().c_str(),
               load_average().c_str());
-  std::printf("nodes                      %llu\n", static_cast<unsigned long long>(settings.nodes));
+  std::printf("nodes                      %llu\n", static_cast<unsigned long long>(settings.servers.nodes));
+  std::printf("threads per node           %llu\n", static_cast<unsigned long long>(settings.servers.threads));
+  std::printf("shards                     %llu\n", static_cast<unsigned long long>(median.shards));
   std::printf("load                       %llu devices in pairs, %llu unanswered messages of %llu bytes each\n",
               static_cast<unsigned long long>(2 * settings.pairs), static_cast<unsigned long long>(settings.window),
               static_cast<unsigned long long>(settings.text_bytes));
@@ -180,6 +228,7 @@ absl::Status run(const Settings& settings) {
         &result == &median ? "median of the runs      " : "                        ", result.accepted_per_s,
         result.received_per_s, result.server_cpu_us, result.server_cores, result.generator_cpu_us);
   }
+  print_threads(median);
   return absl::OkStatus();
 }
 
@@ -189,7 +238,8 @@ absl::Status run(const Settings& settings) {
 int bench_throughput(int argc, char** argv) {
   chasqui::bench::throughput::Settings settings;
   CLI::App app("accepted 1:1 messages per second of a real chasquid, and their CPU");
-  app.add_option("--nodes", settings.nodes, "1, or a cluster of 3 to 9 processes (1)");
+  chasqui::bench::add_server_options(app, settings.servers);
+  app.add_option("--shards", settings.servers.shards, "Shards (the server's default)")->check(CLI::Range(1, 65'536));
   app.add_option("--pairs", settings.pairs, "of devices (50)");
   app.add_option("--window", settings.window, "unanswered messages of each device (16)");
   app.add_option("--bytes", settings.text_bytes, "of text (100)");

@@ -9,11 +9,15 @@
 
 namespace chasqui::bench {
 
-absl::Status reserve_descriptors(std::size_t devices) {
-  const std::size_t needed = devices + 500;  // a server inherits the limit and also opens the files of its store
+std::size_t descriptor_limit() {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
-  limit.rlim_cur = limit.rlim_max;
+  return limit.rlim_max;
+}
+
+absl::Status reserve_descriptors(std::size_t devices) {
+  const std::size_t needed = devices + 500;  // a server inherits the limit and also opens the files of its store
+  const rlimit limit{descriptor_limit(), descriptor_limit()};
   if (limit.rlim_max >= needed && ::setrlimit(RLIMIT_NOFILE, &limit) == 0) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat("this run needs ", needed, " file descriptors, but the limit is ",
                                                    limit.rlim_max, ": raise `ulimit -Hn` or use fewer devices"));

@@ -17,6 +17,9 @@
 
 namespace chasqui::bench {
 
+// The hard limit on open files, which the servers inherit.
+[[nodiscard]] std::size_t descriptor_limit();
+
 // Raises this process's descriptor limit, and fails if it is still too low for `devices` connections.
 [[nodiscard]] absl::Status reserve_descriptors(std::size_t devices);
 

@@ -2,6 +2,7 @@
 // read once in a build. It runs as the one whose name it is called by: build/release/bin/bench_latency is a link to it.
 #pragma once
 
+int bench_cold(int argc, char** argv);
 int bench_compare(int argc, char** argv);
 int bench_group(int argc, char** argv);
 int bench_idle(int argc, char** argv);

@@ -278,6 +278,19 @@ std::string ServerProcess::admin(const std::string& command) const {
   return socket.receive();
 }
 
+std::string ServerProcess::metrics() const {
+  std::uint16_t port = 0;
+  if (!(std::ifstream(data_dir_ + "/metrics") >> port)) return "";
+  const Socket socket(AF_INET);
+  const sockaddr_in address = loopback(port);
+  if (!socket.connect(reinterpret_cast<const sockaddr*>(&address), sizeof address)) return "";
+  if (!socket.send("GET /metrics HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")) return "";
+  socket.set_receive_timeout(std::chrono::seconds(30));
+  std::string response;
+  for (std::string more = socket.receive(); !more.empty(); more = socket.receive()) response += more;
+  return response;
+}
+
 std::uint64_t ServerProcess::cpu_us() const {
   if (pid_ < 0) return 0;
   // The times in /proc have a resolution of 10 ms, which is too coarse for short rounds.

@@ -65,6 +65,8 @@ class ServerProcess {
   // What its admin socket says of its inside, in one line of JSON; empty if it does not answer.
   [[nodiscard]] std::string stats() const { return admin("stats"); }
   [[nodiscard]] std::string admin(const std::string& command) const;  // likewise, for any command
+  // The HTTP response of its Prometheus endpoint; empty if it has none.
+  [[nodiscard]] std::string metrics() const;
   // User and system time so far; 0 if it does not run.
   [[nodiscard]] std::uint64_t cpu_us() const;
 

@@ -23,6 +23,34 @@ std::int64_t number_in(const std::string& stats, const std::string& name) {
   return at == std::string::npos ? -1 : std::strtoll(stats.c_str() + at + key.size(), nullptr, 10);
 }
 
+std::string config_of(const Servers::Options& options, std::uint64_t node, const std::string& peers) {
+  std::string config =
+      absl::StrCat("listen = \"127.0.0.1:", free_port(), "\"\n[log]\nformat = \"text\"\n", "[node]\nid = ", node, "\n");
+  if (options.shards != 0) absl::StrAppend(&config, "shards = ", options.shards, "\n");
+  absl::StrAppend(&config, "[cluster]\nnodes_per_process = ", options.threads, "\n");
+  // Older servers run several threads only if they have a cluster ID.
+  if (options.nodes > 1 || options.threads > 1) absl::StrAppend(&config, "id = \"bench\"\n");
+  if (options.nodes > 1) absl::StrAppend(&config, "peers = [", peers, "]\n");
+  if (options.threads > 1) absl::StrAppend(&config, "[metrics]\nlisten = \"127.0.0.1:", free_port(), "\"\n");
+  if (options.cache_mib != 0)
+    absl::StrAppend(&config, "[storage]\nblock_cache_bytes = ", options.cache_mib << 20, "\n");
+  if (!options.tls_folder.empty()) {
+    absl::StrAppend(&config, "[tls]\ncertificate = \"", options.tls_folder, "/cert.pem\"\nkey = \"", options.tls_folder,
+                    "/key.pem\"\n");
+  }
+  return config;
+}
+
+absl::StatusOr<std::uint64_t> stored_shards(const ServerProcess& server) {
+  const std::string path = server.data_dir() + "/store/FORMAT";
+  std::ifstream file(path);
+  std::uint64_t shards = 0;
+  for (std::string word; file >> word;) {
+    if (word == "shards" && file >> shards) return shards;
+  }
+  return absl::NotFoundError(absl::StrCat("cannot read the number of shards from ", path, ": pass --shards"));
+}
+
 }  // namespace
 
 Servers::Servers(const std::string& folder, const Options& options) : options_(options) {
@@ -34,16 +62,8 @@ Servers::Servers(const std::string& folder, const Options& options) : options_(o
   for (std::uint64_t node = 1; node <= options.nodes; ++node) {
     const std::string own = absl::StrCat(folder, "/node-", node);
     std::filesystem::create_directories(own);
-    std::string config = absl::StrCat("listen = \"127.0.0.1:", free_port(), "\"\n[log]\nformat = \"text\"\n",
-                                      "[node]\nid = ", node, "\nshards = ", options.shards, "\n");
-    if (options.nodes > 1) {
-      absl::StrAppend(&config, "[cluster]\nid = \"bench\"\nnodes_per_process = 1\npeers = [", peers, "]\n");
-    }
-    if (!options.tls_folder.empty()) {
-      absl::StrAppend(&config, "[tls]\ncertificate = \"", options.tls_folder, "/cert.pem\"\nkey = \"",
-                      options.tls_folder, "/key.pem\"\n");
-    }
-    all_.push_back(std::make_unique<ServerProcess>(program, own + "/data", options.limits, config));
+    all_.push_back(
+        std::make_unique<ServerProcess>(program, own + "/data", options.limits, config_of(options, node, peers)));
   }
 }
 
@@ -53,6 +73,11 @@ absl::Status Servers::start() {
   }
   for (const auto& server : all_) {
     if (absl::Status ready = server->wait_until_ready(); !ready.ok()) return ready;
+  }
+  if (options_.shards == 0) {
+    const auto shards = stored_shards(at(0));
+    if (!shards.ok()) return shards.status();
+    options_.shards = *shards;
   }
   const auto until = std::chrono::steady_clock::now() + leads_max;
   while (!each_leads_its_part()) {
@@ -64,8 +89,12 @@ absl::Status Servers::start() {
   return absl::OkStatus();
 }
 
+std::int64_t Servers::shards_led(std::size_t place) const {
+  return number_in(all_[place]->stats(), "shards_led");
+}
+
 bool Servers::each_leads_its_part() const {
-  const auto part = static_cast<std::int64_t>(options_.shards / options_.nodes);
+  const auto part = static_cast<std::int64_t>(options_.shards / (options_.nodes * options_.threads) * options_.threads);
   return std::all_of(all_.begin(), all_.end(),
                      [&](const auto& server) { return number_in(server->stats(), "shards_led") >= part; });
 }

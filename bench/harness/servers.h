@@ -1,4 +1,4 @@
-// What a bench measures: one server that stands alone, or a cluster of processes with one node each, on loopback.
+// What a bench measures: a standalone server or a cluster of processes, on loopback.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,9 @@ class Servers {
  public:
   struct Options {
     std::uint64_t nodes = 1;
-    std::uint64_t shards = 64;
+    std::uint64_t shards = 64;    // 0: the server's default
+    std::uint64_t threads = 1;    // reactor threads per process; the load generator needs a core too
+    std::uint64_t cache_mib = 0;  // block cache per process; 0: the server's default
     std::string limits = "bench";
     std::string program = {};     // empty: the chasquid next to this program
     std::string tls_folder = {};  // contains cert.pem and key.pem for client connections; empty: no TLS
@@ -30,6 +32,8 @@ class Servers {
                                                                            const std::string& prefix) const;
 
   [[nodiscard]] std::size_t size() const { return all_.size(); }
+  [[nodiscard]] std::uint64_t shards() const { return options_.shards; }  // the actual number, after start()
+  [[nodiscard]] std::int64_t shards_led(std::size_t place) const;         // -1: no response
   [[nodiscard]] ServerProcess& at(std::size_t place) { return *all_[place]; }
   // All of them, those from this place on first: a device tries them in this order.
   [[nodiscard]] net::ServerList list(std::size_t first) const;

@@ -144,8 +144,9 @@ absl::Status fill_store(const std::string& store, const Population& population, 
 }  // namespace
 
 absl::Status prepare_store(const std::string& store, const Population& population, const Servers::Options& options) {
+  const std::string threads = options.threads > 1 ? absl::StrCat(" --threads ", options.threads) : "";
   const std::string wanted =
-      absl::StrCat("--nodes ", options.nodes, " --shards ", options.shards, " --devices ", population.online,
+      absl::StrCat("--nodes ", options.nodes, threads, " --shards ", options.shards, " --devices ", population.online,
                    " --conversations ", population.direct_chats, " (format ", store_format, ")");
   const std::string path = store + "/options";
   if (std::string found; std::getline(std::ifstream(path), found)) {

@@ -47,41 +47,47 @@ void Traffic::plan_messages(Clock::time_point due) {
   if (is_stopped_) return;
   std::exponential_distribution<double> gap_s(static_cast<double>(options_.messages_per_s));
   for (const auto horizon = Clock::now() + lead_time; due <= horizon;) {
-    const std::size_t id = messages_.size();
-    const Message& message = messages_.emplace_back(draw_message(due));
-    deliveries_expected_ += message.recipients.size();
-    const std::size_t watcher = message.recipients.front();
-    if (id % messages_per_open_chat == 0 && Population::is_online(watcher)) {
-      devices_[watcher].watch({devices_.user(message.sender)});
-      schedule(due + reading_time, [this, watcher] { devices_[watcher].watch({}); });
-    }
-    schedule(due - typing_time, [this, &message] { devices_[message.sender].start_typing(message.chat); });
-    schedule(due, [this, id] { send(id); });
+    const auto choice = options_.choose ? options_.choose(random_) : std::nullopt;
+    if (choice || !options_.choose) plan_message(due, choice);
     due += std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(gap_s(random_)));
   }
   schedule(due - lead_time, [this, due] { plan_messages(due); });
 }
 
-Traffic::Message Traffic::draw_message(Clock::time_point due) {
+void Traffic::plan_message(Clock::time_point due, const std::optional<Choice>& choice) {
+  const std::size_t id = messages_.size();
+  const Message& message = messages_.emplace_back(draw_message(due, choice));
+  deliveries_expected_ += message.recipients.size();
+  schedule(due, [this, id] { send(id); });
+  if (!options_.has_typing) return;
+  const std::size_t watcher = message.recipients.front();
+  if (id % messages_per_open_chat == 0 && Population::is_online(watcher)) {
+    devices_[watcher].watch({devices_.user(message.sender)});
+    schedule(due + reading_time, [this, watcher] { devices_[watcher].watch({}); });
+  }
+  schedule(due - typing_time, [this, &message] { devices_[message.sender].start_typing(message.chat); });
+}
+
+Traffic::Message Traffic::draw_message(Clock::time_point due, const std::optional<Choice>& choice) {
   ConversationId chat;
   Population::Members members;
-  if (random_() % 100 < options_.group_percent) {
+  if (!choice && random_() % 100 < options_.group_percent) {
     const std::size_t group = random_() % groups_.size();
     members = population_.group_members(group);
     chat = groups_[group];
   } else {
-    members = population_.direct_members(random_() % population_.direct_chats);
+    members = population_.direct_members(choice ? choice->direct_chat : random_() % population_.direct_chats);
     chat = ConversationId::direct(devices_.user(members[0]), devices_.user(members[1]));
   }
   const std::size_t drawn = members[random_() % members.size()];
   const std::size_t sender = Population::is_online(drawn) ? drawn : members.front();
   std::erase(members, sender);
-  return {due, chat, sender, std::move(members)};
+  return {due, chat, sender, std::move(members), choice ? choice->latencies : &latencies_};
 }
 
 void Traffic::send(std::size_t id) {
   const Message& message = messages_[id];
-  record(message, latencies_.sent);
+  record(message, message.latencies->sent);
   const OutboxSeq number = devices_[message.sender].send(message.chat, message_text(random_, absl::StrCat(id)));
   unaccepted_[{message.sender, message.chat, number}] = id;
 }
@@ -90,7 +96,8 @@ void Traffic::on_happening(std::size_t device, const client::Happening& happenin
   if (const auto* accepted = std::get_if<client::SendAccepted>(&happening)) {
     if (const auto entry = unaccepted_.extract({device, accepted->conversation, accepted->outbox_seq})) {
       ++counts_.accepted;
-      record(messages_[entry.mapped()], latencies_.accepted);
+      const Message& message = messages_[entry.mapped()];
+      record(message, message.latencies->accepted);
     }
   } else if (const auto* received = std::get_if<client::Received>(&happening)) {
     if (UserId(received->event.sender()) != devices_.user(device)) on_received(device, *received);
@@ -119,7 +126,7 @@ void Traffic::on_received(std::size_t device, const client::Received& received) 
   }
   ++counts_.deliveries;
   if (!Population::is_online(device)) return;
-  record(messages_[id], latencies_.delivered);
+  record(messages_[id], messages_[id].latencies->delivered);
   schedule(Clock::now() + reading_time,
            [this, device, id, seq] { devices_[device].mark_read(messages_[id].chat, seq); });
 }

@@ -11,6 +11,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <random>
 #include <tuple>
 #include <vector>
@@ -27,10 +28,6 @@ class Traffic {
   // A message is planned this long before it is sent.
   static constexpr std::chrono::seconds lead_time{2};
 
-  struct Options {
-    std::size_t messages_per_s = 1000;
-    std::size_t group_percent = 20;
-  };
   // What the devices have seen since the start.
   struct Counts {
     std::size_t accepted = 0;
@@ -43,6 +40,17 @@ class Traffic {
     std::vector<double> sent;  // the generator's own delay
     std::vector<double> accepted;
     std::vector<double> delivered;  // one value per online recipient
+  };
+  struct Choice {
+    std::size_t direct_chat = 0;
+    Latencies* latencies = nullptr;  // receives this message's latencies
+  };
+  struct Options {
+    std::size_t messages_per_s = 1000;
+    std::size_t group_percent = 20;
+    bool has_typing = true;  // and presence
+    // If set, replaces the uniform choice of a chat when a message is planned. nullopt skips the message.
+    std::function<std::optional<Choice>(std::mt19937_64&)> choose = {};
   };
 
   Traffic(const Options& options, const Population& population, std::vector<ConversationId> groups, Devices& devices);
@@ -62,11 +70,13 @@ class Traffic {
     ConversationId chat;
     std::size_t sender = 0;
     Population::Members recipients;  // those who have not received it yet
+    Latencies* latencies = nullptr;
   };
 
   void schedule(Clock::time_point time, std::function<void()> action);
   void plan_messages(Clock::time_point due);
-  [[nodiscard]] Message draw_message(Clock::time_point due);
+  void plan_message(Clock::time_point due, const std::optional<Choice>& choice);
+  [[nodiscard]] Message draw_message(Clock::time_point due, const std::optional<Choice>& choice);
   void send(std::size_t id);
   void on_happening(std::size_t device, const client::Happening& happening);
   void on_received(std::size_t device, const client::Received& received);
