@@ -7,6 +7,7 @@
 namespace chasqui::testing {
 
 std::optional<std::string> MemStore::get(std::string_view key) const {
+  ++counts_.lookups;
   const auto it = rows_.find(key);
   if (it == rows_.end()) return std::nullopt;
   return it->second;
@@ -14,6 +15,8 @@ std::optional<std::string> MemStore::get(std::string_view key) const {
 
 void MemStore::write(const WriteBatch& batch) {
   for (const Write& write : batch.writes) {
+    ++counts_.rows_written;
+    counts_.bytes_written += write.key.size() + (write.value ? write.value->size() : 0);
     if (write.value) {
       rows_.insert_or_assign(write.key, *write.value);
     } else {

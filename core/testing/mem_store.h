@@ -17,6 +17,12 @@ namespace chasqui::testing {
 class MemStore final : public Store {
  public:
   using Rows = absl::btree_map<std::string, std::string, std::less<>>;
+  // The work since construction.
+  struct Counts {
+    std::uint64_t lookups = 0;        // calls of get()
+    std::uint64_t rows_written = 0;   // including removals
+    std::uint64_t bytes_written = 0;  // keys and values
+  };
 
   [[nodiscard]] std::optional<std::string> get(std::string_view key) const override;
   void write(const WriteBatch& batch) override;
@@ -25,12 +31,14 @@ class MemStore final : public Store {
   [[nodiscard]] RangeResult read(const RangeRead& range) const;
 
   [[nodiscard]] const Rows& rows() const { return rows_; }
+  [[nodiscard]] const Counts& counts() const { return counts_; }
   void set_rows(Rows rows) { rows_ = std::move(rows); }
   // XXH3 over all rows in order with their lengths: equal stores have equal digests.
   [[nodiscard]] std::uint64_t digest() const;
 
  private:
   Rows rows_;
+  mutable Counts counts_;
 };
 
 }  // namespace chasqui::testing

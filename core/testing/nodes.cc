@@ -124,6 +124,7 @@ void Nodes::input(std::size_t node, Input in) {
 void Nodes::carry_out(std::size_t node, Outputs& outputs) {
   Machine& machine = at(node);
   for (Output& output : outputs) {
+    if (on_output) on_output(output);
     if (auto* send = std::get_if<SessionSend>(&output)) {
       client::ServerMessage message;
       const bool parsed = message.ParseFromString(send->bytes);

@@ -107,6 +107,7 @@ class Nodes {
   std::function<void(std::size_t node, StreamRowsRead&)> on_stream_read;  // may falsify the result
   std::function<void(std::size_t node, ReadDone&)> on_read;               // may falsify the result
   std::map<std::size_t, std::int64_t> clock_ahead_ms;                     // by node
+  std::function<void(const Output&)> on_output;                           // sees the outputs of all nodes
   std::map<CallId, ApiAnswer> api_answers;
   // Returns the response to ExternalWork, or nullopt for none.
   std::function<std::optional<std::string>(const std::string& request)> on_external_work;
