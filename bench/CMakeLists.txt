@@ -24,6 +24,13 @@ target_link_libraries(slow_reads PRIVATE chasqui_warnings)
 set_target_properties(slow_reads PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 add_dependencies(bench_cold slow_reads)
 
+# It reads the heap size from jemalloc, which sanitizers replace.
+if(NOT CHASQUI_SANITIZE)
+  chasqui_program(bench_sessions SOURCES sessions.cc sessions/timed_cluster.cc
+    DEPS bench_harness core_testing Boost::json PkgConfig::JEMALLOC)
+  chasqui_cold(bench_sessions)
+endif()
+
 chasqui_program(storage_bench SOURCES storage_bench.cc DEPS storage)
 
 chasqui_program(bench_sim SOURCES sim.cc DEPS sim sim_core)
@@ -33,3 +40,18 @@ string(TOUPPER "${CMAKE_BUILD_TYPE}" type)
 target_compile_definitions(bench_sim PRIVATE
   CHASQUI_COMPILER="${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}"
   CHASQUI_FLAGS="${CMAKE_BUILD_TYPE}: ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${type}}")
+
+# Tiny runs keep the benchmarks working. They verify deliveries, but not speed.
+chasqui_wanted(wanted release)
+if(wanted AND NOT CHASQUI_SANITIZE)
+  function(smoke_test name)
+    add_test(NAME bench.${name} COMMAND ${CMAKE_BINARY_DIR}/bin/bench_${name} ${ARGN})
+    set_tests_properties(bench.${name} PROPERTIES LABELS release TIMEOUT 120)
+    add_dependencies(chasqui_tests bench_${name})
+  endfunction()
+  set(tiny --shards 4 --devices 40 --conversations 200 --rate 50 --warm-up 0 --seconds 1)
+  smoke_test(realistic ${tiny} --ignore-pace)
+  smoke_test(cold ${tiny} --warm-conversations 2 --warm-rate 50 --rounds 1)
+  smoke_test(compare $<TARGET_FILE:chasquid> --pairs 2 --window 1 --turn 8 --seconds 1 --runs 1)
+  smoke_test(sessions --sessions 1000 --shards 6)
+endif()

@@ -34,6 +34,7 @@ struct Settings : Setup {
   std::size_t warm_up_s = 5;
   std::size_t seconds = 30;  // one keep-alive interval
   std::size_t lag_ms_max = 20;
+  bool ignores_pace = false;
   bool tls = false;
 };
 
@@ -138,6 +139,7 @@ absl::Status measure_and_print(const Settings& settings, const std::string& stor
   absl::Status pace = check_pace(settings, latencies, accepted);
   report["valid"] = pace.ok();
   print_report(report, settings.json);
+  if (settings.ignores_pace) return absl::OkStatus();
   return pace;
 }
 
@@ -175,6 +177,7 @@ int bench_realistic(int argc, char** argv) {
   add_number(app, "--warm-up", settings.warm_up_s, 0, 3600, "Seconds of traffic before the measurement");
   add_number(app, "--seconds", settings.seconds, 1, 3600, "Measured time");
   add_number(app, "--max-lag", settings.lag_ms_max, 0, 60'000, "Fail if over 1 % of the sends are this many ms late");
+  app.add_flag("--ignore-pace", settings.ignores_pace, "Succeed even if the generator or the server fell behind");
   app.add_flag("--tls", settings.tls, "Connect the devices with TLS");
   app.add_flag("--cold", settings.cold_page_cache, "Drop the store from the page cache before the servers start");
   CLI11_PARSE(app, argc, argv);
