@@ -20,6 +20,8 @@ namespace chasqui {
 namespace {
 
 constexpr std::size_t sessions_per_read = 32;
+// Each part of a list has one read in flight, so that a long list leaves room for the reads of clients.
+constexpr std::size_t sessions_per_part = 1024;
 constexpr std::size_t heads_per_read = 64;
 
 }  // namespace
@@ -157,9 +159,9 @@ void Sessions::catch_up_all(Now now, Shard& shard, const CatchUpPtr& list,
     };
     return node_.wait_until_fresh(now, shard, {list->node, 0}, again, out);
   }
-  for (std::size_t i = 0; i < sessions.size(); i += sessions_per_read) {
+  for (std::size_t i = 0; i < sessions.size(); i += sessions_per_part) {
     const auto begin = sessions.begin() + static_cast<std::ptrdiff_t>(i);
-    const auto end = sessions.begin() + static_cast<std::ptrdiff_t>(std::min(i + sessions_per_read, sessions.size()));
+    const auto end = sessions.begin() + static_cast<std::ptrdiff_t>(std::min(i + sessions_per_part, sessions.size()));
     catch_up(shard, list, {begin, end}, out);
   }
   all_told(shard, list);
@@ -174,10 +176,15 @@ void Sessions::all_told(Shard& shard, const CatchUpPtr& list) {
 }
 
 // Is each of these devices still logged in, and what changed in its user's index since it was last told?
+// Reads the rows of a few sessions, and continues with the rest when that read is done.
 void Sessions::catch_up(Shard& shard, const CatchUpPtr& list, std::vector<peer::RegisteredSession> sessions,
                         Outputs& out) {
+  const auto first = sessions.end() - static_cast<std::ptrdiff_t>(std::min(sessions_per_read, sessions.size()));
+  std::vector<peer::RegisteredSession> batch(first, sessions.end());
+  sessions.erase(first, sessions.end());
+  const auto rest = std::make_shared<std::vector<peer::RegisteredSession>>(std::move(sessions));
   std::vector<RangeRead> ranges;
-  for (const peer::RegisteredSession& session : sessions) {
+  for (const peer::RegisteredSession& session : batch) {
     const UserId user(session.user());
     ranges.push_back(RangeRead::row(keys::device(shard.id, user, DeviceId(session.device()))));
     RangeRead changed;
@@ -193,9 +200,10 @@ void Sessions::catch_up(Shard& shard, const CatchUpPtr& list, std::vector<peer::
   // In turn: a device that is logged out is served until this is read.
   const bool asked = node_.read_in_turn(
       std::move(ranges),
-      [this, &shard, list, sessions, term](Now, ReadDone& done, Outputs& more) {
-        if (!shard.led() || shard.replica.term() != term || done.results.size() != 3 * sessions.size()) return;
-        caught_up(shard, list, sessions, done, more);
+      [this, &shard, list, batch = std::move(batch), rest, term](Now, ReadDone& done, Outputs& more) {
+        if (!shard.led() || shard.replica.term() != term || done.results.size() != 3 * batch.size()) return;
+        caught_up(shard, list, batch, done, more);
+        if (!rest->empty()) catch_up(shard, list, std::move(*rest), more);
         all_told(shard, list);
       },
       out);
