@@ -309,6 +309,7 @@ struct PeerSend {
 struct Read {  // from a snapshot of the store that holds all writes made before this output was handed out
   ReadId read;
   std::vector<RangeRead> ranges;
+  bool is_prefetch = false;  // the ranges are single rows to load into the store's cache; the results may be empty
 };
 
 // A shard's state on its way to another node: a snapshot of the store that holds all writes made before this output was

@@ -29,6 +29,10 @@ struct Row {
   std::string value;
 };
 
+struct CachedRow {
+  std::optional<std::string> value;  // nullopt: there is no such row
+};
+
 class Store {
  public:
   Store() = default;
@@ -37,6 +41,9 @@ class Store {
   virtual ~Store() = default;
   // nullopt: no such row.
   [[nodiscard]] virtual std::optional<std::string> get(std::string_view key) const = 0;
+  // Like get(), but returns nullopt instead of waiting for the disk. A Read of the key brings the row into the cache.
+  // The result is an input of the core: it may change when a command is proposed or applied, but not what it does.
+  [[nodiscard]] virtual std::optional<CachedRow> get_cached(std::string_view key) const { return CachedRow{get(key)}; }
   virtual void write(const WriteBatch& batch) = 0;  // all of it or nothing
 };
 

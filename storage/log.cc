@@ -178,20 +178,20 @@ absl::Status Log::lower_guard(std::span<const LogAppend> appends) {
       ends[a.shard] = {a.entries.back().term, RaftIndex(a.first_index.value() + a.entries.size() - 1)};
     }
   }
+  const std::map<ShardId, LogEnd>& promised = guard_.last().shards;
+  std::erase_if(ends, [&](const auto& end) {
+    const auto found = promised.find(end.first);
+    return found == promised.end() || end.second >= std::pair(found->second.last_term, found->second.last_index);
+  });
+  const auto erases = [&](const LogAppend& a) { return a.erase && promised.contains(a.shard); };
+  if (ends.empty() && std::ranges::none_of(appends, erases)) return absl::OkStatus();
   LogEnds lowered = guard_.last();
-  bool any = false;
+  for (const auto& [shard, end] : ends)
+    std::tie(lowered.shards[shard].last_term, lowered.shards[shard].last_index) = end;
   for (const LogAppend& a : appends) {
-    if (a.erase && lowered.shards.erase(a.shard) > 0) any = true;
+    if (a.erase) lowered.shards.erase(a.shard);
   }
-  for (const auto& [shard, end] : ends) {
-    const auto found = lowered.shards.find(shard);
-    if (found == lowered.shards.end()) continue;
-    LogEnd& promised = found->second;
-    if (end >= std::pair(promised.last_term, promised.last_index)) continue;
-    std::tie(promised.last_term, promised.last_index) = end;
-    any = true;
-  }
-  return any ? guard_.write_both(std::move(lowered)) : absl::OkStatus();
+  return guard_.write_both(std::move(lowered));
 }
 
 LogEnds Log::ends() const {

@@ -78,6 +78,9 @@ RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes
   all.state = family(sizing, table);
   all.state.write_buffer_size = sizing.state_buffer_bytes;
   all.state.max_write_buffer_number = sizing.state_buffers_max;
+  // Most lookups are for rows that were not written recently, and a filter is much cheaper than a skip list search.
+  all.state.memtable_whole_key_filtering = true;
+  all.state.memtable_prefix_bloom_size_ratio = 0.02;
 
   table.filter_policy.reset();  // the log is read by range, at start, and never by key
   all.log = family(sizing, table);

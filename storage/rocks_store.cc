@@ -31,7 +31,7 @@ rocksdb::Status RocksStore::get_row(const rocksdb::ReadOptions& options, std::st
   const rocksdb::Status status = rocks_.db().Get(options, rocks_.state(), slice(key), &pinned);
   if (status.ok()) {
     value.assign(pinned.data(), pinned.size());
-  } else if (!status.IsNotFound()) {
+  } else if (!status.IsNotFound() && !(status.IsIncomplete() && options.read_tier == rocksdb::kBlockCacheTier)) {
     rocks_.fail(from_rocksdb("cannot read a row of the store", status));
   }
   return status;
@@ -42,6 +42,22 @@ std::optional<std::string> RocksStore::get(std::string_view key) const {
   std::string value;
   if (!get_row(rocksdb::ReadOptions(), key, value).ok()) return std::nullopt;
   return value;
+}
+
+std::optional<CachedRow> RocksStore::get_cached(std::string_view key) const {
+  row_lookups_.fetch_add(1, std::memory_order_relaxed);
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kBlockCacheTier;
+  std::string value;
+  const rocksdb::Status status = get_row(options, key, value);
+  // If the table file is not open, RocksDB 7.8 reports success with an empty value (fixed by its pull request 12443).
+  if (status.IsIncomplete() || (status.ok() && value.empty())) return std::nullopt;
+  return status.ok() ? CachedRow{std::move(value)} : CachedRow{};
+}
+
+void RocksStore::prefetch(std::string_view key) const {
+  std::string value;
+  (void)get_row(rocksdb::ReadOptions(), key, value);
 }
 
 void RocksStore::write(const WriteBatch& batch) {

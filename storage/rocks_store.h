@@ -51,8 +51,11 @@ class RocksStore final : public Store {
   ~RocksStore() override;
 
   [[nodiscard]] std::optional<std::string> get(std::string_view key) const override;
+  [[nodiscard]] std::optional<CachedRow> get_cached(std::string_view key) const override;
+  void prefetch(std::string_view key) const;  // loads the blocks that get_cached() needs
   void write(const WriteBatch& batch) override;
-  // The number of calls of get(), and of rows that write() has put or deleted, since the store was opened.
+  // The number of calls of get() and get_cached(), and of rows that write() has put or deleted, since the store was
+  // opened.
   [[nodiscard]] std::uint64_t row_lookups() const { return row_lookups_.load(std::memory_order_relaxed); }
   [[nodiscard]] std::uint64_t rows_written() const { return rows_written_.load(std::memory_order_relaxed); }
 

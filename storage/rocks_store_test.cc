@@ -1,5 +1,7 @@
 #include "storage/rocks_store.h"
 
+#include <rocksdb/cache.h>
+#include <rocksdb/table.h>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -38,6 +40,38 @@ TEST(RocksStore, counts_lookups_and_written_rows) {
   EXPECT_EQ(store.get("b"), std::nullopt);
   EXPECT_EQ(store.row_lookups() - lookups, 1U);
   EXPECT_EQ(store.rows_written() - written, 2U);
+}
+
+TEST(RocksStore, a_flushed_row_is_cached_only_after_a_prefetch) {
+  const TempDir directory;
+  const auto node = open_store(directory.path());
+  storage::RocksStore& store = node->store();
+  WriteBatch batch;
+  for (int i = 0; i < 1'000; ++i) batch.put(std::to_string(i), std::string(100, 'v'));
+  store.write(batch);
+  store.flush_state();
+  node->rocks()
+      .db()
+      .GetOptions(node->rocks().state())
+      .table_factory->GetOptions<rocksdb::BlockBasedTableOptions>()
+      ->block_cache->EraseUnRefEntries();
+  EXPECT_FALSE(store.get_cached("500"));
+  store.prefetch("500");
+  EXPECT_EQ(store.get_cached("500").value().value, std::string(100, 'v'));
+  EXPECT_EQ(store.get_cached("absent").value().value, std::nullopt);
+}
+
+TEST(RocksStore, a_row_in_a_closed_table_file_is_not_reported_as_empty) {
+  const TempDir directory;
+  const auto node = open_store(directory.path());
+  storage::RocksStore& store = node->store();
+  ASSERT_TRUE(node->rocks().db().SetDBOptions({{"max_open_files", "10"}}).ok());  // leaves none for tables
+  WriteBatch batch;
+  batch.put("a", "1");
+  store.write(batch);
+  store.flush_state();
+  EXPECT_FALSE(store.get_cached("a"));
+  EXPECT_EQ(store.get("a"), "1");
 }
 
 TEST(RocksStore, a_snapshot_does_not_see_later_writes) {

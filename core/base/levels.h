@@ -18,7 +18,8 @@
 //   7  the cluster map says which processes there are, and where shards lie
 //   8  a shard keeps checksums of its rows; log time can be corrected; the messages of a deleted group are erased
 //   9  an account remembers revoked tokens; events and index versions let clients detect a restored server;
-//      administration and the HTTP API; chat settings; push notifications
+//      administration and the HTTP API; chat settings; push notifications; idle shards quiesce; older send results
+//      move out of a direct conversation's header
 #pragma once
 
 #include <cstdint>
@@ -44,6 +45,8 @@ constexpr std::uint32_t restore_detection = 9;
 constexpr std::uint32_t administration = 9;
 constexpr std::uint32_t chat_settings = 9;
 constexpr std::uint32_t push = 9;
+constexpr std::uint32_t quiescence = 9;
+constexpr std::uint32_t older_results = 9;
 constexpr std::uint32_t newest = revocations;  // that this program applies
 
 }  // namespace chasqui::levels

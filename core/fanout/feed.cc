@@ -2,12 +2,28 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <utility>
 
+#include "absl/container/inlined_vector.h"
 #include "core/base/check.h"
 #include "core/base/points.h"
 
 namespace chasqui::fanout {
+
+namespace {
+
+// Returns a copy of `frame` and moves the events into it. They are sent only once: a resent batch carries the heads.
+peer::NotifyBatch take_events(peer::NotifyBatch& frame) {
+  absl::InlinedVector<std::unique_ptr<std::string>, 8> events;
+  for (peer::NotifyItem& item : *frame.mutable_items()) events.emplace_back(item.release_event());
+  peer::NotifyBatch copy = frame;
+  int next = 0;
+  for (std::unique_ptr<std::string>& event : events) copy.mutable_items(next++)->set_allocated_event(event.release());
+  return copy;
+}
+
+}  // namespace
 
 Feed::Feed(ShardId shard, ShardCount shards, const Limits& limits, std::uint64_t last_batch)
     : shard_(shard), shards_(shards), limits_(limits), unparking_(limits), last_batch_(last_batch) {}
@@ -77,12 +93,21 @@ void Feed::send_at(std::uint64_t id, Batch& batch, MonoTime time) {
   due_.insert({time, id});
 }
 
-void Feed::take_batches(Now now, std::vector<peer::NotifyBatch>& batches) {
+void Feed::find_silent(Now now) {
+  silence_check_ = MonoTime::never();
   std::vector<ShardId> silent;
   for (const auto& [id, destination] : destinations_) {
-    if (silent_at(id, destination) <= now.mono) silent.push_back(id);
+    if (const MonoTime at = silent_at(id, destination); at <= now.mono) {
+      silent.push_back(id);
+    } else {
+      silence_check_ = earlier(silence_check_, at);
+    }
   }
   for (const ShardId destination : silent) fall_silent(destination);
+}
+
+void Feed::take_batches(Now now, std::vector<peer::NotifyBatch>& batches) {
+  if (silence_check_ <= now.mono || sent_.empty()) find_silent(now);
   while (!open_.empty()) {
     const std::uint64_t id = close(open_.begin()->first);
     send_at(id, sent_[id], MonoTime{});
@@ -93,12 +118,11 @@ void Feed::take_batches(Now now, std::vector<peer::NotifyBatch>& batches) {
     if (!batch.counted) {
       Destination& destination = destinations_[ShardId(batch.frame.to_shard())];
       if (destination.batches++ == 0) destination.heard_at = now.mono;
+      silence_check_ = earlier(silence_check_, silent_at(ShardId(batch.frame.to_shard()), destination));
       batch.counted = true;
     }
     if (batch.left) CHASQUI_MARK("batch_resent");
-    batches.push_back(batch.frame);
-    // The events were for the first time only: whoever missed them is told the head.
-    for (peer::NotifyItem& item : *batch.frame.mutable_items()) item.clear_event();
+    batches.push_back(take_events(batch.frame));
     kept_event_bytes_ -= std::exchange(batch.event_bytes, 0);
     batch.left = true;
     send_at(id, batch, now.mono + resend_after);
@@ -287,7 +311,7 @@ void Feed::cursor_moved(RaftIndex cursor) {
 MonoTime Feed::batches_due() const {
   if (!leads_) return MonoTime::never();
   MonoTime due = due_.empty() ? MonoTime::never() : due_.begin()->first;
-  for (const auto& [id, destination] : destinations_) due = earlier(due, silent_at(id, destination));
+  if (!sent_.empty()) due = earlier(due, silence_check_);
   return earlier(due, unparking_.batches_due());
 }
 

@@ -146,6 +146,7 @@ class Feed {
   void forget(Batches::iterator batch);  // its items are acknowledged, or on their way into parked rows
   void settle(RaftIndex row, std::uint64_t items);
   void fall_silent(ShardId destination);
+  void find_silent(Now now);
   [[nodiscard]] bool is_silent(ShardId destination) const;
   [[nodiscard]] MonoTime silent_at(ShardId id, const Destination& destination) const;
   [[nodiscard]] MonoTime batches_due() const;
@@ -165,7 +166,8 @@ class Feed {
   std::map<ShardId, Batch> open_;                            // being filled, by destination
   Batches sent_;                                             // by batch id
   absl::btree_set<std::pair<MonoTime, std::uint64_t>> due_;  // of sent_
-  std::map<ShardId, Destination> destinations_;              // that have not acknowledged all, or are silent
+  absl::btree_map<ShardId, Destination> destinations_;       // that have not acknowledged all, or are silent
+  MonoTime silence_check_ = MonoTime::never();               // no destination falls silent before then
   Parking parking_;
   Unparking unparking_;
   std::uint64_t last_batch_;            // the highest batch id given; grows across leaderships

@@ -17,6 +17,8 @@ bool Notify::add(const peer::NotifyBatch& batch, NodeId from, Now now) {
   for (const peer::NotifyItem& item : batch.items()) {
     const auto conversation = ConversationId::parse(item.conversation());
     if (!conversation) continue;
+    const bool is_unpushed = item.head() != 0 && item.event().empty();
+    if (is_unpushed || item.opened() || item.invited() != 0 || item.stance_version() != 0) is_urgent_ = true;
     const auto tell = [&](UserId user) {
       if (!is_valid(user)) return;
       waiting_[{user, *conversation}].merge(Owed::of(item));
@@ -34,7 +36,8 @@ bool Notify::add(const peer::NotifyBatch& batch, NodeId from, Now now) {
 
 std::optional<Notify::Command> Notify::take(Now now, bool at_once) {
   if (batches_.empty() || commands_ >= commands_max) return std::nullopt;
-  if (!at_once && now.mono < due_at_ && waiting_.size() < command_marks_max) return std::nullopt;
+  const bool is_early = (!at_once && now.mono < due_at_) || (is_paced() && now.mono < *paced_until_);
+  if (is_early && waiting_.size() < command_marks_max) return std::nullopt;
   Command command;
   command.number = ++last_command_;
   ++commands_;
@@ -53,7 +56,15 @@ std::optional<Notify::Command> Notify::take(Now now, bool at_once) {
     batches_.clear();
     due_at_ = MonoTime::never();
   }
+  is_urgent_ = !waiting_.empty();
+  pace(now);
   return command;
+}
+
+void Notify::pace(Now now) {
+  const Duration interval = limit_ms(limits_.index_interval_ms);
+  const MonoTime rested{now.mono.ns - (unpaced_commands_max - 1) * interval.ns};
+  paced_until_ = std::clamp(paced_until_.value_or(rested), rested, now.mono) + interval;
 }
 
 void Notify::give_back(Command command, Now now) {
@@ -108,7 +119,8 @@ void Notify::pending(UserId user, std::map<ConversationId, Owed>& marks) const {
 }
 
 MonoTime Notify::next_deadline() const {
-  return batches_.empty() || commands_ >= commands_max ? MonoTime::never() : due_at_;
+  if (batches_.empty() || commands_ >= commands_max) return MonoTime::never();
+  return is_paced() ? std::max(due_at_, *paced_until_) : due_at_;
 }
 
 void Notify::check_invariants() const {

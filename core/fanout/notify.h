@@ -3,6 +3,9 @@
 //
 // Marks linger a little so that neighbours share an entry; a batch is acknowledged once all of its marks are applied.
 // Until then a Hello is answered with them too.
+//
+// After a burst of commands, a shard takes only one per index_interval_ms, so that the updates of an active
+// conversation merge. Updates that a user can learn of only through the index are exempt.
 #pragma once
 
 #include <cstdint>
@@ -57,6 +60,7 @@ class Notify {
 
   static constexpr std::size_t command_marks_max = 256;
   static constexpr std::size_t waiting_max = 16'384;
+  static constexpr std::int64_t unpaced_commands_max = 16;
   // Under way at once. What comes above that gathers in fewer, larger commands: where a log is slow they would else
   // take all its room, wait there for too long, and be proposed again for ever.
   static constexpr std::uint64_t commands_max = 8;
@@ -65,6 +69,8 @@ class Notify {
   using Key = std::pair<UserId, ConversationId>;
   void wait_for(std::vector<BatchName> batches, Now now);  // that are completed by a later command
   void is_back(const Command& command);                    // whatever became of it
+  void pace(Now now);
+  [[nodiscard]] bool is_paced() const { return paced_until_ && !is_urgent_; }
 
   const Limits& limits_;
   absl::btree_map<Key, Owed> waiting_;                             // merged, and in no command yet
@@ -74,6 +80,8 @@ class Notify {
   std::uint64_t last_command_ = 0;       // the number of the command taken last
   std::uint64_t last_doubted_ = 0;       // commands up to this number complete no batch: one of them was given back
   MonoTime due_at_ = MonoTime::never();  // when the linger ends; set while batches_ is not empty
+  std::optional<MonoTime> paced_until_;  // each command adds an interval
+  bool is_urgent_ = false;               // something in waiting_ must not wait for paced_until_
 };
 
 }  // namespace chasqui::fanout

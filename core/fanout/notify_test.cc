@@ -143,5 +143,24 @@ TEST_F(NotifyTest, there_is_a_limit) {
   EXPECT_EQ(taken, Notify::waiting_max);
 }
 
+TEST_F(NotifyTest, a_busy_shard_delays_only_updates_whose_events_were_pushed) {
+  std::uint64_t head = 0;
+  const auto is_taken = [&](const char* event) {
+    ++head;
+    peer::NotifyBatch update = batch(head, head);
+    update.mutable_items(0)->set_event(event);
+    EXPECT_TRUE(notify.add(update, NodeId(1), now));
+    const auto command = notify.take(now, true);
+    return command && !notify.applied(*command, now).empty();
+  };
+  for (std::int64_t i = 0; i < Notify::unpaced_commands_max; ++i) ASSERT_TRUE(is_taken("event"));
+  EXPECT_FALSE(is_taken("event"));
+  EXPECT_EQ(notify.next_deadline(), now.mono + limit_ms(limits.index_interval_ms));
+  EXPECT_TRUE(is_taken(""));
+  EXPECT_FALSE(is_taken("event"));
+  now.mono = notify.next_deadline();
+  EXPECT_TRUE(is_taken("event"));
+}
+
 }  // namespace
 }  // namespace chasqui::fanout::notify_test

@@ -45,4 +45,12 @@ std::string encode_push(const ConversationId& conversation, std::string_view eve
   return out;
 }
 
+const std::string& PushFrames::of(const ConversationId& conversation, Seq seq, std::string_view event) {
+  Frame& frame = frames_[seq.value() % frames_.size()];
+  if (frame.conversation != conversation || frame.event_bytes != event.size() || !frame.bytes.ends_with(event)) {
+    frame = {conversation, event.size(), encode_push(conversation, event)};
+  }
+  return frame.bytes;
+}
+
 }  // namespace chasqui::gateway

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/address.h"
 #include "core/base/check.h"
@@ -538,7 +539,7 @@ void Gateway::measure_delivery(Now now, std::string_view event) {
 
 void Gateway::push(Now now, std::span<const UserId> users, const ConversationId& conversation, Seq seq,
                    std::string_view event, Outputs& out) {
-  std::vector<SessionId> ids;  // miss() may end one of them
+  absl::InlinedVector<SessionId, 8> ids;  // miss() may end one of them
   for (const UserId user : users) {
     if (event.empty()) {
       head_moved(now, user, conversation, {{seq.value(), 0, {}}, Version(), {}}, false, out);
@@ -547,7 +548,6 @@ void Gateway::push(Now now, std::span<const UserId> users, const ConversationId&
     const std::vector<SessionId>* of_user = by_user_.find(user);
     if (of_user != nullptr) ids.insert(ids.end(), of_user->begin(), of_user->end());
   }
-  std::string bytes;
   for (const SessionId id : ids) {
     Session& session = *find(id);
     if (session.behind || session.state != Session::State::Live || CHASQUI_MAYBE("push_missed")) {
@@ -555,10 +555,8 @@ void Gateway::push(Now now, std::span<const UserId> users, const ConversationId&
       miss(session, conversation, {{seq.value(), 0, {}}, Version(), {}}, out);
       continue;
     }
-    if (bytes.empty()) {
-      bytes = encode_push(conversation, event);
-      if (pushes_++ % 16 == 0) measure_delivery(now, event);
-    }
+    const std::string& bytes = push_frames_.of(conversation, seq, event);
+    if (id == ids.front() && pushes_++ % 16 == 0) measure_delivery(now, event);
     session.pushed.note(conversation, seq);
     send(now, session, bytes, out);
   }

@@ -21,6 +21,7 @@
 #include "core/base/hash_index.h"
 #include "core/base/latencies.h"
 #include "core/base/turns.h"
+#include "core/gateway/frames_out.h"
 #include "core/gateway/session.h"
 #include "core/io.h"
 #include "proto/client.pb.h"
@@ -184,7 +185,8 @@ class Gateway {
   BucketTable<UserId> group_creations_;
   BucketTable<ConversationId> groups_counted_;  // one token each: taken when its creation is counted
   Latencies delivered_;
-  std::uint64_t pushes_ = 0;      // events so far: each 16th is timed
+  std::uint64_t pushes_ = 0;  // events so far: each 16th is timed
+  PushFrames push_frames_;
   bool draining_ = false;         // the node is to stop; never taken back
   bool leaving_is_told_ = false;  // to those in leaving_
 };

@@ -36,6 +36,7 @@
 #include "core/node/cluster/holdings.h"
 #include "core/node/cluster/leader_news.h"
 #include "core/node/cluster/leadership.h"
+#include "core/node/cluster/liveness.h"
 #include "core/node/cluster/map_changes.h"
 #include "core/node/cluster/membership.h"
 #include "core/node/cluster/neighbours.h"
@@ -54,6 +55,7 @@
 #include "core/node/peer_outbox.h"
 #include "core/node/replication/fresh_reads.h"
 #include "core/node/replication/log_trim.h"
+#include "core/node/replication/prefetcher.h"
 #include "core/node/replication/proposals.h"
 #include "core/node/replication/replay.h"
 #include "core/node/replication/rows.h"
@@ -141,7 +143,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void role(Shard& shard, Now now, Outputs& out);
   void leads(Shard& shard, Now now, Outputs& out);
   void follows(Shard& shard, Now now, Outputs& out);
-  void gather(Shard& shard, Now now);
+  void gather(Shard& shard, Now now, Outputs& out);
   void apply_some(Now now, Outputs& out);
   void apply(Shard& shard, const replica::Committed& entry, Now now, Outputs& out);
   void consequences(Shard& shard, RaftIndex index, shard::Applied& applied, Now now, Outputs& out);
@@ -163,7 +165,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void take(Now now, NodeId from, const peer::Ask& ask, Outputs& out);
 
   // peers.cc
-  void take(Now now, NodeId from, const peer::RaftFrame& frame, Outputs& out);
+  void take(Now now, NodeId from, peer::RaftFrame& frame, Outputs& out);
   void take(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
   void beat(Now now, Outputs& out);  // each second, with peers
 
@@ -199,6 +201,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void ask_shard(Now now, ShardId shard, MonoTime deadline, ShardAsk what, Outputs& out) override {
     asks_.ask(now, shard, deadline, std::move(what), out);
   }
+  [[nodiscard]] Prefetcher& prefetcher() override { return prefetcher_; }
   [[nodiscard]] const Limits& limits() const override { return config_.limits; }
   void set_attention(Now now, UserId user, DeviceId device, bool is_active) override {
     jobs_.set_attention(now, user, device, is_active);
@@ -217,6 +220,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   PeerOutbox peers_;
   Pressure pressure_;
   ClockGuard clock_{config_, placement_};
+  Liveness liveness_{config_, shards_};
 
   // The loop's own.
   bool started_ = false;
@@ -236,6 +240,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   NodeStores stores_;
   Rows rows_;
   Proposals proposals_;
+  Prefetcher prefetcher_{config_.limits, rows_, proposals_};
   Replay replay_;
   FeatureLevel feature_level_;
   Leadership leadership_;

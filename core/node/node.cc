@@ -88,8 +88,8 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
                  }),
       feature_level_(config_, neighbours_, shards_, peers_, *this,
                      [this](Shard& shard, const absl::Status& why, Outputs& out) { proposals_.stop(shard, why, out); }),
-      leadership_(config_, placement_, neighbours_, news_, pressure_, clock_, replay_, feature_level_, stores_, shards_,
-                  proposals_, peers_),
+      leadership_(config_, placement_, neighbours_, news_, pressure_, clock_, replay_, feature_level_, stores_,
+                  liveness_, shards_, proposals_, peers_),
       news_(config.node, placement_, neighbours_, leadership_, router_, peers_),
       membership_(config_, placement_, stores_, neighbours_, leadership_, files_, shards_, proposals_, state_transfer_,
                   *this),
@@ -165,6 +165,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   applied_.clear();
   proposals_.step_begins(now.mono);
   leadership_.step_begins(now.mono, stood_still);
+  if (stood_still) liveness_.resumed(now);
   if (!started_) {
     start(now, out);
   } else if (stood_still && !is_alone()) {
@@ -188,12 +189,14 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
     }
     shards_.touch(shard.id);
   }
+  liveness_.expire(now);
   if (gateway_.next_deadline() <= now.mono) gateway_.tick(now, out);
   if (asks_.next_deadline() <= now.mono) asks_.expire(now, out);
   if (leadership_.disk_due() <= now.mono) leadership_.judge_disk(now, out);
   if (beat_due_ <= now.mono) beat(now, out);
   if (moves_due_ <= now.mono) move_replicas(now, out);
   settle(now, out);
+  if (liveness_.take_news()) leadership_.tell_clock(now);
   rows_.write_due(now);
   proposals_.report_limits(out);
 
@@ -235,12 +238,14 @@ MonoTime Node::Impl::next_deadline() const {
   return std::min({of_shards, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, moves_due_,
                    leadership_.disk_due(), state_transfer_.next_deadline(), state_check_.next_deadline(),
                    rows_.next_deadline(), news_.next_deadline(), scrub_.next_deadline(), verifications_.next_deadline(),
-                   repair_.next_deadline(), log_trim_.next_deadline(), tasks_.next_deadline()});
+                   repair_.next_deadline(), log_trim_.next_deadline(), tasks_.next_deadline(),
+                   liveness_.next_deadline()});
 }
 
 std::uint64_t Node::Impl::memory_bytes() const {
   std::uint64_t bytes = gateway_.memory_bytes() + proposals_.bytes_in_flight() + accounts_.memory_bytes() +
-                        files_.memory_bytes() + asks_.size() * 400 + rows_.memory_bytes() + tasks_.memory_bytes();
+                        files_.memory_bytes() + asks_.size() * 400 + rows_.memory_bytes() + tasks_.memory_bytes() +
+                        prefetcher_.memory_bytes();
   for (const Shard* shard : shards_.held()) {
     bytes += shard->replica.memory_bytes() + shard->machine.memory_bytes();
     if (!shard->led()) continue;

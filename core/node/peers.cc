@@ -8,7 +8,6 @@
 namespace chasqui {
 namespace {
 
-constexpr Duration beat_every = seconds(1);
 constexpr std::uint64_t beats_per_renewal = 5;
 constexpr std::size_t strangers_max = 65'536;
 
@@ -30,7 +29,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
   }
   if (neighbours_.is_large()) correct(in.from, frame);
   switch (frame.body_case()) {
-    case peer::PeerFrame::kRaft: return take(now, in.from, frame.raft(), out);
+    case peer::PeerFrame::kRaft: return take(now, in.from, *frame.mutable_raft(), out);
     case peer::PeerFrame::kNotify: return feed_.take(now, in.from, frame.notify(), out);
     case peer::PeerFrame::kNotifies: return feed_.take(now, in.from, *frame.mutable_notifies(), out);
     case peer::PeerFrame::kNotifyAck: return feed_.take(now, frame.notify_ack());
@@ -102,10 +101,11 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
   out.push_back(Note{NoteKind::PeerFrameDropped, {}, {}, in.from.value(), in.bytes.size()});
 }
 
-void Node::Impl::take(Now now, NodeId from, const peer::RaftFrame& frame, Outputs& out) {
-  for (const peer::RaftMessage& message : frame.messages()) {
+void Node::Impl::take(Now now, NodeId from, peer::RaftFrame& frame, Outputs& out) {
+  for (peer::RaftMessage& message : *frame.mutable_messages()) {
     Shard* shard = shards_.find(ShardId(message.shard()));
     if (shard == nullptr || message.from() != stores_.replica_of(shard->id, from).value()) continue;
+    liveness_.screen(from, message);
     if (message.has_append()) replay_.leader_says(shard->id, RaftIndex(message.append().commit()));
     // The library gives no vote while a state comes. Where its source is silent that would be for nothing, and the vote
     // may be the one that is needed: the candidate asks again.
@@ -128,6 +128,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::Clock& clock, Outputs& o
   if (clock.map_version() >= stores_.newest_version()) {
     for (const std::uint64_t lost : clock.lost()) feature_level_.store_is_lost(NodeId(lost));
   }
+  liveness_.clock_received(now, from, clock);
   news_.clock_says(from, clock.news_number());
   clock_.peer_clock(now, from, {clock.wall_ms()});
   leadership_.told(now, from, clock, out);
@@ -157,7 +158,9 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
   if (neighbours_.contains(in.node)) repair_.peer_returned(now);
   if (neighbours_.contains(in.node)) leadership_.tell_clock(now, in.node);  // before it can win an election (R7)
   for (Shard* shard : shards_.held()) {
+    shard->replica.reconnected(now, in.node);
     shard->replica.link(stores_.replica_of(shard->id, in.node), true);
+    shards_.touch(shard->id);
     if (shard->led()) announce(shard->id, in.node);
   }
   if (config_.is_new_store && !neighbours_.is_large()) {
@@ -186,7 +189,7 @@ void Node::Impl::input(Now now, PeerUnreachable& in, Outputs& out) {
 // ------------------------------------------------------------------------------------------------- each second
 
 void Node::Impl::beat(Now now, Outputs& out) {
-  beat_due_ = now.mono + beat_every;
+  beat_due_ = now.mono + Liveness::clock_interval;
   ++beats_;
   leadership_.judge_disk(now, out);
   leadership_.tell_clock(now);

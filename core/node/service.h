@@ -19,6 +19,8 @@
 
 namespace chasqui {
 
+class Prefetcher;
+
 class Service {
  public:
   using Continuation = std::function<void(Now, ReadDone&, Outputs&)>;
@@ -63,6 +65,7 @@ class Service {
   // Records whether the user is looking at that device, which postpones push notifications.
   virtual void set_attention(Now now, UserId user, DeviceId device, bool is_active) = 0;
 
+  [[nodiscard]] virtual Prefetcher& prefetcher() = 0;
   [[nodiscard]] virtual const Limits& limits() const = 0;
   [[nodiscard]] virtual const AccountPolicy& policy() const = 0;
   [[nodiscard]] virtual const router::Router& router() const = 0;

@@ -99,6 +99,7 @@ struct Leading {
   // Reads that wait until the lease holds, or a barrier is applied (fresh_reads.h).
   std::deque<Unfresh> unfresh;
   MonoTime unfresh_due = MonoTime::never();
+  MonoTime barrier_after;          // until then, reads wait for the heartbeat that woke the shard
   RaftIndex barrier;               // under way for them; 0: none
   std::size_t barrier_covers = 0;  // of `unfresh`, from the front: those asked before it was proposed
   bool is_fresh = false;           // while they are being done
@@ -115,7 +116,8 @@ struct Leading {
     Duration wait{};  // until it is asked again
   };
   std::map<NodeId, FilesAt> files_at;
-  MonoTime settle_due;  // then the map may be told (again) that the shard's move is over (membership.h)
+  MonoTime settle_due;                // then the map may be told (again) that the shard's move is over (membership.h)
+  std::uint64_t settled_version = 0;  // of the map that the Raft group already matches
 
   // Which background jobs have been started (api/shard_jobs.h).
   bool has_record_jobs = false;
@@ -139,10 +141,12 @@ struct Shard {
   std::unique_ptr<Leading> leading;  // nullptr: another node leads it, or nobody
   CheckedShard check;
   bool is_held = false;                // its replica counts: else it is being erased, or was (holdings.h)
+  bool is_elected = false;             // replica.leads(), as Liveness last saw it
   bool is_touched = false;             // it is to have a turn in this step (shards.h)
   bool doubts_next_flush = false;      // which may be of the state that was erased
   bool has_stopped = false;            // its replica, and that was noted
   bool is_damaged = false;             // its rows here are unreadable or wrong, so they are not copied to other nodes
+  int prefetch_rounds = 0;             // fetches so far for the entry that is to be applied next (prefetcher.h)
   RaftIndex flushed;                   // its state is durable up to this entry
   RaftIndex trimmed;                   // the last TrimLogs removed its log on disk up to this entry
   std::uint64_t appends_synced = 0;    // of its replica's

@@ -18,6 +18,8 @@ constexpr bool are_invariants_checked = false;
 #endif
 constexpr std::uint64_t steps_between_counts = 1024;  // where they are not
 
+constexpr std::size_t prefetch_backlog_max = 1024;  // entries
+
 // So that a step stays under a millisecond; what is left is applied in the next one, which is due at once.
 constexpr std::size_t commands_per_step_max = 128;
 
@@ -72,7 +74,7 @@ void Node::Impl::pump(Shard& shard, Now now, Outputs& out) {
   if (!shard.led()) return;
   proposals_.tell_late(shard, now, out);
   fresh_reads_.serve(now, shard, out);
-  gather(shard, now);
+  gather(shard, now, out);
   map_changes_.propose(now, shard, out);
   leadership_.hand_over(now, shard, out);
   if (leadership_.may_propose(shard)) proposals_.propose(shard, now, out);
@@ -85,10 +87,10 @@ void Node::Impl::pump(Shard& shard, Now now, Outputs& out) {
 }
 
 // Commands of the shard's own join those that wait: what is due, and all of it if an entry is about to leave anyway.
-void Node::Impl::gather(Shard& shard, Now now) {
+void Node::Impl::gather(Shard& shard, Now now, Outputs& out) {
   const bool at_once = proposals_.leaves_now(*shard.leading);
-  receipts_.propose_due(shard, now, at_once);
-  feed_.propose_due(shard, now, at_once);
+  receipts_.propose_due(shard, now, at_once, out);
+  feed_.propose_due(shard, now, at_once, out);
   expiry_.propose_due(shard, now);
   feature_level_.propose(shard, now);
   feed_.propose_cursor(shard, now);
@@ -100,6 +102,7 @@ void Node::Impl::gather(Shard& shard, Now now) {
 // log is replayed would not find its own device. What it applies later it has proposed itself. Nor does it begin when
 // another leads in a later term already, of which its replica has not heard.
 void Node::Impl::role(Shard& shard, Now now, Outputs& out) {
+  liveness_.observe_role(now, shard);
   const bool may_begin =
       shard.machine.applied_index() >= shard.replica.commit_index() && shard.replica.term() >= router_.term(shard.id);
   const bool is_leader = shard.replica.leads() && (shard.led() || may_begin);
@@ -134,6 +137,7 @@ void Node::Impl::follows(Shard& shard, Now now, Outputs& out) {
   files_.follows(now, shard.id, out);
   map_changes_.follows(now, out);
   sends_.follows(shard.id, *former, now, out);
+  prefetcher_.leadership_ended(now, shard.id, out);
   for (const Unfresh& read : former->unfresh) respond(now, read.asker, moved_from(router_, shard.id), out);
   proposals_.follows(shard.id, *former, now, out);
   if (shard.announced.term > router_.term(shard.id)) {
@@ -155,6 +159,8 @@ void Node::Impl::apply_some(Now now, Outputs& out) {
       applied_then_ += shard.leading->in_flight.front().proposers.size();
     }
     ++applied_then_;
+    // Holding an entry scans the queue, which would be quadratic during a long replay.
+    if (proposals_.committed() <= prefetch_backlog_max && prefetcher_.delays(shard, entry, out)) continue;
     apply(shard, entry, now, out);
     shards_.touch(id);
   }

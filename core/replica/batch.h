@@ -4,6 +4,8 @@
 // more is refused; (3) a command whose time is over is dropped before it is proposed, never after.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <string>
@@ -14,7 +16,6 @@
 #include "core/base/check.h"
 #include "core/base/now.h"
 #include "google/protobuf/io/coded_stream.h"
-#include "google/protobuf/io/zero_copy_stream_impl_lite.h"
 #include "proto/log.pb.h"
 
 namespace chasqui::replica {
@@ -25,8 +26,8 @@ class Batch {
  public:
   explicit Batch(const Limits& limits) : limits_(limits) {}
 
-  // False: full. The command is not kept. deadline: not proposed after it.
-  bool add(const log::Command& command, Origin origin, Now now, MonoTime deadline) {
+  // False: full. The command is not kept, and `origin` is intact. deadline: not proposed after it.
+  bool add(const log::Command& command, Origin&& origin, Now now, MonoTime deadline) {
     std::string bytes;
     command.SerializeToString(&bytes);
     if (waiting_.size() >= limits_.shard_waiting_commands_max ||
@@ -56,6 +57,7 @@ class Batch {
     head.set_log_time_ms(log_time_ms);
     head.set_corrects_time(corrects_time);
     std::string entry = head.SerializeAsString();
+    entry.reserve(entry.size() + std::min(bytes_ + 4 * waiting_.size(), limits_.raft_entry_bytes_max));
     while (!waiting_.empty() && origins.size() < limits_.raft_entry_commands_max) {
       Waiting& next = waiting_.front();
       if (!origins.empty() && entry.size() + next.bytes.size() + 8 > limits_.raft_entry_bytes_max) break;
@@ -95,11 +97,10 @@ class Batch {
 
   // As protobuf would write `repeated Command commands = 2`, without encoding the command twice.
   static void append_field(std::string& entry, const std::string& command) {
-    google::protobuf::io::StringOutputStream stream(&entry);
-    google::protobuf::io::CodedOutputStream coded(&stream);
-    coded.WriteTag(log::Entry::kCommandsFieldNumber << 3 | 2);
-    coded.WriteVarint32(static_cast<std::uint32_t>(command.size()));
-    coded.WriteString(command);
+    std::array<std::uint8_t, 6> prefix{log::Entry::kCommandsFieldNumber << 3 | 2};
+    entry.append(prefix.data(), google::protobuf::io::CodedOutputStream::WriteVarint32ToArray(
+                                    static_cast<std::uint32_t>(command.size()), &prefix[1]));
+    entry += command;
   }
 
   const Limits& limits_;

@@ -33,6 +33,8 @@ void RaftGroup::check_invariants() const {
   CHASQUI_ASSERT(snapshot_.configuration_index <= snapshot_.index, "a snapshot's configuration is not of its future");
   CHASQUI_ASSERT(raft_.current_term > 0, "a group that runs has had a leader, or a beginning");
   CHASQUI_ASSERT(!is_leader() || raft_.voted_for == raft_.id, "who leads has voted for itself");
+  CHASQUI_ASSERT(!is_quiesced() || (leader() && delivered_ == tail_.last()),
+                 "a quiesced replica has a leader and has committed its whole log");
   CHASQUI_ASSERT(!term_begin_ || is_leader(), "the beginning of a term is its leader's");
   CHASQUI_ASSERT(term_begin_ <= tail_.last(), "and stands in the log");
   CHASQUI_ASSERT(!install_written_ || installing_, "an install ends after it has begun");

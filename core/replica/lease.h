@@ -34,6 +34,9 @@ class Lease {
     transferee_ = to;
     transfer_stamp_ = stamp(now);
   }
+  // Ends the lease until a majority has echoed a stamp from `now` or later.
+  void suspend(MonoTime now) { first_valid_ = stamp(now); }
+
   [[nodiscard]] bool holds(const std::vector<ReplicaId>& voters, ReplicaId self, MonoTime now,
                            Duration election_timeout) const {
     if (transferee_ && newest(transferee_) <= transfer_stamp_) return false;
@@ -42,7 +45,7 @@ class Lease {
     std::sort(seen.begin(), seen.end(), std::greater<>());
     if (seen.empty()) return false;
     const std::uint64_t quorum = seen[seen.size() / 2];  // the majority-th newest
-    return quorum != 0 && stamp(now) < quorum + static_cast<std::uint64_t>(length(election_timeout).ns);
+    return quorum >= first_valid_ && stamp(now) < quorum + static_cast<std::uint64_t>(length(election_timeout).ns);
   }
   [[nodiscard]] bool has_echoed_since(ReplicaId from, MonoTime at) const { return newest(from) >= stamp(at); }
   // From a stamp on. Short, since those who see the leader's process refuse connections wait for its end before they
@@ -61,6 +64,7 @@ class Lease {
   std::map<ReplicaId, std::uint64_t> stamps_;  // the newest stamp that each has echoed in this term
   ReplicaId transferee_;                       // the target of this term's last transfer; 0: there was none
   std::uint64_t transfer_stamp_ = 0;           // when that transfer began
+  std::uint64_t first_valid_ = 1;              // older stamps give no lease
 };
 
 }  // namespace chasqui::replica

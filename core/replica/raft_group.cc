@@ -132,7 +132,7 @@ void RaftGroup::start_library(Outputs& out) {
 // ------------------------------------------------------------------------------------------------------------ events
 
 void RaftGroup::timeout(Now now, Outputs& out) {
-  if (!running()) return;
+  if (!running() || is_quiesced()) return;
   now_ = now;
   clock_.advance(now.mono);
   // Rule 20: a spurious one on a leader sends every follower back to probe and resends its window.
@@ -143,6 +143,7 @@ void RaftGroup::timeout(Now now, Outputs& out) {
     return;
   }
   gives_way_ = false;
+  quiescence_.confirmed.clear();
   if (rules_->ask_again_first && raft_.state == RAFT_CANDIDATE) {  // rule 25
     raft_.candidate_state.in_pre_vote = raft_.pre_vote;
     raft_.candidate_state.disrupt_leader = false;
@@ -220,7 +221,7 @@ absl::Status RaftGroup::transfer(Now now, ReplicaId to, Outputs& out) {
     return absl::FailedPreconditionError(absl::StrCat("replica ", to.value(), " has the log up to ", match, " of ",
                                                       tail_.last().value(), ": stop proposing until it catches up"));
   }
-  now_ = now;
+  wake(now);
   clock_.advance(now.mono);
   lease_.transfer_began(to, now.mono);  // before anything leaves
   raft_event event = event_of(RAFT_TRANSFER);
@@ -241,6 +242,7 @@ absl::Status RaftGroup::barrier(Now now, RaftIndex& index, Outputs& out) {
 
 absl::Status RaftGroup::submit(LogEntry entry, RaftIndex& index, Outputs& out) {
   CHASQUI_ASSERT(entry.term == term(), "a leader adds entries of its own term");
+  wake(now_);
   raft_entry shown{};
   shown.term = entry.term.value();
   shown.type = to_raft(entry.type);
@@ -257,11 +259,11 @@ absl::Status RaftGroup::submit(LogEntry entry, RaftIndex& index, Outputs& out) {
   const RaftIndex at = tail_.last().next();
   // Rule 21: a follower in probe state gets entries with heartbeats only. After a pause the first entry goes out at
   // once; only then, since every probe resends the window.
-  const bool wake =
+  const bool is_first =
       rules_->wake_idle_followers && has_followers() && clock_.now() - submitted_ >= settings_.heartbeat_ms;
-  if (wake) raft_set_heartbeat_timeout(&raft_, 1);
+  if (is_first) raft_set_heartbeat_timeout(&raft_, 1);
   const int rv = step(event, {at, std::span(&entry, 1)}, out);
-  if (wake) raft_set_heartbeat_timeout(&raft_, settings_.heartbeat_ms);
+  if (is_first) raft_set_heartbeat_timeout(&raft_, settings_.heartbeat_ms);
   CHASQUI_ASSERT(rv != RAFT_NOMEM, "out of memory inside a step");
   if (rv == RAFT_NOTLEADER) return absl::UnavailableError("a leadership transfer is in progress: try again");
   if (rv != 0) return absl::FailedPreconditionError(absl::StrCat("refused: ", raft_strerror(rv)));
@@ -342,7 +344,7 @@ bool RaftGroup::compact(Now now, RaftIndex index, std::uint64_t trailing, Output
 // ------------------------------------------------------------------------------------------------------------- state
 
 MonoTime RaftGroup::deadline() const {
-  if (!running()) return MonoTime::never();
+  if (!running() || is_quiesced()) return MonoTime::never();
   // The library wants to look at its quorum each election timeout. An only server has nobody to lose: its timeout would
   // set that timer back and do nothing else (timeout.c:timeoutLeader), so it sleeps until something comes.
   if (is_only_server()) return MonoTime::never();
@@ -367,7 +369,7 @@ bool RaftGroup::is_sole_voter() const {
 bool RaftGroup::reads_fresh(Now now) const {
   if (!leads()) return false;
   if (is_sole_voter()) return true;
-  if (raft_transferee(&raft_) != 0) return false;
+  if (is_transferring() || is_quiesced()) return false;
   std::vector<ReplicaId> voters;
   for (unsigned i = 0; i < raft_.configuration.n; ++i) {
     if (raft_.configuration.servers[i].role == RAFT_VOTER) voters.emplace_back(raft_.configuration.servers[i].id);

@@ -51,6 +51,7 @@ class RaftGroup {
     unsigned install_snapshot_timeout_ms = 3'000;  // a lost InstallSnapshot is repeated after this
     std::uint64_t entry_bytes_max = 1'048'576;     // of a peer's entries: above, the message is dropped
     unsigned random = 1;                           // seed of the election timers
+    Duration quiesce_after{};                      // 0: this replica never offers to quiesce
   };
 
   explicit RaftGroup(const Settings& settings, const Rules& rules = Rules());
@@ -112,6 +113,12 @@ class RaftGroup {
   // stands as soon as no lease of its can be left, the next a heartbeat later, and the others let them.
   void link(ReplicaId peer, bool up);
   void gone(Now now, ReplicaId peer);
+  // Quiescence (consensus.md): a quiesced replica has no timer, so its owner must report what happens to its peers.
+  [[nodiscard]] bool is_quiesced() const { return quiescence_.is_on; }
+  void wake(Now now);                      // restarts the timers; a quiesced leader's heartbeat is due immediately
+  void suspect(Now now, NodeId node);      // that node has fallen silent
+  void reconnected(Now now, NodeId node);  // messages to or from that node may have been lost
+
   void halt(absl::Status why, Outputs& out) {
     if (phase_ != Phase::Stopped) stop(std::move(why), out);
   }
@@ -136,6 +143,8 @@ class RaftGroup {
   // nobody.
   [[nodiscard]] bool keeps_up(ReplicaId peer) const;
   [[nodiscard]] bool has_answered_lately(ReplicaId peer) const;  // to what we said as the leader
+  // It has answered lately, or it was quiesced and has not yet had the time to answer.
+  [[nodiscard]] bool is_responsive(ReplicaId peer) const;
   [[nodiscard]] bool is_voter(ReplicaId replica) const;
   [[nodiscard]] bool is_only_server() const;
   [[nodiscard]] bool is_changing() const { return raft_.configuration_uncommitted_index != 0; }
@@ -198,6 +207,16 @@ class RaftGroup {
   [[nodiscard]] bool goes_before_us(const peer::RaftMessage& request) const;
   [[nodiscard]] bool may_speak(ReplicaId from, bool answers) const;
 
+  // raft_group_quiescence.cc
+  [[nodiscard]] bool is_idle() const;  // this replica leads, and its heartbeats offer to quiesce
+  [[nodiscard]] bool relies_on(NodeId node) const;
+  [[nodiscard]] bool accepts_quiescence(const peer::RaftMessage& message) const;
+  void wake_for(const peer::RaftMessage& message);
+  void count_quiesced(const peer::RaftMessage& response);
+  [[nodiscard]] std::span<const raft_server> servers() const {
+    return {raft_.configuration.servers, raft_.configuration.n};
+  }
+
   const Settings settings_;
   const RuleSwitches rules_;
   raft raft_{};
@@ -237,8 +256,15 @@ class RaftGroup {
   struct {
     ReplicaId leader;
     RaftTerm term;
-    bool to_stand = false;                // this replica has not yet moved its clock
-  } gone_;                                // a leader whose process is dead
+    bool to_stand = false;  // this replica has not yet moved its clock
+  } gone_;                  // a leader whose process is dead
+  struct {
+    bool is_on = false;
+    MonoTime active_at;                // of the last proposal or wake()
+    MonoTime woke_at;                  // when `is_on` last became false
+    std::vector<ReplicaId> confirmed;  // followers that have reported quiescence since the last heartbeat
+    std::vector<ReplicaId> followers;  // those that had when this leader quiesced, unless suspected since
+  } quiescence_;
   std::set<ReplicaId> links_down_;        // messages to these are dropped
   std::set<ReplicaId> known_;             // may send requests though no configuration here names them
   std::vector<raft_entry> raft_entries_;  // reused, for one step

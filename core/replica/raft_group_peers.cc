@@ -9,7 +9,7 @@ namespace chasqui::replica {
 
 void RaftGroup::link(ReplicaId peer, bool up) {
   if (up) {
-    links_down_.erase(peer);
+    if (links_down_.erase(peer) > 0 && is_leader() && relies_on(node_of(peer))) wake(now_);  // it may lack entries
   } else {
     links_down_.insert(peer);
   }
@@ -29,11 +29,12 @@ bool RaftGroup::keeps_up(ReplicaId peer) const {
   raft_index match = 0;
   return is_leader() && raft_match_index(&raft_, peer.value(), &match) == 0 &&
          match + settings_.window_entries >= tail_.last().value() && match >= raft_.configuration_committed_index &&
-         match > 0 && has_answered_lately(peer);
+         match > 0 && is_responsive(peer);
 }
 
 bool RaftGroup::has_answered_lately(ReplicaId peer) const {
-  return lease_.has_echoed_since(peer, MonoTime{now_.mono.ns - milliseconds(settings_.election_timeout_ms).ns});
+  return !is_quiesced() &&
+         lease_.has_echoed_since(peer, MonoTime{now_.mono.ns - milliseconds(settings_.election_timeout_ms).ns});
 }
 
 void RaftGroup::heard_from(ReplicaId leader, RaftTerm term) {
@@ -58,6 +59,7 @@ bool RaftGroup::leader_is_gone() const {
 }
 
 bool RaftGroup::may_disrupt() const {
+  if (is_quiesced()) return false;  // the leader is silent by agreement
   if (!rules_->disrupt_silent_leaders || raft_.state != RAFT_FOLLOWER || raft_.follower_state.current_leader.id == 0) {
     return false;
   }
@@ -70,7 +72,7 @@ bool RaftGroup::may_disrupt() const {
 
 void RaftGroup::gone(Now now, ReplicaId peer) {
   if (!running() || !peer || leader() != peer || is_leader()) return;
-  now_ = now;
+  wake(now);
   clock_.advance(now.mono);
   gone_ = {peer, term(), true};
   stand_soon();

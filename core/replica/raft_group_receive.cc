@@ -32,6 +32,8 @@ void RaftGroup::receive(Now now, const peer::RaftMessage& message, Outputs& out)
   if (from_leader && message.term() == raft_.current_term && raft_.state == RAFT_LEADER) return;  // we lead this term
 
   answering_stale_ = message.term() < raft_.current_term;
+  wake_for(message);
+  if (accepts_quiescence(message)) quiescence_.is_on = true;
   switch (message.body_case()) {
     case peer::RaftMessage::kAppend: receive_append(message, out); break;
     case peer::RaftMessage::kAppendResult: receive_append_result(message, out); break;
@@ -126,6 +128,7 @@ void RaftGroup::receive_append_result(const peer::RaftMessage& message, Outputs&
     if (result.echo() <= now) lease_.echoed(ReplicaId(message.from()), heard);
   }
   receive_plain(message, out);
+  if (ours) count_quiesced(message);
 }
 
 void RaftGroup::receive_append(const peer::RaftMessage& message, Outputs& out) {

@@ -35,6 +35,8 @@ void RaftGroup::absorb(const raft_update& update, Offered offered, Outputs& out)
   if ((update.flags & update_snapshot) != 0) begin_install(update, out);
   if ((update.flags & update_state) != 0 || hard_state) {
     lease_.reset();
+    wake(now_);
+    quiescence_.followers.clear();
     term_begin_ = RaftIndex();
     barrier_due_ = false;
     if (raft_.state == RAFT_LEADER) {
@@ -81,6 +83,7 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
       // The library leaves `entries` uninitialised.
       auto* append = sent.mutable_append();
       append->set_sent_at(Lease::stamp(now_.mono));
+      append->set_quiesce(is_idle());
       raft_index match = 0;
       if (raft_match_index(&raft_, message.server_id, &match) == 0) append->set_stored(match);
       std::uint64_t bytes = 0;
@@ -112,6 +115,7 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
       }
       if (!answering_stale_ && heard_.leader.value() == message.server_id && heard_.term == term()) {
         result->set_echo(heard_.stamp);
+        result->set_quiesced(is_quiesced());
       }
       break;
     }
@@ -198,6 +202,7 @@ void RaftGroup::give_write(const LogAppend& append) {
 void RaftGroup::stop(absl::Status why, Outputs& out) {
   CHASQUI_ASSERT(!why.ok(), "a replica that stops says why");
   phase_ = Phase::Stopped;
+  quiescence_.is_on = false;
   stopped_ = std::move(why);
   out.role_changed = true;
 }

@@ -23,6 +23,7 @@ RaftGroup::Settings settings_of(const Config& config) {
   settings.election_timeout_ms = static_cast<unsigned>(limits.election_timeout_ms);
   settings.heartbeat_ms = static_cast<unsigned>(limits.heartbeat_ms);
   settings.entry_bytes_max = limits.raft_entry_bytes_max;
+  if (config.may_quiesce) settings.quiesce_after = limit_ms(limits.quiesce_after_ms);
   // Replicas of one Raft group, and Raft groups of one node, draw different timers.
   Random random(config.seed);
   settings.random = static_cast<unsigned>(random.next_64());
@@ -242,7 +243,7 @@ bool Replica::keeps_up(ReplicaId peer) const {
 }
 
 bool Replica::can_transfer(ReplicaId to) const {
-  return is_voter(to) && answers(to) && impl_->group_->has_everything(to);
+  return is_voter(to) && answers(to) && impl_->group_->has_answered_lately(to) && impl_->group_->has_everything(to);
 }
 
 bool Replica::approach(Now now, const std::vector<ReplicaId>& voters, const std::function<bool(ReplicaId)>& may_vote,
@@ -289,7 +290,7 @@ void Replica::know(ReplicaId peer) {
 }
 
 bool Replica::answers(ReplicaId peer) const {
-  return peer != impl_->config_.self && impl_->group_->leads() && impl_->group_->has_answered_lately(peer);
+  return peer != impl_->config_.self && impl_->group_->leads() && impl_->group_->is_responsive(peer);
 }
 
 void Replica::stop(absl::Status why, Outputs& out) {
@@ -316,6 +317,22 @@ void Replica::link(ReplicaId peer, bool up) {
 
 void Replica::peer_gone(Now now, ReplicaId peer) {
   impl_->group_->gone(now, peer);
+}
+
+bool Replica::is_quiesced() const {
+  return impl_->group_->is_quiesced();
+}
+
+void Replica::wake(Now now) {
+  impl_->group_->wake(now);
+}
+
+void Replica::suspect(Now now, NodeId node) {
+  impl_->group_->suspect(now, node);
+}
+
+void Replica::reconnected(Now now, NodeId node) {
+  impl_->group_->reconnected(now, node);
 }
 
 bool Replica::can_propose() const {

@@ -30,6 +30,7 @@ struct Config {
   const Limits* limits = nullptr;  // outlives the replica
   Seed seed{};                     // for election timers
   RaftTerm first_term{1};          // above those of any Raft group that the shard had before
+  bool may_quiesce = false;        // the owner calls suspect() and reconnected()
 };
 
 struct Committed {
@@ -114,6 +115,11 @@ class Replica {
 
   void link(ReplicaId peer, bool up);
   void peer_gone(Now now, ReplicaId peer);
+  // Quiescence: see the same functions in raft_group.h. Each of the three calls may change next_deadline().
+  [[nodiscard]] bool is_quiesced() const;
+  void wake(Now now);
+  void suspect(Now now, NodeId node);
+  void reconnected(Now now, NodeId node);
 
   // Anything; malformed ones are dropped. With `may_install` false a snapshot that is offered is as if lost on the way:
   // meanwhile this replica votes and stands.

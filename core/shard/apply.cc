@@ -17,8 +17,10 @@
 #include "core/shard/effects.h"
 #include "core/shard/feed.h"
 #include "core/shard/overlay.h"
+#include "core/shard/read_set.h"
 #include "core/shard/records.h"
 #include "core/shard/view.h"
+#include "core/wire/arena_message.h"
 #include "core/wire/row_checksums.h"
 
 namespace chasqui::shard {
@@ -113,6 +115,7 @@ Machine::Machine(Machine&&) noexcept = default;
 
 void Machine::reload() {
   hashes_.clear();
+  feed_rows_ = {};
   *overlay_ = Overlay(store_);
   if (const auto bytes = store_.get(keys::numbers(shard_))) {
     CHASQUI_ASSERT(numbers_.ParseFromString(*bytes), "a row of the store is one that this machine wrote");
@@ -129,7 +132,8 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
   CHASQUI_ASSERT(term.value() >= numbers_.applied_term(), "terms never go back along the log");
   Applied applied;
   Overlay& overlay = *overlay_;
-  log::Entry entry;
+  ArenaMessage<log::Entry> decoded;
+  log::Entry& entry = *decoded;
   if (is_command && !decode(bytes, entry)) {
     applied.malformed = true;
     entry.Clear();
@@ -143,7 +147,7 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
     const bool may_decrease = entry.corrects_time() && level() >= levels::time_corrections;
     numbers_.set_log_time_ms(std::max(may_decrease ? 1 : numbers_.log_time_ms(), entry.log_time_ms()));
   }
-  const Place place{shard_, shards_, index, log_time(), level(), level_max_};
+  const Place place{shard_, shards_, index, log_time(), level(), level_max_, &feed_rows_};
   const ShardView view(overlay, place, numbers_);
   OwedMarks owed;
   applied.replies.reserve(static_cast<std::size_t>(entry.commands_size()));
@@ -160,6 +164,7 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
     write(effects, overlay, numbers_, owed, applied);
   }
   write_feed(index, owed, overlay, shard_, numbers_, applied);
+  feed_rows_.add(index, !owed.empty());
   CHASQUI_ASSERT(applied.replies.size() == static_cast<std::size_t>(entry.commands_size()), "each command is answered");
   CHASQUI_ASSERT(numbers_.feed_cursor() < index.value(), "what this entry owes is not settled yet");
 
@@ -204,7 +209,11 @@ const state::SenderRow* Machine::sender(const ConversationId& conversation, User
   return overlay_->find<state::SenderRow>(keys::sender(shard_, conversation, user, device));
 }
 
-std::optional<std::string> Machine::peek(const std::string& key) const {
+void Machine::find_uncached(const log::Command& command, std::vector<std::string>& missing) {
+  load_read_set(shard_, command, *overlay_, missing);
+}
+
+std::optional<CachedRow> Machine::peek(const std::string& key) const {
   return overlay_->peek(key);
 }
 

@@ -18,6 +18,7 @@
 #include "core/base/index_marks.h"
 #include "core/base/levels.h"
 #include "core/base/now.h"
+#include "core/shard/feed_rows.h"
 #include "core/store.h"
 #include "proto/client.pb.h"
 #include "proto/log.pb.h"
@@ -203,8 +204,10 @@ class Machine {
   [[nodiscard]] const state::ClusterMap* cluster_map();
   // Of a group, likewise.
   [[nodiscard]] const state::SenderRow* sender(const ConversationId& conversation, UserId user, DeviceId device);
-  // Any row as of the last applied entry. The row is not cached.
-  [[nodiscard]] std::optional<std::string> peek(const std::string& key) const;
+  // Any row as of the last applied entry; nullopt if reading it would wait for the disk. The row is not cached.
+  [[nodiscard]] std::optional<CachedRow> peek(const std::string& key) const;
+  // Appends the keys of the rows that `command` would have to read from the disk: see read_set.h.
+  void find_uncached(const log::Command& command, std::vector<std::string>& missing);
 
   [[nodiscard]] RaftIndex applied_index() const { return RaftIndex(numbers_.applied_index()); }
   [[nodiscard]] LogTime log_time() const { return {numbers_.log_time_ms()}; }
@@ -225,6 +228,7 @@ class Machine {
   bool is_ahead_ = false;             // an entry was applied since write_out()
   state::Shard numbers_;              // row `R state` as of the last applied entry
   std::deque<std::uint64_t> hashes_;  // of applied_index() and the ones before it, the last one last
+  RecentFeedRows feed_rows_;
 };
 
 }  // namespace chasqui::shard

@@ -208,11 +208,12 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
     effects.put(keys::header(view.shard(), conversation), std::move(header));
   }
   if (command.has_key()) return effects;
-  state::SenderRow after = row == nullptr ? state::SenderRow() : *row;
+  std::string key = keys::sender(view.shard(), conversation, user, device);
+  auto after = view.borrow<state::SenderRow>(key);
   after.set_device(static_cast<std::uint32_t>(device.value()));
   take(after, std::move(answer));
   CHASQUI_ASSERT(after.last() == number.value(), "a send takes its own number, stored or refused");
-  effects.put(keys::sender(view.shard(), conversation, user, device), std::move(after));
+  effects.put(std::move(key), std::move(after));
   return effects;
 }
 
@@ -257,7 +258,7 @@ Effects mark_in_group(const ShardView& view, const ConversationId& conversation,
 
   Effects effects;
   if (member != nullptr) {
-    state::GroupMarks all = rows == nullptr ? state::GroupMarks() : *rows;
+    auto all = view.borrow<state::GroupMarks>(keys::group_marks(view.shard(), conversation));
     const bool with_steps = static_cast<std::uint64_t>(group->members_size()) <= bounds::receipt_names_max;
     move_marks(all, user, now, view.time(), with_steps);
     effects.put(keys::group_marks(view.shard(), conversation), std::move(all));

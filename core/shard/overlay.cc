@@ -3,6 +3,7 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -39,8 +40,19 @@ Overlay::Cell& Overlay::at(const std::string& key) {
     cells_.splice(cells_.begin(), cells_, *found);
     return cells_.front();
   }
+  return add_stored(key, store_->get(key));
+}
+
+bool Overlay::load_cached(const std::string& key) {
+  if (index_.contains(key)) return true;
+  std::optional<CachedRow> row = store_->get_cached(key);
+  if (row) add_stored(key, std::move(row->value));
+  return row.has_value();
+}
+
+Overlay::Cell& Overlay::add_stored(const std::string& key, std::optional<std::string> bytes) {
   Cell& cell = cell_of(key);
-  cell.bytes = store_->get(key);
+  cell.bytes = std::move(bytes);
   cell.stored = cell.bytes ? Stored::Yes : Stored::No;
   set_hash(cell, cell.bytes);
   resize(cell, cell.bytes ? cell.bytes->size() : 0);
@@ -72,11 +84,11 @@ bool Overlay::has(const std::string& key) const {
   return cell.parsed ? cell.row.has_value() : cell.bytes.has_value();
 }
 
-std::optional<std::string> Overlay::peek(const std::string& key) const {
+std::optional<CachedRow> Overlay::peek(const std::string& key) const {
   const Cells::iterator* found = index_.find(key);
-  if (found == nullptr) return store_->get(key);
+  if (found == nullptr) return store_->get_cached(key);
   const Cell& cell = **found;
-  return cell.row && !cell.bytes ? to_bytes(*cell.row) : cell.bytes;
+  return CachedRow{cell.row && !cell.bytes ? to_bytes(*cell.row) : cell.bytes};
 }
 
 void Overlay::put(std::string key, RowValue row, bool is_new) {
@@ -97,9 +109,9 @@ void Overlay::change(Cell& cell) {
   if (std::exchange(cell.is_borrowed, false)) --rows_borrowed_;
   cell.parsed = true;
   cell.bytes.reset();
-  in_entry_.emplace(cell.key, &cell);
+  if (!std::exchange(cell.is_in_entry, true)) in_entry_.push_back(&cell);
   if (std::exchange(cell.is_ahead, true)) return;
-  ahead_.emplace(cell.key, &cell);
+  ahead_.push_back(&cell);
   changed_bytes_ += cell.size;
 }
 
@@ -120,7 +132,9 @@ void Overlay::set_hash(Cell& cell, const std::optional<std::string>& bytes) {
 std::vector<Overlay::Changed> Overlay::entry_changes(state::Checksums* sums) {
   std::vector<Changed> changes;
   changes.reserve(in_entry_.size());
-  for (const auto& [key, cell] : in_entry_) {
+  std::ranges::sort(in_entry_, {}, &Cell::key);
+  for (Cell* cell : in_entry_) {
+    const std::string_view key = cell->key;
     if (cell->row && !cell->bytes) {
       cell->bytes = to_bytes(*cell->row);
       resize(*cell, cell->bytes->size());
@@ -136,13 +150,15 @@ std::vector<Overlay::Changed> Overlay::entry_changes(state::Checksums* sums) {
 
 void Overlay::entry_ends() {
   CHASQUI_ASSERT(rows_borrowed_ == 0, "what a command has borrowed is among its effects");
+  for (Cell* cell : in_entry_) cell->is_in_entry = false;
   in_entry_.clear();
 }
 
 void Overlay::take_changes(WriteBatch& batch, std::uint64_t kept_bytes_max) {
   CHASQUI_ASSERT(in_entry_.empty(), "an entry is written wholly or not at all");
   if (are_rows_checked) check_invariants();
-  for (const auto& [key, cell] : ahead_) {
+  sort_ahead();  // the store inserts ordered keys faster
+  for (Cell* cell : ahead_) {
     cell->is_ahead = false;
     if (cell->row) {
       CHASQUI_ASSERT(cell->bytes.has_value(), "a changed row was serialized when its entry ended");
@@ -153,16 +169,24 @@ void Overlay::take_changes(WriteBatch& batch, std::uint64_t kept_bytes_max) {
     cell->bytes.reset();
     cell->stored = Stored::Yes;
     // Nobody asks for an event again, nor for what is gone.
-    if (!cell->row || std::holds_alternative<std::string>(*cell->row)) drop(*index_.find(key));
+    if (!cell->row || std::holds_alternative<std::string>(*cell->row)) drop(*index_.find(cell->key));
   }
   ahead_.clear();
+  ahead_sorted_ = 0;
   changed_bytes_ = 0;
   while (bytes_ > kept_bytes_max) drop(std::prev(cells_.end()));
 }
 
-bool Overlay::has_changes(std::string_view begin, std::string_view end) const {
-  const auto it = ahead_.lower_bound(begin);
-  return it != ahead_.end() && it->first < end;
+void Overlay::sort_ahead() {
+  const auto unsorted = ahead_.begin() + std::exchange(ahead_sorted_, std::ssize(ahead_));
+  std::ranges::sort(unsorted, ahead_.end(), {}, &Cell::key);
+  std::ranges::inplace_merge(ahead_, unsorted, {}, &Cell::key);
+}
+
+bool Overlay::has_changes(std::string_view begin, std::string_view end) {
+  sort_ahead();
+  const auto first = std::ranges::lower_bound(ahead_, begin, std::less<>(), &Cell::key);
+  return first != ahead_.end() && (*first)->key < end;
 }
 
 void Overlay::drop(Cells::iterator cell) {
@@ -177,8 +201,7 @@ void Overlay::check_invariants() const {
   CHASQUI_ASSERT(index_.size() == cells_.size(), "each cell is found by its key");
   CHASQUI_ASSERT(cells_.empty() == (bytes_ == 0), "only cells are counted");
   std::uint64_t changed_bytes = 0;
-  for (const auto& [key, cell] : ahead_) {
-    CHASQUI_ASSERT(key.data() == cell->key.data(), "a key is a view into its own cell");
+  for (const Cell* cell : ahead_) {
     CHASQUI_ASSERT(cell->is_ahead && cell->parsed, "a cell that is to be written was changed");
     changed_bytes += cell->size;
   }
@@ -186,13 +209,12 @@ void Overlay::check_invariants() const {
 }
 
 std::string serialize(const google::protobuf::MessageLite& message) {
-  std::string bytes;
+  std::string bytes(message.ByteSizeLong(), '\0');
   {
-    google::protobuf::io::StringOutputStream stream(&bytes);
+    google::protobuf::io::ArrayOutputStream stream(bytes.data(), static_cast<int>(bytes.size()));
     google::protobuf::io::CodedOutputStream coded(&stream);
     coded.SetSerializationDeterministic(true);
-    const bool written = message.SerializeToCodedStream(&coded);
-    CHASQUI_ASSERT(written, "a row fits in memory and has no required field");
+    message.SerializeWithCachedSizes(&coded);
   }
   return bytes;
 }

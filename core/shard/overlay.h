@@ -21,7 +21,6 @@
 #include <variant>
 #include <vector>
 
-#include "absl/container/btree_map.h"
 #include "core/base/check.h"
 #include "core/base/hash_index.h"
 #include "core/store.h"
@@ -63,10 +62,13 @@ class Overlay {
   }
   // The bytes of a row that is put as a string; nullptr: there is none.
   [[nodiscard]] const std::string* find_bytes(const std::string& key);
+  // Brings the row, or its absence, into the overlay. Returns false if that would have to wait for the disk.
+  [[nodiscard]] bool load_cached(const std::string& key);
+
   // Whether there is such a row; keeps nothing of it.
   [[nodiscard]] bool has(const std::string& key) const;
-  // Returns a copy of the row, and does not cache it.
-  [[nodiscard]] std::optional<std::string> peek(const std::string& key) const;
+  // Returns a copy of the row, and does not cache it. Returns nullopt instead of waiting for the disk.
+  [[nodiscard]] std::optional<CachedRow> peek(const std::string& key) const;
 
   // `is_new`: the store certainly has no row under this key, nor ever had under this name.
   void put(std::string key, RowValue row, bool is_new = false);
@@ -86,7 +88,7 @@ class Overlay {
   void take_changes(WriteBatch& batch, std::uint64_t kept_bytes_max);
   [[nodiscard]] bool has_changes() const { return !ahead_.empty(); }
   // Of keys in [begin, end).
-  [[nodiscard]] bool has_changes(std::string_view begin, std::string_view end) const;
+  [[nodiscard]] bool has_changes(std::string_view begin, std::string_view end);
   [[nodiscard]] std::uint64_t changed_bytes() const { return changed_bytes_; }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // of all that is here, roughly
 
@@ -102,6 +104,7 @@ class Overlay {
     std::optional<std::uint64_t> hash;  // of the value before the current entry; nullopt: there was no row
     std::uint64_t size = 0;             // counted in bytes_, and while the store lacks it in changed_bytes_
     bool is_ahead = false;              // changed since take_changes(), and so in ahead_
+    bool is_in_entry = false;           // in in_entry_
     bool is_borrowed = false;           // `row` is hollow
   };
   using Cells = std::list<Cell>;  // used last first
@@ -119,7 +122,9 @@ class Overlay {
   }
   [[nodiscard]] Cell& at(const std::string& key);  // reads it if it is not here
   [[nodiscard]] Cell& cell_of(std::string key);    // without reading
+  Cell& add_stored(const std::string& key, std::optional<std::string> bytes);
   void change(Cell& cell);
+  void sort_ahead();
   static void set_hash(Cell& cell, const std::optional<std::string>& bytes);
   void resize(Cell& cell, std::uint64_t bytes);
   void drop(Cells::iterator cell);
@@ -128,8 +133,9 @@ class Overlay {
   const Store* store_;
   Cells cells_;
   HashIndex<std::string_view, Cells::iterator> index_;  // keys are those of the cells
-  absl::btree_map<std::string_view, Cell*> in_entry_;   // changed by the entry under way; a subset of ahead_
-  absl::btree_map<std::string_view, Cell*> ahead_;      // changed and not yet given to the store; never evicted
+  std::vector<Cell*> in_entry_;                         // changed by the entry under way; a subset of ahead_
+  std::vector<Cell*> ahead_;                            // changed and not yet given to the store; never evicted
+  std::ptrdiff_t ahead_sorted_ = 0;                     // this many cells at the front of ahead_ are ordered by key
   std::uint64_t bytes_ = 0;                             // the sum of Cell::size over cells_
   std::uint64_t changed_bytes_ = 0;                     // the same over ahead_
   std::size_t rows_borrowed_ = 0;

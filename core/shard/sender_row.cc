@@ -9,6 +9,9 @@
 #include "core/base/few.h"
 #include "core/base/points.h"
 #include "core/base/text.h"
+#include "core/shard/direct.h"
+#include "core/shard/effects.h"
+#include "core/shard/view.h"
 
 namespace chasqui::shard {
 namespace {
@@ -28,19 +31,28 @@ state::SenderRow& row_of(state::DirectMember& member, DeviceId device) {
   return rows[at];
 }
 
-// Makes room among the windows for that of `device`: the member's longest silent other device forgets its answers.
-void bound_windows(state::DirectMember& member, DeviceId device) {
+void append_results(const state::SenderRow& latest, state::SenderRow& older) {
+  older.MergeFrom(latest);
+  older.mutable_sent()->DeleteSubrange(0, std::max(0, older.sent_size() - window()));
+}
+
+// Makes room among the windows for that of the sender: the member's longest silent other device forgets its answers.
+void bound_windows(const DirectSender& sender, state::DirectMember& member, Effects& effects) {
   int kept = 0;
   state::SenderRow* silent = nullptr;
   for (state::SenderRow& row : *member.mutable_senders()) {
     if (row.sent().empty()) continue;
     ++kept;
-    if (row.device() == device.value()) continue;
+    if (row.device() == sender.device.value()) continue;
     if (silent == nullptr || row.sent().rbegin()->time_ms() < silent->sent().rbegin()->time_ms()) silent = &row;
   }
   if (kept <= CHASQUI_FEW(sender_windows_max - 1) + 1) return;  // more than there are devices (add_device.cc)
   CHASQUI_ASSERT(silent != nullptr, "of more windows than one, at least one is another device's");
   silent->clear_sent();
+  const DeviceId device(silent->device());
+  if (sender.view.sender(sender.conversation, sender.user, device) != nullptr) {
+    effects.remove(keys::sender(sender.view.shard(), sender.conversation, sender.user, device));
+  }
 }
 
 }  // namespace
@@ -70,9 +82,30 @@ const state::Sent* answered(const state::SenderRow& row, OutboxSeq number) {
   return &row.sent(static_cast<int>(kept - 1 - back));
 }
 
-void take(state::DirectMember& member, DeviceId device, state::Sent answer) {
-  take(row_of(member, device), std::move(answer));
-  bound_windows(member, device);
+bool is_full(const state::SenderRow* row) {
+  return row != nullptr && row->sent_size() >= header_results_max;
+}
+
+state::SenderRow with_older_results(const DirectSender& sender, const state::SenderRow& latest) {
+  const state::SenderRow* older = sender.view.sender(sender.conversation, sender.user, sender.device);
+  if (older == nullptr) return latest;
+  state::SenderRow all = *older;
+  append_results(latest, all);
+  return all;
+}
+
+void take(const DirectSender& sender, state::Sent answer, state::Header& header, Effects& effects) {
+  state::DirectMember& own = member(header, sender.conversation, sender.user);
+  state::SenderRow& latest = row_of(own, sender.device);
+  if (is_full(&latest) && sender.view.level() >= levels::older_results) {
+    std::string key = keys::sender(sender.view.shard(), sender.conversation, sender.user, sender.device);
+    state::SenderRow older = sender.view.borrow<state::SenderRow>(key);
+    append_results(latest, older);
+    effects.put(std::move(key), std::move(older));
+    latest.clear_sent();
+  }
+  take(latest, std::move(answer));
+  bound_windows(sender, own, effects);
 }
 
 void take(state::SenderRow& row, state::Sent answer) {

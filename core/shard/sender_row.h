@@ -4,6 +4,9 @@
 // 8 bytes of the command's digest are kept, so that a retry hears its first answer and another command under an old
 // number is noticed. `last` is kept for ever: nothing is ever stored twice, however late it comes.
 //
+// A group has one row per device, `C conv o user device`. A direct conversation keeps each device's latest results in
+// its header, which every send rewrites, and moves them to that row in batches of header_results_max.
+//
 // At most sender_windows_max devices of a member keep their window; the one that has been silent for longest forgets
 // its answers (never its number) when another needs room: a retry of it is then told to renew its device, like one from
 // below the window. More than a user may have devices at a time, so only devices that have gone lose theirs.
@@ -19,6 +22,10 @@
 
 namespace chasqui::shard {
 
+struct Effects;
+class ShardView;
+
+constexpr int header_results_max = 8;
 constexpr int sender_windows_max = 16;
 static_assert(Limits{}.devices_max < sender_windows_max, "a device that stands never loses its window");
 
@@ -37,6 +44,18 @@ static_assert(Limits{}.devices_max < sender_windows_max, "a device that stands n
 
 // Takes the next number with its answer: the one way a sender row changes.
 void take(state::SenderRow& row, state::Sent answer);
-void take(state::DirectMember& member, DeviceId device, state::Sent answer);
+
+// One device in a direct conversation.
+struct DirectSender {
+  const ShardView& view;
+  ConversationId conversation;
+  UserId user;
+  DeviceId device;
+};
+void take(const DirectSender& sender, state::Sent answer, state::Header& header, Effects& effects);
+// Whether the device's next send moves the results out of this row of a header. `row` may be null.
+[[nodiscard]] bool is_full(const state::SenderRow* row);
+// Returns the sender's row of the header with its whole window of results.
+[[nodiscard]] state::SenderRow with_older_results(const DirectSender& sender, const state::SenderRow& latest);
 
 }  // namespace chasqui::shard

@@ -1,7 +1,7 @@
 // What a command may see: the shard's rows as the commands before it have left them, and the entry's place and time.
 //
-// Read only, but for borrow_header(); the rows of commands earlier in the same entry are seen. Pointers are good until
-// the command's effects are written. Time comes from the log, never from a clock.
+// Read only, but for the borrow functions; the rows of commands earlier in the same entry are seen. Pointers are good
+// until the command's effects are written. Time comes from the log, never from a clock.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include "core/base/keys.h"
 #include "core/base/levels.h"
 #include "core/base/now.h"
+#include "core/shard/feed_rows.h"
 #include "core/shard/overlay.h"
 #include "proto/client.pb.h"
 #include "proto/state.pb.h"
@@ -25,8 +26,9 @@ struct Place {
   ShardCount shards;
   RaftIndex index;
   LogTime time;
-  std::uint32_t level = levels::first;       // the shard's, for the whole entry (core/base/levels.h)
-  std::uint32_t level_max = levels::newest;  // that this program applies
+  std::uint32_t level = levels::first;        // the shard's, for the whole entry (core/base/levels.h)
+  std::uint32_t level_max = levels::newest;   // that this program applies
+  const RecentFeedRows* feed_rows = nullptr;  // optional
 };
 
 class ShardView {
@@ -49,10 +51,15 @@ class ShardView {
   [[nodiscard]] const state::Header* header(const ConversationId& conversation) const {
     return overlay_.find<state::Header>(keys::header(shard(), conversation));
   }
-  // For a command that is sure to put it among its effects, and spares a copy of up to 64 answers for each device.
+  // For a command that is sure to put it among its effects, and spares a copy.
   // Pointers into the header end here.
   [[nodiscard]] std::optional<state::Header> borrow_header(const ConversationId& conversation) const {
     return overlay_.borrow<state::Header>(keys::header(shard(), conversation));
+  }
+  // The same for any row. Returns an empty row if there is none.
+  template <class Row>
+  [[nodiscard]] Row borrow(const std::string& key) const {
+    return overlay_.borrow<Row>(key).value_or(Row());
   }
   // A copy; nullopt: there is none.
   [[nodiscard]] std::optional<client::Event> event(const ConversationId& conversation, Seq seq) const {
@@ -120,7 +127,10 @@ class ShardView {
   }
   [[nodiscard]] const std::string* record(const std::string& key) const { return overlay_.find_bytes(key); }
   [[nodiscard]] const state::Parked* parked(const std::string& key) const { return overlay_.find<state::Parked>(key); }
-  [[nodiscard]] bool has_feed_row(RaftIndex index) const { return overlay_.has(keys::feed(shard(), index)); }
+  [[nodiscard]] bool has_feed_row(RaftIndex index) const {
+    if (place_.feed_rows != nullptr && !place_.feed_rows->may_exist(index)) return false;
+    return overlay_.has(keys::feed(shard(), index));
+  }
 
  private:
   Overlay& overlay_;  // what is asked for is kept there

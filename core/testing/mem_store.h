@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,6 +26,9 @@ class MemStore final : public Store {
   };
 
   [[nodiscard]] std::optional<std::string> get(std::string_view key) const override;
+  [[nodiscard]] std::optional<CachedRow> get_cached(std::string_view key) const override {
+    return is_cold && is_cold(key) ? std::nullopt : Store::get_cached(key);
+  }
   void write(const WriteBatch& batch) override;
 
   // What a Read output asks for one range, answered from the rows as they are now.
@@ -35,6 +39,8 @@ class MemStore final : public Store {
   void set_rows(Rows rows) { rows_ = std::move(rows); }
   // XXH3 over all rows in order with their lengths: equal stores have equal digests.
   [[nodiscard]] std::uint64_t digest() const;
+
+  std::function<bool(std::string_view key)> is_cold;  // whether the row is missing from the cache
 
  private:
   Rows rows_;

@@ -153,6 +153,10 @@ void Nodes::carry_out(std::size_t node, Outputs& outputs) {
       machine.unsynced.push_back(std::move(*append));
       if (!machine.holds_syncs) sync(machine);
     } else if (auto* read = std::get_if<Read>(&output)) {
+      if (read->is_prefetch && on_prefetch) {
+        on_prefetch(node, *read);
+        continue;
+      }
       ReadDone done;
       done.read = read->read;
       for (const RangeRead& range : read->ranges) done.results.push_back(machine.store.read(range));

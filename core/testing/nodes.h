@@ -108,6 +108,7 @@ class Nodes {
   std::function<void(std::size_t node, ReadDone&)> on_read;               // may falsify the result
   std::map<std::size_t, std::int64_t> clock_ahead_ms;                     // by node
   std::function<void(const Output&)> on_output;                           // sees the outputs of all nodes
+  std::function<void(std::size_t node, const Read&)> on_prefetch;         // if set, the test must deliver the ReadDone
   std::map<CallId, ApiAnswer> api_answers;
   // Returns the response to ExternalWork, or nullopt for none.
   std::function<std::optional<std::string>(const std::string& request)> on_external_work;

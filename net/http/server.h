@@ -172,9 +172,9 @@ class Server {
 
   std::uint64_t next_connection_ = 0;
   CallId next_call_;
-  std::map<std::uint64_t, std::shared_ptr<HttpConnection>> https_;                 // by number: oldest first
-  std::unordered_map<std::uint64_t, std::shared_ptr<WebSocketSession>> sessions_;  // number == SessionId
-  std::unordered_map<std::uint64_t, std::uint64_t> calls_;                         // call -> connection
+  std::map<std::uint64_t, std::shared_ptr<HttpConnection>> https_;                  // by number: oldest first
+  absl::flat_hash_map<std::uint64_t, std::shared_ptr<WebSocketSession>> sessions_;  // number == SessionId
+  std::unordered_map<std::uint64_t, std::uint64_t> calls_;                          // call -> connection
   std::size_t exchanges_ = 0;  // under way: of these sockets everybody knows what they want
   std::vector<SessionId> to_flush_;
   std::vector<SessionId> to_read_;

@@ -142,9 +142,6 @@ void WebSocketSession::on_written(ErrorCode error) {
   }
   const std::size_t bytes = out_.front().size();
   out_.pop_front();
-  if (out_.empty()) {
-    out_.shrink_to_fit();
-  }
   if (!is_reported_) {
     server_.owner_.on_session_writable(id(), bytes);
   }

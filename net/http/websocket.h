@@ -8,7 +8,7 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/websocket/stream.hpp>
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <memory>
 #include <string>
 
@@ -50,7 +50,7 @@ class WebSocketSession final : public Connection, public std::enable_shared_from
 
   WebSocket socket_;
   boost::beast::flat_buffer in_;
-  std::deque<std::string> out_;  // each a WebSocket message; the first is being written if writing_
+  std::list<std::string> out_;  // each a WebSocket message; the first is being written if writing_
   std::string close_reason_;
   TokenBucket control_frames_;
   MonoTime close_by_ = MonoTime::never();  // set: the end has begun

@@ -310,9 +310,10 @@ void Reactor::hand_over_reads() {
     return;
   }
   // One snapshot for all: it is younger than each of them asked for.
-  const std::shared_ptr<const storage::ReadSnapshot> snapshot = store_.store().snapshot();
+  std::shared_ptr<const storage::ReadSnapshot> snapshot;
   for (Read& read : reads_) {
-    if (!read_pool_.submit(snapshot, std::move(read))) {
+    if (!read.is_prefetch && !snapshot) snapshot = store_.store().snapshot();
+    if (!(read.is_prefetch ? read_pool_.prefetch(std::move(read)) : read_pool_.submit(snapshot, std::move(read)))) {
       logging::log(Level::Error, "internal error: the read queue has overflowed");
     }
   }

@@ -1,6 +1,7 @@
 // Reads beside the reactor: a thousand people who come back must not stop heartbeats.
 //
-// Each job is read from one snapshot of the store, on a thread of its own, in the order of asking.
+// Each job is read from one snapshot of the store, on a thread of its own, in the order of asking. Prefetches
+// mostly wait for the disk, so they run in parallel on further threads.
 #pragma once
 
 #include <functional>
@@ -17,7 +18,7 @@ class ReadPool {
  public:
   // `store` outlives it. `done` is called on its thread.
   ReadPool(const storage::RocksStore& store, std::size_t waiting_max, std::function<void(ReadDone)> done)
-      : store_(store), done_(std::move(done)), worker_(1, waiting_max) {}
+      : store_(store), done_(std::move(done)), worker_(1, waiting_max), prefetchers_(prefetch_threads, waiting_max) {}
 
   // The core bounds how many are outstanding (reads_outstanding_max). False: more wait than that.
   [[nodiscard]] bool submit(std::shared_ptr<const storage::ReadSnapshot> snapshot, Read read) {
@@ -30,12 +31,25 @@ class ReadPool {
       done_(std::move(done));
     });
   }
-  void stop() { worker_.stop(); }
+  [[nodiscard]] bool prefetch(Read read) {
+    return prefetchers_.submit([this, read = std::move(read)] {
+      for (const RangeRead& row : read.ranges) store_.prefetch(row.begin);
+      done_({read.read, {}});
+    });
+  }
+
+  void stop() {
+    worker_.stop();
+    prefetchers_.stop();
+  }
 
  private:
+  static constexpr std::size_t prefetch_threads = 16;
+
   const storage::RocksStore& store_;
   std::function<void(ReadDone)> done_;
   Worker worker_;
+  Worker prefetchers_;
 };
 
 }  // namespace chasqui

@@ -317,6 +317,8 @@ Rows known_part(const Rows& stored) {
     const auto parsed = keys::parse(key);
     if (parsed && parsed->kind == keys::Kind::MemberCounts)
       continue;  // judged by what they say: fault_of_conversations
+    // The older results of a direct conversation are checked through the responses to retries.
+    if (parsed && parsed->kind == keys::Kind::Sender && !parsed->conversation.is_group()) continue;
     known[key] = parsed ? known_part(parsed->kind, bytes) : bytes;
   }
   return known;

@@ -84,6 +84,7 @@ replica::Replica Holdings::replica_of(ShardId id, ReplicaImage image, RaftIndex 
   for (const NodeId node : placement_.first_replicas_of(id)) config.voters.push_back(replica_at(node, founded));
   if (founded > 0) config.first_term = RaftTerm(founded);
   config.limits = &config_.limits;
+  config.may_quiesce = config_.level >= levels::quiescence;
   config.seed = random_.seed();
   return {config, std::move(image), applied, state_transfer_.origin_of(id)};
 }

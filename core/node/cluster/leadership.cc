@@ -9,6 +9,7 @@
 #include "core/node.h"
 #include "core/node/cluster/feature_level.h"
 #include "core/node/cluster/leader_news.h"
+#include "core/node/cluster/liveness.h"
 #include "core/node/cluster/neighbours.h"
 #include "core/node/cluster/node_stores.h"
 #include "core/node/peer_outbox.h"
@@ -21,6 +22,7 @@ namespace {
 
 // Leaderships handed over at once: each pauses its shard for a round trip.
 constexpr std::size_t transfers_per_beat = 16;
+constexpr std::size_t beats_per_balance = 16;  // with many shards, more are handed over so that this suffices
 constexpr Duration transfer_retry = seconds(2);
 constexpr Duration handing_most = milliseconds(200);  // that proposals wait for the next leader to have everything
 constexpr Duration handing_most_at_end = seconds(1);  // of a node that stops: to begin anew would take longer
@@ -112,6 +114,7 @@ void Leadership::tell_clock(Now now, NodeId only) {
     peer::Clock& clock = *peers_.to(node).others.emplace_back().mutable_clock();
     clock.set_wall_ms(now.wall.ms);
     clock.set_unfit(is_unfit_now);
+    liveness_.add_resignations(now, clock);
     if (!neighbours_.are_few()) clock.set_reaches(static_cast<std::uint32_t>(reached()));
     if (stores_.newest_version() > 0) clock.set_map_version(stores_.newest_version());
     for (const NodeId lost : feature_level_.lost()) clock.add_lost(lost.value());
@@ -272,7 +275,7 @@ void Leadership::balance(Now now, Outputs& out) {
   std::size_t begun = 0;
   for (Shard* shard : shards_.held()) {
     if (!shard->led() || shard->leading->handing_to) continue;
-    if (begun >= transfers_per_beat && !is_unfit()) break;
+    if (begun >= std::max(transfers_per_beat, shards_.held().size() / beats_per_balance) && !is_unfit()) break;
     const NodeId to = better_leader(now, *shard);
     if (!to) continue;
     ++begun;
@@ -311,6 +314,11 @@ void Leadership::hand_over(Now now, Shard& shard, Outputs& out) {
     CHASQUI_MARK("transfer_given_up");
     if (!CHASQUI_CANARY("handover_never_given_up")) leading.handing_to = NodeId();
     return;
+  }
+  shard.replica.wake(now);
+  if (is_unfit() && !shard.replica.answers(stores_.replica_of(shard.id, leading.handing_to))) {
+    // The chosen node failed while the shard was quiesced.
+    if (const NodeId other = better_leader(now, shard)) leading.handing_to = other;
   }
   const ReplicaId to = stores_.replica_of(shard.id, leading.handing_to);
   if (!shard.replica.can_transfer(to) || (!leading.in_flight.empty() && now.mono >= disk_slow_until_)) return;

@@ -19,6 +19,7 @@ namespace chasqui {
 struct NodeConfig;
 class FeatureLevel;
 class LeaderNews;
+class Liveness;
 class Neighbours;
 class NodeStores;
 class PeerOutbox;
@@ -30,7 +31,7 @@ class Leadership {
  public:
   Leadership(const NodeConfig& config, const meta::Placement& placement, Neighbours& neighbours, const LeaderNews& news,
              const Pressure& pressure, const ClockGuard& clock, const Replay& replay, const FeatureLevel& feature_level,
-             const NodeStores& stores, Shards& shards, Proposals& proposals, PeerOutbox& peers)
+             const NodeStores& stores, Liveness& liveness, Shards& shards, Proposals& proposals, PeerOutbox& peers)
       : config_(config),
         placement_(placement),
         neighbours_(neighbours),
@@ -40,6 +41,7 @@ class Leadership {
         replay_(replay),
         feature_level_(feature_level),
         stores_(stores),
+        liveness_(liveness),
         shards_(shards),
         proposals_(proposals),
         peers_(peers) {}
@@ -106,6 +108,7 @@ class Leadership {
   const Replay& replay_;
   const FeatureLevel& feature_level_;
   const NodeStores& stores_;
+  Liveness& liveness_;
   Shards& shards_;
   Proposals& proposals_;
   PeerOutbox& peers_;

@@ -36,6 +36,7 @@ void Membership::introduce() {
       shard->replica.know(stores_.replica_of(shard->id, node));
       shard->replica.link(stores_.replica_of(shard->id, node), leadership_.is_reachable(node));
     }
+    shards_.touch(shard->id);  // a link may have woken it
   }
 }
 
@@ -54,7 +55,7 @@ bool Membership::move(Now now, Outputs& out) {
         continue;
       proposals_.forget_committed(shard->id);  // it is handed out again
       CHASQUI_MARK("replica_of_new_store");
-    } else if (shard->led()) {
+    } else if (shard->led() && shard->leading->settled_version != stores_.version()) {
       is_moving = is_moving || placement_.moves_since(shard->id) != 0;
       if (!shard->leading->handing_to) lead(now, *shard, outputs, out);
     } else {
@@ -80,6 +81,7 @@ void Membership::lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs&
   if (shard.replica.approach(now, voters, may_vote, outputs)) CHASQUI_MARK("group_changes");
   const std::uint64_t moves_since = placement_.moves_since(shard.id);
   const bool is_there = shard.replica.is_at(voters) || CHASQUI_CANARY("settled_early");
+  if (moves_since == 0 && is_there) shard.leading->settled_version = stores_.version();
   if (moves_since == 0 || !is_there || now.mono < shard.leading->settle_due) return;
   CHASQUI_MARK("move_is_over");
   shard.leading->settle_due = now.mono + settle_said_again;

@@ -12,6 +12,7 @@
 #include "core/node/accounts/sessions.h"
 #include "core/node/asks.h"
 #include "core/node/peer_outbox.h"
+#include "core/node/replication/prefetcher.h"
 #include "core/node/service.h"
 #include "core/node/shards.h"
 #include "core/shard/group.h"
@@ -229,11 +230,25 @@ void Ephemeral::tell_typing(Now now, Shard& shard, UserId user, const client::Ty
   *ask.mutable_typing() = std::move(told);
 }
 
-// A leader that may have been deposed knows of no removal, and tells nobody.
 void Ephemeral::tell_group_typing(Now now, Shard& shard, UserId user, const peer::TypingInGroup& typing, Outputs& out) {
+  log::Command reads_group;  // it is never proposed
+  reads_group.mutable_mark()->set_conversation(typing.conversation());
+  reads_group.mutable_mark()->set_user(user.value());
+  const auto proceed = [this, &shard, user, typing](Now then, log::Command&, Outputs& more) {
+    tell_members_typing(then, shard, user, typing, more);
+  };
+  node_.prefetcher().when_cached(now, shard, std::move(reads_group), proceed, out);
+}
+
+// A leader that may have been deposed knows of no removal, so it first confirms its leadership.
+void Ephemeral::tell_members_typing(Now now, Shard& shard, UserId user, const peer::TypingInGroup& typing,
+                                    Outputs& out) {
   const auto conversation = ConversationId::parse(typing.conversation());
   if (!conversation || router_.of_conversation(*conversation).shard != shard.id) return;
-  if (!node_.is_fresh(now, shard)) return;
+  const auto again = [this, &shard, user, typing](Now then, Outputs& more) {
+    tell_members_typing(then, shard, user, typing, more);
+  };
+  if (!node_.fresh(now, shard, {config_.node, 0}, again, out)) return;
   const state::Group* group = shard.machine.group(*conversation);
   if (group == nullptr || shard::find_member(*group, user) == nullptr) return;
   std::vector<gateway::Watcher> members;

@@ -45,6 +45,7 @@ class Ephemeral {
   static void check_invariants(const Shard& shard);  // one that is led here
 
  private:
+  void tell_members_typing(Now now, Shard& shard, UserId user, const peer::TypingInGroup& typing, Outputs& out);
   void ask_watched(Now now, const gateway::Request& request, const std::vector<UserId>& blocked, Outputs& out);
   void see_off(Now now, Shard& shard);
   void tell_typing_to(Now now, const std::vector<gateway::Watcher>& watchers, const ConversationId& conversation,

@@ -11,6 +11,7 @@
 #include "core/node.h"
 #include "core/node/accounts/sessions.h"
 #include "core/node/peer_outbox.h"
+#include "core/node/replication/prefetcher.h"
 #include "core/node/service.h"
 #include "core/node/shards.h"
 #include "core/shard/group.h"
@@ -55,19 +56,19 @@ struct ToldTogether {
 
 // -------------------------------------------------------------------------------------------------------- in the log
 
-void FeedExchange::propose_due(Shard& shard, Now now, bool at_once) {
+void FeedExchange::propose_due(Shard& shard, Now now, bool at_once, Outputs& out) {
   if (auto notify = shard.leading->notify.take(now, at_once)) {
     log::Command command;
     *command.mutable_notify() = notify->marks;
-    Proposer proposer = [this, &shard, notify = *notify](Now then, Fate& fate, Outputs&) {
+    Proposer proposer = [this, &shard, notify = *std::move(notify)](Now then, Fate& fate, Outputs&) {
       if (!shard.led()) return;
-      if (std::holds_alternative<Outcome>(fate)) return shard.leading->notify.give_back(notify, then);
+      if (std::holds_alternative<Outcome>(fate)) {
+        CHASQUI_MARK("notify_given_back");
+        return shard.leading->notify.give_back(notify, then);
+      }
       for (const fanout::BatchName& name : shard.leading->notify.applied(notify, then)) acknowledge(name, then);
     };
-    if (node_.enqueue(shard, command, std::move(proposer), now, MonoTime::never(), false)) {
-      CHASQUI_MARK("notify_given_back");
-      shard.leading->notify.give_back(*std::move(notify), now);
-    }
+    node_.prefetcher().propose(now, shard, std::move(command), std::move(proposer), out);
   }
   propose_parking(shard, now);
 }
@@ -79,7 +80,9 @@ void FeedExchange::propose_cursor(Shard& shard, Now now) {
   if (leading.cursor_due == MonoTime::never()) {
     leading.cursor_due = now.mono + milliseconds(static_cast<std::int64_t>(config_.limits.cursor_linger_ms));
   }
-  if (now.mono < leading.cursor_due && leading.feed.rows_done() < config_.limits.cursor_rows_max) return;
+  // Sharing an entry is cheaper than an entry of its own, and rows that are dropped early never reach the store.
+  const Duration early = leading.batch.empty() ? Duration() : limit_ms(config_.limits.cursor_linger_ms * 7 / 8);
+  if (now.mono + early < leading.cursor_due && leading.feed.rows_done() < config_.limits.cursor_rows_max) return;
   log::Command command;
   command.mutable_move_cursor()->set_index(movable.value());
   Proposer proposer = [&shard](Now, Fate& fate, Outputs& out) {

@@ -13,6 +13,7 @@
 #include "core/node/answers.h"
 #include "core/node/asks.h"
 #include "core/node/peer_outbox.h"
+#include "core/node/replication/prefetcher.h"
 #include "core/node/service.h"
 #include "core/node/shards.h"
 #include "core/shard/gates.h"
@@ -112,7 +113,7 @@ void Receipts::ack(Now now, Shard& shard, const ShardRequest& request, std::uint
   }
 }
 
-void Receipts::propose_due(Shard& shard, Now now, bool at_once) {
+void Receipts::propose_due(Shard& shard, Now now, bool at_once, Outputs& out) {
   std::vector<fanout::DueMark> due;
   shard.leading->marks.take(now, at_once, 256, due);
   for (fanout::DueMark& mark : due) {
@@ -133,7 +134,7 @@ void Receipts::propose_due(Shard& shard, Now now, bool at_once) {
       frame.mutable_acked()->set_read_seq(marked->read.value());
       for (const fanout::AckOrigin& ack : acks) tell_acked(then, user, ack, frame, more);
     };
-    (void)node_.enqueue(shard, command, std::move(proposer), now, MonoTime::never(), false);
+    node_.prefetcher().propose(now, shard, std::move(command), std::move(proposer), out);
   }
 }
 

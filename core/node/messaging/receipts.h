@@ -47,7 +47,7 @@ class Receipts {
 
   // At the leader of the conversation's shard.
   void ack(Now now, Shard& shard, const ShardRequest& request, std::uint64_t request_id);
-  void propose_due(Shard& shard, Now now, bool at_once);  // what members have said they have
+  void propose_due(Shard& shard, Now now, bool at_once, Outputs& out);  // what members have said they have
   void marks_moved(Now now, Shard& shard, const shard::MarksMoved& moved, Outputs& out);
   void tell_due(Now now, Shard& shard, Outputs& out);  // of groups
 

@@ -11,6 +11,7 @@
 #include "core/gateway/content.h"
 #include "core/gateway/group_content.h"
 #include "core/node/answers.h"
+#include "core/node/replication/prefetcher.h"
 #include "core/node/replication/proposals.h"
 #include "core/node/service.h"
 #include "core/shard/blobs.h"
@@ -29,7 +30,6 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   }
   if (send.outbox_seq() == 0 && !request->send_key)
     return node_.refuse(now, request->asker, client::INVALID_ARGUMENT, "outbox_seq must be 1 or greater", out);
-  if (!takes_turn(now, shard, *conversation, *request, out)) return;
   log::Command command;
   log::Send& entry = *command.mutable_send();
   entry.set_conversation(send.conversation());
@@ -54,7 +54,12 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   }
   Sent sent{request->asker, *conversation, OutboxSeq(send.outbox_seq()), std::string(std_view(content.message())),
             request->user,  false};
-  send_gated(now, shard, std::move(command), std::move(sent), request->deadline, out);
+  auto proceed = [this, &shard, request, sent = std::move(sent)](Now then, log::Command& ready, Outputs& more) mutable {
+    if (!shard.led()) return node_.respond(then, sent.asker, moved_from(router_, shard.id), more);
+    if (!takes_turn(then, shard, sent.conversation, *request, more)) return;
+    send_gated(then, shard, std::move(ready), std::move(sent), request->deadline, more);
+  };
+  node_.prefetcher().when_cached(now, shard, std::move(command), std::move(proceed), out);
 }
 
 OutboxSeq Sends::next_number(Shard& shard, const ConversationId& conversation, UserId user, DeviceId device) {

@@ -47,7 +47,8 @@ void FreshReads::serve(Now now, Shard& shard, Outputs& out) {
   if (leading.unfresh.empty()) return;
   const bool by_barrier = leading.barrier && shard.machine.applied_index() >= leading.barrier;
   if (!by_barrier && !lease_holds(now, shard)) {
-    if (!leading.barrier && shard.replica.can_propose()) {
+    if (shard.replica.is_quiesced()) wake(now, shard, out);
+    if (!leading.barrier && leading.barrier_after <= now.mono && shard.replica.can_propose()) {
       CHASQUI_MARK("read_by_barrier");
       replica::Outputs outputs;
       const absl::StatusOr<RaftIndex> barrier = shard.replica.barrier(now, outputs);
@@ -73,6 +74,16 @@ void FreshReads::serve(Now now, Shard& shard, Outputs& out) {
   leading.is_fresh = true;
   for (const Unfresh& read : waiting) read.again(now, out);
   leading.is_fresh = false;
+}
+
+// A round of heartbeats restores the lease without the disk writes of a barrier.
+void FreshReads::wake(Now now, Shard& shard, Outputs& out) {
+  CHASQUI_MARK("read_wakes_shard");
+  shard.leading->barrier_after = now.mono + limit_ms(node_.limits().heartbeat_ms);
+  shard.replica.wake(now);
+  replica::Outputs outputs;
+  shard.replica.tick(now, outputs);
+  proposals_.take(shard, outputs, out);
 }
 
 void FreshReads::check_invariants(const Shard& shard) const {

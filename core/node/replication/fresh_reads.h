@@ -25,6 +25,8 @@ class FreshReads {
   void check_invariants(const Shard& shard) const;  // one that is led here
 
  private:
+  void wake(Now now, Shard& shard, Outputs& out);
+
   Shards& shards_;
   Proposals& proposals_;
   Service& node_;

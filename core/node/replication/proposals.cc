@@ -51,6 +51,19 @@ std::optional<Outcome> Proposals::enqueue(Shard& shard, const log::Command& comm
                               OutboxSeq()};
     }
   }
+  return admit(shard, command, proposer, now, deadline);
+}
+
+void Proposals::enqueue_or_tell(Shard& shard, const log::Command& command, Proposer proposer, Now now, Outputs& out) {
+  if (!shard.led()) return tell(proposer, moved_from(router_, shard.id), now, out);
+  if (auto refused = admit(shard, command, proposer, now, MonoTime::never())) {
+    tell(proposer, *std::move(refused), now, out);
+    shards_.touch(shard.id);  // the proposer may have set a timer
+  }
+}
+
+std::optional<Outcome> Proposals::admit(Shard& shard, const log::Command& command, Proposer& proposer, Now now,
+                                        MonoTime deadline) {
   if (CHASQUI_MAYBE("shard_full") || !shard.leading->batch.add(command, std::move(proposer), now, deadline)) {
     const bool are_too_many = shard.leading->batch.size() >= limits_.shard_waiting_commands_max;
     limits_reached_.push_back(are_too_many ? LimitId::shard_waiting_commands_max : LimitId::shard_waiting_bytes_max);
@@ -155,7 +168,12 @@ void Proposals::take(Shard& shard, replica::Outputs& outputs, Outputs& out) {
     appends_.push_back({append.id, shard.id, now_});
     out.push_back(std::move(append));
   }
-  for (replica::Committed& entry : outputs.committed) committed_.emplace_back(shard.id, std::move(entry));
+  if (const auto held = held_.find(shard.id); held != held_.end()) {
+    std::ranges::move(outputs.committed, std::back_inserter(held->second));
+    if (!may_hold(shard)) release(shard.id);
+  } else {
+    for (replica::Committed& entry : outputs.committed) committed_.emplace_back(shard.id, std::move(entry));
+  }
   if (outputs.install) {
     // What was handed out and not applied is in the state that comes, or is handed out again if none comes.
     forget_committed(shard.id);
@@ -197,7 +215,28 @@ void Proposals::stop(Shard& shard, const absl::Status& why, Outputs& out) {
   shards_.touch(shard.id);
 }
 
+bool Proposals::may_hold(const Shard& shard) {
+  constexpr std::uint64_t entries_held_max = 64;
+  return shard.replica.commit_index().value() <= shard.machine.applied_index().value() + entries_held_max;
+}
+
+void Proposals::hold(ShardId shard, replica::Committed entry) {
+  std::vector<replica::Committed> entries{std::move(entry)};
+  for (auto& [id, later] : committed_) {
+    if (id == shard) entries.push_back(std::move(later));
+  }
+  forget_committed(shard);
+  held_[shard] = std::move(entries);
+}
+
+void Proposals::release(ShardId shard) {
+  auto held = held_.extract(shard);
+  if (!held) return;
+  for (replica::Committed& entry : held.mapped()) committed_.emplace_back(shard, std::move(entry));
+}
+
 void Proposals::forget_committed(ShardId shard) {
+  held_.erase(shard);
   std::erase_if(committed_, [shard](const auto& entry) { return entry.first == shard; });
 }
 

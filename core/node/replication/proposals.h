@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -54,6 +55,8 @@ class Proposals {
   // At the leader. As Service::enqueue().
   std::optional<Outcome> enqueue(Shard& shard, const log::Command& command, Proposer proposer, Now now,
                                  MonoTime deadline, bool stores_content);
+  // For commands without content or deadline. If the command is rejected, `proposer` is called with the reason.
+  void enqueue_or_tell(Shard& shard, const log::Command& command, Proposer proposer, Now now, Outputs& out);
   void tell_late(Shard& shard, Now now, Outputs& out);  // those whose time is up
   // An entry is about to leave: what could wait for another had better go with it.
   [[nodiscard]] bool leaves_now(const Leading& leading) const;
@@ -70,6 +73,11 @@ class Proposals {
   // What is committed and not applied yet, in order.
   [[nodiscard]] std::size_t committed() const { return committed_.size(); }
   [[nodiscard]] std::pair<ShardId, replica::Committed> take_committed();
+  // Takes back the entry that take_committed() has just returned. It and the shard's later entries are withheld until
+  // release(), or until may_hold() becomes false because the replica lags too far.
+  void hold(ShardId shard, replica::Committed entry);
+  void release(ShardId shard);
+  [[nodiscard]] static bool may_hold(const Shard& shard);
   // Whose commands that entry holds, in their order; none: it was not proposed here, or in vain.
   [[nodiscard]] std::vector<Proposer> proposers_of(Shard& shard, const replica::Committed& entry, Now now,
                                                    Outputs& out);
@@ -90,6 +98,9 @@ class Proposals {
     ShardId shard;
     MonoTime at;  // when it was handed out
   };
+  // Moves from `proposer` only on success.
+  std::optional<Outcome> admit(Shard& shard, const log::Command& command, Proposer& proposer, Now now,
+                               MonoTime deadline);
   void propose_entry(Shard& shard, Now now, Outputs& out);
   [[nodiscard]] std::size_t entries_ahead_most() const;
 
@@ -107,6 +118,7 @@ class Proposals {
   AppendId last_append_;
   std::deque<Unsynced> appends_;                                  // in order
   std::deque<std::pair<ShardId, replica::Committed>> committed_;  // likewise
+  std::map<ShardId, std::vector<replica::Committed>> held_;       // none of these shards is in committed_
   std::uint64_t bytes_in_flight_ = 0;                             // proposed and not yet applied, all shards
 };
 

@@ -99,6 +99,12 @@ void Rows::begin(std::vector<RangeRead> ranges, Continuation then, Outputs& out)
   out.push_back(Read{last_read_, std::move(ranges)});
 }
 
+void Rows::prefetch(std::vector<RangeRead> rows, Continuation then, Outputs& out) {
+  last_read_ = last_read_.next();
+  reads_.insert(last_read_, std::move(then));
+  out.push_back(Read{last_read_, std::move(rows), true});
+}
+
 void Rows::done(Now now, ReadDone& in, Outputs& out) {
   Continuation* found = reads_.find(in.read);
   if (found == nullptr) return;

@@ -39,6 +39,8 @@ class Rows {
   bool read(std::vector<RangeRead> ranges, Continuation then, Outputs& out);
   // The same for what nobody asks again soon: it waits for the next read that ends. False: as many wait already.
   bool read_in_turn(std::vector<RangeRead> ranges, Continuation then, Outputs& out);
+  // Loads single rows into the store's cache. The caller checks that reads() leaves room.
+  void prefetch(std::vector<RangeRead> rows, Continuation then, Outputs& out);
   void done(Now now, ReadDone& in, Outputs& out);
   [[nodiscard]] std::size_t reads() const { return reads_.size(); }  // under way
   [[nodiscard]] std::size_t memory_bytes() const {

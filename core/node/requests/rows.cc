@@ -2,11 +2,31 @@
 #include <algorithm>
 
 #include "core/base/keys.h"
+#include "core/base/points.h"
 #include "core/node/requests/requests.h"
 
 namespace chasqui::requests {
 
-// These point reads are synchronous, like those of apply. A round trip through the read threads for each token and
+namespace {
+
+Service::Continuation respond_with_rows(Service& node, const Asker& asker) {
+  return [&node, asker](Now then, ReadDone& done, Outputs& more) {
+    peer::ApiRows rows;
+    for (RangeResult& result : done.results) {
+      rows.set_more(result.more);
+      for (Row& found : result.rows) {
+        peer::StateRow& row = *rows.add_rows();
+        row.set_key(std::move(found.key));
+        row.set_value(std::move(found.value));
+      }
+    }
+    node.respond(then, asker, std::move(rows), more);
+  };
+}
+
+}  // namespace
+
+// Cached rows are read synchronously. A round trip through the read threads for each token and
 // handle would cost more CPU than the send that follows.
 void get_rows(Service& node, Now now, Shard& shard, const Asker& asker, const peer::ApiQuery::Keys& query,
               Outputs& out) {
@@ -22,11 +42,16 @@ void get_rows(Service& node, Now now, Shard& shard, const Asker& asker, const pe
   }
   peer::ApiRows rows;
   for (const std::string& key : query.keys()) {
-    std::optional<std::string> value = shard.machine.peek(key);
-    if (!value) continue;
+    std::optional<CachedRow> cached = shard.machine.peek(key);
+    if (!cached || CHASQUI_MAYBE("row_not_cached")) {
+      std::vector<RangeRead> all;
+      for (const std::string& each : query.keys()) all.push_back(RangeRead::row(each));
+      return node.read_for(now, asker, std::move(all), respond_with_rows(node, asker), out);
+    }
+    if (!cached->value) continue;
     peer::StateRow& row = *rows.add_rows();
     row.set_key(key);
-    row.set_value(*std::move(value));
+    row.set_value(*std::move(cached->value));
   }
   node.respond(now, asker, std::move(rows), out);
 }
@@ -39,19 +64,7 @@ void scan_rows(Service& node, Now now, Shard& shard, const Asker& asker, const p
   }
   const RangeRead range{query.begin(), query.end(), std::clamp(query.rows_max(), 1U, 256U),
                         node.limits().page_bytes_max};
-  const auto respond = [&node, asker](Now then, ReadDone& done, Outputs& more) {
-    peer::ApiRows rows;
-    for (RangeResult& result : done.results) {
-      rows.set_more(result.more);
-      for (Row& found : result.rows) {
-        peer::StateRow& row = *rows.add_rows();
-        row.set_key(std::move(found.key));
-        row.set_value(std::move(found.value));
-      }
-    }
-    node.respond(then, asker, std::move(rows), more);
-  };
-  node.read_fresh(now, shard, asker, {range}, respond, out);
+  node.read_fresh(now, shard, asker, {range}, respond_with_rows(node, asker), out);
 }
 
 }  // namespace chasqui::requests

@@ -63,10 +63,11 @@ std::optional<Effects> out_of_turn(const ShardView& view, const ConversationId& 
   if (command.has_key()) return std::nullopt;
   const OutboxSeq number(command.outbox_seq());
   const state::Header* stored = view.header(conversation);
-  const state::DirectMember* before = member(stored, conversation, UserId(command.sender()));
-  const state::SenderRow* row = before == nullptr ? nullptr : find_sender(*before, DeviceId(command.device()));
+  const DirectSender sender{view, conversation, UserId(command.sender()), DeviceId(command.device())};
+  const state::DirectMember* before = member(stored, conversation, sender.user);
+  const state::SenderRow* row = before == nullptr ? nullptr : find_sender(*before, sender.device);
   const OutboxSeq next = next_outbox_seq(row);
-  if (number < next) return repeated_answer(*row, number, digest, {});
+  if (number < next) return repeated_answer(with_older_results(sender, *row), number, digest, {});
   if (number > next) return leaves_a_gap(number, next);
   return std::nullopt;
 }
@@ -131,7 +132,7 @@ Effects send_direct(const ShardView& view, const ConversationId& conversation, c
     store(view, conversation, command, std::move(target), header, effects);
     answer.set_seq(header.head());
   }
-  if (!command.has_key()) take(member(header, conversation, sender), device, std::move(answer));
+  if (!command.has_key()) take({view, conversation, sender, device}, std::move(answer), header, effects);
   effects.put(keys::header(view.shard(), conversation), std::move(header));
   return effects;
 }

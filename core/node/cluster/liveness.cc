@@ -1,0 +1,70 @@
+#include "core/node/cluster/liveness.h"
+#include "core/base/levels.h"
+#include "core/node.h"
+#include "core/node/shards.h"
+
+namespace chasqui {
+
+Duration Liveness::timeout() const {
+  return {clock_interval.ns + limit_ms(config_.limits.election_timeout_ms).ns};
+}
+
+void Liveness::renew(Now now, NodeId node) {
+  MonoTime& until = live_until_[node];
+  due_.erase({until, node});
+  until = now.mono + timeout();
+  due_.insert({until, node});
+}
+
+void Liveness::clock_received(Now now, NodeId from, const peer::Clock& clock) {
+  if (config_.level < levels::quiescence) return;
+  renew(now, from);
+  for (const std::uint32_t id : clock.resigned()) {
+    Shard* shard = shards_.find(ShardId(id));
+    if (shard == nullptr || shard->replica.leads()) continue;
+    shard->replica.suspect(now, from);
+    shards_.touch(shard->id);
+  }
+}
+
+void Liveness::screen(NodeId from, peer::RaftMessage& message) const {
+  if (live_until_.contains(from)) return;
+  if (message.has_append()) message.mutable_append()->clear_quiesce();
+  if (message.has_append_result()) message.mutable_append_result()->clear_quiesced();
+}
+
+void Liveness::resumed(Now now) {
+  for (const auto& [until, node] : std::exchange(due_, {})) renew(now, node);
+}
+
+void Liveness::expire(Now now) {
+  while (next_deadline() <= now.mono) {
+    const NodeId node = due_.begin()->second;
+    due_.erase(due_.begin());
+    live_until_.erase(node);
+    for (Shard* shard : shards_.held()) {
+      shard->replica.suspect(now, node);
+      shards_.touch(shard->id);
+    }
+  }
+}
+
+void Liveness::observe_role(Now now, Shard& shard) {
+  const bool is_elected = shard.replica.leads();
+  if (std::exchange(shard.is_elected, is_elected) == is_elected || config_.level < levels::quiescence) return;
+  if (is_elected) {
+    resigned_at_.erase(shard.id);
+    return;
+  }
+  resigned_at_[shard.id] = now.mono;
+  has_news_ = true;
+}
+
+// A neighbour that misses every repetition suspects this node, which has the same effect.
+void Liveness::add_resignations(Now now, peer::Clock& clock) {
+  const Duration repeated_for{3 * timeout().ns};
+  std::erase_if(resigned_at_, [&](const auto& entry) { return entry.second + repeated_for <= now.mono; });
+  for (const auto& [shard, time] : resigned_at_) clock.add_resigned(static_cast<std::uint32_t>(shard.value()));
+}
+
+}  // namespace chasqui

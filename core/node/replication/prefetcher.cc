@@ -1,0 +1,124 @@
+#include "core/node/replication/prefetcher.h"
+#include <algorithm>
+#include "core/base/points.h"
+#include "core/node/replication/proposals.h"
+#include "core/node/replication/rows.h"
+#include "core/node/shard.h"
+#include "core/wire/arena_message.h"
+
+namespace chasqui {
+
+namespace {
+
+// One round finds the rows that a command names, and the next finds the rows that these name. The third is for rows
+// that left the cache in between. The limit guarantees progress with a cache that is too small.
+constexpr int prefetch_rounds_max = 3;
+constexpr std::size_t prefetch_keys_per_read = 8;  // separate reads run in parallel
+
+std::uint64_t waiting_bytes_of(const log::Command& command) {
+  constexpr std::uint64_t overhead_bytes = 512;
+  return command.ByteSizeLong() + overhead_bytes;
+}
+
+}  // namespace
+
+bool Prefetcher::fetch(std::vector<std::string> keys, std::function<void(Now, Outputs&)> done, Outputs& out) {
+  std::ranges::sort(keys);  // neighbouring rows share a disk block
+  keys.erase(std::ranges::unique(keys).begin(), keys.end());
+  const std::size_t reads = (keys.size() + prefetch_keys_per_read - 1) / prefetch_keys_per_read;
+  if (reads == 0 || rows_.reads() + reads > limits_.reads_outstanding_max / 2) return false;
+  const auto finished = [left = std::make_shared<std::size_t>(reads), done = std::move(done)](Now now, ReadDone&,
+                                                                                              Outputs& more) {
+    if (--*left == 0) done(now, more);
+  };
+  std::vector<RangeRead> rows;
+  for (std::string& key : keys) {
+    rows.push_back(RangeRead::row(std::move(key)));
+    if (rows.size() == prefetch_keys_per_read) rows_.prefetch(std::exchange(rows, {}), finished, out);
+  }
+  if (!rows.empty()) rows_.prefetch(std::move(rows), finished, out);
+  return true;
+}
+
+bool Prefetcher::delays(Shard& shard, const replica::Committed& entry, Outputs& out) {
+  if (shard.led() || entry.type != EntryType::Command || entry.payload == nullptr) return false;
+  const int rounds = std::exchange(shard.prefetch_rounds, 0);
+  if (rounds == prefetch_rounds_max || !Proposals::may_hold(shard)) return false;
+  ArenaMessage<log::Entry> decoded;
+  if (!decoded->ParseFromString(*entry.payload)) return false;
+  std::vector<std::string> missing;
+  for (const log::Command& command : decoded->commands()) shard.machine.find_uncached(command, missing);
+  const auto release = [this, id = shard.id](Now, Outputs&) { proposals_.release(id); };
+  if (missing.empty() || !fetch(std::move(missing), release, out)) return false;
+  CHASQUI_MARK("entry_waits_for_rows");
+  shard.prefetch_rounds = rounds + 1;
+  proposals_.hold(shard.id, entry);
+  return true;
+}
+
+Prefetcher::QueueKey Prefetcher::queue_of(ShardId shard, const log::Command& command) {
+  if (command.has_send()) return {shard, command.send().conversation(), command.send().sender()};
+  return {shard, command.mark().conversation(), command.mark().user()};
+}
+
+bool Prefetcher::is_ready(Shard& shard, const log::Command& command, std::vector<std::string>& missing) const {
+  if (!queues_.empty() && queues_.contains(queue_of(shard.id, command))) return false;
+  shard.machine.find_uncached(command, missing);
+  return missing.empty();
+}
+
+void Prefetcher::delay(Now now, Shard& shard, Waiting waiting, std::vector<std::string> missing, Outputs& out) {
+  CHASQUI_MARK("command_waits_for_rows");
+  const QueueKey key = queue_of(shard.id, waiting.command);
+  const auto [queue, is_new] = queues_.try_emplace(key);
+  if (is_new) queue->second = std::make_shared<Queue>();
+  waiting_bytes_ += waiting_bytes_of(waiting.command);
+  queue->second->push_back(std::move(waiting));
+  const bool has_room = waiting_bytes_ <= limits_.shard_waiting_bytes_max;
+  if (has_room && (!is_new || fetch_first(shard, key, std::move(missing), out))) return;
+  while (queues_.contains(key)) continue_first(now, key, out);
+}
+
+bool Prefetcher::fetch_first(Shard& shard, const QueueKey& key, std::vector<std::string> missing, Outputs& out) {
+  const std::shared_ptr<Queue>& queue = queues_.at(key);
+  if (missing.empty() || ++queue->front().rounds > prefetch_rounds_max) return false;
+  const auto fetched = [this, &shard, key, same = std::weak_ptr(queue)](Now now, Outputs& more) {
+    if (!same.expired()) advance(now, shard, key, more);
+  };
+  return fetch(std::move(missing), fetched, out);
+}
+
+void Prefetcher::advance(Now now, Shard& shard, const QueueKey& key, Outputs& out) {
+  while (queues_.contains(key)) {
+    std::vector<std::string> missing;
+    shard.machine.find_uncached(queues_.at(key)->front().command, missing);
+    if (fetch_first(shard, key, std::move(missing), out)) return;
+    continue_first(now, key, out);
+  }
+}
+
+void Prefetcher::continue_first(Now now, const QueueKey& key, Outputs& out) {
+  Queue& queue = *queues_.at(key);
+  Waiting first = std::move(queue.front());
+  queue.pop_front();
+  if (queue.empty()) queues_.erase(key);
+  waiting_bytes_ -= waiting_bytes_of(first.command);
+  first.then(now, first.command, out);
+}
+
+void Prefetcher::propose(Now now, Shard& shard, log::Command command, Proposer proposer, Outputs& out) {
+  auto enqueue = [this, &shard, proposer = std::move(proposer)](Now then, log::Command& ready, Outputs& more) mutable {
+    proposals_.enqueue_or_tell(shard, ready, std::move(proposer), then, more);
+  };
+  when_cached(now, shard, std::move(command), std::move(enqueue), out);
+}
+
+void Prefetcher::leadership_ended(Now now, ShardId shard, Outputs& out) {
+  for (;;) {
+    const auto next = queues_.lower_bound({shard, "", 0});
+    if (next == queues_.end() || std::get<ShardId>(next->first) != shard) return;
+    continue_first(now, QueueKey(next->first), out);
+  }
+}
+
+}  // namespace chasqui

@@ -1,0 +1,90 @@
+// A row that must come from the disk delays only the commands that need it.
+#include <gtest/gtest.h>
+#include "core/node.h"
+#include "core/testing/town.h"
+
+namespace chasqui::prefetcher_test {
+
+namespace {
+
+using Seqs = std::vector<std::uint64_t>;
+
+// One shard, on which the conversation `both` can be made cold.
+struct Prefetch : ::testing::Test, testing::Town {
+  Prefetch() : Town({1}) {
+    world.run_for(seconds(15));
+    leader = world.leader_of(of_both);
+    phone = world.connect(other_than(leader), ana);
+    world.on_prefetch = [this](std::size_t, const Read& read) { reads.push_back(read.read); };
+  }
+
+  void make_cold(std::size_t node) {
+    world.store(node).is_cold = [this](std::string_view key) { return key == keys::header(of_both, both); };
+  }
+  void finish_reads(std::size_t node) {
+    for (const ReadId read : std::exchange(reads, {})) world.input(node, ReadDone{read, {}});
+    world.run_for(milliseconds(50));
+  }
+  void send(std::uint64_t number, const ConversationId& conversation) {
+    world.send_frame(phone, testing::send(number, conversation));
+    world.run_for(milliseconds(50));
+  }
+  Seqs accepted(const ConversationId& conversation) {
+    Seqs numbers;
+    for (const client::ServerFrame& frame : world.received(phone, client::ServerFrame::kAccepted)) {
+      if (frame.accepted().conversation() == conversation.str()) numbers.push_back(frame.accepted().outbox_seq());
+    }
+    return numbers;
+  }
+
+  std::size_t leader = 0;
+  testing::Client phone;
+  std::vector<ReadId> reads;
+};
+
+TEST_F(Prefetch, a_warm_conversation_passes_a_cold_one_whose_sends_keep_their_order) {
+  const ConversationId warm = ConversationId::direct(ana.user, ana.user);
+  make_cold(leader);
+  send(1, both);
+  world.store(leader).is_cold = nullptr;
+  send(2, both);
+  send(1, warm);
+  EXPECT_EQ(accepted(warm), Seqs{1});
+  EXPECT_EQ(accepted(both), Seqs{});
+  finish_reads(leader);
+  EXPECT_EQ(accepted(both), (Seqs{1, 2}));
+}
+
+TEST_F(Prefetch, a_row_that_never_stays_cached_is_read_synchronously) {
+  make_cold(leader);
+  send(1, both);
+  for (int round = 0; round < 3; ++round) finish_reads(leader);
+  EXPECT_EQ(accepted(both), Seqs{1});
+}
+
+TEST_F(Prefetch, a_waiting_send_moves_to_the_next_leader) {
+  make_cold(leader);
+  send(1, both);
+  world.input(leader, Drain{});
+  world.run_for(seconds(1));
+  EXPECT_EQ(accepted(both), Seqs{1});
+}
+
+TEST_F(Prefetch, a_follower_acknowledges_entries_while_it_waits_to_apply_them) {
+  const std::size_t follower = phone.node;
+  world.kill(other_than(leader, follower));
+  make_cold(follower);
+  send(1, both);
+  send(2, both);
+  world.run_for(seconds(2));
+  EXPECT_EQ(accepted(both), (Seqs{1, 2}));
+  EXPECT_EQ(rows(follower, of_both, keys::Kind::Event), 0U);
+  world.store(follower).is_cold = nullptr;
+  finish_reads(follower);
+  world.run_for(seconds(2));
+  EXPECT_EQ(rows(follower, of_both, keys::Kind::Event), 2U);
+}
+
+}  // namespace
+
+}  // namespace chasqui::prefetcher_test
