@@ -69,6 +69,7 @@ enum class Concern : std::uint32_t {
   PushPlan = 150,
   PushActions = 151,
   PushService = 152,
+  IdlePlan = 160,
 };
 
 __extension__ using Wide = unsigned __int128;

@@ -404,6 +404,11 @@ struct ResultLeft {  // a replica says that it has all up to there
   RaftTerm durable_term;
   RaftIndex durable_last;
 };
+struct HeartbeatLeft {  // reported only after healing, and only if all nodes run the current version
+  std::uint32_t node = 0;
+  ShardId shard;
+  RaftIndex last;  // committed entry
+};
 struct AskRepeated {  // a node asks a leader again for what it has asked before
   std::uint32_t node = 0;
   std::uint64_t id = 0;
@@ -698,7 +703,7 @@ using FactKinds = std::variant<
     ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost, ShardPlaced, GroupChanged,
     ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped, AccountCallMade, AccountCallAnswered,
     AccountRowFound, InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled,
-    ShardRowsFound, PushServiceCalled, ChatObserved>;
+    ShardRowsFound, PushServiceCalled, ChatObserved, HeartbeatLeft>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

@@ -53,6 +53,7 @@
 #include "sim/invariants/i50_retention.h"
 #include "sim/invariants/i51_pushes.h"
 #include "sim/invariants/i52_chat_settings.h"
+#include "sim/invariants/i53_quiescence.h"
 
 namespace chasqui::sim {
 
@@ -144,6 +145,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<RetentionPeriod>(model_));
   invariants_.push_back(std::make_unique<Pushes>(model_, limits));
   invariants_.push_back(std::make_unique<ChatSettingsSync>(model_));
+  if (cluster) invariants_.push_back(std::make_unique<Quiescence>());
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -32,6 +32,9 @@ void PeerTap::frame_out(const std::string& bytes, std::vector<Fact>& facts) {
 void PeerTap::message(const peer::RaftMessage& message, std::vector<Fact>& facts) {
   const ShardId shard(message.shard());
   const RaftTerm term(message.term());
+  if (reports_heartbeats_ && message.has_append() && message.append().entries().empty()) {
+    facts.push_back(HeartbeatLeft{node_, shard, RaftIndex(message.append().commit())});
+  }
   Said& said = said_[message.shard()];
   const ReplicaImage* disk = log_.durable(shard);
   const HardState durable = disk == nullptr ? HardState() : disk->hard_state;

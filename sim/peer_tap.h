@@ -20,6 +20,7 @@ class PeerTap {
   PeerTap(std::uint32_t node, const SimLog& log) : node_(node), log_(log) {}
 
   void frame_out(const std::string& bytes, std::vector<Fact>& facts);
+  void report_heartbeats() { reports_heartbeats_ = true; }
   void node_crashed() {
     said_.clear();
     registered_.clear();
@@ -36,6 +37,7 @@ class PeerTap {
   };
   std::uint32_t node_;
   const SimLog& log_;
+  bool reports_heartbeats_ = false;
   peer::PeerFrame frame_;  // kept, so that its memory is used again
   std::map<std::uint32_t, Said> said_;
   std::map<std::uint32_t, std::uint64_t> registered_;  // by shard: the last round

@@ -438,6 +438,16 @@ constexpr Canary all_canaries[] = {
     {243, "push_ignores_mute", "a muted chat notifies", {51}, "push"},
     {244, "own_message_notifies", "users are notified of their own messages", {51}, "push"},
     {245, "chat_change_uncounted", "other devices do not learn of a change to a chat's settings", {52}, "push"},
+    {246, "silence_unnoticed", "quiesced followers do not notice that their leader's node is silent", {22}, "cluster"},
+    {247, "never_quiesces", "followers ignore the offer to quiesce", {53}, "cluster"},
+    {248,
+     "quiesced_keeps_lease",
+     "a quiesced leader serves reads without contacting a quorum",
+     {16, 7, 39},
+     "cluster",
+     true},
+    {249, "older_results_lost", "a retry does not find a result that has left the header", {}, ""},
+    {250, "prefetch_never_ends", "a follower does not resume applying after a prefetch", {22, 23, 8, 35}, "cluster"},
 };
 }  // namespace
 

@@ -129,6 +129,12 @@ constexpr std::string_view all_marks[] = {
     "push_item_changed",
     "push_queue_found",
     "push_result_outdated",
+    // Only plans with idle periods aim at these.
+    "leader_quiesces",
+    "read_wakes_shard",
+    "suspicion_wakes",
+    "command_waits_for_rows",
+    "entry_waits_for_rows",
     // Of shards that move: only plans with changing nodes aim at these.
     "replica_comes_here",
     "map_change_proposed",
@@ -137,6 +143,7 @@ constexpr std::string_view all_marks[] = {
     "log_erased",
 };
 constexpr std::size_t of_moves = 5;
+constexpr std::size_t of_idle = 5;
 constexpr std::size_t of_push = 5;
 constexpr std::size_t of_groups = 12;
 }  // namespace
@@ -160,16 +167,20 @@ std::span<const std::string_view> marks_without_moves() {
   return std::span(all_marks).first(std::size(all_marks) - of_moves);
 }
 
+std::span<const std::string_view> marks_of_idle() {
+  return marks_without_moves().last(of_idle);
+}
+
 std::span<const std::string_view> marks_of_push() {
-  return marks_without_moves().last(of_push);
+  return marks_without_moves().last(of_push + of_idle).first(of_push);
 }
 
 std::span<const std::string_view> marks_without_push() {
-  return std::span(all_marks).first(std::size(all_marks) - of_moves - of_push);
+  return std::span(all_marks).first(std::size(all_marks) - of_moves - of_idle - of_push);
 }
 
 std::span<const std::string_view> marks_without_groups() {
-  return std::span(all_marks).first(std::size(all_marks) - of_moves - of_push - of_groups);
+  return std::span(all_marks).first(std::size(all_marks) - of_moves - of_idle - of_push - of_groups);
 }
 
 }  // namespace chasqui::sim

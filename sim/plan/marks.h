@@ -10,6 +10,7 @@ namespace chasqui::sim {
 // Those that only a plan with changing nodes can reach, and the others.
 [[nodiscard]] std::span<const std::string_view> marks_of_moves();
 [[nodiscard]] std::span<const std::string_view> marks_without_moves();
+[[nodiscard]] std::span<const std::string_view> marks_of_idle();  // of quiesced shards and uncached rows
 
 // The latter, split into those that need the workload of plan_push.h and the others.
 [[nodiscard]] std::span<const std::string_view> marks_of_push();

@@ -14,6 +14,7 @@
 #include "sim/plan/plan_gates.h"
 #include "sim/plan/plan_groups.h"
 #include "sim/plan/plan_hostile.h"
+#include "sim/plan/plan_idle.h"
 #include "sim/plan/plan_integrity.h"
 #include "sim/plan/plan_push.h"
 #include "sim/plan/plan_requests.h"
@@ -379,6 +380,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_integrity(plan);
   draw_api(plan);
   draw_push(plan, !overrides.points_off);
+  draw_idle_periods(plan, !overrides.points_off);
   if (!overrides.seconds) draw_last_words(plan);
   std::stable_sort(plan.items.begin(), plan.items.end(), [](const Item& a, const Item& b) { return a.at < b.at; });
   return plan;

@@ -200,6 +200,11 @@ void ClusterTap::node_crashed(VirtualNode& node) {
   for (const StoreFlushed::Shard& shard : node.applied(plan_.shards)) node.applied_up_to[shard.shard] = shard.applied;
 }
 
+void ClusterTap::heal() {
+  if (std::ranges::count(plan_.items, ItemKind::Upgrade, &Item::kind) > 0) return;  // older versions never quiesce
+  for (PeerTap& tap : peers_) tap.report_heartbeats();
+}
+
 void ClusterTap::all_visible() {
   std::vector<Fact> facts;
   log_.all_visible(facts);

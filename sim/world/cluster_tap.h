@@ -22,6 +22,7 @@ class ClusterTap : public Part {
   void frame_out(VirtualNode& node, const PeerSend& send);
   void node_crashed(VirtualNode& node);
   void all_visible();  // at the end, whoever leads
+  void heal();
 
  private:
   static void watch_store(VirtualNode& node);

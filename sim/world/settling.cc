@@ -49,6 +49,7 @@ void Settling::heal() {
   world_.repairs.heal();
   world_.nodes.heal();
   world_.peers.heal();
+  world_.cluster_tap.heal();
   world_.connections.heal();
   world_.phones.throw_away_twins();
   world_.devices.heal();

@@ -1,0 +1,45 @@
+#include "sim/plan/plan_idle.h"
+#include <algorithm>
+#include <array>
+#include "sim/draw.h"
+#include "sim/plan/marks.h"
+#include "sim/plan/plan_stores.h"
+
+namespace chasqui::sim {
+
+namespace {
+
+constexpr Time idle_period = 6 * second;  // long enough for a failover that no message triggers
+
+// These faults close no socket, so only the missing Clock frames reveal them in time.
+Item draw_silent_fault(const Plan& plan, Dice& dice) {
+  const std::array faults{
+      Item{.kind = ItemKind::Pause}, Item{.kind = ItemKind::Isolate, .size = 1},  // the node receives nothing
+      Item{.kind = ItemKind::Isolate, .size = 2},                                 // the node sends nothing
+      Item{.kind = ItemKind::Cut, .size = 2},  // one direction of one link, which stays open
+  };
+  Item fault = faults[dice.roll(0, faults.size() - 1)];
+  fault.subject = static_cast<std::uint32_t>(dice.roll(0, plan.nodes - 1));
+  fault.object = static_cast<std::uint32_t>((fault.subject + dice.roll(1, plan.nodes - 1)) % plan.nodes);
+  fault.length = static_cast<Time>(dice.roll(500, 8'000)) * millisecond;
+  return fault;
+}
+
+}  // namespace
+
+void draw_idle_periods(Plan& plan, bool may_aim) {
+  Dice dice(plan.seed, Concern::IdlePlan, 1);
+  const bool is_suitable = plan.is_cluster() && plan.nodes >= 3 && plan.nodes <= 48 && plan.seconds <= 300;
+  if (!is_suitable || plan.plan_class != PlanClass::Swarm || !dice.chance(300'000)) return;
+  for (Time begin = 12 * second; begin + idle_period < Time{plan.seconds} * second; begin += 24 * second) {
+    for (Item& item : plan.items) {
+      if (item.kind == ItemKind::Send && item.at >= begin) item.at = std::max(item.at, begin + idle_period);
+    }
+    plan.items.push_back(draw_silent_fault(plan, dice));
+    plan.items.back().at = begin + static_cast<Time>(dice.roll(1'500, 2'500)) * millisecond;
+  }
+  const bool has_crashes = std::ranges::count(plan.items, ItemKind::Crash, &Item::kind) > 0;
+  if (may_aim && has_crashes) aim_crashes(plan, dice, marks_of_idle(), 2);
+}
+
+}  // namespace chasqui::sim
