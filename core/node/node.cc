@@ -345,7 +345,7 @@ void Node::Impl::input(Now, Pressure& in, Outputs& out) {
 }
 
 void Node::Impl::input(Now now, Drain&, Outputs& out) {
-  gateway_.drain(now, random_.next_64() >> 1, !is_alone(), out);
+  gateway_.drain(now, random_.next_64() >> 1, placement_.domains() > 1, out);
   leadership_.drains();
   leadership_.tell_clock(now);  // or two that stop together would give each other what they lead
   leadership_.balance(now, out);

@@ -163,7 +163,7 @@ void Node::Impl::input(Now now, PeerReachable& in, Outputs& out) {
     shards_.touch(shard->id);
     if (shard->led()) announce(shard->id, in.node);
   }
-  if (config_.is_new_store && !neighbours_.is_large()) {
+  if ((config_.is_new_store || placement_.domains() == 1) && !neighbours_.is_large()) {
     feature_level_.refuse_older_in_store([this](NodeId node) { return leadership_.is_reachable(node); }, out);
   }
 }

@@ -46,7 +46,7 @@ constexpr Duration balance_after_most = seconds(60);
 }  // namespace
 
 bool Leadership::is_alone() const {
-  return config_.members.size() <= 1;
+  return placement_.domains() <= 1;  // the core nodes of one process never share a shard
 }
 
 void Leadership::step_begins(MonoTime now, bool stood_still) {

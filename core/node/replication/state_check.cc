@@ -19,7 +19,8 @@ constexpr std::uint64_t entries_unchecked_max = 4'096;
 }  // namespace
 
 void StateCheck::applied(Shard& shard, const shard::Applied& applied, Now now, Outputs& out) {
-  if (config_.members.size() <= 1) return;
+  const auto is_in_first_process = [this](const Member& member) { return member.domain == config_.members[0].domain; };
+  if (std::ranges::all_of(config_.members, is_in_first_process)) return;  // there is no other replica
   if (applied.differs) {
     tell(shard, applied.differs->index, applied.differs->hash, out);
     judge(shard, out);
