@@ -137,7 +137,6 @@ void Reactor::run() {
   }
   server_.abort_all();
   admin_.stop();
-  owner_.on_node_done(seat_.place);
 }
 
 // ------------------------------------------------------------------------------------------------------ what came in
@@ -214,13 +213,15 @@ void Reactor::turn() {
     owner_.on_node_ready(seat_.place);
   }
   if (is_stopping_ && server_.sessions() == 0 && server_.sockets_without_session() == 0 && node_.handed_over()) {
-    // The links are the first one's: they carry what the others hand over.
-    is_done_ = is_done_ || seat_.place != 0 || owner_.are_others_done();
+    // The other reactors may still need this one's shards, and the first one's links.
+    if (!std::exchange(is_drained_, true)) owner_.on_node_done(seat_.place);
+    is_done_ = is_done_ || owner_.are_all_done();
   }
 }
 
 void Reactor::carry_out(Now now) {
   for (std::size_t i = 0; i < outputs_.size(); i++) {
+    if (!forwarded_.empty() && return_forwarded(outputs_[i])) continue;
     std::visit(
         Visitor{
             [this](SessionSend& send) { server_.send(send.session, std::move(send.bytes)); },

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -65,8 +66,8 @@ class ReactorOwner {
   virtual void compare_files(std::size_t place, CompareBlobs compare) = 0;  // any thread
   // Reads all attachments, and returns how many are damaged or missing. Any thread.
   [[nodiscard]] virtual std::uint64_t check_attachments(IoThrottle& throttle) = 0;
-  [[nodiscard]] virtual bool are_others_done() const = 0;  // than the first; any thread
-  [[nodiscard]] virtual bool are_all_ready() const = 0;    // any thread
+  [[nodiscard]] virtual bool are_all_done() const = 0;   // any thread
+  [[nodiscard]] virtual bool are_all_ready() const = 0;  // any thread
   virtual void on_signal_stop() = 0;
   virtual void on_reload() = 0;
   // Any thread, and so is `done`. See ExternalWork.
@@ -91,6 +92,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
 
   // Where frames to peers go; none: there are no peers.
   void set_exchange(PeerExchange* exchange) { exchange_ = exchange; }
+  // `all`: the reactors of the process in order, including this one. See reactor_forwarding.cc. Call it before run().
+  void share_limits_with(std::vector<Reactor*> all) { siblings_ = std::move(all); }
   // Binds; `is_shared`: other reactors of this process have the same port. The admin socket is the first one's.
   [[nodiscard]] absl::Status listen(const Endpoint& endpoint, bool is_shared);
   [[nodiscard]] absl::Status listen_admin();
@@ -159,6 +162,15 @@ class Reactor final : public ServerOwner, public AdminOwner {
     owner_.on_change(std::move(order), std::move(done));
   }
 
+  // reactor_forwarding.cc
+  void submit_call(HttpCall call);  // to the first core node
+  void submit_call(ApiCall call);   // to the core node that the caller's user ID selects
+  template <class Call>
+  void forward_call(Reactor& target, Call call, std::deque<Secret> passwords);
+  void abandon_forwarded(CallId call);
+  // Returns true, and consumes `output`, if it is the response to a call from another reactor.
+  [[nodiscard]] bool return_forwarded(Output& output);
+
   // Why a password cannot be one, or nothing.
   [[nodiscard]] std::optional<AccountAnswer> refuse_password(const AccountRequest& request) const;
 
@@ -202,6 +214,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   NoteLog notes_;
   std::unordered_map<std::uint64_t, std::deque<Secret>> passwords_;  // of calls under way, in the order of their work
   std::unordered_map<std::uint64_t, std::function<void(const MapAnswer&)>> map_calls_;  // by call
+  std::vector<Reactor*> siblings_{this};
+  std::map<CallId, std::pair<Reactor*, CallId>> forwarded_;  // calls from siblings, with their origin and ID there
   std::vector<Input> inputs_;
   Outputs outputs_;
   std::vector<LogAppend> appends_;
@@ -213,6 +227,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   MonoTime started_;
   bool is_ready_ = false;
   bool is_stopping_ = false;
+  bool is_drained_ = false;
   bool is_done_ = false;
 
   std::atomic<std::uint64_t> synced_{0};  // the highest append that is durable

@@ -49,11 +49,11 @@ void Reactor::on_account_call(CallId call, const Address& address, AccountReques
       break;
     case AccountWish::Delete: input.body = DeleteAccountCall{std::move(request.handle), request.is_trial}; break;
   }
-  inputs_.emplace_back(std::move(input));
+  submit_call(std::move(input));
 }
 
 void Reactor::on_call_abandoned(CallId call) {
-  passwords_.erase(call.value());
+  if (passwords_.erase(call.value()) != 0) abandon_forwarded(call);
   file_requests_.abandoned(call);
   inputs_.emplace_back(CallAbandoned{call});
 }
@@ -64,7 +64,7 @@ void Reactor::on_provision(CallId call, ProvisionCall body) {
 
 void Reactor::on_api_request(CallId call, ApiRequest request) {
   const auto respond = [this, call](const HttpResponse& response) { server_.answer(call, response); };
-  if (auto input = api_.begin(call, std::move(request), respond)) inputs_.emplace_back(*std::move(input));
+  if (auto input = api_.begin(call, std::move(request), respond)) submit_call(*std::move(input));
 }
 
 void Reactor::on_operator_request(ApiRequest request, std::function<void(std::string)> done) {
