@@ -47,6 +47,7 @@ std::string to_text(const Format& format) {
       absl::StrCat("chasqui store\nversion ", format.version, "\nstore ", absl::BytesToHexString(format.store),
                    "\ncluster ", absl::BytesToHexString(format.cluster), "\nshards ", format.shards.value,
                    "\ncreated_ms ", format.created_ms, "\n");
+  if (format.core_nodes > 1) absl::StrAppend(&text, "core_nodes ", format.core_nodes, "\n");
   absl::StrAppend(&text, "crc32c ", hex_32(crc32c(text)), "\n");
   return text;
 }
@@ -73,7 +74,9 @@ absl::StatusOr<Format> parse_format(const std::string& text, const std::string& 
       text.substr(crc_at) != absl::StrCat("crc32c ", hex_32(crc32c(std::string_view(text).substr(0, crc_at))), "\n")) {
     return damaged("its checksum is wrong");
   }
-  if (lines.size() != 8 || format.version == 0 || !take_id(lines[2], "store", format.store) ||
+  const bool has_core_nodes = lines.size() == 9 && take(lines[6], "core_nodes", value) &&
+                              absl::SimpleAtoi(value, &format.core_nodes) && format.core_nodes > 1;
+  if ((lines.size() != 8 && !has_core_nodes) || format.version == 0 || !take_id(lines[2], "store", format.store) ||
       !take_id(lines[3], "cluster", format.cluster) || !take(lines[4], "shards", value) ||
       !absl::SimpleAtoi(value, &format.shards.value) || format.shards.value == 0 ||
       format.shards.value > bounds::shards_max || !take(lines[5], "created_ms", value) ||

@@ -6,6 +6,7 @@
 //   cluster 00..   32 hex digits
 //   shards 64
 //   created_ms 1700000000000
+//   core_nodes 2           only if a standalone server has divided its shards among several stores
 //   crc32c 89abcdef        of all lines before
 //
 // The version is read before anything else is judged: a newer layout may differ in every other line.
@@ -30,9 +31,10 @@ struct Format {
   std::string cluster;  // 16 bytes
   ShardCount shards;
   std::int64_t created_ms = 0;
+  std::uint64_t core_nodes = 1;
   friend bool operator==(const Format& a, const Format& b) {
     return a.version == b.version && a.store == b.store && a.cluster == b.cluster && a.shards.value == b.shards.value &&
-           a.created_ms == b.created_ms;
+           a.created_ms == b.created_ms && a.core_nodes == b.core_nodes;
   }
 };
 

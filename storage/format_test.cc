@@ -31,6 +31,13 @@ TEST(Format, is_read_as_it_was_written) {
   EXPECT_TRUE(absl::IsNotFound(read_format(directory / "none").status()));
 }
 
+TEST(Format, names_the_core_nodes_only_if_there_are_several) {
+  Format format = example();
+  EXPECT_EQ(to_text(format).find("core_nodes"), std::string::npos) << "older versions must still read it";
+  format.core_nodes = 3;
+  EXPECT_EQ(*parse_format(to_text(format), "F"), format);
+}
+
 TEST(Format, any_changed_byte_is_noticed) {
   const std::string text = to_text(example());
   for (std::size_t i = 0; i < text.size(); ++i) {

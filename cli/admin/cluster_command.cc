@@ -162,6 +162,10 @@ std::string joined(const Options& options, const json::object& answer) {
   std::string text = absl::StrCat(
       "this is node ", number_at(answer, "process"), ": start chasquid on ", options.data_directory,
       number_at(answer, "processes") < 3 ? "; shards are copied once a third node runs" : ", and shards move to it");
+  if (options.threads != 0 && number_at(answer, "threads") != options.threads) {
+    absl::StrAppend(&text, "\n--threads was ignored, and this node has ", number_at(answer, "threads"),
+                    ": the inviting node runs an older version, or had already admitted this node");
+  }
   if (number_at(answer, "nodes") > number_at(answer, "shards")) {
     absl::StrAppend(
         &text, "\nshards run short: ", number_at(answer, "shards"), " for ", number_at(answer, "nodes"),

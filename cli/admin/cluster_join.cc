@@ -57,6 +57,7 @@ absl::StatusOr<peer::Welcome> ask_until_answered(const Options& options, const P
   peer::Join join;
   join.set_address(options.address);
   join.set_zone(options.zone);
+  join.set_nodes(options.threads);
   (void)std::signal(SIGPIPE, SIG_IGN);
   int silent = 0;
   for (int tries = 1;; ++tries) {
@@ -106,11 +107,8 @@ absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
     ++processes;
     nodes += static_cast<std::uint64_t>(process.nodes_size());
   }
-  return boost::json::object{{"done", true},
-                             {"process", welcome->process()},
-                             {"processes", processes},
-                             {"nodes", nodes},
-                             {"shards", welcome->shards()}};
+  return boost::json::object{{"done", true},   {"process", welcome->process()}, {"processes", processes},
+                             {"nodes", nodes}, {"threads", welcome->nodes()},   {"shards", welcome->shards()}};
 }
 
 }  // namespace chasqui::cli

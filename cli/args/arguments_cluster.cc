@@ -64,6 +64,13 @@ void add_peer_options(CLI::App& app, Options& options) {
   app.add_option("--zone", options.zone, "Failure zone of this node, such as a rack or data centre")->type_name("NAME");
 }
 
+void add_threads_option(CLI::App& app, Options& options) {
+  app.add_option("--threads", options.threads,
+                 "Number of threads (core nodes) of this node (default: the inviting node's)")
+      ->type_name("N")
+      ->check(CLI::Range(1, 64));
+}
+
 void add_certificate_options(CLI::App& app, Options& options) {
   app.add_option("--cluster", options.cluster, "Cluster name for the certificates; must match cluster.id")
       ->type_name("NAME");
@@ -98,7 +105,7 @@ std::vector<ClusterAction> membership_actions() {
        .example = "10.0.0.1:7477 TOKEN --address 10.0.0.2:7477",
        .operands = {{"ADDRESS", "Address of an existing node, printed by `chasqui cluster invite`"},
                     {"TOKEN", "Join token printed by `chasqui cluster invite`"}},
-       .options = {add_data_dir_option, add_peer_options}},
+       .options = {add_data_dir_option, add_peer_options, add_threads_option}},
       {.name = "drain",
        .summary = "Move all of a node's replicas to other nodes",
        .details = "The node erases each replica only after its replacement has become a voter.\n"

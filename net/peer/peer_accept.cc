@@ -134,7 +134,12 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
   if (checked.ok()) {
     checked.refusal = check_certificate(link, process);
   }
+  if (checked.refusal.cause == "shards" && hello.shards() > 0 && hello.shards() <= bounds::shards_max &&
+      check_certificate(link, claimed).cause.empty()) {
+    owner_.on_peer_shards({hello.shards()});
+  }
   if (checked.ok()) {
+    owner_.on_peer_shards(checked.identity.shards);
     if (const absl::Status known = owner_.check_stores(checked.identity); !known.ok()) {
       checked.refusal = {"store", std::string(known.message())};
     }

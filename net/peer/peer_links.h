@@ -61,6 +61,8 @@ class PeerLinksOwner {
   virtual void on_peer_reachable(ProcessId process, std::uint32_t level) = 0;
   // `is_dead`: its machine says that nobody listens at its address any more. May follow one that was not known to be.
   virtual void on_peer_unreachable(ProcessId process, bool is_dead) = 0;
+  // An authenticated member has this many shards. Called before its link is accepted, or refused for a different count.
+  virtual void on_peer_shards(ShardCount /*shards*/) {}
   // Is this the disk that the process had before (R3 e)? Then remember it, durably.
   [[nodiscard]] virtual absl::Status check_stores(const PeerIdentity& peer) = 0;
   [[nodiscard]] virtual absl::Status remember_stores(const PeerIdentity& peer) = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ctime>
+#include <set>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
@@ -11,6 +12,7 @@
 #include "core/shard/chat_row.h"
 #include "core/shard/push_queue.h"
 #include "core/wire/chat_settings.h"
+#include "net/peer/peer_hello.h"
 #include "proto/state.pb.h"
 
 namespace chasqui {
@@ -39,10 +41,15 @@ int knowledge(const ShardStanding& standing, NodeId id) {
   return standing.replicas.empty() ? 0 : standing.leader == id ? 2 : 1;
 }
 
-std::string nodes_text(const std::vector<NodeId>& nodes) {
+// Names the processes of these core nodes. `own` is this process's ID, which on a standalone server may exceed 4095.
+std::string nodes_text(const std::vector<NodeId>& nodes, NodeId own) {
   std::string text;
+  std::set<ProcessId> named;
   for (const NodeId node : nodes) {
-    absl::StrAppend(&text, text.empty() ? "node " : ", node ", node.value());
+    const ProcessId process = process_of(node);
+    if (!named.insert(process).second) continue;
+    absl::StrAppend(&text, text.empty() ? "node " : ", node ",
+                    process == process_of(own) ? own.value() : process.value());
   }
   return text;
 }
@@ -99,6 +106,7 @@ absl::StatusOr<Why> Why::parse(const std::vector<std::string>& words) {
 }
 
 void Why::look(int pass, const Node& node, NodeId id, const Store& store, ShardCount shards) {
+  if (!own_) own_ = id;
   if (pass == 0) {
     return look_up_names(node, store, shards);
   }
@@ -232,7 +240,7 @@ std::string Why::what_of(const Person& person) const {
                     time_text(device.last_seen_ms), ")");
   }
   if (!person.nodes.empty()) {
-    return absl::StrCat("is connected at ", nodes_text(person.nodes),
+    return absl::StrCat("is connected at ", nodes_text(person.nodes, own_),
                         person.head < seq ? ", and is about to hear of it" : ", and has not confirmed it yet",
                         "; devices ", devices);
   }
@@ -262,13 +270,13 @@ std::string Why::text() const {
   for (const ShardStanding::Replica& replica : standing_.replicas) {
     (replica.has_everything ? complete : others).push_back(replica.node);
   }
-  absl::StrAppend(&out, "on the disks of a majority; all of the log is at ", nodes_text(complete));
+  absl::StrAppend(&out, "on the disks of a majority; all of the log is at ", nodes_text(complete, own_));
   if (!others.empty()) {
     absl::StrAppend(&out, known_ == 2 ? "; the end of it is still to reach " : "; only the leader knows of ",
-                    nodes_text(others));
+                    nodes_text(others, own_));
   }
-  absl::StrAppend(
-      &out, standing_.leader ? absl::StrCat("; led by node ", standing_.leader.value()) : "; without a leader", "\n");
+  absl::StrAppend(&out, standing_.leader ? "; led by " + nodes_text({standing_.leader}, own_) : "; without a leader",
+                  "\n");
   std::size_t told = 0;
   std::size_t have = 0;
   for (const Person& person : people_) {

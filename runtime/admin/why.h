@@ -61,6 +61,7 @@ class Why {
   int known_ = 0;          // of the conversation, as of a person
   std::uint64_t head_ = 0;
   std::optional<client::Event> event_;
+  NodeId own_;  // the first core node of this process
   ShardStanding standing_;
   std::vector<Person> people_;
 };

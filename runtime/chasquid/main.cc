@@ -229,7 +229,8 @@ absl::StatusOr<Config> load_file(const std::string& file) {
 }
 
 int main_with(int argc, char** argv) {
-  if (const std::string_view first = argc > 1 ? argv[1] : ""; first == "backup" || first == "recover") {
+  if (const std::string_view first = argc > 1 ? argv[1] : "";
+      first == "backup" || first == "recover" || first == "set-threads") {
     return restore::run_command(argc - 1, argv + 1, load_file);
   }
   Options options;
@@ -268,6 +269,9 @@ int main_with(int argc, char** argv) {
   check->add_option("--data-dir", options.admin_data_dir, "Data directory of the stopped server")
       ->type_name("DIR")
       ->required();
+  // Only for the help: restore::run_command() has handled it above.
+  const CLI::App* set_threads =
+      app.add_subcommand("set-threads", "Changes the number of threads of a stopped standalone server.");
   app.footer(exit_codes_help);  // set last, so that the subcommands do not inherit it
   try {
     app.parse(argc, argv);
@@ -278,6 +282,7 @@ int main_with(int argc, char** argv) {
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;
   }
+  if (set_threads->parsed()) return refuse(2, absl::InvalidArgumentError("set-threads must be the first argument"));
   if (check->parsed()) {
     const absl::Status prepared = prepare_process();
     return prepared.ok() ? run_offline_check(options.admin_data_dir) : refuse(1, prepared);

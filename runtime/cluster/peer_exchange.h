@@ -45,6 +45,8 @@ class PeerExchange final : private PeerLinksOwner {
   [[nodiscard]] const PeerIdentity* refused_with(ProcessId process) const;
   // `callback` is called every two seconds for each refused store that replaces a quarantined one.
   void on_repair(std::function<void(RepairRequested)> callback) { on_repair_ = std::move(callback); }
+  // See PeerLinksOwner::on_peer_shards().
+  void on_shards(std::function<void(ShardCount)> callback) { on_shards_ = std::move(callback); }
 
   // Thread of reactor `from`.
   void send(std::size_t from, std::vector<PeerSend> sends);
@@ -72,6 +74,9 @@ class PeerExchange final : private PeerLinksOwner {
   void on_peer_unreachable(ProcessId process, bool is_dead) override {
     tell(process, is_dead ? PeerMail::Word::Dead : PeerMail::Word::Unreachable);
   }
+  void on_peer_shards(ShardCount shards) override {
+    if (on_shards_) on_shards_(shards);
+  }
   [[nodiscard]] absl::Status check_stores(const PeerIdentity& peer) override;
   [[nodiscard]] absl::Status remember_stores(const PeerIdentity& peer) override;
   void on_peer_generation(const peer::StoreGenerations::Store& its) override;
@@ -87,6 +92,7 @@ class PeerExchange final : private PeerLinksOwner {
   std::function<void(const peer::Join&, Welcomed)> join_;
   PeerMemory& memory_;
   std::function<void(RepairRequested)> on_repair_;
+  std::function<void(ShardCount)> on_shards_;
   boost::asio::io_context& io_;
   std::function<void(std::size_t)> wake_;
   std::vector<std::unique_ptr<Box>> inboxes_;      // by the node's place in the process

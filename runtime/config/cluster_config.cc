@@ -128,8 +128,12 @@ absl::Status check_cluster(const Config& config) {
     return wrong("cluster.certificate, cluster.key and cluster.ca must be set together: set all three or none");
   }
   if (config.cluster_id.empty()) {
-    if (!config.peers.empty() || !config.listen_peers.empty() || has_certificate || config.nodes_per_process > 1) {
+    if (!config.peers.empty() || !config.listen_peers.empty() || has_certificate) {
       return wrong("[cluster] has keys but no cluster.id: set cluster.id to the same name on every node");
+    }
+    if (config.nodes_per_process > 1 && config.node_id > processes_max) {
+      return wrong(absl::StrCat("node.id is ", config.node_id, ": with several core nodes it must be from 1 to ",
+                                processes_max));
     }
     return absl::OkStatus();
   }

@@ -93,19 +93,15 @@ TEST(ClusterConfig, without_a_cluster_one_node_stands_alone) {
   EXPECT_TRUE(plan.members.empty());
   EXPECT_TRUE(plan.others.empty());
   EXPECT_EQ(plan.nodes, std::vector<NodeId>{NodeId(1)});
-  EXPECT_EQ(nodes_for(*parsed(""), 16), 1U);
   EXPECT_TRUE(plan_cluster(*parsed("cluster.id = \"home\""), 1).members.empty()) << "one process under a name";
 }
 
-TEST(ClusterConfig, a_process_has_a_node_for_each_core_but_those_of_the_disk) {
-  const auto config = parsed(three);
-  EXPECT_EQ(nodes_for(*config, 1), 1U);
-  EXPECT_EQ(nodes_for(*config, 2), 2U);
-  EXPECT_EQ(nodes_for(*config, 4), 3U);
-  EXPECT_EQ(nodes_for(*config, 1'000), nodes_per_process_max);
-  Config fixed = *config;
-  fixed.nodes_per_process = 5;
-  EXPECT_EQ(nodes_for(fixed, 2), 5U);
+TEST(ClusterConfig, a_standalone_server_can_have_several_core_nodes) {
+  const ClusterPlan plan = plan_cluster(*parsed("cluster.nodes_per_process = 2"), 2);
+  EXPECT_FALSE(plan.cluster);
+  EXPECT_FALSE(plan.listen_peers);
+  EXPECT_EQ(plan.nodes, (std::vector<NodeId>{NodeId(1), NodeId(4097)}));
+  EXPECT_TRUE(says(refused("node.id = 5000\ncluster.nodes_per_process = 2"), "from 1 to 4095"));
 }
 
 TEST(ClusterConfig, two_processes_are_refused_with_the_reason) {
@@ -119,7 +115,7 @@ peers = [{node = 1, address = "127.0.0.1:7401"}, {node = 2, address = "127.0.0.1
 
 TEST(ClusterConfig, what_does_not_go_together_is_refused) {
   const auto with = [](const std::string& line) { return std::string(three) + line; };
-  EXPECT_TRUE(says(refused("[cluster]\nnodes_per_process = 2"), "no cluster.id"));
+  EXPECT_TRUE(says(refused("[cluster]\nlisten_peers = \"127.0.0.1:7400\""), "no cluster.id"));
   EXPECT_TRUE(says(refused("[cluster]\nid = \"Home\""), "1 to 63"));
   EXPECT_TRUE(says(refused(with("key = \"a\"")), "must be set together"));
   EXPECT_TRUE(says(refused(R"(

@@ -18,11 +18,9 @@ namespace chasqui {
 ClusterPlan plan_cluster(const Config& config, std::uint64_t nodes_per_process) {
   ClusterPlan plan;
   plan.process = ProcessId(config.node_id);
-  if (config.cluster_id.empty()) {
-    plan.nodes = {NodeId(config.node_id)};
-    return plan;
+  if (!config.cluster_id.empty()) {
+    plan.cluster = cluster_id_bytes(config.cluster_id);
   }
-  plan.cluster = cluster_id_bytes(config.cluster_id);
   std::vector<PeerEntry> processes = config.peers;
   if (processes.empty()) {
     processes.push_back({config.node_id, ""});
@@ -132,16 +130,6 @@ std::vector<ProcessId> neighbours_of(ProcessId process, const meta::Placement& p
   }
   processes.erase(process);
   return {processes.begin(), processes.end()};
-}
-
-std::uint64_t nodes_for(const Config& config, unsigned cores) {
-  if (config.nodes_per_process != 0) {
-    return config.nodes_per_process;
-  }
-  if (config.peers.size() < 2) {
-    return 1;
-  }
-  return std::clamp<std::uint64_t>(cores - cores / 4, 1, nodes_per_process_max);
 }
 
 std::string cluster_id_bytes(const std::string& id) {

@@ -48,10 +48,6 @@ struct ClusterPlan {
 [[nodiscard]] std::vector<ProcessId> neighbours_of(ProcessId process, const meta::Placement& placement,
                                                    ShardCount shards);
 
-// How many nodes a new process gets: what is configured, else one per core in a cluster (of four cores, one is left to
-// compaction and reads) and one alone.
-[[nodiscard]] std::uint64_t nodes_for(const Config& config, unsigned cores);
-
 // 32 hex digits are the id itself, a name is hashed.
 [[nodiscard]] std::string cluster_id_bytes(const std::string& id);
 

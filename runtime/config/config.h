@@ -16,6 +16,9 @@
 
 namespace chasqui {
 
+// The number of shards of a new server or cluster that does not set node.shards.
+inline constexpr std::uint32_t default_shards = 64;
+
 // A process of the cluster and where it listens for the others.
 struct PeerEntry {
   std::uint64_t node = 0;
@@ -40,7 +43,7 @@ struct Config {
   bool proxy_protocol = false;
 
   std::uint64_t node_id = 1;
-  std::uint64_t shards = 64;
+  std::uint64_t shards = 0;  // 0: the store's or the cluster's count, or else default_shards
   bool confirms_upgrades = false;
 
   std::string cluster_id;  // empty: this process stands alone
@@ -53,7 +56,7 @@ struct Config {
 
   std::uint64_t ballast_bytes_max = std::uint64_t{2} << 30;
   std::uint64_t disk_bytes_max = 0;
-  std::uint64_t block_cache_bytes = 64 << 20;
+  std::uint64_t block_cache_bytes = 0;  // 0: derived from the available memory
   bool auto_repair = true;
 
   std::string object_store;  // empty: files stay here

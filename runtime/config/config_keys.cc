@@ -108,6 +108,10 @@ absl::StatusOr<std::uint64_t> read_config_number(const toml::node& node, std::ui
 }
 
 const std::vector<KeyRow>& config_key_rows() {
+  static const std::string shards_doc = absl::StrCat(
+      "Number of shards, which cannot be changed later. 0 uses the number of the existing data directory or cluster, "
+      "or ",
+      default_shards, " for a new server or cluster.");
   static const std::vector<KeyRow> all = {
       string_row(
           "listen",
@@ -153,8 +157,7 @@ const std::vector<KeyRow>& config_key_rows() {
 
       number_row("node.id", "ID of this node. In a cluster, it must be unique and from 1 to 4095.", &Config::node_id, 1,
                  1'000'000),
-      number_row("node.shards", "Number of shards in a new cluster. It cannot be changed later.", &Config::shards, 1,
-                 bounds::shards_max),
+      number_row("node.shards", shards_doc, &Config::shards, 0, bounds::shards_max),
       bool_row("node.confirm_upgrades",
                "Enable the features of a new version only when you run `chasqui cluster upgrade`. Until then, you can "
                "roll back to the previous version. Use the same value on every node.",
@@ -172,8 +175,9 @@ const std::vector<KeyRow>& config_key_rows() {
                  "address in cluster.peers.",
                  &Config::listen_peers),
       number_row("cluster.nodes_per_process",
-                 "Number of core nodes (one thread each) in this process. It must be the same on every node and cannot "
-                 "be changed later. 0 derives it from the number of CPU cores at the first start.",
+                 "Number of core nodes (one thread and store each) in a new data directory. 0 keeps an existing "
+                 "directory's number, and otherwise derives it from the CPU cores. The founders of a static cluster "
+                 "must have the same number. To change it on a standalone server, run `chasquid set-threads`.",
                  &Config::nodes_per_process, 0, nodes_per_process_max),
       string_row("cluster.certificate",
                  "PEM file with this node's certificate for TLS between nodes, created by `chasqui cluster "
@@ -194,8 +198,10 @@ const std::vector<KeyRow>& config_key_rows() {
           "Disk quota in bytes: the server behaves as if the disk were no larger than this. 0 uses the whole disk.",
           &Config::disk_bytes_max, 0, bytes_max),
       number_row("storage.block_cache_bytes",
-                 "Size in bytes of the RocksDB block cache, which keeps recently read rows in memory.",
-                 &Config::block_cache_bytes, 1 << 20, bytes_max),
+                 "Size in bytes of the RocksDB block cache, which keeps recently read rows in memory. The core nodes "
+                 "share it equally, with at least 1 MiB each. 0 uses a quarter of the machine's memory or of the "
+                 "cgroup's limit, whichever is smaller.",
+                 &Config::block_cache_bytes, 0, bytes_max),
       bool_row("storage.auto_repair",
                "In a cluster of three or more nodes, quarantine a damaged store and rebuild it from the other "
                "replicas. If false, a node that cannot read its store exits with code 74.",

@@ -59,7 +59,7 @@ TEST(Config, an_unknown_key_is_named_with_its_line_and_its_neighbour) {
 TEST(Config, a_value_of_the_wrong_kind_is_told_what_it_must_be) {
   EXPECT_TRUE(says(message_of("listen = 8080"), "must be a string"));
   EXPECT_TRUE(says(message_of("insecure = 1"), "must be true or false"));
-  EXPECT_TRUE(says(message_of("[node]\nshards = 0"), "from 1 to 65536"));
+  EXPECT_TRUE(says(message_of("[node]\nshards = 65537"), "from 0 to 65536"));
   EXPECT_TRUE(says(message_of("[node]\nshards = 1.5"), "whole number"));
   EXPECT_TRUE(says(message_of("[http]\norigins = [1]"), "list of strings"));
   EXPECT_TRUE(says(message_of("[log]\nlevel = \"loud\""), "must be one of debug, info, warn, error"));

@@ -87,7 +87,8 @@ std::string limits_markdown() {
       "(`--limits bench`) lifts the rate limits for benchmarks and load tests.\n\n"
       "Rate limits are token buckets: a `burst` key sets the size of the bucket, and the matching `refill_ms` key\n"
       "sets the time to regain one token. If a process runs several core nodes (`cluster.nodes_per_process`),\n"
-      "per-node limits apply to each core node. The [glossary](glossary.md) defines the terms.\n\n"
+      "per-node limits apply to each core node, with [these exceptions](../operating/threads.md#limits).\n"
+      "The [glossary](glossary.md) defines the terms.\n\n"
       "| Key | Default | Bench | Unit | Description |\n"
       "|---|---:|---:|---|---|\n";
   for (const LimitRow& row : all_limits) {

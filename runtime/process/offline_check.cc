@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "core/shard/state_verifier.h"
-#include "runtime/process/process_nodes.h"
+#include "runtime/process/store_layout.h"
 #include "storage/blob_files.h"
 #include "storage/maintenance.h"
 #include "storage/node_store.h"
@@ -64,6 +64,13 @@ class OfflineCheck {
     if (storage::exit_code(status) != storage::exit_suspect && !absl::IsNotFound(status)) return status;
     problem(std::string(status.message()));
     return absl::OkStatus();
+  }
+
+  void check_no_store_is_missing(const std::string& data_dir) {
+    const absl::StatusOr<storage::Format> format = storage::read_format(store_directory_in(data_dir, 0));
+    if (!format.ok()) return;  // check_store() reports that
+    if (const absl::Status status = check_stores_exist(data_dir, format->core_nodes); !status.ok())
+      problem(std::string(status.message()));
   }
 
   void check_attachments() {
@@ -158,6 +165,7 @@ absl::StatusOr<int> check_data_directory(const std::string& data_dir) {
     std::error_code ignored;
     return std::filesystem::is_directory(store_directory_in(data_dir, place), ignored);
   };
+  if (absl::Status status = check_not_incomplete(data_dir); !status.ok()) return status;
   if (!has_store(0))
     return absl::NotFoundError(
         absl::StrCat(data_dir, " contains no readable store: pass the server's --data-dir, and run this as its owner"));
@@ -166,6 +174,7 @@ absl::StatusOr<int> check_data_directory(const std::string& data_dir) {
   for (std::size_t place = 0; has_store(place); ++place) {
     if (absl::Status status = check.check_store(store_directory_in(data_dir, place)); !status.ok()) return status;
   }
+  check.check_no_store_is_missing(data_dir);
   check.check_attachments();
   return check.finish();
 }

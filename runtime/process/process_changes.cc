@@ -151,9 +151,6 @@ absl::Status ProcessNodes::open_peer_port(const std::string& address) {
   }
   auto tls = own_peer_tls(config_.data_dir, {});
   if (!tls.ok()) return tls.status();
-  if (!memory_) {
-    if (absl::Status status = open_memory(); !status.ok()) return status;
-  }
   if (!exchange_) make_exchange();
   exchange_->links().set_tls(*tls);
   const absl::StatusOr<Endpoint> endpoint = listen_endpoint_for(address, config_);
@@ -267,11 +264,16 @@ void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done
     return done(absl::OutOfRangeError(
         absl::StrCat("cannot add a node: all node IDs up to ", processes_max, " have been used")));
   }
+  const std::uint64_t nodes = join.nodes() != 0 ? join.nodes() : plan_.nodes.size();
+  if (nodes > nodes_per_process_max) {
+    return done(
+        absl::InvalidArgumentError(absl::StrCat("--threads is ", nodes, ": pass at most ", nodes_per_process_max)));
+  }
   peer::MapWish wished;
   wished.mutable_admit()->set_word_hash(word_hash(join.word()));
   peer::MapWish::Process& newcomer = *wished.mutable_admit()->mutable_process();
   newcomer.set_number(number);
-  for (std::size_t place = 0; place < plan_.nodes.size(); ++place) {
+  for (std::size_t place = 0; place < nodes; ++place) {
     newcomer.add_nodes(node_of(ProcessId(number), place).value());
   }
   newcomer.set_address(join.address());

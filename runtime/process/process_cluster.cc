@@ -52,13 +52,10 @@ absl::Status ProcessNodes::open_memory() {
   return memory.status();
 }
 
-absl::Status ProcessNodes::open_plan() {
+absl::Status ProcessNodes::open_plan(std::uint64_t nodes) {
   absl::StatusOr<peer::Welcome> member = read_member(config_.data_dir);
   if (!member.ok() && !absl::IsNotFound(member.status())) {
     return member.status();
-  }
-  if (absl::Status status = open_memory(); !status.ok()) {
-    return status;
   }
   if (member.ok()) {
     member_ = *std::move(member);
@@ -79,22 +76,19 @@ absl::Status ProcessNodes::open_plan() {
 
     peer_tls_ = *std::move(tls);
     plan_ = *std::move(plan);
-  } else if (config_.cluster_id.empty()) {
-    plan_ = plan_cluster(config_, 1);
-    const bool is_of_cluster = !memory_->map().empty();
-    memory_.reset();
-    return is_of_cluster
-               ? absl::FailedPreconditionError(absl::StrCat(
-                     config_.data_dir,
-                     " belongs to a cluster, but this node has no cluster identity: restore the configuration's ",
-                     "[cluster] section, or the file MEMBER if the data directory had one"))
-               : absl::OkStatus();
+  } else if (config_.cluster_id.empty() && !memory_->map().empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        config_.data_dir, " belongs to a cluster, but this node has no cluster identity: restore the configuration's ",
+        "[cluster] section, or the file MEMBER if the data directory had one"));
+  } else if (const std::uint64_t wanted = config_.nodes_per_process;
+             wanted != 0 && wanted != nodes && config_.peers.size() < 2) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "cluster.nodes_per_process is ", wanted, ", but the number of core nodes in this data directory is ", nodes,
+        ": remove the key, or run `chasquid set-threads ", wanted, " --data-dir ", config_.data_dir, "`"));
   } else {
-    const bool is_decided = config_.nodes_per_process == 0 && memory_->nodes_per_process() != 0;
-    plan_ = plan_cluster(
-        config_, is_decided ? memory_->nodes_per_process() : nodes_for(config_, std::thread::hardware_concurrency()));
+    plan_ = plan_cluster(config_, wanted != 0 ? wanted : nodes);
   }
-  return memory_->decide(plan_.nodes.size(), plan_.zones);
+  return plan_.cluster ? memory_->decide(plan_.nodes.size(), plan_.zones) : absl::OkStatus();
 }
 
 // At the first start of who has joined.
@@ -134,13 +128,14 @@ void ProcessNodes::make_exchange() {
                                              [this](std::size_t place) { reactors_[place]->wake(); });
   exchange_->watch(std::make_unique<StoreGenerations>(config_.data_dir, std::move(own)));
   exchange_->on_join([this](const peer::Join& join, PeerLinksOwner::Welcomed done) { on_join(join, std::move(done)); });
+  exchange_->on_shards([this](ShardCount shards) { on_peer_shards(shards); });
   exchange_->on_repair([this](RepairRequested request) { reactors_[0]->step_now(std::move(request)); });
   for (const auto& reactor : reactors_) reactor->set_exchange(exchange_.get());
   follow_map();
 }
 
 void ProcessNodes::follow_map() {
-  const bool is_map = !memory_ || map_.ParseFromString(memory_->map());
+  const bool is_map = map_.ParseFromString(memory_->map());
   CHASQUI_ASSERT(is_map, "what is kept is what a node gave out to be kept");
   update_may_repair();
   const ShardCount shards = stores_[0]->format().shards;
@@ -174,7 +169,7 @@ void ProcessNodes::keep_cluster_map(std::size_t place, KeepClusterMap keep) {
     if (std::ranges::any_of(maps_asked_, [&](std::uint64_t asked) { return asked != keep.version; })) {
       return;  // who is behind hears of the newest from the others
     }
-    CHASQUI_ASSERT(memory_ && exchange_, "nothing is wished of the map where there can be no peer");
+    CHASQUI_ASSERT(exchange_ != nullptr, "nothing is wished of the map where there can be no peer");
     if (const absl::Status status = memory_->keep_map(keep.map); !status.ok()) {
       return logging::log(Level::Error, "cannot save the cluster map: restart this node",
                           {{"reason", std_view(status.message())}});

@@ -29,13 +29,15 @@ boost::json::object problem_json(const VerificationStatus::Problem& problem) {
 
 }  // namespace
 
-void ProcessNodes::update_may_repair() {
+std::size_t ProcessNodes::processes() const {
   state::ClusterMap map;
-  const bool is_mapped = memory_ && map.ParseFromString(memory_->map()) && !map.processes().empty();
+  const bool is_mapped = map.ParseFromString(memory_->map()) && !map.processes().empty();
   const auto is_member = [](const state::Process& process) { return process.standing() != state::Process::REMOVED; };
-  const std::size_t processes =
-      is_mapped ? static_cast<std::size_t>(std::ranges::count_if(map.processes(), is_member)) : peers() + 1;
-  may_repair_ = config_.auto_repair && processes >= meta::replicas_wanted;
+  return is_mapped ? static_cast<std::size_t>(std::ranges::count_if(map.processes(), is_member)) : peers() + 1;
+}
+
+void ProcessNodes::update_may_repair() {
+  may_repair_ = config_.auto_repair && processes() >= meta::replicas_wanted;
 }
 
 bool ProcessNodes::quarantine_store(std::size_t place, const absl::Status& failure) {

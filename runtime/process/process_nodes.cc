@@ -11,6 +11,7 @@
 #include "net/clock.h"
 #include "net/tls/certificate_files.h"
 #include "runtime/base/logging.h"
+#include "runtime/base/status_macros.h"
 #include "storage/durable_file.h"
 
 namespace chasqui {
@@ -38,23 +39,10 @@ absl::Status ProcessNodes::open() {
   if (absl::Status status = storage::make_directory(config_.data_dir); !status.ok()) {
     return status;
   }
-  if (const auto advice = storage::read_file(config_.data_dir + "/" + incomplete_file, 4'096); advice.ok()) {
-    return absl::FailedPreconditionError(*advice);
-  }
-  if (absl::Status status = open_plan(); !status.ok()) {
-    return status;
-  }
-  is_first_start_ = access(store_directory(0).c_str(), F_OK) != 0;
-
-  update_may_repair();
-  for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
-    if (absl::Status status = open_store(place); !status.ok()) {
-      return status;
-    }
-    if (memory_) {
-      memory_->begin(plan_.nodes[place], stores_[place]->format().store);
-    }
-  }
+  CHASQUI_ASSIGN(lock, storage::DirectoryLock::take(config_.data_dir));
+  lock_ = std::move(lock);
+  CHASQUI_TRY(check_not_incomplete(config_.data_dir));
+  CHASQUI_TRY(open_stores());
   if (absl::Status status = take_welcome(); !status.ok()) {
     return status;
   }
@@ -68,41 +56,29 @@ std::string ProcessNodes::store_directory(std::size_t place) const {
   return store_directory_in(config_.data_dir, place);
 }
 
-std::string store_directory_in(const std::string& data_dir, std::size_t place) {
-  return data_dir + "/store" + (place == 0 ? "" : absl::StrCat("-", place + 1));
-}
+// In a cluster that was founded from a static configuration, all limits apply to each core node. Elsewhere, a client
+// must not get more attempts because the server has more threads.
+void ProcessNodes::make_reactors() {
+  const bool is_static = member_ ? member_->is_plain() || !member_->cluster_name().empty() : config_.peers.size() > 1;
+  const std::uint64_t sharers = is_static ? 1 : plan_.nodes.size();
+  Config config = config_;
+  config.limits.connection_address_burst = (config.limits.connection_address_burst + sharers - 1) / sharers;
+  config.limits.connection_address_refill_ms *= sharers;
 
-absl::Status ProcessNodes::open_store(std::size_t place) {
-  const std::uint64_t nodes = plan_.nodes.size();
-  storage::NodeStore::Options options;
-  options.directory = store_directory(place);
-  options.shards.value = member_ ? member_->shards() : static_cast<std::uint32_t>(config_.shards);
-  options.cluster = plan_.cluster;
-  options.now_ms = now().wall.ms;
-  options.block_cache_bytes = std::max<std::uint64_t>(config_.block_cache_bytes / nodes, 1 << 20);
-  options.disk = {config_.ballast_bytes_max / nodes, config_.disk_bytes_max / nodes, nodes};
-  options.fatal = [this, place](const absl::Status& failure) { store_failed(place, failure); };
-  auto store = storage::NodeStore::open(options);
-  if (quarantine_store(place, store.status())) {
-    store = storage::NodeStore::open(options);
+  ReactorOwner& owner = *this;
+  std::vector<Reactor*> all;
+  for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
+    reactors_.push_back(std::make_unique<Reactor>(
+        config, NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(), is_first_start_}, *stores_[place],
+        files_, tls_, owner, failed_));
+    all.push_back(reactors_.back().get());
   }
-  if (!store.ok()) {
-    return store.status();
-  }
-  stores_.push_back(*std::move(store));
-  if (const std::uint64_t bytes = stores_.back()->torn_bytes(); bytes > 0) {
-    logging::log(Level::Info, "truncated an incomplete write at the end of the log", {{"bytes", bytes}});
-  }
-  return absl::OkStatus();
+  if (is_static) return;
+  for (Reactor* reactor : all) reactor->share_limits_with(all);
 }
 
 absl::Status ProcessNodes::listen() {
-  ReactorOwner& owner = *this;
-  for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
-    reactors_.push_back(std::make_unique<Reactor>(
-        config_, NodeSeat{place, plan_.nodes[place], plan_.members, memory_ ? memory_->map() : "", is_first_start_},
-        *stores_[place], files_, tls_, owner, failed_));
-  }
+  make_reactors();
   if (!plan_.members.empty() || member_) {
     make_exchange();
     if (absl::Status status = exchange_->listen(); !status.ok()) {
@@ -210,10 +186,9 @@ bool ProcessNodes::refuse_older(std::size_t place, const RefuseOlder& refuse) {
   return true;
 }
 
-void ProcessNodes::on_node_done(std::size_t place) {
-  ++done_;
-  if (place != 0) {
-    reactors_[0]->wake();
+void ProcessNodes::on_node_done(std::size_t /*place*/) {
+  if (++done_ == reactors_.size()) {
+    for (const auto& reactor : reactors_) reactor->wake();
   }
 }
 
@@ -295,7 +270,9 @@ void add_stats(json::object& total, const json::object& node) {
     } else if (value.is_number() && sum.is_number()) {
       const auto a = sum.to_number<std::int64_t>();
       const auto b = value.to_number<std::int64_t>();
-      sum = key == "uptime_ms" || key == "purge_age_ms" || key == "disk" ? std::max(a, b) : a + b;
+      const bool is_shared =
+          key == "uptime_ms" || key == "purge_age_ms" || key == "disk" || key == "shards_without_leader";
+      sum = is_shared ? std::max(a, b) : a + b;
     }
   }
 }
@@ -328,7 +305,7 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
                                            {"removed", counts.removed.load()},
                                            {"failed", counts.failures.load()}};
             }
-            if (exchange_) {
+            if (has_peer_stats()) {
               const PeerLinks::Stats links = exchange_->links().stats();
               all->push_back({{"node", plan_.nodes[0].value()},
                               {"peer_links", links.links},
@@ -345,10 +322,10 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
 void ProcessNodes::on_stats(std::function<void(std::string)> done) {
   gather([this, done = std::move(done)](Metrics::Stats all) {
     json::object total;
-    if (exchange_) {
+    total["nodes"] = plan_.nodes.size();
+    if (has_peer_stats()) {
       const json::object links = std::move(all.back());
       all.pop_back();
-      total["nodes"] = plan_.nodes.size();
       total["peers"] = json::object{{"links", links.at("peer_links")},
                                     {"of", links.at("peers")},
                                     {"queued_bytes", links.at("peer_queued_bytes")},

@@ -26,11 +26,13 @@
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/config.h"
+#include "runtime/config/machine.h"
 #include "runtime/json_api/integrations.h"
 #include "runtime/media/file_keeper.h"
 #include "runtime/media/file_mover.h"
 #include "runtime/media/file_rows.h"
 #include "runtime/media/file_store.h"
+#include "runtime/process/store_layout.h"
 #include "runtime/reactor/reactor.h"
 #include "runtime/telemetry/metrics.h"
 #include "runtime/telemetry/watchdog.h"
@@ -69,7 +71,7 @@ class ProcessNodes final : private ReactorOwner {
     return file_keeper_->check_all(throttle);
   }
   void on_node_done(std::size_t place) override;
-  [[nodiscard]] bool are_others_done() const override { return done_ + 1 >= reactors_.size(); }
+  [[nodiscard]] bool are_all_done() const override { return done_ == reactors_.size(); }
   void on_signal_stop() override;
   void on_reload() override;
   void on_external_work(const std::string& request, std::function<void(std::string)> done) override;
@@ -78,7 +80,7 @@ class ProcessNodes final : private ReactorOwner {
   void look(std::shared_ptr<Why> why, int pass, std::function<void(std::string)> done);
 
   // process_cluster.cc
-  [[nodiscard]] absl::Status open_plan();
+  [[nodiscard]] absl::Status open_plan(std::uint64_t nodes);  // the file MEMBER overrides `nodes`
   [[nodiscard]] absl::Status open_memory();
   [[nodiscard]] absl::Status take_welcome();
   void make_exchange();
@@ -104,6 +106,12 @@ class ProcessNodes final : private ReactorOwner {
   [[nodiscard]] std::string own_address() const;  // for peers; empty: it has none
   [[nodiscard]] peer::Welcome welcome_for(ProcessId process, const std::string& address) const;
 
+  // process_stores.cc
+  [[nodiscard]] absl::Status open_stores();
+  [[nodiscard]] storage::Format new_format(ShardCount shards) const;
+  [[nodiscard]] absl::Status open_store(std::size_t place, ShardCount shards, std::uint64_t all_caches_bytes);
+  void on_peer_shards(ShardCount shards);  // restarts the process if its provisional stores have another count
+
   // process_backup.cc
   [[nodiscard]] absl::Status open_backup();
   void run_backup_round();  // repeats itself
@@ -112,6 +120,7 @@ class ProcessNodes final : private ReactorOwner {
   void describe_for_backup(bool with_checkpoints, std::function<void(std::string)> done);
 
   // process_integrity.cc
+  [[nodiscard]] std::size_t processes() const;  // in the cluster, including this one
   void update_may_repair();
   // Returns true if the store failed to open because of damage, and has been set aside.
   [[nodiscard]] bool quarantine_store(std::size_t place, const absl::Status& failure);
@@ -120,7 +129,8 @@ class ProcessNodes final : private ReactorOwner {
   void confirm_clock(std::function<void(std::string)> done);
 
   [[nodiscard]] std::string store_directory(std::size_t place) const;
-  [[nodiscard]] absl::Status open_store(std::size_t place);
+  void make_reactors();
+  [[nodiscard]] bool has_peer_stats() const { return exchange_ && (member_ || !config_.cluster_id.empty()); }
   [[nodiscard]] absl::Status open_files();
   void begin_to_keep_files();
   void keep_files();     // now and each hour
@@ -138,6 +148,7 @@ class ProcessNodes final : private ReactorOwner {
   std::shared_ptr<TlsContext> tls_;
   std::shared_ptr<PeerTls> peer_tls_;
   std::function<void(const absl::Status&)> failed_;
+  std::optional<storage::DirectoryLock> lock_;  // of the data directory
   ClusterPlan plan_;
   MonoTime started_;
   std::unique_ptr<PeerMemory> memory_;
@@ -171,11 +182,5 @@ class ProcessNodes final : private ReactorOwner {
 
 // Adds one node's figures to those of the process: numbers are summed, but times and states, where the largest counts.
 void add_stats(boost::json::object& total, const boost::json::object& node);
-
-// A data directory with this file is being restored or recovered. The file says what to do.
-inline constexpr char incomplete_file[] = "INCOMPLETE";
-
-// The directory of the store of the node at `place` in its process.
-[[nodiscard]] std::string store_directory_in(const std::string& data_dir, std::size_t place);
 
 }  // namespace chasqui

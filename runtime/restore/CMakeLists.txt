@@ -1,3 +1,3 @@
-# The commands `chasquid backup` and `chasquid recover`.
+# The commands `chasquid backup`, `chasquid recover` and `chasquid set-threads`.
 chasqui_library(runtime_restore DEPS runtime)
 chasqui_cold(runtime_restore)

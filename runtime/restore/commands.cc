@@ -6,6 +6,7 @@
 #include <boost/json.hpp>
 #include <cstdio>
 
+#include "net/peer/peer_hello.h"
 #include "runtime/process/process.h"
 #include "runtime/restore/job.h"
 
@@ -34,6 +35,7 @@ void add_rebuild_options(CLI::App& command, Arguments& args) {
 }
 
 void add_backup_commands(CLI::App& app, Arguments& args, Run& run) {
+  app.name("chasqui backup")->description("Create, check and restore backups.");
   app.require_subcommand(1);
   const auto add = [&](const char* name, Run function, const char* description) {
     CLI::App* command = app.add_subcommand(name, description)->callback([&run, function] { run = function; });
@@ -99,7 +101,24 @@ void add_backup_commands(CLI::App& app, Arguments& args, Run& run) {
   add_rebuild_options(*restore, args);
 }
 
+void add_threads_options(CLI::App& app, Arguments& args) {
+  app.name("chasquid set-threads");
+  app.description("Change the number of threads of a stopped standalone server. If it is interrupted, run it again.");
+  app.add_option("THREADS", args.threads, "New number of threads (core nodes)")
+      ->check(CLI::Range(std::uint64_t{1}, nodes_per_process_max))
+      ->required();
+  app.add_option("--data-dir", args.data_dirs, "Data directory of the stopped server")
+      ->type_name("DIR")
+      ->expected(1)
+      ->allow_extra_args(false)
+      ->required();
+  app.add_flag("--json", args.json, "Print the result as JSON");
+}
+
 void add_recover_options(CLI::App& app, Arguments& args) {
+  app.name("chasqui cluster recover");
+  app.description(
+      "Continue with the surviving nodes after shards have permanently lost their majority. This can lose messages.");
   app.add_option("--data-dir", args.data_dirs,
                  "Data directory of a surviving node, which must be stopped. Name all survivors")
       ->type_name("DIR")
@@ -120,15 +139,18 @@ void add_recover_options(CLI::App& app, Arguments& args) {
 }  // namespace
 
 int run_command(int argc, const char* const* argv, const LoadConfig& load_config) {
-  const bool recovers = std::string_view(argv[0]) == "recover";
-  CLI::App app(recovers ? "Continue with the surviving nodes after shards have permanently lost their majority. This "
-                          "can lose messages."
-                        : "Create, check and restore backups.",
-               recovers ? "chasqui cluster recover" : "chasqui backup");
+  CLI::App app;
   Arguments args;
   args.load_config = load_config;
   Run run = &run_recover;
-  recovers ? add_recover_options(app, args) : add_backup_commands(app, args, run);
+  if (const std::string_view name = argv[0]; name == "backup") {
+    add_backup_commands(app, args, run);
+  } else if (name == "recover") {
+    add_recover_options(app, args);
+  } else {
+    run = &run_set_threads;
+    add_threads_options(app, args);
+  }
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {

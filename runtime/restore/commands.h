@@ -1,4 +1,5 @@
-// `chasquid backup` and `chasquid recover`, which `chasqui backup` and `chasqui cluster recover` run.
+// `chasquid backup` and `chasquid recover`, which `chasqui backup` and `chasqui cluster recover` run,
+// and `chasquid set-threads`.
 #pragma once
 
 #include <functional>
@@ -12,7 +13,7 @@ namespace chasqui::restore {
 // Reads a configuration file, which may be unnamed, and the environment, as the server does.
 using LoadConfig = std::function<absl::StatusOr<Config>(const std::string& file)>;
 
-// `argv[0]` is "backup" or "recover". Returns the exit code: 0 done, 1 failed, 2 invalid usage.
+// `argv[0]` is "backup", "recover" or "set-threads". Returns the exit code: 0 done, 1 failed, 2 invalid usage.
 [[nodiscard]] int run_command(int argc, const char* const* argv, const LoadConfig& load_config);
 
 }  // namespace chasqui::restore

@@ -23,6 +23,7 @@ struct Arguments {
   std::string at;
   std::uint64_t keep_days = 0;
   std::uint64_t bytes_per_s = 0;  // 0: unlimited
+  std::uint64_t threads = 0;
   bool json = false;
   bool is_dry_run = false;
   bool skips_deletions = false;
@@ -76,5 +77,6 @@ class Job {
 [[nodiscard]] absl::Status run_prune(Job& job);
 [[nodiscard]] absl::Status run_restore(Job& job);
 [[nodiscard]] absl::Status run_recover(Job& job);
+[[nodiscard]] absl::Status run_set_threads(Job& job);
 
 }  // namespace chasqui::restore

@@ -59,6 +59,7 @@ absl::Status NewStore::finish(const meta::Placement& placement, NodeId node) {
   CHASQUI_TRY(node_->log().write(appends));
   storage::Format format = node_->format();
   format.version = storage::format_version;
+  if (placement.domains() == 1) format.core_nodes = placement.members().size();
   return storage::write_format(node_->directory(), format);
 }
 

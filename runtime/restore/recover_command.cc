@@ -7,10 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "net/peer/joining.h"
+#include "runtime/backup/continuous.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/config/cluster_plan.h"
-#include "runtime/process/process_nodes.h"
+#include "runtime/process/store_layout.h"
 #include "runtime/restore/source.h"
 
 namespace chasqui::restore {
@@ -29,8 +30,7 @@ struct Survivor {
 absl::StatusOr<Survivor> open_survivor(const Arguments& args, std::size_t number) {
   CHASQUI_ASSIGN(config, args.load_config(args.configs.empty() ? "" : args.configs.at(number)));
   Survivor survivor{args.data_dirs[number], config, {}, {}, {}};
-  if (const auto advice = storage::read_file(survivor.data_dir + "/" + incomplete_file, 4'096); advice.ok())
-    return absl::FailedPreconditionError(*advice);
+  CHASQUI_TRY(check_not_incomplete(survivor.data_dir));
   CHASQUI_ASSIGN(memory, PeerMemory::open(survivor.data_dir));
   const absl::StatusOr<peer::Welcome> member = read_member(survivor.data_dir);
   if (!absl::IsNotFound(member.status())) CHASQUI_TRY(member.status());

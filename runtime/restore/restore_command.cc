@@ -1,7 +1,6 @@
 // `backup restore`.
 #include <boost/json.hpp>
 #include <filesystem>
-#include <thread>
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/ascii.h"
@@ -12,7 +11,8 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/config/cluster_plan.h"
-#include "runtime/process/process_nodes.h"
+#include "runtime/config/machine.h"
+#include "runtime/process/store_layout.h"
 #include "runtime/restore/source.h"
 
 namespace chasqui::restore {
@@ -62,7 +62,7 @@ absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards,
                                                    args.data_dirs.size(),
                                                    ": pass one for each entry of cluster.peers in --config"));
   }
-  if (!args.configs.empty() && config.shards != shards.value) {
+  if (!args.configs.empty() && config.shards != 0 && config.shards != shards.value) {
     return absl::InvalidArgumentError(
         absl::StrCat("the backup has ", shards.value, " shards: set node.shards = ", shards.value));
   }
@@ -70,7 +70,7 @@ absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards,
   target.is_standalone = config.cluster_id.empty();
   for (std::size_t i = 0; i < processes; ++i) {
     if (!config.peers.empty()) config.node_id = config.peers[i].node;
-    const ClusterPlan plan = plan_cluster(config, nodes_for(config, std::thread::hardware_concurrency()));
+    const ClusterPlan plan = plan_cluster(config, nodes_for(config, inspect_machine(args.data_dirs[i]), shards));
     target.cluster = plan.cluster.value_or(target.cluster);
     target.members =
         plan.members.empty() ? std::vector<Member>{{plan.nodes.front(), plan.process.value()}} : plan.members;
@@ -173,8 +173,7 @@ absl::Status run_restore(Job& job) {
     adopt_owner(directory);
     fs::remove(directory + "/" + incomplete_file);
     CHASQUI_TRY(storage::sync_directory(directory));
-    job.print(absl::StrCat("restored node ", plan.process.value(), ": start chasquid on ", directory,
-                           " with node.shards = ", source.shards().value));
+    job.print(absl::StrCat("restored node ", plan.process.value(), ": start chasquid on ", directory));
   }
   return absl::OkStatus();
 }
