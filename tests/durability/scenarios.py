@@ -136,7 +136,7 @@ def file_lost_everywhere(deploy):
 
 
 def standalone_clock(deploy):
-    with deploy(file_sweep_ms=200) as site:
+    with deploy(shards=4, file_sweep_ms=200) as site:
         site.start_and_register()
         (site.root / "report").write_bytes(b"figures")
         site.user(1, "timer", "ana", "7d")

@@ -180,7 +180,9 @@ TEST_F(Changes, the_shards_of_a_node_that_stays_away_are_copied_and_an_operator_
 }
 
 TEST_F(Changes, what_is_new_in_a_version_waits_for_an_operator_who_wants_to_confirm_it) {
-  std::ofstream(directory(add_machine()) + "/chasquid.toml", std::ios::app) << "confirm_upgrades = true\n";
+  // Older versions can open a standalone server only if it has one store.
+  std::ofstream(directory(add_machine()) + "/chasquid.toml", std::ios::app)
+      << "confirm_upgrades = true\n[cluster]\nnodes_per_process = 1\n";
   start_all();
   EXPECT_THAT(cluster(1, {"upgrade", "--dry-run"}).out, HasSubstr("no node could go back"));
   EXPECT_THAT(cluster(1, {"status"}).out, HasSubstr("waits for: chasqui cluster upgrade"));

@@ -40,7 +40,11 @@ TEST_F(Operator, prometheus_is_told_what_the_documentation_promises) {
   client.send("GET /metrics HTTP/1.0\r\n\r\n");
   EXPECT_TRUE(client.sees_end());
   const std::string answer = client.in();
-  EXPECT_NE(answer.find("chasqui_accepted_seconds_count{node=\"1\"} 2\n"), std::string::npos) << answer;
+  int accepted = 0;  // by all threads
+  const std::string series = "chasqui_accepted_seconds_count{";
+  for (std::size_t at = answer.find(series); at != std::string::npos; at = answer.find(series, at + 1))
+    accepted += std::stoi(answer.substr(answer.find(' ', at)));
+  EXPECT_EQ(accepted, 2) << answer;
   EXPECT_NE(answer.find("chasqui_ready{node=\"1\"} 1\n"), std::string::npos);
   EXPECT_NE(answer.find("chasqui_shards_without_leader{node=\"1\"} 0\n"), std::string::npos);
   std::ifstream documentation(CHASQUI_SOURCE_DIR "/docs/reference/metrics.md");

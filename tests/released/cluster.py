@@ -41,6 +41,7 @@ class Cluster:
             self._acquire_lock()
         for number in numbers:
             config = f'[node]\nshards = {SHARDS}\n[metrics]\nlisten = "{METRICS_ADDRESS.format(number)}"\n'
+            config += "[cluster]\nnodes_per_process = 1\n"  # `cluster join` prints the number of core nodes
             node = server.Server(self._programs, self._folder, f"node{number}", config)
             self.nodes.setdefault(number, node).launch()
         for number in numbers:

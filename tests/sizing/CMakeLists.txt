@@ -1,0 +1,13 @@
+# Real processes that choose or change their numbers of threads and shards.
+chasqui_wanted(wanted sizing release)
+if(NOT wanted)
+  return()
+endif()
+foreach(scenario defaults shared_limits missing_store set_threads interrupted_set_threads larger_machine
+    stored_shards shards_of_peers)
+  add_test(NAME sizing.${scenario} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scenarios.py ${CMAKE_BINARY_DIR}/bin ${scenario})
+  set_tests_properties(sizing.${scenario} PROPERTIES LABELS "release;sizing" TIMEOUT 300)
+endforeach()
+add_library(killed_at_rename MODULE killed_at_rename.cc)
+set_target_properties(killed_at_rename PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+add_dependencies(chasqui_tests chasquid chasqui killed_at_rename)
