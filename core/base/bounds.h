@@ -47,8 +47,10 @@
     "Raft entries kept from before the snapshot, so that a follower can catch up after a short outage.")               \
   X(election_timeout_ms, 500, 500, "ms", "Raft election timeout.")                                                     \
   X(heartbeat_ms, 100, 100, "ms", "Raft heartbeat interval.")                                                          \
-  X(quiesce_after_ms, 250, 250, "ms", "Idle time after which a shard stops sending Raft heartbeats.")                  \
+  X(quiesce_after_ms, 100, 100, "ms", "Idle time after which a shard stops sending Raft heartbeats.")                  \
   X(index_linger_ms, 30, 30, "ms", "Batching delay before index updates are proposed.")                                \
+  X(write_linger_ms, 25, 25, "ms",                                                                                     \
+    "Batching delay for repeated pushes to a session while the server writes to many sessions.")                       \
   X(index_interval_ms, 200, 200, "ms",                                                                                 \
     "Interval between the index writes of a busy shard. Delivery does not wait for them.")                             \
   X(mark_linger_ms, 30, 30, "ms", "Batching delay for delivered and read watermarks while a sender is connected.")     \

@@ -291,12 +291,31 @@ void Server::cut(CallId call) {
   if (const auto connection = connection_of(call)) connection->abort();
 }
 
+void Server::flush_later(SessionId session) {
+  lingering_.push_back(session);
+  if (lingering_.size() > 1) return;
+  linger_timer_.expires_after(std::chrono::milliseconds(config_.limits.write_linger_ms));
+  linger_timer_.async_wait([this](ErrorCode cancelled) {
+    if (cancelled) return;
+    to_flush_.insert(to_flush_.end(), lingering_.begin(), lingering_.end());
+    lingering_.clear();
+  });
+}
+
 void Server::flush(bool held) {
+  // A busy group would otherwise cost one system call per message and member.
+  constexpr std::size_t many_sessions = 32;
+  const bool is_busy = to_flush_.size() >= many_sessions;
+  const MonoTime now = is_busy ? mono_now() : MonoTime();
   // By index: a flush may end a session, which may ask for more.
   for (std::size_t i = 0; i < to_flush_.size(); i++) {
     if (const auto found = sessions_.find(to_flush_[i].value()); found != sessions_.end()) {
       const auto kept = found->second;
-      kept->flush();
+      if (is_busy && kept->starts_lingering(now)) {
+        flush_later(to_flush_[i]);
+      } else {
+        kept->flush();
+      }
     }
   }
   to_flush_.clear();

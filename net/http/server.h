@@ -160,6 +160,7 @@ class Server {
   void cancel_wake(Connection& connection);
   void arm_timer();
   void on_timer();
+  void flush_later(SessionId session);
 
   boost::asio::io_context& io_;
   ServerConfig config_;
@@ -177,6 +178,8 @@ class Server {
   std::unordered_map<std::uint64_t, std::uint64_t> calls_;                          // call -> connection
   std::size_t exchanges_ = 0;  // under way: of these sockets everybody knows what they want
   std::vector<SessionId> to_flush_;
+  std::vector<SessionId> lingering_;  // they move to to_flush_ when linger_timer_ expires
+  Timer linger_timer_{io_.get_executor()};
   std::vector<SessionId> to_read_;
   absl::flat_hash_map<Address, TokenBucket> address_rates_;
   TokenBucket handshakes_;

@@ -62,6 +62,24 @@ TEST(ServerWebSocket, what_one_turn_says_leaves_as_one_message) {
   EXPECT_TRUE(becomes([&] { return echo.written_bytes == 8; }));
 }
 
+TEST(ServerWebSocket, repeated_pushes_to_many_sessions_share_a_write) {
+  Limits limits;
+  limits.write_linger_ms = 1'000;
+  Echo echo{limits};
+  std::deque<RawClient> clients;
+  for (int i = 0; i < 32; ++i) ASSERT_EQ(clients.emplace_back(echo.port()).upgrade(), "");
+  std::this_thread::sleep_for(std::chrono::milliseconds(1'100));  // nobody awaits a response any more
+  echo.push_to_all("a");
+  ASSERT_TRUE(becomes([&] { return echo.written_bytes == clients.size(); }));
+  echo.push_to_all("b");
+  echo.push_to_all("c");
+  EXPECT_EQ(clients[0].next_frame()->payload, "a");
+  clients[0].send(RawClient::frame(2, "?"));
+  EXPECT_EQ(clients[0].next_frame()->payload, "bc??");
+  EXPECT_EQ(clients[1].next_frame()->payload, "a");
+  EXPECT_EQ(clients[1].next_frame()->payload, "bc");
+}
+
 TEST(ServerWebSocket, a_message_may_come_in_fragments_with_a_ping_between) {
   Echo echo{Limits()};
   RawClient client(echo.port());

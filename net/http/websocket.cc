@@ -118,12 +118,27 @@ void WebSocketSession::send(std::string bytes) {
   } else {
     out_.push_back(std::move(bytes));
   }
-  if (!writing_ && out_.size() == 1 && !joins) {
+  const bool stops_lingering = is_lingering_ && (!has_small_output() || stream().heard() > busy_write_at_);
+  if ((!writing_ && out_.size() == 1 && !joins) || stops_lingering) {
     server_.wants_flush(id());
   }
 }
 
+bool WebSocketSession::has_small_output() const {
+  const std::uint64_t bytes_max = std::min<std::uint64_t>(16'384, server_.config_.limits.push_budget_bytes_max / 4);
+  return out_.size() == 1 && out_.front().size() < bytes_max;
+}
+
+bool WebSocketSession::starts_lingering(MonoTime now) {
+  const Duration linger = ms(server_.config_.limits.write_linger_ms);
+  const bool is_repeated = now < std::exchange(busy_write_at_, now) + linger;
+  is_lingering_ = !is_lingering_ && is_repeated && !writing_ && has_small_output() &&
+                  stream().heard() + linger <= now && close_by_ == MonoTime::never();
+  return is_lingering_;
+}
+
 void WebSocketSession::flush() {
+  is_lingering_ = false;
   if (writing_ || is_ended_) {
     return;
   }

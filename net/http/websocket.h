@@ -28,7 +28,10 @@ class WebSocketSession final : public Connection, public std::enable_shared_from
   void close(std::uint16_t code, std::string reason);
   void set_reading(bool on);
   void flush();  // begins to write, if there is something and no write is under way
-  void read();   // reads on, if one may
+  // Called instead of flush() while the server is busy. Returns true if the output should wait for more: the last such
+  // write was recent, and the client has not sent anything recently. The same output never waits twice.
+  [[nodiscard]] bool starts_lingering(MonoTime now);
+  void read();  // reads on, if one may
   void abort();
 
   MonoTime check(MonoTime now) override;
@@ -41,6 +44,7 @@ class WebSocketSession final : public Connection, public std::enable_shared_from
   void on_read(ErrorCode error);
   void on_written(ErrorCode error);
   void on_control_frame();
+  [[nodiscard]] bool has_small_output() const;
   void begin_close();
   // The owner hears that it is over, once, if it does not know yet.
   void report_closed();
@@ -55,6 +59,7 @@ class WebSocketSession final : public Connection, public std::enable_shared_from
   TokenBucket control_frames_;
   MonoTime close_by_ = MonoTime::never();  // set: the end has begun
   MonoTime pinged_{};
+  MonoTime busy_write_at_{};
   std::uint16_t close_code_ = 1000;
   bool is_open_ = false;      // the owner has heard of it
   bool is_reported_ = false;  // the owner has heard of its end
@@ -62,6 +67,7 @@ class WebSocketSession final : public Connection, public std::enable_shared_from
   bool reading_wanted_ = true;
   bool reading_ = false;
   bool writing_ = false;
+  bool is_lingering_ = false;
   bool pinging_ = false;
   bool close_begun_ = false;
 };

@@ -28,6 +28,13 @@ class Echo final : public ServerOwner {
   auto ask(Function function) {
     return thread_.ask(std::move(function));
   }
+  void push_to_all(const std::string& bytes) {
+    ask([&](Server& server) {
+      for (const SessionId session : sessions_) server.send(session, bytes);
+      server.flush(false);
+    });
+  }
+
   std::atomic<int> opened{0};
   std::atomic<int> closed{0};
   std::atomic<int> abandoned{0};
@@ -35,7 +42,10 @@ class Echo final : public ServerOwner {
   std::atomic<std::uint64_t> written_bytes{0};
 
  private:
-  void on_session_opened(SessionId, const Address&) override { opened++; }
+  void on_session_opened(SessionId session, const Address&) override {
+    sessions_.push_back(session);
+    opened++;
+  }
   void on_session_frame(SessionId session, std::string bytes) override {
     if (bytes == "bye") {
       thread_.server().send(session, "farewell");
@@ -57,6 +67,7 @@ class Echo final : public ServerOwner {
   std::vector<std::string> why_not_ready() override { return {"it is only a test"}; }
   void on_net_event(std::string) override {}
 
+  std::vector<SessionId> sessions_;
   ServerThread thread_;
 };
 
