@@ -37,10 +37,14 @@ struct SessionOpened {  // a WebSocket stands
 struct SessionFrame {  // one binary message of it, at most websocket_message_bytes_max
   SessionId session;
   std::string bytes;  // a client.ClientMessage
+  // Another input of a session is waiting. The node leaves its proposals and peer frames to the next step, so that
+  // these inputs share log entries and frames. next_deadline() is due until then.
+  bool more_follow = false;
 };
 struct SessionWritable {  // so many bytes of frames that were handed out have left
   SessionId session;
   std::uint64_t bytes = 0;
+  bool more_follow = false;  // as in SessionFrame
 };
 struct SessionClosed {  // by whomever; nothing more comes from it
   SessionId session;
@@ -238,6 +242,18 @@ using Input =
                  Pressure, Drain, StreamRowsRead, StreamRowsWritten, StreamIngested, OlderRefused, FileCall, BlobHere,
                  BlobsHere, ReplaceStoresCall, ClusterMapKept, ChangeMapCall, RaiseLevelCall, VerifyCall,
                  ConfirmClockCall, RepairRequested, DiskChecked, TrimLogs, ApiCall, ExternalDone>;
+
+// Returns the input's `more_follow` field, or null if it has none.
+[[nodiscard]] inline bool* more_follow_of(Input& input) {
+  if (auto* frame = std::get_if<SessionFrame>(&input)) return &frame->more_follow;
+  if (auto* writable = std::get_if<SessionWritable>(&input)) return &writable->more_follow;
+  return nullptr;
+}
+
+// A driver may call this if it is going to step `next` directly after `input`.
+inline void batch_with_next(Input& input, Input& next) {
+  if (bool* more_follow = more_follow_of(input)) *more_follow = more_follow_of(next) != nullptr;
+}
 
 // --------------------------------------------------------------------------------------------------------- outputs
 

@@ -224,6 +224,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
 
   // The loop's own.
   bool started_ = false;
+  bool is_unsettled_ = false;                             // the last step left its work to the next one
   MonoTime now_;                                          // of the last step
   std::vector<AppliedEntry> applied_;                     // in it
   MonoTime applied_at_;                                   // when something was applied last,

@@ -174,6 +174,9 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   }
   clock_.observe(now, out);
   std::visit([&](auto& in) { input(now, in, out); }, input_value);
+  const bool* more_follow = more_follow_of(input_value);
+  is_unsettled_ = more_follow != nullptr && *more_follow;
+  if (is_unsettled_) return;
   if (clock_.take_resumed()) {
     for (const Shard* shard : shards_.held()) shards_.touch(shard->id);
   }
@@ -233,7 +236,7 @@ void Node::Impl::set_timer(Shard& shard, Now now) {
 }
 
 MonoTime Node::Impl::next_deadline() const {
-  if (!started_ || proposals_.committed() > 0) return now_;
+  if (!started_ || is_unsettled_ || proposals_.committed() > 0) return now_;
   const MonoTime of_shards = timers_.empty() ? MonoTime::never() : timers_.begin()->first;
   return std::min({of_shards, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, moves_due_,
                    leadership_.disk_due(), state_transfer_.next_deadline(), state_check_.next_deadline(),

@@ -48,9 +48,7 @@ HttpResponse success_response(const api::Route& route, const api::Message& messa
 void truncate_text(std::string& message, std::size_t bytes_max) {
   constexpr std::string_view notice = "\n[truncated]";
   if (message.size() <= std::max(bytes_max, notice.size())) return;
-  std::size_t end = bytes_max - std::min(bytes_max, notice.size());
-  while (end > 0 && (message[end] & 0xC0) == 0x80) --end;
-  message.erase(end).append(notice);
+  message.erase(utf8_prefix(message, bytes_max - std::min(bytes_max, notice.size())).size()).append(notice);
 }
 
 // The core never sees a password.

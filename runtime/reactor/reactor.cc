@@ -198,6 +198,7 @@ void Reactor::turn() {
     if (i % steps_per_clock == steps_per_clock - 1) {
       time = now();
     }
+    if (i + 1 < inputs_.size()) batch_with_next(inputs_[i], inputs_[i + 1]);
     node_.step(time, std::move(inputs_[i]), outputs_);
     steps_++;
     carry_out(time);  // may answer an HTTP call, which may bring the next one: the vector may grow

@@ -11,14 +11,12 @@ bool LateScans::postpone(const VirtualNode& node, std::uint64_t token) {
   const auto read = node.reads.find(token);
   if (read == node.reads.end() || read->second.asked.ranges.size() != 1) return false;
   const std::string& begin = read->second.asked.ranges.front().begin;
-  for (std::uint32_t shard = 0; shard < plan_.shards; ++shard) {
-    if (begin != keys::expiry_begin(ShardId(shard)) && begin != keys::unnamed_blob_begin(ShardId(shard))) continue;
-    const std::uint64_t delay_ms = below(noise(Concern::LateCommands, node.index + 1, token), plan_.knobs.late_scan_ms);
-    postponed_.insert(token);
-    push(now() + static_cast<Time>(delay_ms) * millisecond, EventKind::ReadServed, node.index, token);
-    return true;
-  }
-  return false;
+  const std::optional<ShardId> shard = keys::shard_of(begin);
+  if (!shard || (begin != keys::expiry_begin(*shard) && begin != keys::unnamed_blob_begin(*shard))) return false;
+  const std::uint64_t delay_ms = below(noise(Concern::LateCommands, node.index + 1, token), plan_.knobs.late_scan_ms);
+  postponed_.insert(token);
+  push(now() + static_cast<Time>(delay_ms) * millisecond, EventKind::ReadServed, node.index, token);
+  return true;
 }
 
 }  // namespace chasqui::sim

@@ -173,6 +173,7 @@ void Nodes::runs(VirtualNode& node) {
   node.inbox.pop_front();
   if (options_.on_cause) options_.on_cause(node.inbox_causes.front());
   node.inbox_causes.pop_front();
+  if (!node.inbox.empty()) batch_with_next(input, node.inbox.front());
   step(node, std::move(input));
   if (node.inbox.empty() || node.run_pending) return;
   node.run_pending = true;

@@ -77,12 +77,12 @@ class Sessions {
  private:
   // What the leader of a shard whose users have sessions here should know, and what it told.
   struct Told {
-    NodeId leader;                 // whose Tells count; 0: none is known
-    std::uint64_t round = 0;       // of the last whole list that it was sent; 0: none was
-    std::uint64_t number = 0;      // of its last Tells in that round: a gap begins a new round
-    std::size_t catching_up = 0;   // lists of the round whose lacks the leader has not told yet
-    bool was_catching_up = false;  // at the last renewal: a list that lasts from one to the next was lost
-    bool is_in_doubt = false;      // this node stood still: these devices may be logged out, and it has not heard it
+    NodeId leader;                    // whose Tells count; 0: none is known
+    std::uint64_t round = 0;          // of the last whole list that it was sent; 0: none was
+    std::uint64_t number = 0;         // of its last Tells in that round: a gap begins a new round
+    std::size_t catching_up = 0;      // lists of the round whose lacks the leader has not told yet
+    std::size_t renewals_waited = 0;  // consecutive renewals with catching_up > 0; after too many, a list was lost
+    bool is_in_doubt = false;         // this node stood still: these devices may be logged out, and it has not heard it
   };
   // The lacks of the sessions of one list, being looked up.
   struct CatchUp {

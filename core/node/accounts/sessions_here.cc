@@ -16,6 +16,8 @@ namespace chasqui {
 namespace {
 
 constexpr std::size_t sessions_per_registration = 4096;  // some 150 KB of a frame
+// A low estimate. Resending lists that a leader is still reading would keep it from ever finishing.
+constexpr std::size_t sessions_checked_per_renewal = 50'000;
 
 void put(const gateway::Gateway::OfShard& session, peer::Registration& list) {
   peer::RegisteredSession& entry = *list.add_sessions();
@@ -96,7 +98,8 @@ void Sessions::renew(Now now, Outputs& out) {
     const router::Route route = router_.of(id);
     if (!route.leader) continue;
     Told& told = told_by(id);
-    const bool is_stuck = std::exchange(told.was_catching_up, told.catching_up > 0) && told.catching_up > 0;
+    told.renewals_waited = told.catching_up > 0 ? told.renewals_waited + 1 : 0;
+    const bool is_stuck = told.renewals_waited > 1 + gateway_.sessions() / sessions_checked_per_renewal;
     const Shard* here = route.here ? shards_.led(id) : nullptr;
     const std::size_t known = here == nullptr ? 0 : here->leading->registry.count(config_.node);
     if (is_stuck || (route.here && known != sessions.size())) unlike.push_back(id);
