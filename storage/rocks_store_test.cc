@@ -1,7 +1,5 @@
 #include "storage/rocks_store.h"
 
-#include <rocksdb/cache.h>
-#include <rocksdb/table.h>
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -42,19 +40,16 @@ TEST(RocksStore, counts_lookups_and_written_rows) {
   EXPECT_EQ(store.rows_written() - written, 2U);
 }
 
-TEST(RocksStore, a_flushed_row_is_cached_only_after_a_prefetch) {
+TEST(RocksStore, a_row_on_the_disk_is_cached_only_after_a_prefetch) {
   const TempDir directory;
-  const auto node = open_store(directory.path());
-  storage::RocksStore& store = node->store();
+  auto node = open_store(directory.path());
   WriteBatch batch;
   for (int i = 0; i < 1'000; ++i) batch.put(std::to_string(i), std::string(100, 'v'));
-  store.write(batch);
-  store.flush_state();
-  node->rocks()
-      .db()
-      .GetOptions(node->rocks().state())
-      .table_factory->GetOptions<rocksdb::BlockBasedTableOptions>()
-      ->block_cache->EraseUnRefEntries();
+  node->store().write(batch);
+  node->store().flush_state();
+  node.reset();
+  node = open_store(directory.path());
+  const storage::RocksStore& store = node->store();
   EXPECT_FALSE(store.get_cached("500"));
   store.prefetch("500");
   EXPECT_EQ(store.get_cached("500").value().value, std::string(100, 'v'));

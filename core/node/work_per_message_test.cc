@@ -24,12 +24,12 @@ constexpr std::array<const char*, Kinds> names{"log entries",   "log bytes",   "
                                                "store lookups", "range reads", "session writes", "peer frames"};
 using Work = std::array<std::int64_t, Kinds>;
 
-// The bounds per message, in the order of `Kind`.
-constexpr Work direct_on_one_node{8, 470, 22, 6692, 0, 0, 9, 0};
-constexpr Work direct_on_three_nodes{27, 1462, 64, 19934, 0, 0, 11, 49};
-constexpr Work direct_without_row_cache{8, 470, 22, 6692, 15, 0, 9, 0};
-constexpr Work group_on_one_node{13, 1428, 72, 5886, 0, 8, 33, 0};
-constexpr Work group_on_three_nodes{39, 4308, 213, 17469, 0, 8, 33, 84};
+// The bounds per message, in the order of `Kind`. Peer frames include the heartbeats of the shards that it wakes.
+constexpr Work direct_on_one_node{8, 470, 22, 1819, 0, 0, 9, 0};
+constexpr Work direct_on_three_nodes{25, 1450, 61, 5163, 0, 0, 11, 66};
+constexpr Work direct_without_row_cache{8, 470, 22, 1819, 15, 0, 9, 0};
+constexpr Work group_on_one_node{13, 1428, 72, 5867, 0, 8, 33, 0};
+constexpr Work group_on_three_nodes{39, 4308, 213, 17415, 0, 8, 33, 105};
 
 // A direct conversation if it has two members, and otherwise a group. The first two members take turns to send.
 class Chat {

@@ -20,7 +20,8 @@ struct BatchTest : ::testing::Test {
 };
 
 TEST_F(BatchTest, commands_leave_in_one_entry_in_their_order) {
-  for (int i = 1; i <= 3; ++i) ASSERT_TRUE(batch.add(send(static_cast<std::uint64_t>(i)), i, now, MonoTime::never()));
+  for (int i = 1; i <= 3; ++i)
+    ASSERT_TRUE(batch.add(send(static_cast<std::uint64_t>(i)), int{i}, now, MonoTime::never()));
   log::Entry entry;
   ASSERT_TRUE(entry.ParseFromString(batch.take_entry(1234, origins)));
   EXPECT_EQ(entry.log_time_ms(), 1234);
@@ -34,10 +35,10 @@ TEST_F(BatchTest, commands_leave_in_one_entry_in_their_order) {
 TEST_F(BatchTest, an_entry_stays_below_its_limits) {
   limits.raft_entry_bytes_max = 1'000;
   limits.raft_entry_commands_max = 4;
-  for (int i = 0; i < 6; ++i) ASSERT_TRUE(batch.add(send(1, 300), i, now, MonoTime::never()));
+  for (int i = 0; i < 6; ++i) ASSERT_TRUE(batch.add(send(1, 300), int{i}, now, MonoTime::never()));
   EXPECT_LE(batch.take_entry(0, origins).size(), 1'000U);
   EXPECT_EQ(origins.size(), 3U);
-  for (int i = 0; i < 6; ++i) ASSERT_TRUE(batch.add(send(1, 1), i, now, MonoTime::never()));
+  for (int i = 0; i < 6; ++i) ASSERT_TRUE(batch.add(send(1, 1), int{i}, now, MonoTime::never()));
   origins.clear();
   (void)batch.take_entry(0, origins);
   EXPECT_LE(origins.size(), 4U);
