@@ -2,8 +2,8 @@
 //
 // Input: told by the owner (the reactor in production, the world in the simulator). Every input is legal at any time.
 // Output: to be carried out by the owner, in any order but for those to one session, to one peer, and log appends,
-// which keep theirs.
-// Each of them as one line of text: describe.h.
+// which keep theirs. Each of them as one line of text: describe.h.
+// Over 400 lines because a driver needs the whole contract in one place.
 #pragma once
 
 #include <cstdint>

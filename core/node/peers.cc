@@ -203,8 +203,12 @@ void Node::Impl::beat(Now now, Outputs& out) {
     for (Shard* shard : shards_.held()) {
       if (!shard->led()) continue;
       shard->leading->registry.expire(config_.node, now);
+      shards_.touch(shard->id);  // a quiesced shard must also report the presence of expired sessions
       announce(shard->id);
     }
+  }
+  if (!replay_.is_over()) {  // a replica may have quiesced while other logs were still being replayed
+    for (const Shard* shard : shards_.held()) shards_.touch(shard->id);
   }
   map_changes_.beat(now, out);
   move_replicas(now, out);

@@ -55,7 +55,7 @@ void Node::Impl::settle(Now now, Outputs& out) {
   pump_touched();
   std::ranges::sort(seen);
   seen.erase(std::ranges::unique(seen).begin(), seen.end());
-  // What came while a long log was replayed may be as long again. Each heartbeat comes by here.
+  // What came while a long log was replayed may be as long again. beat() repeats this check.
   const bool much_waits = proposals_.committed() > commands_per_step_max;
   for (const ShardId id : seen) {
     set_timer(shards_.at(id), now);

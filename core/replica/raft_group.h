@@ -88,6 +88,7 @@ class RaftGroup {
   // may be above the descriptor): writes the descriptor and an empty log, and goes on when that is synced.
   void ingested(Now now, RaftIndex applied, Outputs& out);
   [[nodiscard]] bool hears_leader(Now now) const {
+    if (is_quiesced()) return !is_leader();
     return heard_.leader && now.mono - heard_at_ < milliseconds(settings_.election_timeout_ms);
   }
   [[nodiscard]] const Snapshot* installing() const { return installing_ ? &*installing_ : nullptr; }

@@ -243,7 +243,8 @@ bool Replica::keeps_up(ReplicaId peer) const {
 }
 
 bool Replica::can_transfer(ReplicaId to) const {
-  return is_voter(to) && answers(to) && impl_->group_->has_answered_lately(to) && impl_->group_->has_everything(to);
+  const bool is_current = is_quiesced() || impl_->group_->has_answered_lately(to);
+  return is_voter(to) && answers(to) && is_current && impl_->group_->has_everything(to);
 }
 
 bool Replica::approach(Now now, const std::vector<ReplicaId>& voters, const std::function<bool(ReplicaId)>& may_vote,

@@ -127,7 +127,7 @@ class Replica {
   // So many of the appends handed out so far, counted from the first, are synced. Late and coalesced is fine.
   void appended(Now now, std::uint64_t count, Outputs& out);
 
-  // Did the leader that it knows speak within an election timeout?
+  // Did the leader that it knows speak within an election timeout, or quiesce this replica?
   [[nodiscard]] bool hears_leader(Now now) const;
 
   // Answers to Outputs.install. While it is under way nothing is committed here and this replica neither votes nor

@@ -169,6 +169,7 @@ def larger_machine(site):
     site.start(4)
     site.cluster(1, "drain", 2)
     wait_for("node 2 is drained", lambda: site.cluster(1, "remove", 2, code=None).returncode == 0)
+    wait_for("node 1 knows of the removal", lambda: site.admin(1, "stats")["peers"]["of"] == 2)
     assert [threads(site, node) for node in (1, 3, 4)] == [2, 2, 4]
     site.cluster(1, "verify")
     site.stop(2, 3)

@@ -32,6 +32,13 @@ TEST_F(Quiescence, an_idle_cluster_sends_no_raft_messages) {
   EXPECT_EQ(raft_frames_within(world, seconds(10)), 0);
 }
 
+TEST_F(Quiescence, operators_see_quiesced_replicas_as_up_to_date) {
+  EXPECT_EQ(world.node(1).watch(world.now()).replicas_behind, 0U);
+  const ShardStanding standing = world.node(world.leader_of(of_both)).standing(of_both);
+  ASSERT_EQ(standing.replicas.size(), 3U);
+  for (const auto& [node, has_log, keeps_up] : standing.replicas) EXPECT_TRUE(has_log && keeps_up) << node.value();
+}
+
 TEST_F(Quiescence, a_send_is_accepted_without_waiting_for_a_timer) {
   const testing::Client phone = world.connect(1, ana);
   world.run_for(seconds(2));
@@ -87,6 +94,22 @@ TEST_F(Quiescence, a_read_needs_a_quorum_but_no_log_entry) {
   world.run_for(seconds(1));
   world.mute(of_beto, true);
   EXPECT_EQ(read(), 1U) << "the second read was served without a quorum";
+}
+
+TEST(QuiescenceAfterRestart, a_node_becomes_ready_although_its_shards_quiesce_during_a_long_replay) {
+  Nodes world(3, {96});
+  world.run_for(seconds(15));
+  world.kill(1);
+  world.run_for(seconds(5));
+  world.is_dropped = [](std::size_t, std::size_t to, const std::string& bytes) {
+    peer::PeerFrame frame;
+    return to == 1 && frame.ParseFromString(bytes) && frame.has_raft();
+  };
+  world.restart(1);
+  world.run_for(milliseconds(300));  // from now on, the first heartbeat is also the last
+  world.is_dropped = nullptr;
+  world.run_for(seconds(2));
+  EXPECT_TRUE(world.node(1).ready());
 }
 
 TEST(QuiescenceDuringUpgrade, heartbeats_continue_for_an_older_node) {
