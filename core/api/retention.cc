@@ -127,6 +127,9 @@ Task<> enforce_retention(Call& call, ShardId shard) {
   constexpr std::int64_t day_ms = std::int64_t{24} * 3'600'000;
   const std::string marker = co_await get_row(call, shard::record_key(shard, Table::Settings, shard::sweep_setting));
   if (marker.empty()) co_return;
+  // A shard is woken before the period is stored, and the second wake-up may be lost. It therefore polls soon after.
+  constexpr std::int64_t pause_ms_min = 2'000;
+  std::int64_t poll_ms = pause_ms_min;
   for (;;) {
     const std::int64_t period_ms = co_await retention_ms(call);
     Scan scan(conversations_prefix(shard), 1);
@@ -138,9 +141,10 @@ Task<> enforce_retention(Call& call, ShardId shard) {
       const bool is_current = co_await sweep_conversation(call, *key, period_ms);
       if (!is_current) break;
     }
-    const MonoTime next = call.now().mono + milliseconds(std::clamp<std::int64_t>(
-                                                (period_ms == 0 ? day_ms : period_ms) / 24, 2'000, day_ms));
+    const std::int64_t pause_ms = period_ms == 0 ? poll_ms : std::clamp(period_ms / 24, pause_ms_min, day_ms);
+    const MonoTime next = call.now().mono + milliseconds(pause_ms);
     co_await call.sleep_until_woken(next);
+    poll_ms = call.now().mono < next ? pause_ms_min : std::min(2 * poll_ms, day_ms / 24);
   }
 }
 
