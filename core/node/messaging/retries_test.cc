@@ -1,5 +1,6 @@
 // Retries find their results wherever a direct conversation stores them (core/shard/sender_row.h).
 #include <gtest/gtest.h>
+#include <span>
 #include "core/node.h"
 #include "core/testing/town.h"
 
