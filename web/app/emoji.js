@@ -18,6 +18,8 @@ const replacements = {
   'this.shadowRoot.appendChild(style);': `const sheet = new CSSStyleSheet();
     sheet.replaceSync(style.textContent);
     this.shadowRoot.adoptedStyleSheets = [sheet];`,
+  // The picker stays empty until an idle callback runs, and a browser may postpone one that has no timeout indefinitely.
+  '? requestIdleCallback :': '? (callback) => requestIdleCallback(callback, { timeout: 100 }) :',
   "Database from './database.js'": `{ Database } from ${JSON.stringify(
     fileURLToPath(new URL('src/emoji/database.ts', import.meta.url)),
   )}`,

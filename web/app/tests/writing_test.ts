@@ -143,6 +143,15 @@ test('the_menu_stars_and_unstars_a_message', async () => {
   await until(async () => (await scene.anaElsewhere.starredMessages()).length === 0);
 });
 
+test('the_picker_shows_emoji_in_a_browser_that_is_never_idle', async () => {
+  await page.addInitScript(() => {
+    window.requestIdleCallback = (callback, { timeout } = {}) => (timeout ? window.setTimeout(callback, timeout) : 0);
+  });
+  await page.reload();
+  await ana.click('Emoji');
+  await picker('[role=tabpanel]').getByText('😀').waitFor();
+});
+
 test('the_screens_are_accessible_and_search_works_in_each_language', async () => {
   await checkScreens(ana, async ({ check, language }) => {
     await check('formatting', '.has-blocks');
