@@ -53,13 +53,14 @@ void Devices::disconnect() {
 }
 
 absl::Status Devices::wait(const std::function<std::size_t()>& remaining, std::string_view problem) {
+  constexpr std::chrono::seconds patience{60};  // a client retries after up to 30 s
   std::chrono::steady_clock::time_point deadline;
   std::size_t previous = 0;
   while (refusal_.ok()) {
     const std::size_t count = remaining();
     if (count == 0) break;
     const auto time = std::chrono::steady_clock::now();
-    if (count != std::exchange(previous, count)) deadline = time + std::chrono::seconds(30);
+    if (count != std::exchange(previous, count)) deadline = time + patience;
     if (time > deadline) return absl::DeadlineExceededError(absl::StrCat(count, " ", std::string(problem)));
     io_.run_for(std::chrono::milliseconds(5));
   }

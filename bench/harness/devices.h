@@ -36,7 +36,7 @@ class Devices {
   void disconnect();
 
   // Runs the event loop until `remaining` returns 0. Fails if the server refuses a message, or if the number does not
-  // change for 30 s. The error is then that number followed by `problem`.
+  // change for 60 s. The error is then that number followed by `problem`.
   [[nodiscard]] absl::Status wait(const std::function<std::size_t()>& remaining, std::string_view problem);
 
   [[nodiscard]] LoadClient& operator[](std::size_t device) { return *clients_[device]; }

@@ -30,7 +30,7 @@ class Filler {
   // Returns the IDs of the groups.
   absl::StatusOr<std::vector<ConversationId>> run() {
     CHASQUI_TRY(devices_.wait([this] { return send_more(); }, "messages of the fill were not delivered"));
-    CHASQUI_TRY(devices_.wait([this] { return unconfirmed_devices(); }, "devices have unconfirmed receipts"));
+    CHASQUI_TRY(devices_.wait([this] { return unconfirmed_devices(); }, "devices may have unconfirmed receipts"));
     return groups_;
   }
 
@@ -63,13 +63,13 @@ class Filler {
     if (chats_ % 50'000 == 0) std::fprintf(stderr, "  %zu of %zu conversations\n", chats_, population_.direct_chats);
   }
 
-  [[nodiscard]] std::size_t unconfirmed_devices() const {
-    std::size_t count = 0;
-    for (std::size_t device = 0; device < devices_.size(); ++device) {
-      const client::Client& client = devices_[device].client();
-      if (client.unsent() > 0 || !client.marks_are_confirmed()) ++count;
+  // Counts from the first unconfirmed device. Checking every conversation in each call would starve the event loop.
+  std::size_t unconfirmed_devices() {
+    for (; confirmed_ < devices_.size(); ++confirmed_) {
+      const client::Client& client = devices_[confirmed_].client();
+      if (client.unsent() > 0 || !client.marks_are_confirmed()) break;
     }
-    return count;
+    return devices_.size() - confirmed_;
   }
 
   void on_happening(std::size_t device, const client::Happening& happening) {
@@ -88,6 +88,7 @@ class Filler {
   std::vector<ConversationId> groups_;
   std::size_t chats_ = 0;
   std::size_t undelivered_ = 0;
+  std::size_t confirmed_ = 0;
 };
 
 absl::Status close_file(std::ofstream& file, const std::string& path) {
