@@ -55,6 +55,7 @@ std::vector<Counter> read_counters(Servers& servers, const Traffic::Counts& coun
           {"server_cpu_us", servers.cpu_us()},
           {"disk_bytes_written", io_counter(servers, "write_bytes:")},
           {"disk_bytes_read", io_counter(servers, "read_bytes:")},
+          {"network_bytes", loopback_bytes()},
           stat("log_entries"),
           stat("rows_written"),
           stat("row_lookups")};

@@ -1,4 +1,4 @@
-// Reads I/O counters from /proc, and counts system calls with the tracepoint raw_syscalls:sys_enter.
+// Reads I/O counters from /proc and /sys, and counts system calls with the tracepoint raw_syscalls:sys_enter.
 #include "bench/realistic/kernel_counters.h"
 
 #include <linux/perf_event.h>
@@ -39,6 +39,12 @@ std::optional<std::uint64_t> io_counter(Servers& servers, std::string_view field
     sum += value;
   }
   return sum;
+}
+
+std::optional<std::uint64_t> loopback_bytes() {
+  std::uint64_t bytes = 0;
+  if (!(std::ifstream("/sys/class/net/lo/statistics/tx_bytes") >> bytes)) return std::nullopt;
+  return bytes;
 }
 
 std::optional<std::uint64_t> count_system_calls(Servers& servers, const std::function<void()>& warm_up,

@@ -19,4 +19,7 @@ namespace chasqui::bench::realistic {
 [[nodiscard]] std::optional<std::uint64_t> count_system_calls(Servers& servers, const std::function<void()>& warm_up,
                                                               const std::function<void()>& work);
 
+// Returns the bytes that all processes have sent over loopback, including TCP/IP headers.
+[[nodiscard]] std::optional<std::uint64_t> loopback_bytes();
+
 }  // namespace chasqui::bench::realistic
