@@ -15,24 +15,42 @@ namespace {
 
 // Written at once: a millisecond's work for the store.
 constexpr std::uint64_t shard_bytes_max = 256 * 1024;
+constexpr std::uint64_t staggered_bytes_min = std::uint64_t{32} * 1024;
+constexpr std::int64_t write_slots = 61;  // a prime, because a node may hold only every nth shard
 
 }  // namespace
 
+// A quiet node writes all its shards in one wake-up. On a busy node that would stall the sessions once per period, so
+// each shard is written in its own slot of the period.
+MonoTime Rows::write_time(ShardId shard, MonoTime now) const {
+  const Duration period = limit_ms(limits_.overlay_write_ms);
+  if (due_.empty() || period.ns == 0) return now + period;
+  if (unwritten_bytes_ < staggered_bytes_min) return due_.rbegin()->first;
+  const std::int64_t offset_ns = period.ns / write_slots * (static_cast<std::int64_t>(shard.value()) % write_slots);
+  return now + Duration{period.ns - (now.ns + offset_ns) % period.ns};
+}
+
 void Rows::changed(Shard& shard, std::uint64_t unwritten_before, Now now) {
   unwritten_bytes_ += shard.machine.unwritten_bytes() - unwritten_before;
-  if (ahead_.empty()) write_due_ = now.mono + milliseconds(static_cast<std::int64_t>(limits_.overlay_write_ms));
-  ahead_.insert(shard.id);
+  if (!ahead_.contains(shard.id)) {
+    const MonoTime due = write_time(shard.id, now.mono);
+    ahead_.insert(shard.id, due);
+    due_.insert({due, shard.id});
+  }
   if (shard.machine.unwritten_bytes() >= shard_bytes_max) write(shard);
 }
 
 // A part in each step, so that none takes long: the rest is due at once.
 void Rows::write_due(Now now) {
-  if (ahead_.empty()) return;
-  if (now.mono < write_due_ && unwritten_bytes_ < limits_.overlay_unwritten_bytes_max) return;
-  write_due_ = std::min(write_due_, now.mono);
   const std::uint64_t before = unwritten_bytes_;
+  const auto must_write = [&] {
+    if (due_.empty()) return false;
+    if (unwritten_bytes_ >= limits_.overlay_unwritten_bytes_max) return true;
+    return next_deadline() <= now.mono && before - unwritten_bytes_ < shard_bytes_max;
+  };
+  if (!must_write()) return;
   WriteBatch batch;
-  while (!ahead_.empty() && before - unwritten_bytes_ < shard_bytes_max) take(shards_.at(*ahead_.begin()), batch);
+  while (must_write()) take(shards_.at(due_.begin()->second), batch);
   store_.write(batch);
 }
 
@@ -48,11 +66,12 @@ void Rows::take(Shard& shard, WriteBatch& batch) {
   unwritten_bytes_ -= shard.machine.unwritten_bytes();
   shard.machine.write_out(batch, limits_.overlay_bytes_max / shards_.held().size());
   CHASQUI_ASSERT(shard.machine.unwritten_bytes() == 0, "a shard's rows are written together (R6)");
+  due_.erase({*ahead_.find(shard.id), shard.id});
   ahead_.erase(shard.id);
 }
 
 void Rows::write_all() {
-  while (!ahead_.empty()) write(shards_.at(*ahead_.begin()));
+  while (!ahead_.empty()) write(shards_.at(due_.begin()->second));
 }
 
 bool Rows::has_no_room() const {
@@ -94,15 +113,17 @@ void Rows::begin(std::vector<RangeRead> ranges, Continuation then, Outputs& out)
       outputs.push_back(Note{NoteKind::ScanIncomplete, *incomplete, {}, 0, 0});
     };
   }
+  out.push_back(Read{track(std::move(then)), std::move(ranges)});
+}
+
+ReadId Rows::track(Continuation then) {
   last_read_ = last_read_.next();
   reads_.insert(last_read_, std::move(then));
-  out.push_back(Read{last_read_, std::move(ranges)});
+  return last_read_;
 }
 
 void Rows::prefetch(std::vector<RangeRead> rows, Continuation then, Outputs& out) {
-  last_read_ = last_read_.next();
-  reads_.insert(last_read_, std::move(then));
-  out.push_back(Read{last_read_, std::move(rows), true});
+  out.push_back(Read{track(std::move(then)), std::move(rows), true});
 }
 
 void Rows::done(Now now, ReadDone& in, Outputs& out) {
@@ -124,6 +145,7 @@ void Rows::check_invariants() const {
     CHASQUI_ASSERT(unwritten == 0 || ahead_.contains(shard->id), "what the store lacks is written some time");
     bytes += unwritten;
   }
+  CHASQUI_ASSERT(due_.size() == ahead_.size(), "each shard with unwritten rows has one deadline");
   CHASQUI_ASSERT(bytes == unwritten_bytes_, "what the store lacks is counted");
   CHASQUI_ASSERT(reads_.size() <= limits_.reads_outstanding_max, "one more read is refused");
   CHASQUI_ASSERT(waiting_.empty() || reads_.size() > 0, "a read that waits has its turn when another ends");

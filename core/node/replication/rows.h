@@ -1,14 +1,15 @@
 // What a node writes to its store, and reads there.
 //
-// Shards hold the rows that they have changed lately in memory, ahead of the store; all that a node holds goes there as
-// one batch every second, or when it is much (architecture.md, Data). What somebody reads, in pages or as a stream,
-// goes there first: an output sees all that is applied before it.
+// A shard keeps its changed rows in memory for up to `overlay_write_ms`, or until they exceed a size limit
+// (architecture.md, Data). Rows are also written before they are read in pages or as a stream, so an output sees
+// everything that was applied before it.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include "absl/container/btree_set.h"
@@ -48,7 +49,7 @@ class Rows {
   }
 
   void check_invariants() const;
-  [[nodiscard]] MonoTime next_deadline() const { return ahead_.empty() ? MonoTime::never() : write_due_; }
+  [[nodiscard]] MonoTime next_deadline() const { return due_.empty() ? MonoTime::never() : due_.begin()->first; }
 
  private:
   struct Waiting {
@@ -56,15 +57,17 @@ class Rows {
     Continuation then;
   };
 
+  [[nodiscard]] MonoTime write_time(ShardId shard, MonoTime now) const;
   void take(Shard& shard, WriteBatch& batch);
   [[nodiscard]] bool has_no_room() const;
   void begin(std::vector<RangeRead> ranges, Continuation then, Outputs& out);
+  [[nodiscard]] ReadId track(Continuation then);
 
   const Limits& limits_;
   Store& store_;
   Shards& shards_;
-  absl::btree_set<ShardId> ahead_;  // of the store: rows of theirs are to be written
-  MonoTime write_due_;              // if there are any
+  HashIndex<ShardId, MonoTime> ahead_;                 // the shards with unwritten rows, and when these are due
+  absl::btree_set<std::pair<MonoTime, ShardId>> due_;  // the same, ordered by time
   std::uint64_t unwritten_bytes_ = 0;
   ReadId last_read_;
   HashIndex<ReadId, Continuation> reads_;
