@@ -18,8 +18,8 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "core/base/bounds.h"
-#include "core/base/hash_index.h"
 #include "core/base/latencies.h"
+#include "core/base/segmented_index.h"
 #include "core/base/turns.h"
 #include "core/gateway/frames_out.h"
 #include "core/gateway/session.h"
@@ -167,8 +167,8 @@ class Gateway {
 
   const Limits& limits_;
   const ShardCount shards_;
-  HashIndex<SessionId, std::unique_ptr<Session>> sessions_;
-  HashIndex<UserId, std::vector<SessionId>> by_user_;              // registered ones, by time of registration
+  SegmentedIndex<SessionId, std::unique_ptr<Session>> sessions_;
+  SegmentedIndex<UserId, std::vector<SessionId>> by_user_;         // registered ones, by time of registration
   absl::btree_map<ShardId, absl::btree_set<SessionId>> by_shard_;  // the same
   std::vector<Gone> gone_;                                         // until take_gone(), which each step calls
   absl::btree_set<std::pair<MonoTime, SessionId>> not_logged_in_;  // by opening
