@@ -117,13 +117,27 @@ absl::Status check_pace(const Settings& settings, Traffic::Latencies& latencies,
   return absl::OkStatus();
 }
 
+// Uses empty servers, because sessions on a filled store reuse the memory that its log replay has freed.
+absl::StatusOr<double> measure_session_kib(const std::string& folder, const Servers::Options& options,
+                                           std::size_t online) {
+  const std::size_t sessions = std::min<std::size_t>(online, 5'000);
+  const std::size_t warm_up = sessions / 2;
+  Servers servers(folder, options);
+  CHASQUI_TRY(servers.start());
+  CHASQUI_ASSIGN(users, servers.provision(sessions, "user"));
+  Devices devices;
+  for (const client::Credentials& user : users) devices.add(servers, user);
+  CHASQUI_TRY(devices.connect([warm_up](std::size_t device) { return device < warm_up; }));
+  const std::int64_t before_kib = servers.rss_kib();
+  CHASQUI_TRY(devices.connect([warm_up](std::size_t device) { return device >= warm_up; }));
+  return static_cast<double>(servers.rss_kib() - before_kib) / static_cast<double>(sessions - warm_up);
+}
+
 absl::Status measure_and_print(const Settings& settings, const std::string& store, Servers& servers, Report& report) {
   Devices devices;
   CHASQUI_ASSIGN(groups, load_devices(store, settings.population, servers, devices));
-  const std::int64_t idle_kib = servers.rss_kib();
+
   CHASQUI_TRY(devices.connect(Population::is_online));
-  report["memory_kib_per_session"] =
-      static_cast<double>(servers.rss_kib() - idle_kib) / static_cast<double>(settings.population.online);
 
   Traffic traffic(settings.traffic, settings.population, groups, devices);
   const std::size_t accepted = measure_costs(settings, servers, devices, traffic, report);
@@ -160,6 +174,8 @@ absl::Status run(const Settings& settings) {
       return absl::InternalError(absl::StrCat("cannot write a certificate to ", options.tls_folder));
     }
   }
+  CHASQUI_ASSIGN(session_kib, measure_session_kib(folder.path() + "/empty", options, settings.population.online));
+  report["memory_kib_per_session"] = session_kib;
   Servers servers(folders.servers, options);
   CHASQUI_TRY(servers.start());
   return measure_and_print(settings, folders.store, servers, report);
