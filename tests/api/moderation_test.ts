@@ -118,7 +118,7 @@ test('file_access_covers_one_administrator_and_the_reported_message', async () =
 
 test('retention_erases_what_the_preview_counted_and_nothing_newer', async () => {
   // The sweep at startup must already trust the shifted clock, because the next one is a day later.
-  const aging = await Server.start({  'limits.clock_jump_ms_max': 100 * 86_400_000 });
+  const aging = await Server.start({ 'limits.clock_jump_ms_max': 100 * 86_400_000 });
   const operator = new Operator(aging);
   const preview = async (period_s: number): Promise<number[]> => {
     const pages = await operator.pages('preview_retention', { period_s });
@@ -145,7 +145,7 @@ test('retention_erases_what_the_preview_counted_and_nothing_newer', async () => 
   await until('the old messages are erased', async () => (await preview(30 * day))[0] === 0);
   assert.deepEqual(await beto.texts(ana.handle), ['new']);
   await fails(download(beto, old.url), 404);
-  // File times ignore the shifted clock, so a file sweep would take any upload for abandoned. Sweeps therefore start now.
+  // File times ignore the shifted clock, so earlier sweeps would have removed the uploads as abandoned.
   await aging.restart({ 'limits.file_sweep_ms': 200 }, 42 * day); // An unreferenced file has a day of grace.
   await until('the old file has left the disk', () => !isOnDisk('old file'));
   assert.equal(await download(beto, recent.url), 'new file');

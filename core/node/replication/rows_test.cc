@@ -6,6 +6,7 @@
 #include <vector>
 #include "absl/strings/str_cat.h"
 #include "core/base/keys.h"
+#include "core/testing/club.h"
 #include "core/testing/nodes.h"
 #include "core/testing/town.h"
 
