@@ -49,7 +49,7 @@ install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/chasqui-server R
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/chasqui RENAME copyright COMPONENT client)
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/chasqui-sim RENAME copyright COMPONENT sim)
 configure_file(package_docs.cmake.in package_docs.cmake @ONLY)
-set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_BINARY_DIR}/package_docs.cmake)
+set(CPACK_PRE_BUILD_SCRIPTS ${CMAKE_CURRENT_BINARY_DIR}/package_docs.cmake ${CMAKE_CURRENT_SOURCE_DIR}/package_server.cmake)
 
 # The first entry of the Debian changelog sets the packages' version and maintainer. Add an entry for each release.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS changelog)

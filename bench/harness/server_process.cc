@@ -138,6 +138,8 @@ ServerProcess::ServerProcess(std::string program, std::string data_dir, std::str
 }
 
 ServerProcess::~ServerProcess() {
+  // An instrumented server writes its profile only when it exits normally (packaging/optimize_server).
+  if (std::getenv("CHASQUI_STOP_SERVERS") != nullptr && pid_ > 0) (void)stop();
   kill_9();
 }
 
