@@ -40,9 +40,10 @@ export class ObjectStore {
       return this.isReady();
     });
   }
+  // MinIO's readiness endpoint succeeds while S3 requests still fail with 503, so this lists the buckets instead.
   isReady() {
     try {
-      this.curl([`${this.address}/minio/health/ready`]);
+      this.ask([`${this.address}/`]);
       return true;
     } catch {
       return false;
