@@ -9,16 +9,9 @@ Duration Liveness::timeout() const {
   return {clock_interval.ns + limit_ms(config_.limits.election_timeout_ms).ns};
 }
 
-void Liveness::renew(Now now, NodeId node) {
-  MonoTime& until = live_until_[node];
-  due_.erase({until, node});
-  until = now.mono + timeout();
-  due_.insert({until, node});
-}
-
 void Liveness::clock_received(Now now, NodeId from, const peer::Clock& clock) {
   if (config_.level < levels::quiescence) return;
-  renew(now, from);
+  live_until_.set(from, now.mono + timeout());
   for (const std::uint32_t id : clock.resigned()) {
     Shard* shard = shards_.find(ShardId(id));
     if (shard == nullptr || shard->replica.leads()) continue;
@@ -34,16 +27,13 @@ void Liveness::screen(NodeId from, peer::RaftMessage& message) const {
 }
 
 void Liveness::resumed(Now now) {
-  for (const auto& [until, node] : std::exchange(due_, {})) renew(now, node);
+  live_until_.set_all(now.mono + timeout());
 }
 
 void Liveness::expire(Now now) {
-  while (next_deadline() <= now.mono) {
-    const NodeId node = due_.begin()->second;
-    due_.erase(due_.begin());
-    live_until_.erase(node);
+  while (const auto node = live_until_.pop_due(now.mono)) {
     for (Shard* shard : shards_.held()) {
-      shard->replica.suspect(now, node);
+      shard->replica.suspect(now, *node);
       shards_.touch(shard->id);
     }
   }

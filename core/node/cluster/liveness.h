@@ -6,10 +6,10 @@
 
 #include <map>
 #include <utility>
-#include "absl/container/btree_set.h"
-#include "core/base/hash_index.h"
+
 #include "core/base/ids.h"
 #include "core/base/now.h"
+#include "core/base/timers.h"
 #include "proto/peer.pb.h"
 
 namespace chasqui {
@@ -32,7 +32,7 @@ class Liveness {
   void resumed(Now now);
   // Suspects the neighbours whose Clock frame is overdue.
   void expire(Now now);
-  [[nodiscard]] MonoTime next_deadline() const { return due_.empty() ? MonoTime::never() : due_.begin()->first; }
+  [[nodiscard]] MonoTime next_deadline() const { return live_until_.next(); }
 
   // Must be called whenever the shard's replica may have gained or lost its leadership.
   void observe_role(Now now, Shard& shard);
@@ -42,12 +42,10 @@ class Liveness {
 
  private:
   [[nodiscard]] Duration timeout() const;
-  void renew(Now now, NodeId node);
 
   const NodeConfig& config_;
   Shards& shards_;
-  HashIndex<NodeId, MonoTime> live_until_;
-  absl::btree_set<std::pair<MonoTime, NodeId>> due_;  // the same entries, ordered by time
+  Timers<NodeId> live_until_;
   std::map<ShardId, MonoTime> resigned_at_;
   bool has_news_ = false;
 };

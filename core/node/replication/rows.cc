@@ -24,33 +24,30 @@ constexpr std::int64_t write_slots = 61;  // a prime, because a node may hold on
 // each shard is written in its own slot of the period.
 MonoTime Rows::write_time(ShardId shard, MonoTime now) const {
   const Duration period = limit_ms(limits_.overlay_write_ms);
-  if (due_.empty() || period.ns == 0) return now + period;
-  if (unwritten_bytes_ < staggered_bytes_min) return due_.rbegin()->first;
+  if (ahead_.empty() || period.ns == 0) return now + period;
+  if (unwritten_bytes_ < staggered_bytes_min) return ahead_.last();
   const std::int64_t offset_ns = period.ns / write_slots * (static_cast<std::int64_t>(shard.value()) % write_slots);
   return now + Duration{period.ns - (now.ns + offset_ns) % period.ns};
 }
 
 void Rows::changed(Shard& shard, std::uint64_t unwritten_before, Now now) {
   unwritten_bytes_ += shard.machine.unwritten_bytes() - unwritten_before;
-  if (!ahead_.contains(shard.id)) {
-    const MonoTime due = write_time(shard.id, now.mono);
-    ahead_.insert(shard.id, due);
-    due_.insert({due, shard.id});
-  }
+  if (!ahead_.contains(shard.id)) ahead_.set(shard.id, write_time(shard.id, now.mono));
   if (shard.machine.unwritten_bytes() >= shard_bytes_max) write(shard);
 }
 
-// A part in each step, so that none takes long: the rest is due at once.
+// Each step writes only part of the due rows, so that it stays short. Above the memory limit, it writes the next shards
+// early, until the unwritten rows fit again.
 void Rows::write_due(Now now) {
   const std::uint64_t before = unwritten_bytes_;
   const auto must_write = [&] {
-    if (due_.empty()) return false;
+    if (ahead_.empty()) return false;
     if (unwritten_bytes_ >= limits_.overlay_unwritten_bytes_max) return true;
     return next_deadline() <= now.mono && before - unwritten_bytes_ < shard_bytes_max;
   };
   if (!must_write()) return;
   WriteBatch batch;
-  while (must_write()) take(shards_.at(due_.begin()->second), batch);
+  while (must_write()) take(shards_.at(ahead_.next_key()), batch);
   store_.write(batch);
 }
 
@@ -66,12 +63,11 @@ void Rows::take(Shard& shard, WriteBatch& batch) {
   unwritten_bytes_ -= shard.machine.unwritten_bytes();
   shard.machine.write_out(batch, limits_.overlay_bytes_max / shards_.held().size());
   CHASQUI_ASSERT(shard.machine.unwritten_bytes() == 0, "a shard's rows are written together (R6)");
-  due_.erase({*ahead_.find(shard.id), shard.id});
-  ahead_.erase(shard.id);
+  ahead_.clear(shard.id);
 }
 
 void Rows::write_all() {
-  while (!ahead_.empty()) write(shards_.at(due_.begin()->second));
+  while (!ahead_.empty()) write(shards_.at(ahead_.next_key()));
 }
 
 bool Rows::has_no_room() const {
@@ -145,7 +141,7 @@ void Rows::check_invariants() const {
     CHASQUI_ASSERT(unwritten == 0 || ahead_.contains(shard->id), "what the store lacks is written some time");
     bytes += unwritten;
   }
-  CHASQUI_ASSERT(due_.size() == ahead_.size(), "each shard with unwritten rows has one deadline");
+  ahead_.check_invariants();
   CHASQUI_ASSERT(bytes == unwritten_bytes_, "what the store lacks is counted");
   CHASQUI_ASSERT(reads_.size() <= limits_.reads_outstanding_max, "one more read is refused");
   CHASQUI_ASSERT(waiting_.empty() || reads_.size() > 0, "a read that waits has its turn when another ends");

@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "core/base/hash_index.h"
+#include "core/base/timers.h"
 #include "core/io.h"
 #include "core/store.h"
 
@@ -49,7 +49,7 @@ class Rows {
   }
 
   void check_invariants() const;
-  [[nodiscard]] MonoTime next_deadline() const { return due_.empty() ? MonoTime::never() : due_.begin()->first; }
+  [[nodiscard]] MonoTime next_deadline() const { return ahead_.next(); }
 
  private:
   struct Waiting {
@@ -66,8 +66,7 @@ class Rows {
   const Limits& limits_;
   Store& store_;
   Shards& shards_;
-  HashIndex<ShardId, MonoTime> ahead_;                 // the shards with unwritten rows, and when these are due
-  absl::btree_set<std::pair<MonoTime, ShardId>> due_;  // the same, ordered by time
+  Timers<ShardId> ahead_;  // the shards with unwritten rows, and when these are due
   std::uint64_t unwritten_bytes_ = 0;
   ReadId last_read_;
   HashIndex<ReadId, Continuation> reads_;
