@@ -169,6 +169,22 @@ TEST(StopsEnd, a_node_that_stops_has_nobody_left_and_leads_nothing_unless_it_was
   EXPECT_EQ(found(33, {}, {{20 * second, NodeHindered{0, 9 * second}}, {30 * second, NodeStopped{0, 2, true}}}), 0U);
 }
 
+TEST(StopsEnd, a_transfer_is_required_unless_two_other_nodes_are_impaired) {
+  const auto violations = [](Time crash_time, std::uint32_t crashed_node, std::uint64_t sessions) {
+    NodeCrashed crash;
+    crash.node = crashed_node;
+    return found(33, {},
+                 {{second, LeadChanged{0, ShardId(1), RaftTerm(2), true}},
+                  {2 * second, NodeHindered{1, 60 * second}},
+                  {crash_time, crash},
+                  {30 * second, NodeStopped{0, sessions, false}}});
+  };
+  EXPECT_EQ(violations(28 * second, 2, 0), 0U);
+  EXPECT_GT(violations(28 * second, 1, 0), 0U);
+  EXPECT_GT(violations(20 * second, 2, 0), 0U);
+  EXPECT_GT(violations(28 * second, 2, 1), 0U);
+}
+
 TEST(StopsEnd, a_node_that_stops_refuses_all_only_if_the_plan_makes_it) {
   const auto refusing = [](bool rare_branches, std::uint64_t sessions_left) {
     ClusterShape shape;

@@ -1,11 +1,13 @@
 // I33. A planned stop ends: within its time the node has sent everybody away, and leads nothing that another could. And
 // until then it serves them, if it needs no other for that. A node that stood still meanwhile, or whose disk did, has
 // an excuse, and one whose disk was full may refuse; and nothing is said of what it came to lead in that time, because
-// the others were cut off.
+// the others were cut off. A transfer needs one of the shard's two followers to catch up, so it is not required if two
+// other nodes crashed or were slow during the stop.
 #pragma once
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -21,6 +23,10 @@ class StopsEnd : public Invariant {
     if (const auto* hindered = std::get_if<NodeHindered>(&fact)) {
       Time& until = hindered_until_[hindered->node];
       until = std::max(until, at + hindered->length);
+      return;
+    }
+    if (const auto* crashed = std::get_if<NodeCrashed>(&fact)) {
+      crashed_at_[crashed->node] = at;
       return;
     }
     if (const auto* filled = std::get_if<DiskFilled>(&fact)) {
@@ -52,7 +58,8 @@ class StopsEnd : public Invariant {
                           " requests until it had");
     });
     const bool led_before = leads_since != leads_since_.end() && leads_since->second + excused < at;
-    check(stopped->sessions == 0 && (stopped->handed_over || !led_before), at, [&] {
+    const bool must_transfer = led_before && impaired_nodes(at - excused) < 2;
+    check(stopped->sessions == 0 && (stopped->handed_over || !must_transfer), at, [&] {
       return absl::StrCat("node ", stopped->node, " was to stop, and still has ", stopped->sessions, " sessions",
                           stopped->handed_over ? "" : ", and leads what another could");
     });
@@ -70,11 +77,21 @@ class StopsEnd : public Invariant {
       ++(is_refused ? refused : answered);
     }
   };
+  [[nodiscard]] std::size_t impaired_nodes(Time since) const {
+    std::set<std::uint32_t> nodes;
+    for (const auto* times : {&hindered_until_, &crashed_at_}) {
+      for (const auto& [node, time] : *times) {
+        if (time > since) nodes.insert(node);
+      }
+    }
+    return nodes.size();
+  }
   static constexpr Time excused = 4 * second;       // all of the stop
   static constexpr std::uint64_t refused_most = 3;  // where nothing is answered
   bool may_refuse_;
   std::map<std::uint32_t, Served> stopping_;
   std::map<std::uint32_t, Time> hindered_until_;
+  std::map<std::uint32_t, Time> crashed_at_;
   std::map<std::uint32_t, Time> full_until_;
   std::map<std::uint32_t, Time> leads_since_;  // the last shard that it came to lead
 };
