@@ -60,6 +60,14 @@ constexpr unsigned upload_restarts_max = 5;
 constexpr auto pause_max = std::chrono::seconds(8);
 constexpr std::chrono::milliseconds stop_looked_at(50);
 
+// The seconds without any traffic after which a request is abandoned. A proxy may have chosen a node that hangs, so the
+// first attempt leaves time for a retry. A retry waits longer, because replicating a large file can be slow.
+long stall_timeout_s(long patience_s, bool is_retry) {
+  constexpr long first_s = 12;  // a node that relays an upload responds within 10 s
+  constexpr long retry_s = 30;
+  return is_retry || patience_s < first_s + first_s / 2 ? std::max(patience_s, retry_s) : first_s;
+}
+
 // A reduced chunk size is remembered only for the day, because the operator may raise the proxy's limit.
 std::uint64_t current_day() {
   return static_cast<std::uint64_t>(std::time(nullptr)) / 86'400;
@@ -254,7 +262,7 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
   curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl, CURLOPT_CONNECTTIMEOUT, std::clamp(patience_s, 1L, 10L));
   curl_easy_setopt(curl, CURLOPT_LOW_SPEED_LIMIT, 1L);
-  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, std::max(patience_s, 30L));  // a majority may have to take it first
+  curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, stall_timeout_s(patience_s, failures_ > 0));
   if (!server.ca_file.empty()) curl_easy_setopt(curl, CURLOPT_CAINFO, server.ca_file.c_str());
   curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, take_field);
   curl_easy_setopt(curl, CURLOPT_HEADERDATA, &transport);

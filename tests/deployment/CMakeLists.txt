@@ -4,7 +4,7 @@ if(NOT wanted)
   return()
 endif()
 foreach(scenario forwarded_for proxy_protocol office relayed_upload faulty_proxy readiness new_addresses environment
-    certificate_days)
+    certificate_days hung_node)
   add_test(NAME deployment.${scenario} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/scenarios.py ${CMAKE_BINARY_DIR}/bin ${scenario})
   set_tests_properties(deployment.${scenario} PROPERTIES LABELS "release;deployment" TIMEOUT 400)
 endforeach()

@@ -21,6 +21,7 @@ from deployment import DAY, Deployment, wait_for  # noqa: E402
 
 PASSWORD = "correct horse battery staple"
 PROXY = "127.0.0.2"  # the source address of the requests that play a proxy
+PASS_UPGRADE = "proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection $http_connection;"
 UPGRADE = {"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
 
 
@@ -139,12 +140,12 @@ def relayed_upload(deploy):
 
 
 @contextlib.contextmanager
-def nginx(site, directives):
+def nginx(site, directives, upstreams=""):
     """Runs nginx in front of node 1, on the port of node 9."""
     folders = " ".join(f"{kind}_temp_path {site.root}/nginx;" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
     (site.root / "access").write_text("")
     (site.root / "nginx.conf").write_text(f"""daemon off; master_process off; pid {site.root}/nginx.pid; events {{}}
-        http {{ access_log {site.root}/access; {folders}
+        http {{ access_log {site.root}/access; {folders} {upstreams}
           server {{ listen {site.host}:7409; proxy_http_version 1.1; proxy_bind {PROXY}; {directives}
             location / {{ proxy_pass http://{site.host}:7401; }} }} }}""")
 
@@ -168,7 +169,6 @@ def failed_checks(site, node):
 
 
 def faulty_proxy(deploy):
-    upgrade = "proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection $http_connection;"
     with deploy() as site:
         site.start_and_register()
         report = site.root / "report"
@@ -177,24 +177,38 @@ def faulty_proxy(deploy):
         with nginx(site, ""):
             assert failed_checks(site, 9) == {"websocket", "body_limit", "forwarded_address"}
             assert "Upgrade" in site.user(9, "conversations", "--timeout", 3, code=3).stderr
-        with nginx(site, upgrade + "proxy_set_header X-Forwarded-For $remote_addr;") as access:
+        with nginx(site, PASS_UPGRADE + "proxy_set_header X-Forwarded-For $remote_addr;") as access:
             assert failed_checks(site, 9) == {"origin", "body_limit", "forwarded_address"}
             for _ in range(2):
                 site.user(9, "send", "ana", "--file", report)
             assert access().count('" 413 ') == 4, "one for the doctor, and three until the first file's chunks fit"
-        with nginx(site, upgrade + "client_max_body_size 1k;"):
+        with nginx(site, PASS_UPGRADE + "client_max_body_size 1k;"):
             assert "body size limit" in site.user(9, "send", "ana", "--file", report, code=1).stderr
-        with nginx(site, upgrade + f"location = /v1/uploads {{ proxy_pass http://{site.host}:7401; }}"
+        with nginx(site, PASS_UPGRADE + f"location = /v1/uploads {{ proxy_pass http://{site.host}:7401; }}"
                    "location /v1/uploads/ { return 404; }") as access:
             assert "keeps losing" in site.user(9, "send", "ana", "--file", report, code=1).stderr
             assert access().count("POST /v1/uploads") <= 6
             site.user(9, "send", "ana", "text is not blocked")
-        with nginx(site, upgrade + "location /v1/uploads { return 502; } location /v1/files { return 502; }") as access:
+        with nginx(site, PASS_UPGRADE + "location /v1/uploads { return 502; } location /v1/files { return 502; }") as access:
             site.user(9, "save", "ana", 1, "-o", site.root, "--timeout", 2, code=3)
             site.user(9, "send", "ana", "--file", report, "--timeout", 2, code=3)
             assert access().count('" 502 ') < 20
         site.restart(1, clock_shift=DAY)
         assert failed_checks(site, 1) == {"clock"}
+
+
+def hung_node(deploy):
+    """The proxy gives the first upload and download request to a node that accepts connections but never responds."""
+    with deploy() as site, socket.create_server((site.host, 7408)):
+        site.start_and_register()
+        servers = f"{{ server {site.host}:7408; server {site.host}:7401; }}"
+        routes = "location = /v1/uploads { proxy_pass http://up; } location /v1/files { proxy_pass http://down; }"
+        directives = f"{PASS_UPGRADE} proxy_set_header Host $http_host; {routes}"
+        with nginx(site, directives, f"upstream up {servers} upstream down {servers}") as access:
+            site.user(9, "send", "ana", "--file", __file__)
+            site.user(9, "save", "ana", 1, "-o", site.root)
+            assert (site.root / "scenarios.py").read_bytes() == pathlib.Path(__file__).read_bytes()
+            assert access().count('" 499 ') == 2, "the client abandons one request of each kind"
 
 
 def readiness(deploy):
