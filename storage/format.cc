@@ -104,4 +104,12 @@ std::string random_store_id() {
   return id;
 }
 
+absl::Status check_shards(const std::string& directory, const Format& format, ShardCount configured) {
+  if (format.shards.value == configured.value) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the store in ", directory, " has ", format.shards.value, " shards, but the configuration specifies ",
+      configured.value, ": the shard count cannot change after a cluster is created; set node.shards to ",
+      format.shards.value, " or remove the key"));
+}
+
 }  // namespace chasqui::storage

@@ -44,6 +44,8 @@ struct Format {
 
 // NotFound: there is none, the directory holds no store yet.
 [[nodiscard]] absl::StatusOr<Format> read_format(const std::string& directory);
+// Returns FailedPrecondition unless the store in `directory` has the configured number of shards.
+[[nodiscard]] absl::Status check_shards(const std::string& directory, const Format& format, ShardCount configured);
 absl::Status write_format(const std::string& directory, const Format& format);
 
 // 16 bytes of the system's generator.

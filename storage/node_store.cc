@@ -19,7 +19,7 @@ namespace chasqui::storage {
 namespace {
 
 bool exists(const std::string& path) {
-  struct stat info{};
+  struct stat info {};
   return ::lstat(path.c_str(), &info) == 0;
 }
 
@@ -47,12 +47,7 @@ absl::StatusOr<Format> open_format(const NodeStore::Options& options) {
     return made;
   }
   if (!format.ok()) return format.status();
-  if (format->shards.value != options.shards.value) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the store in ", options.directory, " has ", format->shards.value, " shards, but the configuration specifies ",
-        options.shards.value, ": the shard count cannot change after a cluster is created; set node.shards to ",
-        format->shards.value));
-  }
+  if (auto status = check_shards(options.directory, *format, options.shards); !status.ok()) return status;
   if (options.cluster && *options.cluster != format->cluster) {
     return absl::FailedPreconditionError(
         absl::StrCat("the store in ", options.directory, " belongs to another cluster: use another --data-dir"));
@@ -67,7 +62,7 @@ absl::Status check_wal(const std::string& directory, const LogEnds& ends) {
   std::string number = absl::StrCat(ends.wal_number);
   if (number.size() < 6) number.insert(0, 6 - number.size(), '0');
   const std::string path = absl::StrCat(directory, "/", number, ".log");
-  struct stat info{};
+  struct stat info {};
   if (::stat(path.c_str(), &info) != 0 || static_cast<std::uint64_t>(info.st_size) >= ends.wal_bytes) {
     return absl::OkStatus();
   }

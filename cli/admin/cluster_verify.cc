@@ -17,7 +17,10 @@ namespace {
 std::string describe_problem(const boost::json::object& problem) {
   const std::string kind = string_at(problem, "kind");
   const auto shard = [&] { return absl::StrCat("shard ", number_at(problem, "shard")); };
-  const auto node = [&] { return absl::StrCat("node ", number_at(problem, "process")); };
+  const auto node = [&] {
+    const std::uint64_t store = number_at(problem, "store");  // a node has one for each thread
+    return absl::StrCat("node ", number_at(problem, "process"), store > 1 ? absl::StrCat(", store-", store) : "");
+  };
   if (kind == "damaged_replica") return absl::StrCat(shard(), ": the replica on ", node(), " is damaged");
   if (kind == "unverified_replica") return absl::StrCat(shard(), ": the replica on ", node(), " could not be verified");
   if (kind == "shared_gap")

@@ -33,6 +33,7 @@
 #include "runtime/process/offline_check.h"
 #include "runtime/process/process.h"
 #include "runtime/process/process_nodes.h"
+#include "runtime/process/store_layout.h"
 #include "runtime/restore/commands.h"
 #include "runtime/telemetry/metrics.h"
 #include "storage/node_store.h"
@@ -128,6 +129,13 @@ absl::StatusOr<std::shared_ptr<TlsContext>> load_tls(const Config& config) {
   return tls;
 }
 
+// The data directory may be absent or unreadable where a configuration is checked, which is not an error.
+absl::Status check_stored_shards(const Config& config) {
+  const auto stored = find_stored_format(config.data_dir).value_or(std::nullopt);
+  if (config.shards == 0 || !stored) return absl::OkStatus();
+  return storage::check_shards(config.data_dir, *stored, ShardCount{static_cast<std::uint32_t>(config.shards)});
+}
+
 [[noreturn]] void stop_the_process(const absl::Status& status) {
   logging::log_fatal("the store has failed, so the server is exiting", status);
   _exit(storage::exit_code(status));
@@ -215,6 +223,8 @@ int run(Options& options) {
       return refuse(2, root.status());
   }
   if (options.check_config) {
+    // A node that has joined a cluster ignores node.shards.
+    if (absl::Status status = check_stored_shards(*config); !status.ok() && !member.ok()) return refuse(2, status);
     std::cout << "the configuration is good\n";
     return 0;
   }

@@ -5,6 +5,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -272,7 +273,11 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
   };
   const auto seen = std::make_shared<Seen>();
   const std::uint32_t shards = stores_[0]->format().shards.value;
-  const auto visit = [placement = placement_.get(), seen, shards](Reactor& reactor) {
+  std::set<ProcessId> linked{plan_.process};
+  for (const PeerProcess& other : plan_.others) {
+    if (!other.is_removed && exchange_->links().is_linked(other.process)) linked.insert(other.process);
+  }
+  const auto visit = [placement = placement_.get(), seen, shards, linked](Reactor& reactor) {
     for (std::uint32_t id = 0; id < placement->raft_groups({shards}); id++) {
       const ShardStanding standing = reactor.standing(ShardId(id));
       if (seen->is_first && id < shards) {
@@ -287,7 +292,8 @@ void ProcessNodes::tell_cluster(std::function<void(std::string)> done) {
       if (id < shards) seen->held_here++;
       seen->level = std::max(seen->level, standing.level);
       const auto whole = std::ranges::count_if(standing.replicas, [&](const ShardStanding::Replica& replica) {
-        return replica.keeps_up || standing.leader != reactor.node_id();  // only a leader knows
+        // Only the leader knows whether a reachable replica keeps up.
+        return standing.leader == reactor.node_id() ? replica.keeps_up : linked.contains(process_of(replica.node));
       });
       const std::size_t wanted = placement->replicas_of(ShardId(id)).size();
       if (static_cast<std::size_t>(whole) < wanted) {

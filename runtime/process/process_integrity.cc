@@ -15,16 +15,17 @@ boost::json::object problem_json(const VerificationStatus::Problem& problem) {
   using enum VerificationStatus::Problem::Kind;
   const std::uint64_t shard = problem.shard.value();
   const std::uint64_t process = process_of(problem.node).value();
+  const std::uint64_t store = problem.node.value() / node_step + 1;
   switch (problem.kind) {
     case DamagedReplica: return {{"kind", "damaged_replica"}, {"shard", shard}, {"process", process}};
     case UnverifiedReplica: return {{"kind", "unverified_replica"}, {"shard", shard}, {"process", process}};
     case SharedGap: return {{"kind", "shared_gap"}, {"shard", shard}, {"count", problem.count}};
     case UnavailableShard: return {{"kind", "unavailable_shard"}, {"shard", shard}};
-    case DamagedStore: return {{"kind", "damaged_store"}, {"process", process}};
-    case BadFiles: return {{"kind", "bad_files"}, {"process", process}, {"count", problem.count}};
+    case DamagedStore: return {{"kind", "damaged_store"}, {"process", process}, {"store", store}};
+    case BadFiles: return {{"kind", "bad_files"}, {"process", process}, {"store", store}, {"count", problem.count}};
     case UncheckedDisk: break;
   }
-  return {{"kind", "unchecked_disk"}, {"process", process}};
+  return {{"kind", "unchecked_disk"}, {"process", process}, {"store", store}};
 }
 
 }  // namespace

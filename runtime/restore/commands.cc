@@ -166,7 +166,8 @@ int run_command(int argc, const char* const* argv, const LoadConfig& load_config
   if (!status.ok()) job.result["error"] = std::string(status.message());
   if (job.args.json) std::puts(boost::json::serialize(job.result).c_str());
   if (status.ok()) return 0;
-  std::fprintf(stderr, "chasqui: %s\n", std::string(status.message()).c_str());
+  const char* program = run == &run_set_threads ? "chasquid" : "chasqui";
+  std::fprintf(stderr, "%s: %s\n", program, std::string(status.message()).c_str());
   return absl::IsInvalidArgument(status) ? 2 : 1;
 }
 

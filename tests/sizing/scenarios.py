@@ -183,6 +183,8 @@ def stored_shards(site):
     site.stop(1)
     site.shards = 5
     assert "set node.shards to 4" in failed_start(site, 1)
+    checked = site.run("chasquid", "--config", site.write_config(1), "--data-dir", site.data(1), "--check-config", code=2)
+    assert "set node.shards to 4" in checked.stderr
     site.shards = 0
     site.start_all()
     site.backup("create")
@@ -219,10 +221,22 @@ def shards_of_peers(site):
     wait_for("node 3 has caught up", is_whole)
 
     site.stop(2)
+    for node in (1, 3):
+        wait_for("followers count the missing replica too", lambda: site.admin(node, "cluster")["incomplete"] >= 4)
     (site.data(2) / "store").rename(site.data(2) / "store.damaged")
     site.start(2)
     wait_for("the quarantined store is rebuilt", lambda: site.is_repaired(2))
     assert site.texts(2) == site.texts(3) == texts
+
+
+def unreachable_stores(site):
+    site.founders, site.nodes_per_process = 3, 2
+    site.start_all()
+    site.cluster(1, "verify")
+    site.stop(3)
+    verified = site.cluster(1, "verify", code=1)
+    assert "node 3, store-2: " in verified.stdout
+    assert f"problems found: {len(verified.stdout.splitlines())}." in verified.stderr
 
 
 if __name__ == "__main__":
