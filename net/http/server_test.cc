@@ -178,6 +178,19 @@ TEST(ServerWebSocket, a_silent_session_is_pinged_and_one_that_does_not_answer_is
   EXPECT_EQ(echo.ask([](Server& s) { return s.sessions(); }), 1U);
 }
 
+TEST(ServerWebSocket, a_ping_leaves_time_for_the_keep_alive_of_the_client) {
+  Limits limits;
+  limits.ping_interval_ms = 750;
+  Echo echo{limits};
+  const auto begin = std::chrono::steady_clock::now();
+  RawClient client(echo.port());
+  ASSERT_EQ(client.upgrade(), "");
+  const auto ping = client.next_frame();
+  ASSERT_TRUE(ping.has_value());
+  EXPECT_EQ(ping->opcode, 9);
+  EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(799));
+}
+
 TEST(ServerWebSocket, too_many_pings_end_the_session) {
   Echo echo{Limits()};
   RawClient client(echo.port());

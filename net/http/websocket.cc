@@ -11,7 +11,16 @@ namespace chasqui {
 namespace asio = boost::asio;
 namespace websocket = boost::beast::websocket;
 
-namespace {}  // namespace
+namespace {
+
+// The clients send their own Ping after the default interval. The grace period lets it arrive first, so that an idle
+// session needs one exchange per interval instead of two.
+Duration ping_delay(const Limits& limits) {
+  const std::uint64_t slack_ms = std::max(limits.idle_timeout_ms, limits.ping_interval_ms) - limits.ping_interval_ms;
+  return ms(limits.ping_interval_ms + std::min(limits.ping_interval_ms, slack_ms) / 15);
+}
+
+}  // namespace
 
 WebSocketSession::WebSocketSession(Server& server, std::uint64_t number, const Address& address, Stream stream)
     : Connection(server, number, address),
@@ -54,7 +63,7 @@ void WebSocketSession::on_open(ErrorCode error) {
   is_open_ = true;
   stream().message_ended();
   server_.owner_.on_session_opened(id(), address());
-  server_.wake_at(*this, mono_now() + ms(server_.config_.limits.ping_interval_ms));
+  server_.wake_at(*this, mono_now() + ping_delay(server_.config_.limits));
   server_.wants_read(id());
 }
 
@@ -216,10 +225,10 @@ MonoTime WebSocketSession::check(MonoTime now) {
     return close_by_;
   }
   MonoTime next = earlier(dead, late);
-  const MonoTime ping_due = std::max(stream().heard(), pinged_) + ms(limits.ping_interval_ms);
+  const MonoTime ping_due = std::max(stream().heard(), pinged_) + ping_delay(limits);
   if (now >= ping_due) {
     ping(now);
-    return earlier(next, now + ms(limits.ping_interval_ms));
+    return earlier(next, now + ping_delay(limits));
   }
   return earlier(next, ping_due);
 }
