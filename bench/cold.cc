@@ -145,8 +145,7 @@ class Rounds {
     return value / base;
   }
 
-  void add_latency(const char* name, std::vector<double> Traffic::Latencies::* kind, unsigned permille,
-                   Report& report) {
+  void add_latency(const char* name, std::vector<double> Traffic::Latencies::*kind, unsigned permille, Report& report) {
     const double alone_ms = percentile(alone_.*kind, permille);
     const double with_cold_ms = percentile(with_cold_.*kind, permille);
     report[absl::StrCat("warm_", name, "_alone_ms")] = alone_ms;
@@ -198,7 +197,7 @@ absl::Status run(const Settings& settings) {
   CHASQUI_ASSIGN(reads, start_with_slow_reads(servers, folder.path()));
   Devices devices;
   CHASQUI_TRY(load_devices(folders.store, settings.population, servers, devices).status());
-  CHASQUI_TRY(devices.connect(Population::is_online));
+  CHASQUI_TRY(devices.connect(Population::is_online, std::chrono::seconds(settings.ramp_s)));
 
   Rounds rounds(settings, chats, *reads, devices);
   absl::Status status = rounds.run();

@@ -137,7 +137,7 @@ absl::Status measure_and_print(const Settings& settings, const std::string& stor
   Devices devices;
   CHASQUI_ASSIGN(groups, load_devices(store, settings.population, servers, devices));
 
-  CHASQUI_TRY(devices.connect(Population::is_online));
+  CHASQUI_TRY(devices.connect(Population::is_online, std::chrono::seconds(settings.ramp_s)));
 
   Traffic traffic(settings.traffic, settings.population, groups, devices);
   const std::size_t accepted = measure_costs(settings, servers, devices, traffic, report);

@@ -30,11 +30,14 @@ void Devices::add(const Servers& servers, const client::Credentials& user, const
       std::make_unique<LoadClient>(io_, servers.list(device), user, listener, LoadClient::Retry{}, journal));
 }
 
-absl::Status Devices::connect(const std::function<bool(std::size_t)>& is_selected) {
+absl::Status Devices::connect(const std::function<bool(std::size_t)>& is_selected, std::chrono::seconds ramp) {
   constexpr std::size_t connecting_max = 200;
   std::size_t next = 0;
+  const auto is_due = [&, start = std::chrono::steady_clock::now()] {
+    return std::chrono::steady_clock::now() - start >= ramp * (static_cast<double>(next) / static_cast<double>(size()));
+  };
   const auto start_more = [&] {
-    for (; next < size() && connecting_.size() < connecting_max; ++next) {
+    for (; next < size() && connecting_.size() < connecting_max && is_due(); ++next) {
       if (is_selected && !is_selected(next)) continue;
       connecting_.push_back(next);
       clients_[next]->start();

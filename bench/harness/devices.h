@@ -3,6 +3,7 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -32,7 +33,9 @@ class Devices {
   void set_listener(Listener listener) { listener_ = std::move(listener); }
 
   // Connects the selected devices (by default, all) a few at a time, and waits until they have synced.
-  [[nodiscard]] absl::Status connect(const std::function<bool(std::size_t)>& is_selected = {});
+  // The connections are spread evenly over at least `ramp`.
+  [[nodiscard]] absl::Status connect(const std::function<bool(std::size_t)>& is_selected = {},
+                                     std::chrono::seconds ramp = {});
   void disconnect();
 
   // Runs the event loop until `remaining` returns 0. Fails if the server refuses a message, or if the number does not

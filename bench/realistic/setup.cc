@@ -18,6 +18,7 @@ void add_setup_options(CLI::App& app, Setup& setup) {
              "Connected devices; a quarter as many are offline");
   add_number(app, "--conversations", setup.population.direct_chats, 1, 100'000'000,
              "Direct conversations in the store");
+  add_number(app, "--ramp", setup.ramp_s, 0, 600, "Seconds over which the devices connect");
   app.add_option("--store", setup.store, "Keep the filled store in this directory, or reuse the one there");
   app.add_option("--folder", setup.folder, "Directory for temporary server data")->check(CLI::ExistingDirectory);
   app.add_flag("--json", setup.json, "Print one JSON object");

@@ -16,6 +16,9 @@ struct Setup {
   Servers::Options servers{.cache_mib = 64};
   std::string store;   // empty: a temporary one
   std::string folder;  // the parent of the temporary folder
+  // A device pings after 30 s of silence. Devices that connect in less time send their pings in waves, which then
+  // determine the p99 latency.
+  std::size_t ramp_s = 30;
   bool cold_page_cache = false;
   bool json = false;
 };

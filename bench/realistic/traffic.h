@@ -46,7 +46,7 @@ class Traffic {
     Latencies* latencies = nullptr;  // receives this message's latencies
   };
   struct Options {
-    std::size_t messages_per_s = 1000;
+    std::size_t messages_per_s = 200;
     std::size_t group_percent = 20;
     bool has_typing = true;  // and presence
     // If set, replaces the uniform choice of a chat when a message is planned. nullopt skips the message.
