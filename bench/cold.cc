@@ -145,7 +145,8 @@ class Rounds {
     return value / base;
   }
 
-  void add_latency(const char* name, std::vector<double> Traffic::Latencies::*kind, unsigned permille, Report& report) {
+  void add_latency(const char* name, std::vector<double> Traffic::Latencies::* kind, unsigned permille,
+                   Report& report) {
     const double alone_ms = percentile(alone_.*kind, permille);
     const double with_cold_ms = percentile(with_cold_.*kind, permille);
     report[absl::StrCat("warm_", name, "_alone_ms")] = alone_ms;

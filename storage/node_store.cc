@@ -19,7 +19,7 @@ namespace chasqui::storage {
 namespace {
 
 bool exists(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   return ::lstat(path.c_str(), &info) == 0;
 }
 
@@ -62,7 +62,7 @@ absl::Status check_wal(const std::string& directory, const LogEnds& ends) {
   std::string number = absl::StrCat(ends.wal_number);
   if (number.size() < 6) number.insert(0, 6 - number.size(), '0');
   const std::string path = absl::StrCat(directory, "/", number, ".log");
-  struct stat info {};
+  struct stat info{};
   if (::stat(path.c_str(), &info) != 0 || static_cast<std::uint64_t>(info.st_size) >= ends.wal_bytes) {
     return absl::OkStatus();
   }
