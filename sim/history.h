@@ -409,6 +409,10 @@ struct HeartbeatLeft {  // reported only after healing, and only if all nodes ru
   ShardId shard;
   RaftIndex last;  // committed entry
 };
+struct ApiQueryLeft {  // for another node's shard; reported under the same conditions
+  std::uint32_t node = 0;
+  ShardId shard;
+};
 struct AskRepeated {  // a node asks a leader again for what it has asked before
   std::uint32_t node = 0;
   std::uint64_t id = 0;
@@ -703,7 +707,7 @@ using FactKinds = std::variant<
     ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost, ShardPlaced, GroupChanged,
     ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped, AccountCallMade, AccountCallAnswered,
     AccountRowFound, InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled,
-    ShardRowsFound, PushServiceCalled, ChatObserved, HeartbeatLeft>;
+    ShardRowsFound, PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;

@@ -23,6 +23,7 @@ void PeerTap::frame_out(const std::string& bytes, std::vector<Fact>& facts) {
   }
   for (const peer::Ask& ask : frame_.asks().asks()) {
     if (ask.id() == 0) continue;
+    if (reports_heartbeats_ && ask.has_api()) facts.push_back(ApiQueryLeft{node_, ShardId(ask.shard())});
     const std::uint64_t times = ++asked_[ask.id()];
     if (times > 1) facts.push_back(AskRepeated{node_, ask.id(), times});
     if (asked_.size() > asked_most) asked_.erase(asked_.begin());

@@ -160,6 +160,20 @@ TEST(AddedWillingly, who_has_blocked_an_admin_is_not_added_by_them_but_may_ask_t
   EXPECT_EQ(after({create, link, join, admit, add}), 0U);
 }
 
+TEST(Quiescence, only_a_shard_that_is_queried_may_keep_sending_heartbeats) {
+  const auto violations = [](ShardId queried) {
+    Judge judge(second, {53}, Sight::All, Limits(), 1, ClusterShape{{0, 1, 2}, {{0, 1, 2}}});
+    judge.see(second, Settled{});
+    for (Time at = second; at < 12 * second; at += 100 * millisecond) {
+      judge.see(at, HeartbeatLeft{0, ShardId(1), RaftIndex(5)});
+      judge.see(at, ApiQueryLeft{1, queried});
+    }
+    return judge.finish(12 * second, Ending::Over).violations.size();
+  };
+  EXPECT_EQ(violations(ShardId(1)), 0U);
+  EXPECT_GT(violations(ShardId(2)), 0U);
+}
+
 TEST(StopsEnd, a_node_that_stops_has_nobody_left_and_leads_nothing_unless_it_was_hindered) {
   EXPECT_EQ(found(33, {}, {{30 * second, NodeStopped{0, 0, true}}}), 0U);
   EXPECT_GT(found(33, {}, {{30 * second, NodeStopped{0, 2, true}}}), 0U);

@@ -1,4 +1,5 @@
 // I53. Once a cluster has healed and settled, a shard whose log does not grow stops sending Raft heartbeats.
+// A read needs a lease, so a shard is not idle while background jobs such as the retention sweep query it.
 // I22 checks that quiesced shards still fail over in time, and I16 that they serve no stale reads.
 #pragma once
 
@@ -19,6 +20,7 @@ class Quiescence : public Invariant {
 
   void see(Time at, const Fact& fact) override {
     if (std::holds_alternative<Settled>(fact)) is_settled_ = true;
+    if (const auto* query = std::get_if<ApiQueryLeft>(&fact)) series_.erase(query->shard);
     const auto* heartbeat = std::get_if<HeartbeatLeft>(&fact);
     if (heartbeat == nullptr || !is_settled_) return;
     Series& series = series_[heartbeat->shard];
