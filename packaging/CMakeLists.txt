@@ -104,7 +104,7 @@ if(wanted)
   add_test(NAME packages.from_git COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check ${CMAKE_BINARY_DIR} from-git
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(packages.from_git PROPERTIES LABELS "release;packages" TIMEOUT 900 RUN_SERIAL ON)
-  add_test(NAME packages.rocksdb COMMAND ${CMAKE_SOURCE_DIR}/tests/package/rocksdb)
+  add_test(NAME packages.rocksdb COMMAND ${CMAKE_SOURCE_DIR}/tests/deployment/package/rocksdb)
   set_tests_properties(packages.rocksdb PROPERTIES LABELS "release;packages" TIMEOUT 120)
   add_test(NAME packages.alerts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/prometheus/check ${CMAKE_BINARY_DIR}
     WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})

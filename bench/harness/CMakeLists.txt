@@ -1,2 +1,2 @@
-# What benches and end-to-end tests share: a real server as a child, devices by the hundred, figures of the machine.
-chasqui_library(bench_harness DEPS client_transport core_client core_base PkgConfig::SODIUM)
+# What the benchmarks share: devices by the hundred, and figures of the machine.
+chasqui_library(bench_harness DEPS test_harness client_transport core_client core_base PkgConfig::SODIUM)

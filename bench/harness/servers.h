@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "bench/harness/server_process.h"
+#include "tests/harness/server_process.h"
 #include "net/client/server_list.h"
 
 namespace chasqui::bench {

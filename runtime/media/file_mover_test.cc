@@ -24,7 +24,7 @@
 namespace chasqui::file_mover_test {
 namespace {
 
-// In memory; how S3 is spoken is tested against a server (tests/interop/objects.mjs).
+// In memory; how S3 is spoken is tested against a server (tests/media/objects.mjs).
 class Objects final : public ObjectStore {
  public:
   std::map<std::string, std::string> all;

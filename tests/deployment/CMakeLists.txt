@@ -1,4 +1,4 @@
-# Real processes with forwarded addresses, relayed uploads and changing addresses. tests/proxy runs real proxies.
+# Real processes with forwarded addresses, relayed uploads and changing addresses. proxy/ runs real proxies.
 chasqui_wanted(wanted deployment release)
 if(NOT wanted)
   return()

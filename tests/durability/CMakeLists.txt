@@ -3,8 +3,6 @@ chasqui_wanted(wanted durability release)
 if(NOT wanted)
   return()
 endif()
-add_library(shifted_clock MODULE shifted_clock.cc)
-set_target_properties(shifted_clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 chasqui_needs(chasquid chasqui shifted_clock)
 
 function(durability_test name script)
@@ -17,3 +15,8 @@ foreach(scenario check_and_verify repair_from_memory identity_files background_r
     repair_in_a_grown_cluster file_lost_everywhere standalone_clock cluster_clock purge deleted_group)
   durability_test(${scenario} scenarios.py ${scenario})
 endforeach()
+
+# This test needs real load, so it runs in the release build. `sim` comes first because its histories use the core's IDs.
+chasqui_test(e2e_kill9_test SOURCES kill9_test.cc DEPS sim runtime test_harness Boost::json util LABELS e2e release
+  TIMEOUT 300 SERIAL)
+add_dependencies(e2e_kill9_test chasquid chasqui chasqui-sim)

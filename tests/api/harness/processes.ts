@@ -4,10 +4,10 @@ import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import * as environment from '../../proxy/environment.mjs';
+import * as environment from '../../deployment/proxy/environment.mjs';
 
-export { end, freePort } from '../../interop/processes.mjs';
-export { timeoutMs, untilOk } from '../../proxy/environment.mjs';
+export { end, freePort } from '../../media/processes.mjs';
+export { timeoutMs, untilOk } from '../../deployment/proxy/environment.mjs';
 
 type Falsy = false | undefined | null | '' | 0;
 

@@ -3,7 +3,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 
-// A TCP port of loopback that stays ours until this process ends: see free_port in bench/harness/server_process.h.
+// A TCP port of loopback that stays ours until this process ends: see free_port in tests/harness/server_process.h.
 export async function freePort(): Promise<number> {
   for (let attempts = 0; attempts < 1000; attempts++) {
     const port = randomInt(20_000, 32_768);

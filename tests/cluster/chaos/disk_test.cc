@@ -1,0 +1,146 @@
+// Disks that fail, fill up, hang or are slow, one node at a time, under load: the node stops rather than forget, or the
+// others go on without it; nothing accepted is lost.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "tests/cluster/chaos/cluster.h"
+#include "tests/cluster/chaos/faults.h"
+
+namespace chasqui::cluster::disk_test {
+namespace {
+
+using std::chrono::seconds;
+constexpr std::size_t devices = 30;
+
+class FaultyDisk : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    cluster_.start_all();
+    ASSERT_FALSE(HasFailure());
+    const auto users = cluster_.provision(devices);
+    ASSERT_EQ(users.size(), devices);
+    phones_.add(users, [&](std::size_t i) { return cluster_.urls(i % cluster_.size()); });
+    ASSERT_TRUE(phones_.run_until([&] { return phones_.all_connected(); }, seconds(20))) << phones_.what_is_missing();
+    phones_.begin_load();
+    phones_.run_for(seconds(1));
+  }
+  void finish() {
+    phones_.settle();
+    phones_.check_both_sides();
+    phones_.judge();
+    EXPECT_FALSE(HasFailure()) << cluster_.last_words();
+  }
+  // Of what was accepted since then, in ascending order.
+  [[nodiscard]] std::vector<milliseconds> waits_since(Clock::time_point moment) const {
+    std::vector<milliseconds> waits;
+    for (const Ticked& tick : phones_.ticked()) {
+      if (tick.accepted > moment) waits.push_back(tick.pause());
+    }
+    std::sort(waits.begin(), waits.end());
+    return waits;
+  }
+
+  bench::TemporaryFolder folder_;
+  Cluster cluster_{folder_.path(), with_faulty_disks(Cluster::on_loopback(3))};
+  Phones phones_{history_path(::testing::UnitTest::GetInstance()->current_test_info()->name()),
+                 "tests/cluster/chaos/disk_test.cc"};
+  Chaos chaos_{cluster_, phones_, environment("CHASQUI_SEED", 1)};
+  DiskTrouble disks_{cluster_, phones_, chaos_};
+};
+
+TEST_F(FaultyDisk, a_sync_that_fails_once_ends_the_process_with_74_it_stays_down_and_nothing_is_lost) {
+  for (std::size_t i = 0; i < 9; ++i) {
+    const std::size_t place = i % cluster_.size();
+    phones_.run_for(milliseconds(chaos_.draw(0, 1'500)));
+    disks_.fail_a_sync(place);
+    if (i < 3) {  // whoever starts it again without a look is refused
+      cluster_.node(place).spawn();
+      disks_.must_end(place, "started as it is");
+      EXPECT_EQ(cluster_.node(place).exit_code(), 74);
+      EXPECT_NE(cluster_.node(place).last_words(1'000).find("has failed before"), std::string::npos)
+          << cluster_.node(place).last_words();
+    }
+    disks_.take_back(place);
+    ASSERT_FALSE(HasFailure()) << "failure " << i + 1 << "\n" << cluster_.last_words();
+  }
+  finish();
+}
+
+TEST_F(FaultyDisk, a_write_that_fails_ends_the_process_with_74_and_nothing_is_lost) {
+  for (std::size_t place = 0; place < cluster_.size(); ++place) {
+    NodeProcess& node = cluster_.node(place);
+    node.disk().fail_writes(EIO, 1);
+    disks_.must_end(place, "a write fails");
+    EXPECT_EQ(node.exit_code(), 74) << node.last_words();
+    EXPECT_TRUE(std::filesystem::exists(disks_.suspect(place))) << node.last_words();
+    EXPECT_EQ(node.disk().writes_failed(), 1U) << "it wrote on";
+    disks_.take_back(place);
+    ASSERT_FALSE(HasFailure()) << cluster_.last_words();
+  }
+  finish();
+}
+
+// Free space is watched so that this is not met (R17); where it is met all the same, the store is no suspect.
+TEST_F(FaultyDisk, a_disk_without_room_ends_the_process_which_comes_back_when_there_is_room) {
+  for (std::size_t place = 0; place < cluster_.size(); ++place) {
+    NodeProcess& node = cluster_.node(place);
+    node.disk().fail_writes(ENOSPC, 1'000'000'000);
+    disks_.must_end(place, "no room");
+    EXPECT_NE(node.exit_code(), 0) << node.last_words();
+    EXPECT_NE(node.exit_code(), 74) << node.last_words();
+    EXPECT_FALSE(std::filesystem::exists(disks_.suspect(place))) << node.last_words();
+    phones_.run_for(seconds(1));
+    node.disk().heal();
+    chaos_.start(place);
+    chaos_.wait_until_ready(place);
+    ASSERT_FALSE(HasFailure()) << cluster_.last_words();
+  }
+  finish();
+}
+
+// Who sends into a shard that the slow node leads waits with it, a third of all, until it hands its shards over since
+// something has waited for 2 s. The others do not notice.
+TEST_F(FaultyDisk, slow_syncs_of_one_node_slow_only_those_whose_shards_it_leads) {
+  for (const std::uint32_t delay_ms : {200U, 500U, 1'000U, 2'000U}) {
+    for (std::size_t place = 0; place < cluster_.size(); ++place) {
+      const auto begin = Clock::now();
+      disks_.slow(place, delay_ms, seconds(6));
+      const std::vector<milliseconds> waits = waits_since(begin);
+      ASSERT_GT(waits.size(), devices * 6) << "node " << place + 1 << ", " << delay_ms << " ms";
+      const milliseconds half = waits[waits.size() / 2];
+      std::printf("syncs of node %zu take %u ms: %zu accepted in 6 s, p50 %lld ms, longest %lld ms\n", place + 1,
+                  delay_ms, waits.size(), static_cast<long long>(half.count()),
+                  static_cast<long long>(waits.back().count()));
+      EXPECT_LT(half, milliseconds(500)) << "node " << place + 1 << ", " << delay_ms << " ms";
+      EXPECT_LT(waits.back(), seconds(8)) << "node " << place + 1 << ", " << delay_ms << " ms";
+      EXPECT_GT(cluster_.node(place).disk().syncs_delayed(), 0U);
+      EXPECT_TRUE(cluster_.node(place).is_running()) << cluster_.node(place).last_words();
+      phones_.run_for(seconds(2));
+    }
+  }
+  finish();
+}
+
+TEST_F(FaultyDisk, a_disk_that_hangs_ends_its_process_within_half_a_minute_and_the_others_go_on) {
+  NodeProcess& node = cluster_.node(1);
+  const auto begin = Clock::now();
+  node.disk().delay_syncs(120'000);
+  phones_.note(1, "syncs hang");
+  EXPECT_TRUE(phones_.run_until([&] { return !node.is_running(); }, seconds(32))) << node.last_words();
+  phones_.note(1, "stopped");
+  EXPECT_EQ(node.exit_code(), 74) << node.last_words();
+  const std::vector<milliseconds> waits = waits_since(begin);
+  ASSERT_GT(waits.size(), devices * 10) << "the others went on";
+  EXPECT_LT(waits.back(), seconds(5)) << "it hands over after 2 s";
+  disks_.take_back(1);
+  finish();
+}
+
+}  // namespace
+}  // namespace chasqui::cluster::disk_test

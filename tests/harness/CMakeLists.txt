@@ -1,0 +1,4 @@
+add_library(test_harness STATIC EXCLUDE_FROM_ALL server_process.cc)
+target_link_libraries(test_harness PUBLIC chasqui_options client_transport core_client PRIVATE chasqui_warnings)
+chasqui_unity(test_harness)
+chasqui_cold(test_harness)

@@ -1,0 +1,11 @@
+# Libraries that a test loads into a program with LD_PRELOAD.
+chasqui_wanted(wanted release)
+if(NOT wanted)
+  return()
+endif()
+foreach(name faulty_disk killed_at_rename shifted_clock)
+  add_library(${name} MODULE EXCLUDE_FROM_ALL ${name}.cc)
+  target_link_libraries(${name} PRIVATE ${CMAKE_DL_LIBS})
+  set_target_properties(${name} PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+endforeach()
+target_link_libraries(faulty_disk PRIVATE chasqui_options chasqui_warnings)
