@@ -26,7 +26,7 @@
 #include "bench/harness/load_client.h"
 #include "bench/harness/main.h"
 #include "bench/harness/servers.h"
-#include "bench/harness/slow_line.h"
+#include "tests/harness/fault_proxy.h"
 
 namespace chasqui::bench::storm {
 namespace {
@@ -52,6 +52,13 @@ struct Person {
   bool is_current = true;
 };
 
+// Each has a process of its own, because a session takes two of the proxy's limited file descriptors.
+struct SlowLine {
+  explicit SlowLine(const std::string& port) : route(proxy.open("127.0.0.1:" + port)) {}
+  e2e::FaultProxy proxy;
+  e2e::FaultProxy::Route route;
+};
+
 class Storm {
  public:
   Storm(const Settings& settings, Servers& servers, const std::vector<client::Credentials>& users)
@@ -59,8 +66,7 @@ class Storm {
     if (settings.delay_ms != 0) {
       const std::size_t lines = servers.size() * (users.size() / 5000 + 1);
       for (std::size_t i = 0; i < lines; ++i) {
-        const unsigned long port = std::stoul(servers.list(i % servers.size()).current().port);
-        lines_.push_back(std::make_unique<SlowLine>(static_cast<std::uint16_t>(port)));
+        lines_.push_back(std::make_unique<SlowLine>(servers.list(i % servers.size()).current().port));
       }
     }
     // As core/client does by itself.
@@ -95,7 +101,8 @@ class Storm {
     std::vector<std::uint64_t> cpu_us;
     for (std::size_t i = 0; i < servers_.size(); ++i) cpu_us.push_back(servers_.at(i).cpu_us());
     const std::uint64_t own_us = own_cpu_us();
-    for (const auto& line : lines_) line->set_round_trip(milliseconds(static_cast<std::int64_t>(settings_.delay_ms)));
+    const e2e::LinkFault one_way{.delay_ms = static_cast<std::uint32_t>(settings_.delay_ms / 2), .connects_late = true};
+    for (const auto& line : lines_) line->proxy.set(line->route, e2e::FaultProxy::Direction::Both, one_way);
     const std::uint64_t connections_before = connections_so_far();
     cut_at_ = Clock::now();
     if (settings_.kill) {
@@ -137,13 +144,13 @@ class Storm {
     if (lines_.empty()) return servers_.list(first);
     std::string urls;
     for (std::size_t i = 0; i < servers_.size(); ++i) {
-      absl::StrAppend(&urls, i == 0 ? "" : ",", "http://127.0.0.1:", lines_[(first + i) % lines_.size()]->port());
+      absl::StrAppend(&urls, i == 0 ? "" : ",", "http://", lines_[(first + i) % lines_.size()]->route.address);
     }
     return *net::parse_servers(urls);
   }
   [[nodiscard]] std::uint64_t connections_so_far() const {
     std::uint64_t all = 0;
-    for (const auto& line : lines_) all += line->connections();
+    for (const auto& line : lines_) all += line->proxy.connections();
     return all;
   }
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "tests/harness/server_process.h"
 #include "net/client/server_list.h"
+#include "tests/harness/server_process.h"
 
 namespace chasqui::bench {
 

@@ -253,15 +253,9 @@ TEST_F(TypedByPeople, the_authority_of_the_login_is_remembered) {
   const std::string tls = folder.path() + "/tls";
   std::filesystem::create_directories(tls);
   ASSERT_TRUE(::chasqui::testing::make_certificate(tls));
-  const std::string config =
-      save("chasquid.toml", absl::StrCat("[tls]\ncertificate = \"", tls, "/cert.pem\"\nkey = \"", tls, "/key.pem\"\n"));
-  const Program secure(
-      {CHASQUI_BIN_DIR "/chasquid", "--config", config, "--data-dir", tls + "/data", "--listen", "127.0.0.1:0"});
-  std::string address;
-  for (int i = 0; i < 500 && address.empty(); ++i) {
-    std::ifstream listen(tls + "/data/listen");
-    if (!std::getline(listen, address)) ::usleep(20'000);
-  }
+  bench::ServerProcess secure(CHASQUI_BIN_DIR "/chasquid", tls + "/data", "default", tls_config(tls));
+  ASSERT_TRUE(secure.start().ok());
+  const std::string address = "127.0.0.1:" + secure.endpoint().port;
   const auto carla = [&](std::vector<std::string> rest) {
     rest.insert(rest.begin(), {CHASQUI_BIN_DIR "/chasqui", "--home", folder.path() + "/carla", "--timeout", "5"});
     return run(rest);

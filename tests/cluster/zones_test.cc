@@ -56,7 +56,8 @@ TEST_F(Zones, a_process_with_other_zones_is_refused_and_none_changes_its_own) {
   rewrite(4, "callao", "lima");
   move_first_to_cusco(4);
   start(4);
-  EXPECT_NE(servers[3]->wait(), 0);
+  ASSERT_TRUE(eventually([&] { return !servers[3]->is_running(); }, 60'000));
+  EXPECT_GT(servers[3]->exit_code(), 0);
   EXPECT_TRUE(logs(4, "was created with the zones 1,2,3;4;5, but cluster.peers has the zones 1,4;2,3;5")) << log(4);
 }
 

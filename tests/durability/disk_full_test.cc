@@ -17,9 +17,9 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "tests/harness/server_process.h"
 #include "tests/harness/program.h"
 #include "tests/harness/raw_session.h"
+#include "tests/harness/server_process.h"
 
 namespace chasqui {
 namespace {

@@ -24,9 +24,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/harness/load_client.h"
-#include "tests/harness/server_process.h"
 #include "core/base/digest.h"
 #include "tests/harness/history_record.h"
+#include "tests/harness/server_process.h"
 
 namespace chasqui::e2e {
 namespace {
@@ -271,7 +271,8 @@ class Kill9 : public testing::Test {
 
   bench::TemporaryFolder folder_;
   bench::ServerProcess server_{CHASQUI_BIN_DIR "/chasquid", folder_.path() + "/data", "bench"};
-  HistoryRecord record_{record_path(), std::chrono::nanoseconds(settle_bound).count(), "tests/durability/kill9_test.cc"};
+  HistoryRecord record_{record_path(), std::chrono::nanoseconds(settle_bound).count(),
+                        "tests/durability/kill9_test.cc"};
   boost::asio::io_context io_{1};
   boost::asio::steady_timer timer_{io_};
   bool sending_ = false;

@@ -11,10 +11,16 @@
 #include <string>
 #include <vector>
 
-#include "tests/harness/server_process.h"
 #include "tests/harness/program.h"
+#include "tests/harness/server_process.h"
 
 namespace chasqui::e2e {
+
+// The configuration of a server that uses the files that make_certificate() writes into `folder`.
+inline std::string tls_config(const std::string& folder) {
+  return "listen = \"127.0.0.1:0\"\n[tls]\ncertificate = \"" + folder + "/cert.pem\"\nkey = \"" + folder +
+         "/key.pem\"\n";
+}
 
 class ChasquiWorld : public ::testing::Test {
  protected:

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "tests/harness/server_process.h"
 #include "tests/harness/program.h"
+#include "tests/harness/server_process.h"
 
 namespace chasqui::e2e {
 
@@ -44,9 +44,10 @@ class ClusterWorld : public ::testing::Test {
     servers.resize(count);
   }
   void start(std::uint64_t node) {
-    servers[node - 1] = std::make_unique<Program>(
-        std::vector<std::string>{CHASQUI_BIN_DIR "/chasquid", "--config", directory(node) + "/chasquid.toml",
-                                 "--data-dir", directory(node) + "/data", "--limits", "bench"});
+    servers[node - 1] =
+        std::make_unique<bench::ServerProcess>(CHASQUI_BIN_DIR "/chasquid", directory(node) + "/data", "bench");
+    servers[node - 1]->use_config_file();
+    ASSERT_TRUE(servers[node - 1]->spawn().ok());
   }
   [[nodiscard]] bool is_ready(std::uint64_t node, int timeout_ms = 30'000) const {
     return eventually([&] { return std::filesystem::exists(directory(node) + "/data/listen"); }, timeout_ms);
@@ -63,10 +64,10 @@ class ClusterWorld : public ::testing::Test {
   [[nodiscard]] std::string directory(std::uint64_t node) const { return absl::StrCat(folder.path(), "/node-", node); }
   // What it has written to its log so far.
   [[nodiscard]] std::string log(std::uint64_t node) const {
-    return servers[node - 1] ? servers[node - 1]->errors_so_far() : "it does not run";
+    return servers[node - 1] ? servers[node - 1]->log() : "it does not run";
   }
   [[nodiscard]] std::string stats(std::uint64_t node) const {
-    return run({CHASQUI_BIN_DIR "/chasquid", "admin", "--data-dir", directory(node) + "/data", "stats"}).out;
+    return servers[node - 1] ? servers[node - 1]->stats() : "";
   }
   [[nodiscard]] std::string url(std::uint64_t node) const {
     return absl::StrCat("http://127.0.0.1:", client_ports[node - 1]);
@@ -108,7 +109,7 @@ class ClusterWorld : public ::testing::Test {
   bench::TemporaryFolder folder;
   std::vector<std::uint16_t> client_ports;
   std::vector<std::uint16_t> peer_ports;
-  std::vector<std::unique_ptr<Program>> servers;  // node - 1
+  std::vector<std::unique_ptr<bench::ServerProcess>> servers;  // node - 1
 };
 
 }  // namespace chasqui::e2e

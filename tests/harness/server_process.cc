@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -10,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -47,6 +49,14 @@ std::string read_text(const std::string& path) {
   std::stringstream text;
   text << file.rdbuf();
   return text.str();
+}
+
+// A null-terminated array for execve(), which points into `texts`.
+std::vector<char*> c_strings(std::vector<std::string>& texts) {
+  std::vector<char*> pointers;
+  for (std::string& text : texts) pointers.push_back(text.data());
+  pointers.push_back(nullptr);
+  return pointers;
 }
 
 sockaddr_in loopback(std::uint16_t port) {
@@ -132,8 +142,10 @@ TemporaryFolder::~TemporaryFolder() {
 ServerProcess::ServerProcess(std::string program, std::string data_dir, std::string limits, std::string config)
     : program_(std::move(program)),
       data_dir_(std::move(data_dir)),
+      folder_(std::filesystem::path(data_dir_).parent_path().string()),
       limits_(std::move(limits)),
-      config_(std::move(config)) {
+      config_(std::move(config)),
+      has_config_file_(!config_.empty()) {
   endpoint_.host = "127.0.0.1";
 }
 
@@ -150,21 +162,21 @@ absl::Status ServerProcess::start() {
 
 absl::Status ServerProcess::spawn() {
   std::error_code ignored;
-  std::filesystem::create_directories(data_dir_, ignored);
+  std::filesystem::create_directories(folder_, ignored);
   std::filesystem::remove(data_dir_ + "/listen", ignored);
-  if (config_.empty() && endpoint_.port.empty()) endpoint_.port = absl::StrCat(free_port());
-  const std::string listen = absl::StrCat("127.0.0.1:", endpoint_.port);
-  const std::string config_path = data_dir_ + "/../chasquid.toml";
-  if (!config_.empty()) std::ofstream(config_path) << config_;
-  // The address of one that has a configuration is its own.
-  const std::array<const char*, 8> words{program_.c_str(),
-                                         "--data-dir",
-                                         data_dir_.c_str(),
-                                         "--limits",
-                                         limits_.c_str(),
-                                         config_.empty() ? "--listen" : "--config",
-                                         config_.empty() ? listen.c_str() : config_path.c_str(),
-                                         nullptr};
+  std::vector<std::string> words{program_, "--data-dir", data_dir_, "--limits", limits_};
+  if (has_config_file_) {  // The file then sets the address.
+    words.insert(words.end(), {"--config", folder_ + "/chasquid.toml"});
+    if (!config_.empty()) std::ofstream(words.back()) << config_;
+  } else {
+    if (endpoint_.port.empty()) endpoint_.port = absl::StrCat(free_port());
+    words.insert(words.end(), {"--listen", "127.0.0.1:" + endpoint_.port});
+  }
+  std::vector<std::string> variables = environment_;
+  for (char** variable = environ; *variable != nullptr; ++variable) variables.emplace_back(*variable);
+  const std::vector<char*> arguments = c_strings(words);
+  const std::vector<char*> environment = c_strings(variables);
+  earlier_log_bytes_ = read_text(log_path()).size();
   const std::string log = log_path();
   const pid_t parent = ::getpid();
   pid_ = ::fork();
@@ -173,12 +185,16 @@ absl::Status ServerProcess::spawn() {
     // A child of a program that was killed goes as well.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (::getppid() != parent) ::_exit(127);
+    if (!network_namespace_.empty()) {
+      const int network = ::open(network_namespace_.c_str(), O_RDONLY | O_CLOEXEC);
+      if (network < 0 || ::setns(network, CLONE_NEWNET) != 0) ::_exit(126);
+    }
     const int fd = ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
     if (fd >= 0) {
       ::dup2(fd, STDOUT_FILENO);
       ::dup2(fd, STDERR_FILENO);
     }
-    ::execv(program_.c_str(), const_cast<char* const*>(words.data()));
+    ::execve(program_.c_str(), arguments.data(), environment.data());
     ::_exit(127);
   }
   return absl::OkStatus();
@@ -212,6 +228,28 @@ absl::Status ServerProcess::wait_until_ready() {
   return absl::DeadlineExceededError(absl::StrCat(program_, " is not ready after 30 s:\n", read_text(log_path())));
 }
 
+void ServerProcess::signal(int number) {
+  if (!has_ended()) ::kill(pid_, number);
+}
+
+bool ServerProcess::has_become_ready() {
+  return !has_ended() && std::filesystem::exists(data_dir_ + "/listen");
+}
+
+int ServerProcess::exit_code() const {
+  return WIFEXITED(exit_status_) ? WEXITSTATUS(exit_status_) : -1;
+}
+
+std::string ServerProcess::log() const {
+  const std::string all = read_text(log_path());
+  return all.substr(std::min(earlier_log_bytes_, all.size()));
+}
+
+std::string ServerProcess::log_tail(std::size_t bytes_max) const {
+  const std::string all = read_text(log_path());
+  return all.substr(all.size() - std::min(bytes_max, all.size()));
+}
+
 void ServerProcess::kill_9() {
   if (has_ended()) return;
   ::kill(pid_, SIGKILL);
@@ -225,7 +263,7 @@ absl::Status ServerProcess::stop() {
   const auto until = Clock::now() + std::chrono::seconds(10);
   while (Clock::now() < until) {
     if (has_ended()) {
-      if (WIFEXITED(exit_status_) && WEXITSTATUS(exit_status_) == 0) return absl::OkStatus();
+      if (exit_code() == 0) return absl::OkStatus();
       return absl::InternalError(absl::StrCat("the server ended badly:\n", read_text(log_path())));
     }
     std::this_thread::sleep_for(poll_every);
@@ -277,7 +315,13 @@ std::string ServerProcess::admin(const std::string& command) const {
   if (!socket.connect(reinterpret_cast<const sockaddr*>(&address), sizeof address) || !socket.send(command + "\n"))
     return "";
   socket.set_receive_timeout(std::chrono::seconds(30));  // the server may hang
-  return socket.receive();
+  std::string response;
+  while (!response.ends_with('\n')) {
+    const std::string more = socket.receive();
+    if (more.empty()) break;
+    response += more;
+  }
+  return response;
 }
 
 std::string ServerProcess::metrics() const {

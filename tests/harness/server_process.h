@@ -1,14 +1,16 @@
-// A real chasquid as a child process: for benches and end-to-end tests.
+// Runs chasquid as a child process. Every C++ test and benchmark that needs a running server uses this class.
 //
-// It is found in the given folder, gets a data directory and a free port of loopback, and logs to DIR/chasquid.log.
+// The server's log and configuration are chasquid.log and chasquid.toml, beside its data directory.
 // Invariant: no child outlives its object.
 #pragma once
 
 #include <sys/types.h>
 
+#include <csignal>
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -47,6 +49,13 @@ class ServerProcess {
   ServerProcess(const ServerProcess&) = delete;
   ServerProcess& operator=(const ServerProcess&) = delete;
 
+  // These three apply to every later start.
+  void use_config_file() { has_config_file_ = true; }  // The caller writes and edits chasquid.toml.
+  void add_environment(const std::vector<std::string>& assignments) {
+    environment_.insert(environment_.end(), assignments.begin(), assignments.end());
+  }
+  void set_network_namespace(std::string path) { network_namespace_ = std::move(path); }
+
   // Starts it, on the port that it had before if there was one, and waits until it is ready. The kernel kills it when
   // the thread that spawned it ends: spawn from one that lives.
   [[nodiscard]] absl::Status start();
@@ -54,11 +63,19 @@ class ServerProcess {
   [[nodiscard]] absl::Status wait_until_ready();  // the second, from any thread
   void kill_9();                                  // and waits for it
   [[nodiscard]] absl::Status stop();  // SIGTERM; not Ok if it takes over 10 s or says that something is wrong
+  void signal(int number);
+  [[nodiscard]] bool is_running() { return !has_ended(); }
+  // The server writes the file `listen` once it is ready. Unlike wait_until_ready(), this never blocks.
+  [[nodiscard]] bool has_become_ready();
+  // Of the last run that has ended. It is -1 if a signal ended that run.
+  [[nodiscard]] int exit_code() const;
 
   [[nodiscard]] const net::Endpoint& endpoint() const { return endpoint_; }
   [[nodiscard]] pid_t pid() const { return pid_; }
   [[nodiscard]] const std::string& data_dir() const { return data_dir_; }
-  [[nodiscard]] std::string log_path() const { return data_dir_ + "/../chasquid.log"; }
+  [[nodiscard]] std::string log_path() const { return folder_ + "/chasquid.log"; }
+  [[nodiscard]] std::string log() const;                                    // since the last start
+  [[nodiscard]] std::string log_tail(std::size_t bytes_max = 3'000) const;  // including earlier runs
   // Users PREFIX0 .. PREFIX(n-1), by the admin socket.
   [[nodiscard]] absl::StatusOr<std::vector<client::Credentials>> provision(std::uint64_t count,
                                                                            const std::string& prefix) const;
@@ -75,10 +92,15 @@ class ServerProcess {
 
   std::string program_;
   std::string data_dir_;
+  std::string folder_;  // the parent of data_dir_
   std::string limits_;
   std::string config_;
+  bool has_config_file_;
+  std::vector<std::string> environment_;
+  std::string network_namespace_;
+  std::size_t earlier_log_bytes_ = 0;
   pid_t pid_ = -1;
-  int exit_status_ = 0;
+  int exit_status_ = SIGKILL;  // No run has exited yet.
   net::Endpoint endpoint_;
 };
 

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "tests/harness/server_process.h"
 #include "net/testing/raw_client.h"
 #include "proto/client.pb.h"
 #include "tests/harness/raw_session.h"
+#include "tests/harness/server_process.h"
 
 namespace chasqui {
 namespace {

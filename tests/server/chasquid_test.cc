@@ -8,9 +8,9 @@
 #include <string>
 #include <thread>
 
-#include "tests/harness/server_process.h"
 #include "tests/harness/program.h"
 #include "tests/harness/raw_session.h"
+#include "tests/harness/server_process.h"
 
 namespace chasqui {
 namespace {

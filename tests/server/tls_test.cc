@@ -1,7 +1,4 @@
 // Server and command line over TLS: a certificate from a file, and an authority that the client is told to trust.
-#include <filesystem>
-#include <fstream>
-
 #include "absl/strings/str_cat.h"
 #include "net/testing/certificate.h"
 #include "tests/harness/chasqui_world.h"
@@ -13,29 +10,22 @@ class OverTls : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_TRUE(::chasqui::testing::make_certificate(folder.path()));
-    std::ofstream(path("chasquid.toml")) << "[tls]\ncertificate = \"" << path("cert.pem") << "\"\nkey = \""
-                                         << path("key.pem") << "\"\n";
-    server = std::make_unique<Program>(std::vector<std::string>{bin("chasquid"), "--config", path("chasquid.toml"),
-                                                                "--data-dir", path("data"), "--listen", "127.0.0.1:0"});
-    for (int i = 0; i < 500 && address.empty(); ++i) {
-      std::ifstream listen(path("data/listen"));
-      if (!std::getline(listen, address)) ::usleep(20'000);
-    }
-    ASSERT_FALSE(address.empty()) << "it writes where it listens";
+    const absl::Status started = server.start();
+    ASSERT_TRUE(started.ok()) << started;
   }
 
   static std::string bin(const std::string& program) { return absl::StrCat(CHASQUI_BIN_DIR, "/", program); }
   [[nodiscard]] std::string path(const std::string& file) const { return folder.path() + "/" + file; }
   [[nodiscard]] Ran chasqui(const std::string& who, const std::string& scheme, std::vector<std::string> rest,
                             const std::string& input = "") const {
-    std::vector<std::string> words{bin("chasqui"), "--home", path(who), "--server", scheme + address};
+    std::vector<std::string> words{bin("chasqui"), "--home", path(who), "--server",
+                                   scheme + "127.0.0.1:" + server.endpoint().port};
     words.insert(words.end(), rest.begin(), rest.end());
     return run(words, input);
   }
 
   bench::TemporaryFolder folder;
-  std::unique_ptr<Program> server;
-  std::string address;
+  bench::ServerProcess server{bin("chasquid"), path("data"), "default", tls_config(folder.path())};
 };
 
 TEST_F(OverTls, two_people_chat_and_who_trusts_another_authority_does_not) {

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "tests/harness/server_process.h"
 #include "core/base/levels.h"
 #include "tests/harness/program.h"
+#include "tests/harness/server_process.h"
 
 namespace chasqui::upgrade_test {
 namespace {

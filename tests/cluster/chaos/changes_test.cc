@@ -45,7 +45,7 @@ class Changing : public ::testing::Test {
   // The phones go on meanwhile.
   e2e::Ran say(std::size_t place, std::vector<std::string> words) {
     words.insert(words.begin(), {CHASQUI_BIN_DIR "/chasqui", "cluster"});
-    words.insert(words.end(), {"--json", "--data-dir", cluster_->node(place).data()});
+    words.insert(words.end(), {"--json", "--data-dir", cluster_->node(place).data_dir()});
     auto ran = std::async(std::launch::async, [&words] { return e2e::run(words); });
     while (ran.wait_for(milliseconds(0)) != std::future_status::ready) phones_.run_for(milliseconds(5));
     return ran.get();
@@ -90,14 +90,14 @@ class Changing : public ::testing::Test {
     wait_for("drained", [&] { return say(at, {"remove", number, "--dry-run"}).exit_code == 0; });
     chaos_->stop(place);
     (void)must(at, {"remove", number});
-    std::filesystem::remove_all(cluster_->node(place).data());
+    std::filesystem::remove_all(cluster_->node(place).data_dir());
     numbers_.erase(place);
     ++removals_;
   }
   void replace_disk(std::size_t place) {
     wait_until_whole();
     chaos_->kill(place);
-    std::filesystem::remove_all(cluster_->node(place).data() + "/store");
+    std::filesystem::remove_all(cluster_->node(place).data_dir() + "/store");
     chaos_->start(place);
     const std::string number = absl::StrCat(numbers_[place]);
     wait_for("replaced", [&] { return say(another_than(place), {"replace", number}).exit_code == 0; });

@@ -13,14 +13,11 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
-#include "tests/harness/server_process.h"
 #include "tests/cluster/chaos/node_process.h"
 #include "tests/cluster/chaos/phones.h"
 #include "tests/harness/cluster_world.h"
+#include "tests/harness/server_process.h"
 
 namespace chasqui::cluster {
 
@@ -82,32 +79,24 @@ class Cluster {
 
   // Before there is any load: waits.
   void start_all() {
-    for (const auto& node : nodes_) node->spawn();
+    for (const auto& node : nodes_) ASSERT_TRUE(node->spawn().ok());
     const auto until = Clock::now() + std::chrono::seconds(60);
     for (const auto& node : nodes_) {
-      while (!node->is_ready() && Clock::now() < until) ::usleep(20'000);
-      ASSERT_TRUE(node->is_ready()) << node->last_words();
+      while (!node->has_become_ready() && Clock::now() < until) ::usleep(20'000);
+      ASSERT_TRUE(node->has_become_ready()) << node->log_tail();
     }
   }
   // Users PREFIX0 .. by the first node's admin socket; retried until all shards have leaders.
   [[nodiscard]] std::vector<client::Credentials> provision(std::size_t count) {
-    std::vector<client::Credentials> users;
-    for (int attempt = 1; attempt <= 10 && users.size() < count; ++attempt) {
-      users.clear();
-      const e2e::Ran ran = nodes_[0]->admin({"provision", absl::StrCat(count), absl::StrCat("p", attempt, "x")});
-      for (const auto line : absl::StrSplit(ran.out, '\n', absl::SkipEmpty())) {
-        const std::vector<std::string> words = absl::StrSplit(line, ' ');
-        std::uint64_t user = 0;
-        std::uint64_t device = 0;
-        if (words.size() != 4 || !absl::SimpleAtoi(words[1], &user) || !absl::SimpleAtoi(words[2], &device)) {
-          ADD_FAILURE() << "provision: " << ran.out << ran.err;
-          return {};
-        }
-        users.push_back({UserId(user), DeviceId(device), absl::HexStringToBytes(words[3]), words[0]});
-      }
-      if (users.size() < count) ::usleep(500'000);
+    absl::Status failure;
+    for (int attempt = 1; attempt <= 10; ++attempt) {
+      const auto users = nodes_[0]->provision(count, absl::StrCat("p", attempt, "x"));
+      if (users.ok()) return *users;
+      failure = users.status();
+      ::usleep(500'000);
     }
-    return users;
+    ADD_FAILURE() << failure;
+    return {};
   }
   // All servers, those from the node of this place on first.
   [[nodiscard]] std::string urls(std::size_t first) const {
@@ -133,13 +122,13 @@ class Cluster {
   [[nodiscard]] NodeProcess& node(std::size_t place) { return *nodes_[place]; }
   [[nodiscard]] bool all_ready() {
     for (const auto& node : nodes_) {
-      if (!node->is_ready()) return false;
+      if (!node->has_become_ready()) return false;
     }
     return true;
   }
   // A number in the stats of its admin socket, by its name there; -1: it does not answer.
   [[nodiscard]] std::int64_t stat(std::size_t place, const std::string& name) {
-    const std::string stats = nodes_[place]->admin({"stats"}).out;
+    const std::string stats = nodes_[place]->stats();
     const std::string key = absl::StrCat("\"", name, "\":");
     const std::size_t at = stats.find(key);
     return at == std::string::npos ? -1 : std::strtoll(stats.c_str() + at + key.size(), nullptr, 10);
@@ -147,7 +136,7 @@ class Cluster {
   [[nodiscard]] std::string last_words() const {
     std::string all;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
-      absl::StrAppend(&all, "node ", i + 1, " (", nodes_[i]->log_path(), "):\n", nodes_[i]->last_words(), "\n");
+      absl::StrAppend(&all, "node ", i + 1, " (", nodes_[i]->log_path(), "):\n", nodes_[i]->log_tail(), "\n");
     }
     return all;
   }
@@ -180,7 +169,7 @@ class Chaos {
     phones_.note(static_cast<std::uint32_t>(place), "killed");
   }
   void start(std::size_t place) {
-    cluster_.node(place).spawn();
+    ASSERT_TRUE(cluster_.node(place).spawn().ok());
     phones_.note(static_cast<std::uint32_t>(place), "started");
   }
   // SIGTERM: it hands over what it leads, and says goodbye.
@@ -188,13 +177,13 @@ class Chaos {
     cluster_.node(place).signal(SIGTERM);
     phones_.note(static_cast<std::uint32_t>(place), "stopping");
     EXPECT_TRUE(phones_.run_until([&] { return !cluster_.node(place).is_running(); }, std::chrono::seconds(15)))
-        << "it does not stop: " << cluster_.node(place).last_words();
-    EXPECT_EQ(cluster_.node(place).ended_with(), 0) << cluster_.node(place).last_words();
+        << "it does not stop: " << cluster_.node(place).log_tail();
+    EXPECT_EQ(cluster_.node(place).exit_code(), 0) << cluster_.node(place).log_tail();
     phones_.note(static_cast<std::uint32_t>(place), "stopped");
   }
   void wait_until_ready(std::size_t place) {
-    ASSERT_TRUE(phones_.run_until([&] { return cluster_.node(place).is_ready(); }, std::chrono::seconds(30)))
-        << "node " << place + 1 << " is not ready: " << cluster_.node(place).last_words();
+    ASSERT_TRUE(phones_.run_until([&] { return cluster_.node(place).has_become_ready(); }, std::chrono::seconds(30)))
+        << "node " << place + 1 << " is not ready: " << cluster_.node(place).log_tail();
   }
   void pause(std::size_t place, Clock::duration time) {
     cluster_.node(place).signal(SIGSTOP);

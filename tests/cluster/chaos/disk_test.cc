@@ -60,11 +60,11 @@ TEST_F(FaultyDisk, a_sync_that_fails_once_ends_the_process_with_74_it_stays_down
     phones_.run_for(milliseconds(chaos_.draw(0, 1'500)));
     disks_.fail_a_sync(place);
     if (i < 3) {  // whoever starts it again without a look is refused
-      cluster_.node(place).spawn();
+      ASSERT_TRUE(cluster_.node(place).spawn().ok());
       disks_.must_end(place, "started as it is");
       EXPECT_EQ(cluster_.node(place).exit_code(), 74);
-      EXPECT_NE(cluster_.node(place).last_words(1'000).find("has failed before"), std::string::npos)
-          << cluster_.node(place).last_words();
+      EXPECT_NE(cluster_.node(place).log_tail(1'000).find("has failed before"), std::string::npos)
+          << cluster_.node(place).log_tail();
     }
     disks_.take_back(place);
     ASSERT_FALSE(HasFailure()) << "failure " << i + 1 << "\n" << cluster_.last_words();
@@ -77,8 +77,8 @@ TEST_F(FaultyDisk, a_write_that_fails_ends_the_process_with_74_and_nothing_is_lo
     NodeProcess& node = cluster_.node(place);
     node.disk().fail_writes(EIO, 1);
     disks_.must_end(place, "a write fails");
-    EXPECT_EQ(node.exit_code(), 74) << node.last_words();
-    EXPECT_TRUE(std::filesystem::exists(disks_.suspect(place))) << node.last_words();
+    EXPECT_EQ(node.exit_code(), 74) << node.log_tail();
+    EXPECT_TRUE(std::filesystem::exists(disks_.suspect(place))) << node.log_tail();
     EXPECT_EQ(node.disk().writes_failed(), 1U) << "it wrote on";
     disks_.take_back(place);
     ASSERT_FALSE(HasFailure()) << cluster_.last_words();
@@ -92,9 +92,9 @@ TEST_F(FaultyDisk, a_disk_without_room_ends_the_process_which_comes_back_when_th
     NodeProcess& node = cluster_.node(place);
     node.disk().fail_writes(ENOSPC, 1'000'000'000);
     disks_.must_end(place, "no room");
-    EXPECT_NE(node.exit_code(), 0) << node.last_words();
-    EXPECT_NE(node.exit_code(), 74) << node.last_words();
-    EXPECT_FALSE(std::filesystem::exists(disks_.suspect(place))) << node.last_words();
+    EXPECT_NE(node.exit_code(), 0) << node.log_tail();
+    EXPECT_NE(node.exit_code(), 74) << node.log_tail();
+    EXPECT_FALSE(std::filesystem::exists(disks_.suspect(place))) << node.log_tail();
     phones_.run_for(seconds(1));
     node.disk().heal();
     chaos_.start(place);
@@ -120,7 +120,7 @@ TEST_F(FaultyDisk, slow_syncs_of_one_node_slow_only_those_whose_shards_it_leads)
       EXPECT_LT(half, milliseconds(500)) << "node " << place + 1 << ", " << delay_ms << " ms";
       EXPECT_LT(waits.back(), seconds(8)) << "node " << place + 1 << ", " << delay_ms << " ms";
       EXPECT_GT(cluster_.node(place).disk().syncs_delayed(), 0U);
-      EXPECT_TRUE(cluster_.node(place).is_running()) << cluster_.node(place).last_words();
+      EXPECT_TRUE(cluster_.node(place).is_running()) << cluster_.node(place).log_tail();
       phones_.run_for(seconds(2));
     }
   }
@@ -132,9 +132,9 @@ TEST_F(FaultyDisk, a_disk_that_hangs_ends_its_process_within_half_a_minute_and_t
   const auto begin = Clock::now();
   node.disk().delay_syncs(120'000);
   phones_.note(1, "syncs hang");
-  EXPECT_TRUE(phones_.run_until([&] { return !node.is_running(); }, seconds(32))) << node.last_words();
+  EXPECT_TRUE(phones_.run_until([&] { return !node.is_running(); }, seconds(32))) << node.log_tail();
   phones_.note(1, "stopped");
-  EXPECT_EQ(node.exit_code(), 74) << node.last_words();
+  EXPECT_EQ(node.exit_code(), 74) << node.log_tail();
   const std::vector<milliseconds> waits = waits_since(begin);
   ASSERT_GT(waits.size(), devices * 10) << "the others went on";
   EXPECT_LT(waits.back(), seconds(5)) << "it hands over after 2 s";

@@ -32,39 +32,39 @@ class LinkFaults {
   void one() {
     const std::size_t a = chaos_.draw(0, nodes_ - 1);
     const std::size_t b = (a + chaos_.draw(1, nodes_ - 1)) % nodes_;
-    Weather weather;
+    LinkFault fault;
     ++count;
     switch (chaos_.draw(0, 7)) {
       case 0:
-        weather.delay_ms = number(20, 150);
-        weather.jitter_ms = number(0, 100);
-        for_all_of(a, weather);
-        return wait(a, absl::StrCat("links late by ", weather.delay_ms, " ms and up to ", weather.jitter_ms));
+        fault.delay_ms = number(20, 150);
+        fault.jitter_ms = number(0, 100);
+        for_all_of(a, fault);
+        return wait(a, absl::StrCat("links late by ", fault.delay_ms, " ms and up to ", fault.jitter_ms));
       case 1:
-        weather.delay_ms = number(50, 800);
-        proxies_.set(a, b, weather);
-        return wait(a, absl::StrCat("link to node ", b, " late by ", weather.delay_ms, " ms"));
+        fault.delay_ms = number(50, 800);
+        proxies_.set(a, b, fault);
+        return wait(a, absl::StrCat("link to node ", b, " late by ", fault.delay_ms, " ms"));
       case 2:
-        weather.lost_per_mille = number(10, 200);
-        weather.delay_ms = number(1, 20);
-        for (std::size_t i = 0; i < nodes_; ++i) for_all_of(i, weather);
-        return wait(a, absl::StrCat("all links lose ", weather.lost_per_mille, " of 1000"));
+        fault.lost_per_mille = number(10, 200);
+        fault.delay_ms = number(1, 20);
+        for (std::size_t i = 0; i < nodes_; ++i) for_all_of(i, fault);
+        return wait(a, absl::StrCat("all links lose ", fault.lost_per_mille, " of 1000"));
       case 3:
-        weather.bytes_per_s = number(20'000, 500'000);
-        for_all_of(a, weather);
-        return wait(a, absl::StrCat("links carry ", weather.bytes_per_s, " bytes a second"));
+        fault.bytes_per_s = number(20'000, 500'000);
+        for_all_of(a, fault);
+        return wait(a, absl::StrCat("links carry ", fault.bytes_per_s, " bytes a second"));
       case 4: return resets(a, b);
       case 5:
-        weather.is_held = true;
-        proxies_.set(a, b, weather);
+        fault.is_held = true;
+        proxies_.set(a, b, fault);
         return wait(a, absl::StrCat("link to node ", b, " held back"));
       case 6:
-        weather.is_held = true;
-        for (std::size_t i = 0; i < nodes_; ++i) proxies_.set(a, i, weather);
+        fault.is_held = true;
+        for (std::size_t i = 0; i < nodes_; ++i) proxies_.set(a, i, fault);
         return wait(a, "nobody hears it");
       default:
-        weather.is_held = true;
-        for_all_of(a, weather);
+        fault.is_held = true;
+        for_all_of(a, fault);
         return wait(a, "cut off from all nodes");
     }
   }
@@ -75,10 +75,10 @@ class LinkFaults {
   [[nodiscard]] std::uint32_t number(std::uint32_t from, std::uint32_t to) {
     return static_cast<std::uint32_t>(chaos_.draw(from, to));
   }
-  void for_all_of(std::size_t a, const Weather& weather) {
+  void for_all_of(std::size_t a, const LinkFault& fault) {
     for (std::size_t i = 0; i < nodes_; ++i) {
-      proxies_.set(a, i, weather);
-      proxies_.set(i, a, weather);
+      proxies_.set(a, i, fault);
+      proxies_.set(i, a, fault);
     }
   }
   void note(std::size_t place, const std::string& step) { phones_.note(static_cast<std::uint32_t>(place), step); }
@@ -132,15 +132,15 @@ class DiskTrouble {
     const std::size_t said = node.lines_with(sentence);
     node.disk().fail_syncs(1);
     must_end(place, "a sync fails");
-    EXPECT_EQ(node.exit_code(), 74) << node.last_words();
-    EXPECT_EQ(node.lines_with(sentence), said + 1) << node.last_words();
-    EXPECT_TRUE(std::filesystem::exists(suspect(place))) << node.last_words();
+    EXPECT_EQ(node.exit_code(), 74) << node.log_tail();
+    EXPECT_EQ(node.lines_with(sentence), said + 1) << node.log_tail();
+    EXPECT_TRUE(std::filesystem::exists(suspect(place))) << node.log_tail();
     ++failures;
   }
   void must_end(std::size_t place, const std::string& why) {
     note(place, why);
     EXPECT_TRUE(phones_.run_until([&] { return !cluster_.node(place).is_running(); }, std::chrono::seconds(10)))
-        << "it goes on: " << cluster_.node(place).last_words();
+        << "it goes on: " << cluster_.node(place).log_tail();
     note(place, "stopped");
   }
   // As an operator does who knows that the disk lost nothing but what had failed. (That others would fill a new store
@@ -152,7 +152,7 @@ class DiskTrouble {
     chaos_.wait_until_ready(place);
   }
   [[nodiscard]] std::string suspect(std::size_t place) {
-    return absl::StrCat(cluster_.node(place).data(), "/store/SUSPECT");
+    return absl::StrCat(cluster_.node(place).data_dir(), "/store/SUSPECT");
   }
 
   static constexpr const char* sentence = "the store has failed, so the server is exiting";

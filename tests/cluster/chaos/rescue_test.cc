@@ -21,7 +21,7 @@ TEST(Rescue, the_map_goes_on_at_the_two_that_are_left_of_five_and_at_all_once_th
   cluster.start_all();
   const auto say = [&](std::size_t place, std::vector<std::string> words) {
     words.insert(words.begin(), {CHASQUI_BIN_DIR "/chasqui", "cluster"});
-    words.insert(words.end(), {"--data-dir", cluster.node(place).data()});
+    words.insert(words.end(), {"--data-dir", cluster.node(place).data_dir()});
     return e2e::run(words);
   };
   const auto soon = [](auto condition) {
@@ -44,7 +44,7 @@ TEST(Rescue, the_map_goes_on_at_the_two_that_are_left_of_five_and_at_all_once_th
   EXPECT_THAT(say(3, {"rescue"}).out, HasSubstr("nodes 4, 5 now store the cluster map"));
   EXPECT_EQ(say(4, {"invite"}).exit_code, 0) << cluster.last_words();
 
-  for (std::size_t place = 0; place < 3; ++place) cluster.node(place).spawn();
+  for (std::size_t place = 0; place < 3; ++place) ASSERT_TRUE(cluster.node(place).spawn().ok());
   ASSERT_TRUE(soon([&] { return cluster.all_ready(); })) << cluster.last_words();
   ASSERT_TRUE(soon([&] { return is_map_at(0, {1, 2, 3, 4, 5}); })) << cluster.last_words();
   for (const std::size_t place : {3U, 4U}) cluster.node(place).kill_9();

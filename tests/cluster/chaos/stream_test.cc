@@ -61,7 +61,7 @@ class Streams : public ::testing::Test {
           seconds(60)))
           << pulling() << " streams under way, " << cluster_.stat(lagging, "snapshot_taken") << " taken, it leads "
           << cluster_.stat(lagging, "shards_led") << "\n"
-          << cluster_.node(lagging).last_words();
+          << cluster_.node(lagging).log_tail();
     };
     look([&] { return cluster_.stat(lagging, "shards_led") >= static_cast<std::int64_t>(Cluster::shards / 4); });
     phones_.end_load();
@@ -168,9 +168,9 @@ TEST_F(Streams, a_node_that_is_killed_in_the_middle_of_streams_starts_over_and_s
           return pulling() > 0;
         },
         seconds(30)))
-        << "nothing to pull at start " << i + 1 << ": " << cluster_.node(lagging).last_words();
+        << "nothing to pull at start " << i + 1 << ": " << cluster_.node(lagging).log_tail();
     phones_.run_for(milliseconds(chaos_.draw(0, 300)));
-    const bool is_staging = !std::filesystem::is_empty(cluster_.node(lagging).data() + "/store/staging");
+    const bool is_staging = !std::filesystem::is_empty(cluster_.node(lagging).data_dir() + "/store/staging");
     chaos_.kill(lagging);
     if (is_staging) ++kills;
     phones_.run_for(seconds(2));
