@@ -3,7 +3,7 @@
 FROM debian:12 AS build
 WORKDIR /src
 COPY ci/install-deps ci/
-RUN ci/install-deps && apt-get install -y --no-install-recommends busybox ca-certificates
+RUN ci/install-deps && apt-get install -y --no-install-recommends busybox
 # CMake uses micromamba to fetch RocksDB, because Debian's version is too old. See cmake/rocksdb.cmake.
 COPY --from=mambaorg/micromamba:2.9.0 /bin/micromamba /usr/local/bin/
 COPY . .
