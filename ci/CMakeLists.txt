@@ -11,6 +11,8 @@ if(wanted)
     chasqui_check(${check} ${CMAKE_SOURCE_DIR}/ci/checks/${check})
   endforeach()
   chasqui_check(install_deps ${CMAKE_SOURCE_DIR}/ci/install_deps_test)
+  chasqui_check(workflows ${CMAKE_SOURCE_DIR}/ci/checks/workflows)
+  set_tests_properties(checks.workflows PROPERTIES SKIP_RETURN_CODE 77)
   chasqui_check(run_tests ${CMAKE_SOURCE_DIR}/ci/run_tests_test.py)
 endif()
 
