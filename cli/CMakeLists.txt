@@ -13,4 +13,4 @@ chasqui_library(chasqui_cli SUBDIRS admin args chat commands device format home 
   PkgConfig::SECCOMP ${EDIT_LIBRARY} ${UTF8PROC_LIBRARY})
 chasqui_program(chasqui SOURCES main.cc DEPS chasqui_cli)
 chasqui_cold(chasqui_cli chasqui)
-chasqui_link_first(chasqui core_client proto client_transport)
+chasqui_link_first(chasqui core_client core_base proto)

@@ -7,6 +7,7 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
+set(CMAKE_CXX_COMPILE_OPTIONS_PIE -fPIC)  # Programs can then share the libraries' precompiled headers.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
@@ -51,7 +52,8 @@ if(CCACHE)
   # cache. Never allow include_file_mtime: a header that is saved during a compilation then leaves a wrong object in the
   # cache. CCACHE_DEPEND would save the preprocessing, but unity sources contain absolute paths, so clones would share nothing.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_SLOPPINESS=time_macros LD_PRELOAD=${JEMALLOC_LINK_LIBRARIES} ${CCACHE})  # Clang is faster with jemalloc.
+    CCACHE_SLOPPINESS=time_macros,pch_defines CCACHE_PCH_EXTSUM=1
+    LD_PRELOAD=${JEMALLOC_LINK_LIBRARIES} ${CCACHE})  # Clang is faster with jemalloc.
   set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
 endif()
 
@@ -115,6 +117,11 @@ if(CHASQUI_SANITIZE STREQUAL thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread -Wno-restrict)  # GCC 12 sees ghosts in what it instruments
 endif()
 
+# chasqui_use_pch(TARGET...): see precompiled_headers.cmake.
+function(chasqui_use_pch)
+  set_property(GLOBAL APPEND PROPERTY CHASQUI_PCH_USERS ${ARGN})
+endfunction()
+
 include(unity)
 
 # chasqui_library(NAME [ONE_BY_ONE] [SUBDIRS dir...] [COLD_SUBDIRS dir...] [DEPS target...] [EXCLUDE regex...] [TEST_DEPS target...] [TEST_LABELS label...] [LONG_TESTS file...])
@@ -173,6 +180,7 @@ function(chasqui_program name)
   cmake_parse_arguments(arg "" "" "SOURCES;DEPS" ${ARGN})
   add_executable(${name} ${arg_SOURCES})
   target_link_libraries(${name} PRIVATE chasqui_options chasqui_warnings ${arg_DEPS})
+  chasqui_use_pch(${name})
 endfunction()
 
 # chasqui_cold(TARGET...): these are not on a message's path, so the release build does not optimize them. They compile

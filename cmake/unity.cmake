@@ -22,6 +22,7 @@ function(chasqui_unity target)
   if(NOT CHASQUI_UNITY)
     return()
   endif()
+  chasqui_use_pch(${target})
   get_target_property(files ${target} SOURCES)
   list(FILTER files INCLUDE REGEX "\\.cc$")
   # Of each kind its files, and the bytes of these and of those that are edited, who so do not move the others.

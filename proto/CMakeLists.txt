@@ -1,32 +1,30 @@
 # Generated code is compiled once, without our warnings, and included as "proto/NAME.pb.h".
-set(protos client peer log state records)
-set(generated)
-foreach(name ${protos})
-  add_custom_command(
-    OUTPUT ${CMAKE_BINARY_DIR}/proto/${name}.pb.cc ${CMAKE_BINARY_DIR}/proto/${name}.pb.h
-    COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR} proto/${name}.proto
-    DEPENDS ${CMAKE_SOURCE_DIR}/proto/client.proto ${CMAKE_SOURCE_DIR}/proto/${name}.proto
-            ${CMAKE_SOURCE_DIR}/proto/state.proto ${CMAKE_SOURCE_DIR}/proto/log.proto
-    COMMENT "protoc ${name}.proto")
-  list(APPEND generated ${CMAKE_BINARY_DIR}/proto/${name}.pb.cc)
-endforeach()
-add_library(proto STATIC ${generated})
-if(CHASQUI_SANITIZE MATCHES address)
-  # They triple what compiling it takes, and look at protobuf's code, not at ours.
-  set_source_files_properties(${generated} PROPERTIES COMPILE_OPTIONS -fno-sanitize=address,undefined)
-endif()
-target_link_libraries(proto PUBLIC chasqui_options protobuf::libprotobuf)
-target_include_directories(proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
+file(GLOB schemas CONFIGURE_DEPENDS *.proto)
+list(TRANSFORM schemas REPLACE ".*/(.*)[.]proto" "${CMAKE_CURRENT_BINARY_DIR}/\\1.pb.cc" OUTPUT_VARIABLE sources)
+list(TRANSFORM sources REPLACE "[.]cc$" .h OUTPUT_VARIABLE headers)
+add_custom_command(OUTPUT ${sources} ${headers} DEPENDS ${schemas} COMMENT protoc
+  COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR} ${schemas})
+add_custom_target(proto_sources DEPENDS ${sources})
 
+# proto_library(NAME schema...)
+function(proto_library name)
+  list(TRANSFORM ARGN REPLACE "(.+)" "${CMAKE_CURRENT_BINARY_DIR}/\\1.pb.cc" OUTPUT_VARIABLE files)
+  add_library(${name} STATIC ${files})
+  add_dependencies(${name} proto_sources)
+  target_link_libraries(${name} PUBLIC chasqui_options protobuf::libprotobuf)
+  target_include_directories(${name} SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
+  if(CHASQUI_SANITIZE MATCHES address)
+    # They triple what compiling it takes, and look at protobuf's code, not at ours.
+    set_source_files_properties(${files} PROPERTIES COMPILE_OPTIONS -fno-sanitize=address,undefined)
+  else()
+    chasqui_use_pch(${name})
+  endif()
+endfunction()
+
+proto_library(proto client peer log state records)
 # Libraries of their own, so that only the programs that need them link them.
 foreach(name api backup node_report)
-  set(output ${CMAKE_BINARY_DIR}/proto/${name}.pb)
-  add_custom_command(OUTPUT ${output}.cc ${output}.h
-    COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR} proto/${name}.proto
-    DEPENDS ${name}.proto state.proto COMMENT "protoc ${name}.proto")
-  add_library(${name}_proto STATIC ${output}.cc)
+  proto_library(${name}_proto ${name})
   target_link_libraries(${name}_proto PUBLIC proto)
-  if(CHASQUI_SANITIZE MATCHES address)
-    set_source_files_properties(${output}.cc PROPERTIES COMPILE_OPTIONS -fno-sanitize=address,undefined)
-  endif()
+  chasqui_cold(${name}_proto)
 endforeach()

@@ -17,6 +17,6 @@ foreach(scenario check_and_verify repair_from_memory identity_files background_r
 endforeach()
 
 # This test needs real load, so it runs in the release build. `sim` comes first because its histories use the core's IDs.
-chasqui_test(e2e_kill9_test SOURCES kill9_test.cc DEPS sim runtime test_harness Boost::json util LABELS e2e release
+chasqui_test(e2e_kill9_test SOURCES kill9_test.cc DEPS sim runtime bench_harness Boost::json util LABELS e2e release
   TIMEOUT 300 SERIAL)
 add_dependencies(e2e_kill9_test chasquid chasqui chasqui-sim)

@@ -1,5 +1,5 @@
 add_library(test_harness STATIC EXCLUDE_FROM_ALL fault_proxy.cc server_process.cc)
 target_compile_definitions(test_harness PRIVATE CHASQUI_PROXY_PROGRAM="${CMAKE_CURRENT_SOURCE_DIR}/proxy/main.mjs")
-target_link_libraries(test_harness PUBLIC chasqui_options client_transport core_client PRIVATE chasqui_warnings)
+target_link_libraries(test_harness PUBLIC chasqui_options core_client net PRIVATE chasqui_warnings)
 chasqui_unity(test_harness)
 chasqui_cold(test_harness)
