@@ -5,9 +5,12 @@ import { test } from 'node:test';
 
 import { Account } from '@chasqui/client';
 
+import { freePort } from '../harness/node/free_port.mjs';
+import { untilOk } from '../harness/node/http.mjs';
+import { end, outputPath, run, start, temporaryFolder } from '../harness/node/processes.mjs';
+import { until } from '../harness/node/until.mjs';
 import { assertHas } from './harness/assertions.ts';
 import { bodyOf, Client, fails } from './harness/client.ts';
-import { end, freePort, outputPath, run, start, temporaryFolder, until, untilOk } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import { hashOf, logIn, newAdmin, newBot, newToken, newUser, User } from './harness/users.ts';
 

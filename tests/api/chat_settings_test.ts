@@ -3,9 +3,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
+import { programPath, run, temporaryFolder } from '../harness/node/processes.mjs';
+import { until } from '../harness/node/until.mjs';
 import { assertHas } from './harness/assertions.ts';
 import { bodyOf, fails, type Schemas } from './harness/client.ts';
-import { programPath, run, temporaryFolder, until } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import { newUser, newUsers, password, register, type User } from './harness/users.ts';
 

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { until } from '../harness/node/until.mjs';
 import { assertHas, pluck } from './harness/assertions.ts';
 import { fails } from './harness/client.ts';
 import { download, sendFile } from './harness/files.ts';
-import { until } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import { connect, hashOf, newAdmin, newUser, newUsers, register } from './harness/users.ts';
 

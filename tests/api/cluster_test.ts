@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { type ServerResponse } from 'node:http';
 import { test } from 'node:test';
 
+import { programPath, run } from '../harness/node/processes.mjs';
+import { until } from '../harness/node/until.mjs';
 import { pluck } from './harness/assertions.ts';
 import { Client, fails } from './harness/client.ts';
 import { acknowledge, Endpoint } from './harness/endpoint.ts';
 import { sendFile, signLink } from './harness/files.ts';
-import { programPath, run, until } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import { connect, newAdmin, newBot, newHandle, newUser, newUsers, register } from './harness/users.ts';
 

@@ -4,8 +4,10 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 
+import { freePort } from '../harness/node/free_port.mjs';
+import { end, programPath, run, start, temporaryFolder } from '../harness/node/processes.mjs';
+import { until } from '../harness/node/until.mjs';
 import { Operator } from './harness/client.ts';
-import { end, freePort, programPath, run, start, temporaryFolder, until } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import { Site } from './harness/site.ts';
 import { password, register } from './harness/users.ts';

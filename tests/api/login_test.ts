@@ -6,11 +6,11 @@ import { test } from 'node:test';
 import { Account } from '@chasqui/client';
 import { URI } from 'otpauth';
 
+import { temporaryFolder } from '../harness/node/processes.mjs';
 import { assertHas, pluck } from './harness/assertions.ts';
 import { Client, fails, Operator } from './harness/client.ts';
 import { Endpoint } from './harness/endpoint.ts';
 import { download, sendFile } from './harness/files.ts';
-import { temporaryFolder } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import {
   connect,

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
 
+import { until } from '../harness/node/until.mjs';
 import { assertHas } from './harness/assertions.ts';
 import { ApiError, fails, Operator, type Schemas } from './harness/client.ts';
 import { download, sendFile } from './harness/files.ts';
-import { until } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import { connect, hashOf, newAdmin, newUser, newUsers, register } from './harness/users.ts';
 

@@ -4,10 +4,11 @@ import { test } from 'node:test';
 
 import { URI } from 'otpauth';
 
+import { programPath, run, temporaryFolder } from '../harness/node/processes.mjs';
+import { until } from '../harness/node/until.mjs';
 import { assertHas, pluck } from './harness/assertions.ts';
 import { Client, fails } from './harness/client.ts';
 import { Endpoint } from './harness/endpoint.ts';
-import { programPath, run, temporaryFolder, until } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import { logIn, newAdmin, newBot, newToken, password, register } from './harness/users.ts';
 

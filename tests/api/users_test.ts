@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { until } from '../harness/node/until.mjs';
 import { assertHas, pluck } from './harness/assertions.ts';
 import { ApiError, Client, fails, type Input } from './harness/client.ts';
-import { until } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import {
   connect,

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
+import { until } from '../harness/node/until.mjs';
 import { assertHas, pluck } from './harness/assertions.ts';
 import { fails, type Schemas } from './harness/client.ts';
 import { acknowledge, Endpoint } from './harness/endpoint.ts';
-import { until } from './harness/processes.ts';
 import { Server } from './harness/server.ts';
 import { newAdmin, newBot, newUser, User } from './harness/users.ts';
 

@@ -1,10 +1,12 @@
 // An S3 server (MinIO, which `check` installs), and what it holds as its owner sees it: asked with curl.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { end, freePort, until } from './processes.mjs';
+import { freePort } from '../harness/node/free_port.mjs';
+import { end, hasExited, outputPath, start } from '../harness/node/processes.mjs';
+import { until } from '../harness/node/until.mjs';
 
 export class ObjectStore {
   id = 'chasqui';
@@ -32,11 +34,28 @@ export class ObjectStore {
     execFileSync('openssl', words, { stdio: 'pipe' });
   }
   async start() {
-    const words = ['server', '--quiet', '--address', new URL(this.address).host, '--certs-dir', this.certificates, this.folder];
-    const env = { MINIO_ROOT_USER: this.id, MINIO_ROOT_PASSWORD: this.secret, MINIO_BROWSER: 'off', HOME: this.folder };
-    this.process = spawn(process.env.MINIO, words, { env, stdio: ['ignore', 'ignore', 'inherit'] });
-    await until('the object store is ready', async () => {
-      assert.equal(this.process.exitCode, null, 'MinIO has ended');
+    const words = [
+      'server',
+      '--quiet',
+      '--address',
+      new URL(this.address).host,
+      '--certs-dir',
+      this.certificates,
+      this.folder,
+    ];
+    // MinIO inherits no variables, because those of the caller could configure it.
+    const unset = Object.fromEntries(Object.keys(process.env).map((name) => [name, undefined]));
+    const env = {
+      ...unset,
+      MINIO_ROOT_USER: this.id,
+      MINIO_ROOT_PASSWORD: this.secret,
+      MINIO_BROWSER: 'off',
+      HOME: this.folder,
+    };
+    this.process = start('minio', process.env.MINIO, words, env);
+    await until('the object store is ready', () => {
+      if (hasExited(this.process))
+        assert.fail(`MinIO has exited. Its log is:\n${readFileSync(outputPath('minio.log'))}`);
       return this.isReady();
     });
   }

@@ -1,17 +1,16 @@
 // Files that move to an object store, and what people notice of it: nothing, as long as it is there (`check` starts this).
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
-import { ObjectWorld } from './object_world.mjs';
-import { until } from './processes.mjs';
+import { Server } from '../harness/node/server.mjs';
+import { ObjectWorld, until } from './object_world.mjs';
 
-const world = await ObjectWorld.make(['[node]\nshards = 4'], 'https');
-const [server] = world.servers;
+const server = await Server.create();
+const world = await ObjectWorld.start([server], 'https');
 world.register('ana', 'beto', 'carla');
-test.after(() => world.remove());
 
 const film = randomBytes(3_500_000);
 let sent;
@@ -70,21 +69,17 @@ test('what has moved can be sent on, and what no message names goes', async () =
 });
 
 test('who shows a certificate that nobody vouches for is told nothing', async () => {
-  const toml = `${server.data}.toml`;
-  const config = readFileSync(toml, 'utf8');
-  writeFileSync(toml, config.replace(/^object_store_ca.*$/m, ''));
-  await world.restart(server);
+  await world.restart(server, { 'media.object_store_ca': undefined });
   assert.equal((await world.part(sent.path, 0, 10)).status, 503);
-  await until('it says what is missing', () => /not trusted.*media\.object_store_ca/.test(server.log));
-  writeFileSync(toml, config);
-  await world.restart(server);
+  await until('it says what is missing', () => /not trusted.*media\.object_store_ca/.test(server.log()));
+  await world.restart(server, { 'media.object_store_ca': world.store.ca });
   assert.equal((await world.part(sent.path, 0, 10)).status, 206);
 });
 
 test('wrong keys are named in the log, but not shown', async () => {
   writeFileSync(join(world.folder, 'keys'), `${world.store.id}\nanother-secret\n`);
   await world.restart(server);
-  await until('it says what is wrong', () => /SignatureDoesNotMatch.*media\.object_store_keys/.test(server.log));
+  await until('it says what is wrong', () => /SignatureDoesNotMatch.*media\.object_store_keys/.test(server.log()));
   assert.equal((await world.part(sent.path, 0, 10)).status, 503);
-  assert.doesNotMatch(server.log, /secret-of-the|another-secret/);
+  assert.doesNotMatch(server.log(), /secret-of-the|another-secret/);
 });

@@ -6,20 +6,17 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { ObjectWorld } from './object_world.mjs';
-import { freePort, until } from './processes.mjs';
+import { Server } from '../harness/node/server.mjs';
+import { until as untilEventually } from '../harness/node/until.mjs';
+import { ObjectWorld, until } from './object_world.mjs';
 
-const peers = [];
-for (const node of [1, 2, 3]) peers.push(`{node = ${node}, address = "127.0.0.1:${await freePort()}"}`);
-const cluster = `[cluster]\nid = "test"\nnodes_per_process = 1\npeers = [${peers.join(', ')}]`;
-const world = await ObjectWorld.make([1, 2, 3].map((node) => `[node]\nid = ${node}\nshards = 4\n${cluster}`));
+const world = await ObjectWorld.start(await Server.createCluster());
 world.register('ana', 'beto');
-test.after(() => world.remove());
 
 test('all nodes let a file go and give it out, also one whose disk has lost where it is', async () => {
   const film = randomBytes(1_500_000);
   let sent;
-  await until('all nodes are known to be of this version', async () => {
+  await untilEventually('all nodes are known to be of this version', async () => {
     try {
       sent = world.send(film);
     } catch {
@@ -30,11 +27,14 @@ test('all nodes let a file go and give it out, also one whose disk has lost wher
   await until('it has moved', () => world.servers.every((server) => world.here(server).length === 0));
   assert.equal(world.store.names().length, 1);
   const last = world.servers[2];
-  await world.stop(last);
+  await last.shutDown();
   rmSync(join(last.data, 'files'), { recursive: true });
-  await world.restart(last);
+  await last.restart();
   for (const server of world.servers) {
-    await until('it gives the file out', async () => (await world.part(sent.path, 1_400_000, 9, server)).status === 206);
+    await until(
+      'it gives the file out',
+      async () => (await world.part(sent.path, 1_400_000, 9, server)).status === 206,
+    );
     assert.deepEqual((await world.part(sent.path, 0, film.length, server)).body, film);
     await until('it keeps none of it', () => world.here(server).length === 0);
   }

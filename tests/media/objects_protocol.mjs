@@ -2,55 +2,46 @@
 // A loopback proxy in front of MinIO injects the responses that MinIO does not produce on demand.
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { createServer, request as httpRequest } from 'node:http';
+import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pipeline } from 'node:stream';
 import { test } from 'node:test';
 
-import { ObjectWorld } from './object_world.mjs';
-import { until } from './processes.mjs';
+import { Server } from '../harness/node/server.mjs';
+import { HttpProxy } from '../harness/proxy/http_proxy.mjs';
+import { ObjectWorld, until } from './object_world.mjs';
 
-const world = await ObjectWorld.make(['[node]\nshards = 4']);
-const { store, servers: [server] } = world;
+const server = await Server.create();
+const world = await ObjectWorld.start([server]);
+const { store } = world;
 
 // `inject(request)` returns a function that writes the response, or a falsy value to forward the request to MinIO.
 let inject;
 const requests = [];
-const proxy = createServer((request, response) => {
-  const { method, url, headers } = request;
-  requests.push({ method, url, headers });
-  const respond = inject?.({ method, url, headers, query: new URL(url, store.address).searchParams });
-  if (respond) return request.resume().on('end', () => respond(response));
-  const upstream = httpRequest(store.address + url, { method, headers, agent: false }, (reply) => {
-    pipeline(reply, response.writeHead(reply.statusCode, reply.headers), () => {});
-  });
-  return request.pipe(upstream).on('error', () => response.destroy());
-});
-test.after(async () => {
-  await world.remove();
-  proxy.close();
-});
-await once(proxy.listen(0, '127.0.0.1'), 'listening');
-const config = `${server.data}.toml`;
-writeFileSync(config, readFileSync(config, 'utf8').replace(store.address, `http://127.0.0.1:${proxy.address().port}`));
-await world.restart(server);
+const proxy = await HttpProxy.start(store.address);
+proxy.rule = (request) => {
+  requests.push(request);
+  return inject?.({ ...request, query: new URL(request.url, store.address).searchParams }) || undefined;
+};
+test.after(() => proxy.stop());
+await world.restart(server, { 'media.object_store': store.bucket.replace(store.address, proxy.url) });
 world.register('ana', 'beto');
 
 const element = (xml, name) => xml.toString().match(`<${name}>([^<]*)<`)[1];
 const error = (status, code) => (response) => response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`);
-const partialBody = (response) => response.writeHead(206, { 'Content-Length': 100 }).write('abc', () => response.destroy());
-const emptyPage = (token) => (response) => response.end(
-  `<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>${token}</NextContinuationToken></ListBucketResult>`);
-const logged = (pattern) => until(`the log matches ${pattern}`, () => pattern.test(server.log));
+const partialBody = (response) =>
+  response.writeHead(206, { 'Content-Length': 100 }).write('abc', () => response.destroy());
+const emptyPage = (token) => (response) =>
+  response.end(
+    `<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>${token}</NextContinuationToken></ListBucketResult>`,
+  );
+const logged = (pattern) => until(`the log matches ${pattern}`, () => pattern.test(server.log()));
 const deleted = (name) => until(`${name} is deleted`, () => !store.names().includes(name));
 
 function scenario(name, body) {
   test(name, () => {
     inject = undefined;
     requests.length = 0;
-    server.log = '';
+    server.clearLog();
     return body();
   });
 }
@@ -78,7 +69,12 @@ function replaceKeys(...lines) {
 
 scenario('an upload carries Content-MD5', async () => {
   const { upload } = await moveFile();
-  assert.equal(upload.headers['content-md5'], createHash('md5').update(store.ask([store.address + upload.url])).digest('base64'));
+  assert.equal(
+    upload.headers['content-md5'],
+    createHash('md5')
+      .update(store.ask([store.address + upload.url]))
+      .digest('base64'),
+  );
 });
 
 scenario('transient upload errors do not end the pass', async () => {
@@ -86,7 +82,7 @@ scenario('transient upload errors do not end the pass', async () => {
   inject = ({ method }) => method === 'PUT' && faults.shift();
   await moveFile();
   assert.equal(faults.length, 0);
-  assert.doesNotMatch(server.log, /InternalError|RequestTimeout/);
+  assert.doesNotMatch(server.log(), /InternalError|RequestTimeout/);
 });
 
 scenario('a download survives throttling and a dropped connection', async () => {
@@ -104,7 +100,10 @@ scenario('a permanent error gets one attempt, and a transient error gets four', 
   const offset = 1 << 20;
   const isSecondChunk = ({ headers }) => headers.range?.startsWith(`bytes=${offset}-`);
   const { path } = await moveFile(offset + 10);
-  for (const [fault, attempts] of [[error(403, 'AccessDenied'), 1], [error(503, 'SlowDown'), 4]]) {
+  for (const [fault, attempts] of [
+    [error(403, 'AccessDenied'), 1],
+    [error(503, 'SlowDown'), 4],
+  ]) {
     requests.length = 0;
     inject = (request) => isSecondChunk(request) && fault;
     assert.equal((await world.part(path, offset, 10)).status, 503);
@@ -116,13 +115,17 @@ scenario('garbage collection continues after an empty truncated page', async () 
   // The token is MinIO's own, so MinIO validates the request for the second page.
   const firstPage = store.ask([`${store.bucket}?list-type=2&max-keys=1&prefix=${encodeURIComponent(shardPrefix)}`]);
   const token = element(firstPage, 'NextContinuationToken');
-  inject = ({ query }) => query.get('prefix') === shardPrefix && query.get('continuation-token') !== token && emptyPage(token);
+  inject = ({ query }) =>
+    query.get('prefix') === shardPrefix && query.get('continuation-token') !== token && emptyPage(token);
   await deleted(putUnreferenced('f'));
-  assert.doesNotMatch(server.log, /versioned/);
+  assert.doesNotMatch(server.log(), /versioned/);
 });
 
 scenario('a missing or repeated continuation token is reported, and files still move', async () => {
-  for (const [token, page] of [['', 1], ['repeated', 2]]) {
+  for (const [token, page] of [
+    ['', 1],
+    ['repeated', 2],
+  ]) {
     inject = ({ query }) => query.has('list-type') && emptyPage(token);
     await logged(new RegExp(`listing cannot continue after page ${page},`));
     await moveFile();
@@ -132,9 +135,19 @@ scenario('a missing or repeated continuation token is reported, and files still 
 scenario('deleting from a versioned bucket logs one warning', async () => {
   const enabled = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
   const digest = `x-amz-content-sha256: ${createHash('sha256').update(enabled).digest('hex')}`;
-  store.ask(['-X', 'PUT', '-H', digest, '-H', 'Content-Type: text/xml', '--data', enabled, `${store.bucket}?versioning=`]);
+  store.ask([
+    '-X',
+    'PUT',
+    '-H',
+    digest,
+    '-H',
+    'Content-Type: text/xml',
+    '--data',
+    enabled,
+    `${store.bucket}?versioning=`,
+  ]);
   for (const digit of 'abc') await deleted(putUnreferenced(digit));
-  assert.equal(server.log.match(/bucket is versioned.*lifecycle rule/g)?.length, 1);
+  assert.equal(server.log().match(/bucket is versioned.*lifecycle rule/g)?.length, 1);
 });
 
 scenario('the error for an expired token names the key file', async () => {
@@ -145,7 +158,7 @@ scenario('the error for an expired token names the key file', async () => {
 scenario('a malformed key file leaves the previous credentials in use', async () => {
   replaceKeys('incomplete');
   await moveFile();
-  assert.equal(server.log.match(/cannot reload media\.object_store_keys/g)?.length, 1);
+  assert.equal(server.log().match(/cannot reload media\.object_store_keys/g)?.length, 1);
 });
 
 scenario('temporary credentials work without a restart, and after one', async () => {
@@ -158,5 +171,5 @@ scenario('temporary credentials work without a restart, and after one', async ()
   assert.match(upload.headers.authorization, new RegExp(`Credential=${id}/.*x-amz-security-token`));
   await world.restart(server);
   assert.deepEqual((await world.part(path, 0, bytes.length)).body, bytes);
-  assert.ok(!server.log.includes(secret) && !server.log.includes(token));
+  assert.ok(!server.log().includes(secret) && !server.log().includes(token));
 });

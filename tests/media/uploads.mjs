@@ -2,30 +2,27 @@
 //
 // What they have brought is what the command line brings: the same hash for the same bytes.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 import Uppy from '@uppy/core';
 import Tus from '@uppy/tus';
 import * as tus from 'tus-js-client';
 
-const bin = process.env.CHASQUI_BIN_DIR;
-const folder = mkdtempSync(join(tmpdir(), 'chasqui-interop-'));
+import { programPath } from '../harness/node/processes.mjs';
+import { Server } from '../harness/node/server.mjs';
+
+const { folder, url } = await Server.start();
 const password = join(folder, 'password');
 writeFileSync(password, 'a long password\n', { mode: 0o600 });
-const server = spawn(join(bin, 'chasquid'), ['--data-dir', join(folder, 'data'), '--listen', '127.0.0.1:0'], { stdio: 'ignore' });
-const listen = join(folder, 'data', 'listen');
-for (let i = 0; i < 300 && !(existsSync(listen) && readFileSync(listen, 'utf8').trim()); ++i) await sleep(100);
-const url = `http://${readFileSync(listen, 'utf8').trim()}`;
 
 function chasqui(who, ...words) {
-  return execFileSync(join(bin, 'chasqui'), ['--server', url, '--home', join(folder, who), ...words], { encoding: 'utf8' });
+  return execFileSync(programPath('chasqui'), ['--server', url, '--home', join(folder, who), ...words], {
+    encoding: 'utf8',
+  });
 }
 
 for (const who of ['ana', 'beto']) chasqui(who, 'register', who, '--password-file', password);
@@ -33,12 +30,6 @@ const me = JSON.parse(readFileSync(join(folder, 'ana', 'credentials.json'), 'utf
 const headers = { Authorization: `Bearer ${me.user}.${me.device}.${me.secret}` };
 chasqui('ana', 'send', 'beto', 'hello');
 const { conversation } = JSON.parse(chasqui('ana', 'history', 'beto', '--json').trim().split('\n').at(-1));
-
-test.after(async () => {
-  server.kill();
-  await once(server, 'exit');
-  rmSync(folder, { recursive: true, force: true });
-});
 
 // The hash by which a message names these bytes.
 function hashBySending(bytes) {

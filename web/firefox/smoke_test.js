@@ -8,6 +8,7 @@ import { after, before, describe, test } from 'node:test';
 
 import { launch } from 'puppeteer-core';
 
+import { end } from '../../tests/harness/node/processes.mjs';
 import { cameraPhoto, cornerColours, location, video } from '../app/tests/media_files.js';
 import { until } from '../app/tests/people.js';
 import { password, Server } from '../sdk/tests/server.js';
@@ -70,7 +71,7 @@ for (const resistsFingerprinting of [false, true]) {
     });
     after(async () => {
       await browser?.close();
-      speaker?.kill('SIGKILL');
+      await end(speaker, 'SIGKILL');
       await server.stop();
     });
 

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 
 import createClient from 'openapi-fetch';
 
+import { until } from '../../harness/node/until.mjs';
 import type { components, operations, paths } from '../gen/api.ts';
 import { assertDocumented, type OperationId, routes } from './openapi.ts';
-import { until } from './processes.ts';
 import type { Server } from './server.ts';
 
 export type Schemas = components['schemas'];

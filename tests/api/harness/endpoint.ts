@@ -7,9 +7,9 @@ import { text } from 'node:stream/consumers';
 
 import { Webhook } from 'standardwebhooks';
 
+import { until } from '../../harness/node/until.mjs';
 import type { Client, Schemas } from './client.ts';
 import { assertMatchesSchema } from './openapi.ts';
-import { until } from './processes.ts';
 
 interface Received {
   body: string;

@@ -5,8 +5,9 @@ import type { TestContext } from 'node:test';
 import { Account } from '@chasqui/client';
 import { blake2b } from '@noble/hashes/blake2b';
 
+import { temporaryFolder } from '../../harness/node/processes.mjs';
+import { until } from '../../harness/node/until.mjs';
 import { bodyOf, Client, Operator, type Schemas } from './client.ts';
-import { temporaryFolder, until } from './processes.ts';
 import type { Server } from './server.ts';
 
 export const password = 'a long password';

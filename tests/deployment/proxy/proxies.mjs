@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-import { end, freePort } from '../../media/processes.mjs';
-import { certificate, dataFolder, folder, run, start } from './environment.mjs';
+import { freePort } from '../../harness/node/free_port.mjs';
+import { end, run, start } from '../../harness/node/processes.mjs';
+import { certificate, dataFolder, folder } from './environment.mjs';
 
 const key = join(folder, 'key.pem');
 

@@ -2,32 +2,27 @@
 // The tests share one cluster and run in order.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 
 import { Upload } from 'tus-js-client';
 
-import { freePort } from '../../media/processes.mjs';
-import { configureCluster, direct } from './cluster.mjs';
-import {
-  certificate,
-  dataFolder,
-  get,
-  programs,
-  proxyName,
-  releasedPrograms,
-  run,
-  timeoutMs,
-  until,
-  untilOk,
-} from './environment.mjs';
-import { Link } from './link.mjs';
+import { freePort } from '../../harness/node/free_port.mjs';
+import { get, untilOk } from '../../harness/node/http.mjs';
+import { run } from '../../harness/node/processes.mjs';
+import { Server } from '../../harness/node/server.mjs';
+import { timeoutMs, until } from '../../harness/node/until.mjs';
+import { TcpProxy } from '../../harness/proxy/tcp_proxy.mjs';
+import { certificate, dataFolder, programs, proxyName, releasedPrograms } from './environment.mjs';
 import * as proxies from './proxies.mjs';
 import { BrowserUser, CliUser, SdkUser } from './users.mjs';
 
 const fileBytes = 50_000_000;
 const bytesBeforeFault = 5_000_000;
+const slowBytesPerS = 200_000;
+// Requests that bypass the proxy come from an address that the nodes do not trust.
+const direct = { localAddress: '127.0.0.3' };
 const limit = { timeout: timeoutMs + 60_000 };
 
 const users = [];
@@ -36,6 +31,30 @@ let nodes = [];
 let browser, cli, sdk, group, stopProxy, killed;
 
 const everyone = (action) => Promise.all(users.map(action));
+
+// Gives a user an IP address: a TCP relay to the proxy that does not decrypt anything.
+async function openLink(address, { host, port }) {
+  const relay = await TcpProxy.start(`${host}:${port}`, { localAddress: address });
+  return { address, relay, url: `https://localhost:${relay.port}` };
+}
+
+// Starts three nodes with default limits that trust a proxy at 127.0.0.1.
+async function startCluster(publicUrl) {
+  nodes = await Server.createCluster({
+    'http.public': [publicUrl],
+    'http.trusted_proxies': ['127.0.0.1'],
+    'http.proxy_protocol': proxyName === 'haproxy',
+  });
+  for (const node of nodes) {
+    node.data = join(dataFolder, node.name);
+    node.probeAddress = direct.localAddress;
+  }
+  await Promise.all(nodes.map((node) => node.restart()));
+}
+
+function unfinishedUploads(node) {
+  return readdirSync(join(node.data, 'uploads')).filter((name) => name.endsWith('.part')).length;
+}
 
 async function send(user, subject, bytes) {
   const text = `${user.name}: ${subject}.`;
@@ -60,12 +79,25 @@ async function history() {
 }
 
 // Starts `transfer` for every user, runs `fault` while all transfers are in progress, and waits for the transfers.
+// The links slow down in the middle of the transfers, so that the fault hits them on a machine of any speed.
 async function interrupt(transfer, fault) {
-  for (const { link } of users) link.slowDownAfter(bytesBeforeFault);
+  const relays = users.map(({ link }) => link.relay);
+  let slowLinks = 0;
+  for (const relay of relays) {
+    relay.afterBytes(bytesBeforeFault, () => {
+      relay.set('both', { bytesPerS: slowBytesPerS });
+      slowLinks++;
+    });
+  }
   const transfers = users.map(transfer);
-  const faults = until('all transfers are in progress', () => users.every(({ link }) => link.isSlow)).then(fault);
+  const faults = until('all transfers are in progress', () => slowLinks === relays.length).then(fault);
   const early = Promise.race(transfers).then(() => assert.fail('a transfer finished before the fault was over'));
-  await Promise.race([faults, early]).finally(() => users.forEach(({ link }) => link.speedUp()));
+  await Promise.race([faults, early]).finally(() => {
+    for (const relay of relays) {
+      relay.afterBytes(0, () => undefined); // A link that is still fast must stay fast.
+      relay.set('both', {});
+    }
+  });
   await Promise.all(transfers);
 }
 
@@ -78,14 +110,13 @@ async function diagnostics(url, options) {
 describe(`a cluster behind ${proxyName}`, () => {
   before(async () => {
     const proxy = { host: '127.0.0.1', port: await freePort() };
-    browser = new BrowserUser('browser_user', await Link.open('127.0.1.1', proxy));
-    cli = new CliUser('cli_user', await Link.open('127.0.1.2', proxy), programs);
-    sdk = new SdkUser('sdk_user', await Link.open('127.0.1.3', proxy));
+    browser = new BrowserUser('browser_user', await openLink('127.0.1.1', proxy));
+    cli = new CliUser('cli_user', await openLink('127.0.1.2', proxy), programs);
+    sdk = new SdkUser('sdk_user', await openLink('127.0.1.3', proxy));
     users.push(browser, cli, sdk);
-    if (releasedPrograms) users.push(new CliUser('old_user', await Link.open('127.0.1.4', proxy), releasedPrograms));
+    if (releasedPrograms) users.push(new CliUser('old_user', await openLink('127.0.1.4', proxy), releasedPrograms));
 
-    nodes = await configureCluster(browser.link.url);
-    await Promise.all(nodes.map((node) => node.start()));
+    await startCluster(browser.link.url);
     stopProxy = await proxies[proxyName](
       proxy,
       nodes.map(({ address }) => address),
@@ -102,6 +133,7 @@ describe(`a cluster behind ${proxyName}`, () => {
   after(async () => {
     await Promise.allSettled(users.map((user) => user.close()));
     await Promise.all([stopProxy?.(), ...nodes.map((node) => node.kill())]);
+    for (const { link } of users) link.relay.stop();
     // A failed test can leave timers behind, which must not keep the process running.
     setTimeout(() => process.exit(1), 30_000).unref();
   });
@@ -154,10 +186,10 @@ describe(`a cluster behind ${proxyName}`, () => {
     await interrupt(
       (user) => send(user, 'a large file', randomBytes(fileBytes)),
       async () => {
-        [killed] = [...nodes].sort((a, b) => b.unfinishedUploads() - a.unfinishedUploads());
+        [killed] = [...nodes].sort((a, b) => unfinishedUploads(b) - unfinishedUploads(a));
         await killed.kill();
-        assert.ok(killed.unfinishedUploads() > 0, 'the killed node held no upload');
-        t.diagnostic(`killed ${killed.name}, which held ${killed.unfinishedUploads()} of ${users.length} uploads`);
+        assert.ok(unfinishedUploads(killed) > 0, 'the killed node held no upload');
+        t.diagnostic(`killed ${killed.name}, which held ${unfinishedUploads(killed)} of ${users.length} uploads`);
         await Promise.all(newcomers.map((user) => user.signUp()));
       },
     );
@@ -176,9 +208,9 @@ describe(`a cluster behind ${proxyName}`, () => {
         assert.ok(bytes.equals(downloaded), `${user.name} downloaded a damaged copy of the file from ${sender.name}`);
       },
       async () => {
-        await killed.start();
+        await killed.restart();
         for (const node of nodes.filter((node) => node !== killed)) {
-          await Promise.all([node.restart(), chat(`${node.name} is restarting`)]);
+          await Promise.all([node.shutDown().then(() => node.restart()), chat(`${node.name} is restarting`)]);
         }
       },
     );

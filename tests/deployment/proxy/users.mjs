@@ -17,8 +17,9 @@ import { chromium } from 'playwright-core';
 
 import { chromiumOptions, laptop, Visitor } from '../../../web/app/tests/people.ts';
 import { password } from '../../../web/sdk/tests/server.ts';
-import { end } from '../../media/processes.mjs';
-import { certificate, dataFolder, folder, run, start, timeoutMs } from './environment.mjs';
+import { end, run, start } from '../../harness/node/processes.mjs';
+import { timeoutMs } from '../../harness/node/until.mjs';
+import { certificate, dataFolder, folder } from './environment.mjs';
 
 class User {
   constructor(name, link) {

@@ -298,7 +298,7 @@ async function measureReturn(context: BrowserContext, server: Server, writer: Wr
 
 async function main(): Promise<void> {
   console.log(`${String(cpus().length)} x ${cpus()[0]?.model ?? '?'}, load ${loadavg()[0]?.toFixed(1) ?? '?'}`);
-  const server = await Server.start('--limits', 'bench');
+  const server = await Server.start({ 'limits.profile': 'bench' });
   const browser = await openBrowser();
   try {
     if (isWanted('start')) await measureStart(browser, server);

@@ -152,7 +152,7 @@ test('an_identity_is_linked_and_unlinked', async () => {
 test('an_invitation_counts_its_uses_until_it_is_revoked', async () => {
   await admin.open('Invitations');
   await admin.shows('Registration is open');
-  await server.configure('[accounts]\nregistration = "invite"');
+  await server.configure({ 'accounts.registration': 'invite' });
   await until(async () => (await fetch(`${server.url}/readyz`)).ok);
   await admin.act('Create invitation', { Note: markup, 'Maximum uses': '3', Days: '2' });
   const invitation = await admin.copySecret();

@@ -1,23 +1,26 @@
 // The admin console's health section, on a cluster of three real nodes with continuous backup.
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 
 import type { Browser, Locator } from 'playwright-core';
 
-import { freePort } from '../../sdk/tests/free_port.js';
+import { temporaryFolder } from '../../../tests/harness/node/processes.mjs';
 import { Server } from '../../sdk/tests/server.js';
 import { metrics, seriesOf, windowMs, withSample, type Sample } from '../src/admin/health/series.js';
 import { problemsOf, type Cluster, type Health, type Stats } from '../src/admin/health/status.js';
 import { ConsoleDriver, sendMessage } from './admin_driver.js';
 import { laptop, openBrowser, until, Visitor } from './people.js';
 
-const nodes = [new Server(), new Server(), new Server()] as const;
+const nodes = await Server.createCluster({
+  'node.shards': 8,
+  'backup.destination': temporaryFolder(),
+  'backup.archive_interval_s': 1,
+});
 const [first, second, third] = nodes;
 let browser: Browser;
 let ana: Visitor;
 let admin: ConsoleDriver;
-let configOf: (node: number) => string;
 
 const health = (): Promise<Health> => first.admin('GET', '/v1/admin/health');
 
@@ -27,22 +30,8 @@ function peak(name: string, node: number): Locator {
 }
 
 before(async () => {
-  const peers = await Promise.all(
-    nodes.map(async (_, i) => `{node = ${i + 1}, address = "127.0.0.1:${await freePort()}"}`),
-  );
-  mkdirSync(first.store('backups'));
-  const shared = `shards = 8
-    [cluster]
-    id = "console"
-    nodes_per_process = 1
-    peers = [${peers.join()}]
-    [backup]
-    destination = "${first.store('backups')}"
-    archive_interval_s = 1`;
-  configOf = (node) => `[node]\nid = ${node}\n${shared}`;
   browser = await openBrowser();
-  await Promise.all(nodes.map((node, i) => node.configure(configOf(i + 1))));
-  for (const { url } of nodes) await until(async () => (await fetch(`${url}/readyz`)).ok);
+  await Promise.all(nodes.map((node) => node.restart()));
   ana = await Visitor.arrive(browser, first.url, laptop);
   await ana.register('ana');
   // A new cluster needs a moment to enable its newest features.
@@ -57,7 +46,7 @@ before(async () => {
 });
 after(async () => {
   await browser.close();
-  for (const node of nodes.toReversed()) await node.stop();
+  for (const node of nodes) await node.stop();
   assert.deepEqual(ana.faults, []);
 });
 
@@ -146,7 +135,7 @@ test('the_recovery_point_and_its_problems_are_shown', async () => {
 });
 
 test('a_setting_that_differs_on_another_node_is_named', async () => {
-  await third.configure(`${configOf(3)}\n[accounts]\ndirectory = true`);
+  await third.configure({ 'accounts.directory': true });
   await admin.shows('The setting accounts.directory is false on nodes 1 and 2, but true on node 3.');
   await admin.checkView('warnings');
 });

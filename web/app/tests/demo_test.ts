@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
 
-import { freePort } from '../../sdk/tests/free_port.js';
+import { freePort } from '../../../tests/harness/node/free_port.mjs';
 import { laptop, openBrowser, phone, until, Visitor } from './people.js';
 
 const programs = process.env['CHASQUI_BIN_DIR'] ?? '';

@@ -21,7 +21,7 @@ const hears = (kind: string, text = ''): Promise<Message> =>
   until(() => heard.find((one) => one.content.kind === kind && one.text === text));
 
 before(async () => {
-  server = await Server.start('--limits', 'bench');
+  server = await Server.start({ 'limits.profile': 'bench' });
   browser = await openBrowser();
   beto = await server.register('beto');
   beto.on('message', (message) => heard.push(message));

@@ -6,12 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 
+import { programPath } from '../../../tests/harness/node/processes.mjs';
 import { laptop, openBrowser, Visitor } from './people.js';
 
 test('a_run_can_be_looked_at_as_a_page', { timeout: 60_000 }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'chasqui-film-'));
   const film = join(folder, 'run.html');
-  const simulator = join(process.env['CHASQUI_BIN_DIR'] ?? '', 'chasqui-sim');
+  const simulator = programPath('chasqui-sim');
   execFileSync(simulator, ['run', '--seed', '5', '--nodes', '3', '--devices', '6', '--seconds', '20', '--html', film]);
   const browser = await openBrowser();
   try {

@@ -47,7 +47,7 @@ test('no_preview_is_requested_until_the_operator_enables_them', async () => {
   // Timers fire in order, so the composer's shorter delay is over after this one.
   await page.evaluate(() => new Promise((resolve) => setTimeout(resolve, 700)));
   assert.doesNotMatch(requests.join(), /link-previews/);
-  await server.configure(`[link_previews]\nenabled = true\nallow = ["${origin}"]`);
+  await server.configure({ 'link_previews.enabled': true, 'link_previews.allow': [origin] });
   await page.reload();
   await draftCard('Page early').waitFor();
 });

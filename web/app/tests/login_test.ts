@@ -9,7 +9,7 @@ import { totpCode } from '../../sdk/tests/totp.js';
 import { laptop, openBrowser, until, Visitor } from './people.js';
 
 const newPassword = 'another long password';
-const server = new Server('--limits', 'bench');
+const server = await Server.create({ 'limits.profile': 'bench' });
 let browser: Browser;
 let ana: Visitor;
 let page: Page;
@@ -35,7 +35,7 @@ async function enterCode(within: Locator | Page = page, code = recoveryCodes.pop
 
 before(async () => {
   browser = await openBrowser();
-  await server.configure('[accounts]\nregistration = "invite"');
+  await server.configure({ 'accounts.registration': 'invite' });
   ana = await Visitor.arrive(browser, server.url, laptop);
   ({ page } = ana);
 });
@@ -105,9 +105,9 @@ test('after_an_expired_login_every_tab_continues_with_its_unsent_data', async ()
   await server.kill();
   await ana.write('written offline');
   await ana.field.fill('a draft');
-  await server.configure('[accounts]\nmax_login_age_s = 1');
+  await server.configure({ 'accounts.max_login_age_s': 1 });
   for (const one of [page, tab]) await one.getByText('Your login has expired').waitFor();
-  await server.configure('[accounts]\nmax_login_age_s = 3600\nregistration = "closed"');
+  await server.configure({ 'accounts.max_login_age_s': 3600, 'accounts.registration': 'closed' });
   await enterPassword(newPassword);
   await page.getByLabel('Authentication code').waitFor();
   await ana.isAccessible('the expired login');

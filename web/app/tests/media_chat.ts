@@ -18,7 +18,7 @@ export class MediaChat {
   // Registers the hooks that start and stop the server and the browser.
   constructor(device: BrowserContextOptions) {
     before(async () => {
-      [this.server, this.browser] = await Promise.all([Server.start('--limits', 'bench'), openBrowser()]);
+      [this.server, this.browser] = await Promise.all([Server.start({ 'limits.profile': 'bench' }), openBrowser()]);
       this.ana = await Visitor.arrive(this.browser, this.server.url, device);
       await this.ana.register('ana');
       this.beto = await this.server.register('beto');

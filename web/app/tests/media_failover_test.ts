@@ -1,46 +1,26 @@
 // A streamed video keeps playing on a cluster of three real nodes when its link expires and when its node fails.
 import assert from 'node:assert/strict';
-import { spawn, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
 import { Account } from '@chasqui/client';
 import type { Browser, Locator } from 'playwright-core';
 
-import { freePort } from '../../sdk/tests/free_port.js';
-import { password } from '../../sdk/tests/server.js';
+import { password, Server } from '../../sdk/tests/server.js';
 import { stateOf } from './media_chat.js';
 import { video } from './media_files.js';
 import { laptop, openBrowser, until, Visitor } from './people.js';
 
-const folder = mkdtempSync(join(tmpdir(), 'chasqui-failover-'));
-const nodes = new Map<string, ChildProcess>(); // by origin
+const nodes = await Server.createCluster();
 let browser: Browser;
 let player: Locator;
 
-async function startCluster(): Promise<string> {
-  const addresses = await Promise.all(Array.from({ length: 6 }, async () => `127.0.0.1:${await freePort()}`));
-  const origins = addresses.slice(0, 3).map((address) => `http://${address}`);
-  const peers = addresses.slice(3).map((address, i) => `{node = ${i + 1}, address = "${address}"}`);
-  for (const [i, origin] of origins.entries()) {
-    const config = join(folder, `${i}.toml`);
-    const cluster = `[cluster]\nid = "media"\nnodes_per_process = 1\npeers = [${peers.join()}]`;
-    writeFileSync(config, `[http]\npublic = ${JSON.stringify(origins)}\n[node]\nid = ${i + 1}\n${cluster}\n`);
-    const options = ['--config', config, '--listen', new URL(origin).host, '--data-dir', join(folder, String(i))];
-    nodes.set(origin, spawn(join(process.env['CHASQUI_BIN_DIR'] ?? '', 'chasquid'), options, { stdio: 'ignore' }));
-  }
-  for (const origin of origins) await until(async () => (await fetch(`${origin}/readyz`).catch(() => undefined))?.ok);
-  return String(origins[0]);
-}
-
 before(async () => {
   browser = await openBrowser();
-  const server = await startCluster();
+  await Promise.all(nodes.map((node) => node.restart({ 'http.public': nodes.map(({ url }) => url) })));
+  const server = nodes[0].url;
   const ana = await Visitor.arrive(browser, server, laptop);
   await ana.register('ana');
-  const beto = await Account.register({ server, handle: 'beto', password, store: join(folder, 'beto') });
+  const beto = await Account.register({ server, handle: 'beto', password, store: nodes[0].store('beto') });
   try {
     const group = await beto.createGroup({ title: 'Cinema', members: ['ana'] });
     await group.send('', { files: [{ data: video('mp4', 400, 400), name: 'long.mp4' }] }).until('accepted');
@@ -59,9 +39,8 @@ before(async () => {
   await until(async () => (await stateOf(player)).positionS > 1);
 });
 after(async () => {
-  for (const node of nodes.values()) node.kill('SIGKILL');
   await browser.close();
-  rmSync(folder, { recursive: true, force: true });
+  for (const node of nodes) await node.stop();
 });
 
 // Jumps to a part that is not buffered, and returns the URL from which it then plays.
@@ -87,6 +66,8 @@ test('a_video_keeps_playing_after_its_link_expires', async () => {
 
 test('a_video_keeps_playing_after_its_node_fails', async () => {
   const { origin } = new URL((await stateOf(player)).url);
-  assert(nodes.get(origin)?.kill('SIGKILL'));
+  const node = nodes.find(({ url }) => url === origin);
+  assert(node);
+  await node.kill();
   assert.notEqual(new URL(await playFrom(380)).origin, origin);
 });

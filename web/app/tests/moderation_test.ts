@@ -73,7 +73,7 @@ test('only_a_bot_has_the_badge', async () => {
 });
 
 test('the_directory_finds_people_by_name_for_chats_groups_and_forwarding', async () => {
-  await server.configure('[accounts]\ndirectory = true');
+  await server.configure({ 'accounts.directory': true });
   await server.admin('POST', '/v1/admin/users', { handle: 'cq1', name: 'Carla Quispe' });
   await server.admin('POST', '/v1/admin/users', { handle: 'dn2', name: 'Dora Núñez' });
   await page.reload();

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 import { chromium, type Browser, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
 
+import { until as untilWithin } from '../../../tests/harness/node/until.mjs';
 import { chromiumFlags } from '../../sdk/tests/chromium.js';
 import { password } from '../../sdk/tests/server.js';
 import { stubKey, stubPushManager } from './push_stub.js';
@@ -23,13 +23,9 @@ export const chromiumOptions = {
 };
 const patienceMs = 20_000;
 
-// What `look` finds, once it does.
-export async function until<T>(look: () => T | false | undefined | Promise<T | false | undefined>): Promise<T> {
-  for (const end = Date.now() + patienceMs; Date.now() < end; await sleep(50)) {
-    const found = await look();
-    if (found) return found;
-  }
-  assert.fail(`never so: ${String(look)}`);
+// Returns the first truthy result of `look`. Its source text describes it if the wait times out.
+export function until<T>(look: () => T | false | undefined | Promise<T | false | undefined>): Promise<T> {
+  return untilWithin(String(look), look, patienceMs);
 }
 
 export function openBrowser(): Promise<Browser> {

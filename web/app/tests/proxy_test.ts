@@ -7,7 +7,7 @@ import { after, before, beforeEach, test } from 'node:test';
 import type { Conversation } from '@chasqui/client';
 import type { Browser } from 'playwright-core';
 
-import { FaultyProxy } from '../../sdk/tests/proxy.js';
+import { HttpProxy } from '../../../tests/harness/proxy/http_proxy.mjs';
 import { Server } from '../../sdk/tests/server.js';
 import { openBrowser, phone, until, Visitor } from './people.js';
 import { sea } from './sea.js';
@@ -15,14 +15,14 @@ import { sea } from './sea.js';
 const timeoutMs = 60_000;
 const largeBytes = 8_100_000; // more than the page caches
 let server: Server;
-let proxy: FaultyProxy;
+let proxy: HttpProxy;
 let browser: Browser;
 let ana: Visitor;
 let group: Conversation;
 
 before(async () => {
   server = await Server.start();
-  proxy = await FaultyProxy.start(server.url);
+  proxy = await HttpProxy.start(server.url);
   browser = await openBrowser();
   ana = await Visitor.arrive(browser, proxy.url, phone);
   ana.page.setDefaultTimeout(timeoutMs);

@@ -1,15 +1,11 @@
 // Which messages a real server pushes, and how it treats the push service's responses. These tests need no browser,
 // and run concurrently, each with its own recipient.
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { promisify } from 'node:util';
 
 import { Account, type Conversation, type Group } from '@chasqui/client';
 
-import { freePort } from '../../sdk/tests/free_port.js';
+import { programPath, run } from '../../../tests/harness/node/processes.mjs';
 import { password, Server } from '../../sdk/tests/server.js';
 import type { PushChat } from '../src/push/message.js';
 import type { PushResult, PushStatus } from '../src/push/subscription.js';
@@ -19,7 +15,7 @@ import { sea } from './sea.js';
 
 const route = '/v1/me/push';
 const service = new PushService();
-const server = new Server('--limits', 'bench');
+const server = await Server.create({ 'limits.profile': 'bench' });
 let beto: Account;
 let carla: Account;
 let stranger: Account;
@@ -74,18 +70,15 @@ class Recipient {
     await this.untilIdle();
     return this.endpoint.chats.filter(({ conversation }) => conversation !== id).map(({ text, kind }) => text ?? kind);
   }
-  async why(): Promise<string> {
-    const program = join(process.env['CHASQUI_BIN_DIR'] ?? '', 'chasquid');
-    const words = ['admin', '--data-dir', server.store('data'), 'why', this.direct.id];
-    return (await promisify(execFile)(program, words)).stdout;
+  why(): Promise<string> {
+    return run(programPath('chasquid'), ['admin', '--data-dir', server.data, 'why', this.direct.id]);
   }
 }
 
 void describe('push', { concurrency: 6 }, () => {
   before(async () => {
     await service.start();
-    server.url = `http://127.0.0.1:${await freePort()}`;
-    await server.configure(`public = ["${server.url}"]\n[node]\nshards = 8\n${service.config}`);
+    await server.configure({ ...service.settings, 'http.public': [server.url], 'node.shards': 8 });
     beto = await server.register('beto');
     carla = await server.register('carla');
     stranger = await server.register('stranger');
@@ -244,7 +237,7 @@ void describe('push', { concurrency: 6 }, () => {
     const why = await ana.why();
     assert.match(why, /push to .*: pending; attempt \d is due .*HTTP 403/);
     const secret = new URL(ana.endpoint.subscription.endpoint).pathname;
-    assert(!(why + readFileSync(server.store('chasquid.log'), 'utf8')).includes(secret), 'the endpoint was disclosed');
+    assert(!(why + server.log()).includes(secret), 'the endpoint was disclosed');
 
     ana.endpoint.status = 201;
     assert.deepEqual(await ana.sendTest(), { outcome: 'accepted', status: 201 });

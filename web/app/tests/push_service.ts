@@ -9,6 +9,7 @@ import { buffer } from 'node:stream/consumers';
 
 import type { BrowserContext } from 'playwright-core';
 
+import type { Settings } from '../../../tests/harness/node/server.mjs';
 import type { PushChat, PushMessage, PushPayload } from '../src/push/message.js';
 import { until } from './people.js';
 
@@ -80,9 +81,9 @@ export class PushService {
     this.#server.close().closeAllConnections();
     assert.deepEqual(this.#violations, []);
   }
-  // The TOML that lets a server reach this service.
-  get config(): string {
-    return `[outbound]\nallow = ["${this.origin}"]`;
+  // The settings that let a server reach this service.
+  get settings(): Settings {
+    return { 'outbound.allow': [this.origin] };
   }
 
   async subscribe(applicationServerKey: string): Promise<Endpoint> {

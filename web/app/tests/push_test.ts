@@ -8,7 +8,6 @@ import type { Conversation, Message } from '@chasqui/client';
 import type { Browser, Page } from 'playwright-core';
 
 import { ClientMessageSchema } from '../../sdk/src/gen/proto/client_pb.js';
-import { freePort } from '../../sdk/tests/free_port.js';
 import { Server } from '../../sdk/tests/server.js';
 import { texts } from '../src/i18n.js';
 import { pushTexts } from '../src/push/texts.js';
@@ -21,8 +20,7 @@ import { Scene } from './scene.js';
 import { checkScreens } from './screens.js';
 
 const service = new PushService();
-const newNode = (): Server => new Server('--limits', 'bench');
-const nodes = [newNode(), newNode(), newNode()] as const;
+const nodes = await Server.createCluster({ 'limits.profile': 'bench', 'node.shards': 4 });
 const contactOf = (index: number): string => `mailto:node${index}@example.org`; // identifies the sender of a push
 const attention: boolean[] = []; // the page's reports
 let browser: Browser;
@@ -33,17 +31,12 @@ let worker: PushWorker;
 let endpoint: Endpoint;
 
 async function untilReady(): Promise<void> {
-  for (const { url } of nodes) await until(async () => (await fetch(`${url}/readyz`)).ok);
+  for (const node of nodes) await node.untilReady();
 }
 
 before(async () => {
   await service.start();
-  const peers = await Promise.all(
-    nodes.map(async (_, i) => `{node = ${i + 1}, address = "127.0.0.1:${await freePort()}"}`),
-  );
-  const shared = `[cluster]\nid = "push"\nnodes_per_process = 1\npeers = [${peers.join()}]\n${service.config}`;
-  const configOf = (i: number): string => `[node]\nid = ${i + 1}\nshards = 4\n[push]\ncontact = "${contactOf(i)}"`;
-  await Promise.all(nodes.map((node, i) => node.configure(`${configOf(i)}\n${shared}`)));
+  await Promise.all(nodes.map((node, i) => node.configure({ ...service.settings, 'push.contact': contactOf(i) })));
   browser = await openBrowser();
   await untilReady();
   scene = await Scene.create(nodes[0], browser);

@@ -9,7 +9,7 @@ import { after, before, test } from 'node:test';
 
 import type { Browser } from 'playwright-core';
 
-import { FaultyProxy } from '../../sdk/tests/proxy.js';
+import { HttpProxy } from '../../../tests/harness/proxy/http_proxy.mjs';
 import { Server } from '../../sdk/tests/server.js';
 import { texts } from '../src/i18n.js';
 import { languageCodes, setTestLanguage, switchLanguage } from './languages.js';
@@ -35,12 +35,12 @@ const roundSteps = 250;
 const languageSteps = 40;
 
 let server: Server;
-let proxy: FaultyProxy;
+let proxy: HttpProxy;
 let browser: Browser;
 
 before(async () => {
-  server = await Server.start('--limits', 'bench');
-  proxy = await FaultyProxy.start(server.url);
+  server = await Server.start({ 'limits.profile': 'bench' });
+  proxy = await HttpProxy.start(server.url);
   browser = await openBrowser();
 });
 after(async () => {

@@ -1,6 +1,5 @@
 // Jumping to a date.
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
 
 import type { HistoryOptions, Message } from '@chasqui/client';
@@ -13,13 +12,11 @@ import { Scene } from './scene.js';
 // Starts or restarts the server with its clock set to `time`.
 async function startAt(server: Server, time: string): Promise<void> {
   await server.kill();
-  process.env['LD_PRELOAD'] = join(process.env['CHASQUI_BIN_DIR'] ?? '', 'libshifted_clock.so');
-  process.env['CHASQUI_CLOCK_SHIFT_S'] = String(Math.round((Date.parse(time) - Date.now()) / 1_000));
-  await server.start().finally(() => delete process.env['LD_PRELOAD']);
+  await server.start(Math.round((Date.parse(time) - Date.now()) / 1_000));
 }
 
 test('a_day_begins_at_local_midnight', async (context) => {
-  const server = new Server('--limits', 'bench');
+  const server = await Server.create({ 'limits.profile': 'bench' });
   const browser = await openBrowser();
   context.after(() => browser.close().then(() => server.stop()));
   // Midnight in Lima is at 05:00 UTC, so all messages have the same date in UTC.

@@ -12,9 +12,8 @@ import { laptop, openBrowser, Visitor } from './people.js';
 const archive = process.argv[2];
 assert(archive, 'pass the path of the archive to write');
 
-const server = new Server();
-server.config = '[node]\nshards = 8\n[cluster]\nnodes_per_process = 1'; // keeps the archive small
-await server.start();
+// Few shards and one store keep the archive small.
+const server = await Server.start({ 'node.shards': 8, 'cluster.nodes_per_process': 1 });
 const browser = await openBrowser();
 try {
   server.chasqui('beto', 'register', 'beto');

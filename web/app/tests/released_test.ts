@@ -17,7 +17,7 @@ assert.notDeepEqual(formats, [], `no browser.tar.xz under ${released}`);
 
 for (const format of formats) {
   test(`the_database_of_format_${format}_opens_and_its_unsent_messages_are_sent_once`, async (context) => {
-    const server = new Server();
+    const server = await Server.create();
     context.after(() => server.stop());
     execFileSync('tar', ['xJf', archiveOf(format), '-C', server.folder]);
     await server.start();

@@ -18,7 +18,7 @@ before(async () => {
 after(() => browser.close());
 
 async function start(context: TestContext): Promise<[Server, Scene]> {
-  const server = await Server.start('--limits', 'bench');
+  const server = await Server.start({ 'limits.profile': 'bench' });
   context.after(() => server.stop());
   const scene = await Scene.create(server, browser);
   context.after(() => scene.page.context().close());

@@ -15,7 +15,7 @@ export let ana: Visitor;
 export let page: Page;
 
 before(async () => {
-  server = await Server.start('--limits', 'bench');
+  server = await Server.start({ 'limits.profile': 'bench' });
   browser = await openBrowser();
   scene = await Scene.create(server, browser);
   ({ ana, page } = scene);

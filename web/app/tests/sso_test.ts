@@ -8,7 +8,8 @@ import { after, before, test, type TestContext } from 'node:test';
 import { Account } from '@chasqui/client';
 import type { Browser, Page } from 'playwright-core';
 
-import { freePort } from '../../sdk/tests/free_port.js';
+import { freePort } from '../../../tests/harness/node/free_port.mjs';
+import type { Settings } from '../../../tests/harness/node/server.mjs';
 import { password, Server } from '../../sdk/tests/server.js';
 import { client, IdentityProvider } from './identity_provider.js';
 import { laptop, openBrowser, until, Visitor } from './people.js';
@@ -26,22 +27,22 @@ interface CliLogin {
   output: () => string;
 }
 
-const server = new Server('--limits', 'bench');
+const server = await Server.create({ 'limits.profile': 'bench' });
 let provider: IdentityProvider;
 let browser: Browser;
 let visitor: Visitor;
 let ana: Account; // a password account
 let handle: string; // of the account that belongs to the provider's "ana"
 
-function configure(accounts = ''): Promise<void> {
-  return server.configure(`public = ["${server.url}"]
-    [oidc]
-    issuer = "${provider.issuer}"
-    client_id = "${client.client_id}"
-    client_secret_file = "${server.store('client_secret')}"
-    name = "Acme"
-    [accounts]
-    ${accounts}`);
+function configure(changes: Settings = {}): Promise<void> {
+  return server.configure({
+    'http.public': [server.url],
+    'oidc.issuer': provider.issuer,
+    'oidc.client_id': client.client_id,
+    'oidc.client_secret_file': server.store('client_secret'),
+    'oidc.name': 'Acme',
+    ...changes,
+  });
 }
 async function authorize(user: string, page = visitor.page): Promise<void> {
   await page.getByLabel('Acme user').fill(user);
@@ -69,7 +70,6 @@ async function startCliLogin(home: string, context: TestContext): Promise<CliLog
 const userOf = (name: string): Promise<User> => server.admin('GET', `/v1/admin/users/${name}`);
 
 before(async () => {
-  server.url = `http://127.0.0.1:${String(await freePort())}`;
   provider = new IdentityProvider(`http://127.0.0.1:${String(await freePort())}`, `${server.url}/v1/sso/callback`);
   writeFileSync(server.store('client_secret'), `${client.client_secret}\n`, { mode: 0o600 });
   browser = await openBrowser();
@@ -159,7 +159,7 @@ test('an_expired_login_keeps_unsent_data_for_the_same_identity_only', async () =
   await server.kill();
   await visitor.write('written offline');
   await visitor.field.fill('a draft');
-  await configure('max_login_age_s = 1');
+  await configure({ 'accounts.max_login_age_s': 1 });
   await visitor.reads('Your login has expired');
   await logIn('carla');
   await visitor.reads('holds the data of another account');
@@ -167,7 +167,7 @@ test('an_expired_login_keeps_unsent_data_for_the_same_identity_only', async () =
   await logIn('ana');
   await until(() => visitor.page.evaluate((old) => localStorage.getItem('chasqui was here') !== old, loginId));
   // Raising the limit earlier would make the old login valid again.
-  await configure('max_login_age_s = 3600\npassword_login = false');
+  await configure({ 'accounts.max_login_age_s': 3600, 'accounts.password_login': false });
   await visitor.page.reload();
   await visitor.page.getByRole('button', { name: 'Draft: a draft' }).click();
   await visitor.sees('written offline');

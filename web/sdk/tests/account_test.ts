@@ -11,7 +11,7 @@ let server: Server;
 const limits = { timeout: 60_000 };
 
 before(async () => {
-  server = await Server.start('--limits', 'bench');
+  server = await Server.start({ 'limits.profile': 'bench' });
 });
 after(() => server.stop());
 

@@ -19,7 +19,7 @@ let group: sdk.Group;
 let message: sdk.Message;
 
 before(async () => {
-  server = await Server.start('--limits', 'bench');
+  server = await Server.start({ 'limits.profile': 'bench' });
   account = await server.register('bot');
   group = await account.createGroup({ title: 'News' });
   message = await group.send('', { files: [{ data: Buffer.from('x'), durationMs: 1234.5 }] }).until('accepted');

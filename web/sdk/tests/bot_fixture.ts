@@ -1,11 +1,10 @@
 // Creates bots for tests, waits for conditions, and inspects stores.
-import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Account, Conversation, Message } from '@chasqui/client';
 
+import { until } from '../../../tests/harness/node/until.mjs';
 import type { Server } from './server.js';
 
 export const options = { timeout: 90_000 };
@@ -13,8 +12,7 @@ const patienceMs = 30_000;
 let pairs = 0;
 
 export async function eventually(condition: () => boolean | Promise<boolean>): Promise<void> {
-  for (const end = Date.now() + patienceMs; !(await condition()); await sleep(20))
-    assert(Date.now() < end, `timed out waiting for ${String(condition)}`);
+  await until(String(condition), condition, patienceMs);
 }
 
 export async function folderContains(folder: string, text: string): Promise<boolean> {

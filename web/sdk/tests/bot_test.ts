@@ -17,7 +17,7 @@ let server: Server;
 let ana: Account;
 
 before(async () => {
-  server = await Server.start('--limits', 'bench');
+  server = await Server.start({ 'limits.profile': 'bench' });
   ana = await server.register('ana');
 });
 after(() => server.stop());

@@ -1,7 +1,6 @@
 // The package in Chromium, with several tabs: browser_page.ts, served beside a real server under one address.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, chownSync } from 'node:fs';
 import { createServer, request, type IncomingMessage, type Server as WebServer } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
@@ -10,6 +9,7 @@ import { extname, join, normalize } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
+import { end } from '../../../tests/harness/node/processes.mjs';
 import { chromiumFlags } from './chromium.js';
 import { Server } from './server.js';
 
@@ -87,7 +87,7 @@ test('a_browser_store_survives_faults_and_erases_deleted_content', { timeout: 12
 );
 
 async function runPage(path: string): Promise<void> {
-  const server = new Server();
+  const server = await Server.create();
   const folder = mkdtempSync(join(tmpdir(), 'chasqui-chromium-'));
   let pageServer: WebServer | undefined;
   try {
@@ -95,15 +95,14 @@ async function runPage(path: string): Promise<void> {
       const pages = (pageServer = serve(server, resolve));
       pages.listen(0, '127.0.0.1', () => {
         const origin = `http://127.0.0.1:${String((pages.address() as AddressInfo).port)}`;
-        server.start([origin]).then(() => {
+        server.restart({ 'http.origins': [origin] }).then(() => {
           browse(origin + path, folder, reject);
         }, reject);
       });
     });
     assert.match(text, /\nok$/, text);
   } finally {
-    browser?.kill('SIGKILL');
-    if (browser?.exitCode === null) await once(browser, 'exit');
+    await end(browser, 'SIGKILL');
     pageServer?.closeAllConnections();
     pageServer?.close();
     await server.stop();

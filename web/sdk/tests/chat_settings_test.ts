@@ -31,7 +31,7 @@ async function logIn(store: string): Promise<Account> {
 }
 
 before(async () => {
-  server = await Server.start('--limits', 'bench');
+  server = await Server.start({ 'limits.profile': 'bench' });
   laptop = await server.register('ana');
   phone = await logIn('phone');
 });

@@ -18,7 +18,7 @@ function credentials(handle: string, store = handle): LoginOptions {
 }
 
 before(async () => {
-  server = await Server.start('--limits', 'bench');
+  server = await Server.start({ 'limits.profile': 'bench' });
   [ana, beto] = [await server.register('ana'), await server.register('beto')];
 });
 after(() => server.stop());
@@ -75,10 +75,10 @@ test('a_linked_device_logs_in_again_after_expiry_and_its_unsent_file_arrives', o
   await server.kill();
   await conversation.send('unsent', { files: [Buffer.from('content')] }).until('stored');
   const ended = ana.once('ended');
-  await server.configure('[accounts]\nmax_login_age_s = 1');
+  await server.configure({ 'accounts.max_login_age_s': 1 });
   assert.equal((await ended).cause, 'expired');
   await ana.close({ timeoutMs: 0 });
-  await server.configure('[accounts]\nmax_login_age_s = 3600');
+  await server.configure({ 'accounts.max_login_age_s': 3600 });
   await assert.rejects(Account.login({ ...credentials('beto', 'linked'), reauthenticate: true }), /belongs to @ana/);
   ana = server.use(await Account.login({ ...credentials('ana', 'linked'), reauthenticate: true }));
   beto = await server.open('beto');
@@ -88,7 +88,7 @@ test('a_linked_device_logs_in_again_after_expiry_and_its_unsent_file_arrives', o
 });
 
 test('pasted_invitation_and_reset_links_work_once', options, async () => {
-  await server.configure('[accounts]\nregistration = "invite"');
+  await server.configure({ 'accounts.registration': 'invite' });
   assert.equal((await Account.serverSettings({ server: server.url })).registration, 'invite');
   await assert.rejects(Account.register(credentials('carla')), { reason: 'INVITATION_REQUIRED' });
   const { link } = await server.admin<{ link: { url: string } }>('POST', '/v1/admin/invitations', {});

@@ -19,7 +19,7 @@ const site = createServer(({ url }, response) => {
   if (url === '/tides.png') response.writeHead(200, { 'Content-Type': 'image/png' }).end(image);
   else response.writeHead(url === '/tides' ? 200 : 404, { 'Content-Type': 'text/html' }).end(html);
 });
-const server = new Server('--limits', 'bench');
+const server = await Server.create({ 'limits.profile': 'bench' });
 let ana: Account;
 let pair: Pair;
 let url: string;
@@ -30,7 +30,7 @@ before(async () => {
   const origin = `http://127.0.0.1:${String((site.address() as AddressInfo).port)}`;
   url = `${origin}/tides`;
   linkPreview = { url, title: 'Tide tables', description: 'Lima', image };
-  await server.configure(`[link_previews]\nenabled = true\nallow = ["${origin}"]`);
+  await server.configure({ 'link_previews.enabled': true, 'link_previews.allow': [origin] });
   ana = await server.register('ana');
   pair = await newBot(server, ana);
 });
@@ -87,7 +87,7 @@ test('a_preview_is_erased_with_its_message', options, async () => {
 });
 
 test('previews_are_off_by_default', options, async () => {
-  await server.configure('');
+  await server.configure({});
   assert.equal((await Account.serverSettings({ server: server.url })).linkPreviews, false);
   await ana.devices(); // waits until the server is ready
   await assert.rejects(ana.previewLink(url), { code: 'PERMISSION_DENIED' });

@@ -10,13 +10,13 @@ import { runInNewContext } from 'node:vm';
 
 import { Account, type Message, type SharedFile } from '@chasqui/client';
 
+import { HttpProxy } from '../../../tests/harness/proxy/http_proxy.mjs';
 import { ask, parseServers } from '../src/servers.js';
-import { FaultyProxy } from './proxy.js';
 import { password, Server } from './server.js';
 
 const options = { timeout: 120_000 };
 let server: Server;
-let proxy: FaultyProxy;
+let proxy: HttpProxy;
 let beto: Account;
 
 async function register(handle: string, url = proxy.url): Promise<Account> {
@@ -38,7 +38,7 @@ async function transfer(from: Account, sizeBytes: number): Promise<SharedFile> {
 
 before(async () => {
   server = await Server.start();
-  proxy = await FaultyProxy.start(server.url);
+  proxy = await HttpProxy.start(server.url);
   beto = await register('beto');
 });
 beforeEach(() => {
@@ -119,9 +119,8 @@ test('a_limit_below_the_smallest_chunk_is_reported', options, async () => {
 });
 
 test('the_servers_own_size_limit_is_final', options, async (context) => {
-  process.env['CHASQUID_LIMITS_BLOB_BYTES_MAX'] = '2000000';
-  const strict = await Server.start().finally(() => delete process.env['CHASQUID_LIMITS_BLOB_BYTES_MAX']);
-  const front = await FaultyProxy.start(strict.url);
+  const strict = await Server.start({ 'limits.blob_bytes_max': 2_000_000 });
+  const front = await HttpProxy.start(strict.url);
   context.after(async () => {
     await strict.stop();
     front.stop();
@@ -136,7 +135,7 @@ test('a_download_resumes_even_if_a_proxy_ignores_the_range', options, async () =
   proxy.inject('POST /v1/files', 'cut');
   proxy.inject('GET /v1/files', 502, 'cut', 504, 'cut', 'ignore range');
   const file = await transfer(await register('sender'), 2_000_000);
-  assert.match(proxy.seen('GET /v1/files')[4]?.range ?? '', /^bytes=[1-9]/);
+  assert.match(proxy.seen('GET /v1/files')[4]?.headers.range ?? '', /^bytes=[1-9]/);
   proxy.inject('POST /v1/files', 502);
   assert.match(await file.url(), /\/v1\/files\//);
 });

@@ -17,7 +17,7 @@ interface Chat {
 }
 
 async function startChat(context: TestContext): Promise<Chat> {
-  const server = await Server.start('--limits', 'bench');
+  const server = await Server.start({ 'limits.profile': 'bench' });
   context.after(() => server.stop());
   const ana = await server.register('ana');
   await (await server.register('bot')).close();

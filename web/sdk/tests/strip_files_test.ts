@@ -38,7 +38,7 @@ let beto: Account;
 let toBeto: Conversation;
 
 before(async () => {
-  server = await Server.start('--limits', 'bench');
+  server = await Server.start({ 'limits.profile': 'bench' });
   beto = await server.register('beto');
   toBeto = await (await server.register('ana')).conversation('beto');
   server.chasqui('carla', 'register', 'carla');

@@ -1,5 +1,5 @@
 // The steps that the actions of the random-action test are made of.
-import type { FaultyProxy } from '../../../sdk/tests/proxy.js';
+import type { HttpProxy } from '../../../../tests/harness/proxy/http_proxy.mjs';
 import { texts, type Texts } from '../../src/i18n.js';
 import type { Scene } from '../scene.js';
 import { sea } from '../sea.js';
@@ -15,7 +15,7 @@ export class Driver {
   constructor(
     readonly scene: Scene,
     readonly model: Model,
-    readonly proxy: FaultyProxy,
+    readonly proxy: HttpProxy,
   ) {}
 
   // The texts of the page's current language.
