@@ -1,6 +1,4 @@
-// What is asked of all code in web/. Types and rules that need them: each package's tsconfig.json.
-import { fileURLToPath, URL } from 'node:url';
-
+// The rules for all JavaScript and TypeScript. web/lint runs ESLint in the repository's root, and supplies the types.
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
@@ -10,30 +8,27 @@ export default tseslint.config(
   { ignores: ['**/dist/', '**/gen/', '**/node_modules/'] },
   js.configs.recommended,
   {
-    files: ['**/*.js'],
+    files: ['**/*.js', '**/*.mjs'],
     languageOptions: {
       globals: readonly(
         'Buffer',
         'Option',
+        'URL',
         'clearInterval',
         'console',
         'document',
         'navigator',
         'process',
         'setInterval',
+        'setTimeout',
       ),
     },
   },
   {
-    files: ['**/*.ts', '**/*.tsx'],
+    files: ['**/*.ts', '**/*.tsx', 'tests/harness/**/*.mjs'],
     extends: [tseslint.configs.recommendedTypeChecked],
-    languageOptions: {
-      parserOptions: {
-        project: ['sdk/tsconfig.json', 'app/tsconfig.json'],
-        tsconfigRootDir: fileURLToPath(new URL('.', import.meta.url)),
-      },
-    },
     rules: {
+      'no-undef': 'off', // TypeScript checks this.
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_' }],
       '@typescript-eslint/no-floating-promises': [
         'error',
