@@ -111,7 +111,8 @@ export class HttpProxy {
 
   stop() {
     this.tcp.stop();
-    this.#server.close().closeAllConnections();
+    this.#server.close();
+    this.#server.closeAllConnections();
   }
 
   /**

@@ -151,7 +151,10 @@ test('the_program_answers_each_call_and_exits_when_stdin_closes', async (t) => {
 
 test('the_controller_decides_each_http_request', async (t) => {
   const server = createHttpServer((request, response) => request.pipe(response));
-  t.after(() => server.close().closeAllConnections());
+  t.after(() => {
+    server.close();
+    server.closeAllConnections();
+  });
   const { call, read } = startProgram(t);
   const { proxy, port } = await call({ call: 'open', target: `127.0.0.1:${await listen(server)}`, http: true });
   for (const decision of [{}, { status: 503, body: 'später' }]) {

@@ -23,7 +23,10 @@ const site = createServer(({ url = '' }, response) => {
   else if (url === '/missing') response.writeHead(404).end();
   else send('text/html', html);
 });
-after(() => site.close().closeAllConnections());
+after(() => {
+  site.close();
+  site.closeAllConnections();
+});
 
 let origin = '';
 const requests: string[] = []; // by the browser: the URL, and the body if there is one

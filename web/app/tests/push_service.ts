@@ -78,7 +78,8 @@ export class PushService {
   }
   // Fails if any request was invalid.
   stop(): void {
-    this.#server.close().closeAllConnections();
+    this.#server.close();
+    this.#server.closeAllConnections();
     assert.deepEqual(this.#violations, []);
   }
   // The settings that let a server reach this service.

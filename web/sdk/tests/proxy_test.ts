@@ -176,7 +176,10 @@ test('a_stalled_request_times_out_even_after_garbage_collection', options, async
   const collectGarbage = runInNewContext('gc') as () => void;
   const silent = createServer(() => collectGarbage());
   await once(silent.listen(0, '127.0.0.1'), 'listening');
-  context.after(() => silent.close().closeAllConnections());
+  context.after(() => {
+    silent.close();
+    silent.closeAllConnections();
+  });
   const url = `http://127.0.0.1:${String((silent.address() as AddressInfo).port)}`;
   await assert.rejects(ask(url, '/', { signal: new AbortController().signal }, 1_000), /no response for 1 s/);
 });
