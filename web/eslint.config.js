@@ -17,6 +17,7 @@ export default tseslint.config(
         'clearInterval',
         'console',
         'document',
+        'fetch',
         'navigator',
         'process',
         'setInterval',
