@@ -1,18 +1,22 @@
 #!/usr/bin/env python3
-"""Usage: archive.py BIN_DIR SCENARIO, or archive.py BIN_DIR upgrade RELEASED_BIN_DIR"""
+"""Tests of the continuous backup when its destination, a node or a clock is at fault."""
 
 import os
 import pathlib
 import shutil
 import time
 
-from harness import flip_bit, main, objects, reasons, timestamp, wait_for
+from pyharness.backup_site import backup_site, objects, reasons, timestamp
+from pyharness.deployment import flip_bit
+from pyharness.scenarios import main, manual_scenario, scenario
+from pyharness.waiting import wait_for
 
 
 def check_config(site, code):
     return site.run("chasquid", "--config", site.write_config(1), "--data-dir", site.data(1), "--check-config", code=code).stderr
 
 
+@scenario
 def bare_mount_point(site):
     site.archive_continuously()
     site.extra_config += 'key_file = "backup.key"\n'
@@ -60,6 +64,7 @@ def bare_mount_point(site):
     assert site.read("beto") == ["before", "during", "after"]
 
 
+@scenario
 def lost_objects(site):
     site.archive_continuously()
     site.start_with_users()
@@ -91,6 +96,7 @@ def lost_objects(site):
     assert (site.read("beto"), site.intact_files()) == (["first", "second"], ["kept.bin"])
 
 
+@scenario
 def damaged_marker(site):
     """The node has cached the only backup's marker, so it takes a verification to find the damage."""
     site.archive_continuously()
@@ -107,6 +113,7 @@ def damaged_marker(site):
     assert site.intact_files() == ["kept.bin"]
 
 
+@scenario
 def node_without_destination(site):
     site.archive_continuously()
     site.start_with_users()
@@ -130,6 +137,7 @@ def node_without_destination(site):
     assert all(site.read("ana", group) == ["in the cluster"] for group in groups)
 
 
+@scenario
 def wrong_clock(site):
     site.archive_continuously()
     site.start_with_users()
@@ -152,7 +160,8 @@ def wrong_clock(site):
     assert site.read("beto", "ana") == ["the last one in its conversation"]
 
 
-def upgrade(site, released):
+@manual_scenario
+def upgrade(site, released: pathlib.Path):
     """Three nodes of the release with format 9 are upgraded one by one."""
     current, site.programs = site.programs, released
     site.founders = 3
@@ -188,4 +197,4 @@ def upgrade(site, released):
 
 
 if __name__ == "__main__":
-    main(globals())
+    main(backup_site)

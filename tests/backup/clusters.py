@@ -1,17 +1,21 @@
 #!/usr/bin/env python3
-"""Usage: clusters.py BIN_DIR SCENARIO"""
+"""Tests of restoring and recovering clusters that have lost nodes."""
 
 import json
 import pathlib
 import signal
 import time
 
-from harness import main, wait_for
+from object_store import minio
+from pyharness.backup_site import backup_site
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 
+@scenario
 def disaster(site):
     """Three nodes with the default schedule are destroyed under load."""
-    with site.minio() as s3:
+    with minio(site) as s3:
         site.founders, site.shards = 3, 8
         site.source = ("--from", f"{s3}/backups/chat", "--s3-keys", "s3.keys", "--key-file", "backup.key")
         site.extra_config = f'[media]\nobject_store = "{s3}/media"\nobject_store_keys = "s3.keys"\nkeep_local_h = 0\nkeep_objects_h = 0\n'
@@ -58,6 +62,7 @@ def recover(site, survivors, *arguments, code=0):
     return json.loads(site.run("chasqui", "cluster", "recover", "--json", *nodes, *arguments, code=code).stdout)
 
 
+@scenario
 def lost_nodes_return(site):
     site.founders, site.nodes_per_process = 3, 2
     site.start_with_users()
@@ -67,7 +72,7 @@ def lost_nodes_return(site):
     site.cluster(1, "verify")
     site.stop(1)
     for command in (("send", "team", "lost"), ("inbox",)):
-        site.run("chasqui", "--home", "beto", "--server", f"http://{site.host}:7402", *command)
+        site.cli("beto", *command, node=2)
     site.stop(2, 3, how=signal.SIGKILL)
     site.start(1)
     wait_for("the status recommends a recovery", lambda: "cluster recover" in site.cluster(1, "status", code=None).stdout)
@@ -85,7 +90,7 @@ def lost_nodes_return(site):
 
     for _ in range(2):  # together they are a majority of the old cluster
         site.start(2, 3)
-        assert [site.processes[node].wait(30) for node in (2, 3)] == [74, 74]
+        assert [site.servers[node].process.wait(30) for node in (2, 3)] == [74, 74]
     assert "recovered without this node" in site.log(2)
 
     site.founders = 1  # for the configuration of the new nodes
@@ -95,6 +100,7 @@ def lost_nodes_return(site):
     assert (site.read("carla"), site.intact_files()) == (["kept", "new 1", "new 2"], ["kept.bin"])
 
 
+@scenario
 def recovery_from_backup(site):
     """Three of five nodes are lost, and some shards with them."""
     site.founders, site.shards = 5, 32
@@ -120,4 +126,4 @@ def recovery_from_backup(site):
 
 
 if __name__ == "__main__":
-    main(globals())
+    main(backup_site)

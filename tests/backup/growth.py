@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Usage: growth.py BIN_DIR growth SEED
+"""Tests the continuous backup of a growing cluster under random faults.
 
 With the default archive interval, a server grows to three and then five nodes under load, with compacted logs, kills,
 pauses, a drain and a destination that disappears for a while. Then all nodes are destroyed, and the backup is restored
@@ -18,7 +18,10 @@ import signal
 import threading
 import time
 
-from harness import PASSWORD, main, wait_for
+from pyharness.backup_site import backup_site
+from pyharness.deployment import PASSWORD
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 POINT_AGE_S_MAX = 60
 FAILOVER_S = 5
@@ -68,9 +71,8 @@ class Run:
     def send_file(self, number):
         path = pathlib.Path(f"{number}.bin")
         path.write_bytes(random.Random(number).randbytes(20_000))
-        server = f"http://{self.site.host}:{7400 + self.any_node(number)}"
-        command = ("--home", "uploader", "--server", server, "--timeout", 10, "send", self.site.group, "--file", path)
-        if self.site.run("chasqui", *command, code=None).returncode == 0:
+        command = ("--timeout", 10, "send", self.site.group, "--file", path)
+        if self.site.cli("uploader", *command, node=self.any_node(number), code=None).returncode == 0:
             self.files.append((time.time(), hashlib.sha256(path.read_bytes()).digest()))
 
     def watch_point(self, number):
@@ -95,9 +97,9 @@ class Run:
 
     def pause(self, node):
         self.healthy.discard(node)
-        self.site.processes[node].send_signal(signal.SIGSTOP)
+        self.site.servers[node].process.send_signal(signal.SIGSTOP)
         time.sleep(self.random.uniform(1, 20))
-        self.site.processes[node].send_signal(signal.SIGCONT)
+        self.site.servers[node].process.send_signal(signal.SIGCONT)
         time.sleep(2)
         self.healthy.add(node)
 
@@ -176,13 +178,14 @@ class Run:
         return len(messages), len(files)
 
 
-def growth(site, seed):
+@scenario
+def growth(site, seed: int = 22):
     site.shards, site.limits = 16, {"log_trailing_entries": 4}
     os.mkdir("backups")
     site.extra_config = f'[backup]\ndestination = "{site.root}/backups"\n'
     run = Run(site, seed)
     run.play()
-    logs = "".join(path.read_text() for path in site.root.glob("log-*"))
+    logs = "".join(path.read_text() for path in site.root.glob("*.log"))
     assert "snapshot_taken" in logs, "no replica needed a snapshot, so the logs were not compacted"
     assert run.oldest_s <= POINT_AGE_S_MAX + FAILOVER_S, f"seed {seed}: the recovery point was {run.oldest_s:.0f} s old"
 
@@ -198,4 +201,4 @@ def growth(site, seed):
 
 
 if __name__ == "__main__":
-    main(globals(), int)
+    main(backup_site)

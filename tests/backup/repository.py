@@ -1,12 +1,16 @@
 #!/usr/bin/env python3
-"""Usage: repository.py BIN_DIR SCENARIO"""
+"""Tests of creating, verifying and pruning the backups in a destination."""
 
 import os
 import pathlib
 import signal
 import subprocess
 
-from harness import PASSWORD, flip_bit, main, objects, reasons, wait_for
+from pyharness.backup_site import backup_site, objects, reasons
+from pyharness.deployment import PASSWORD, flip_bit
+from pyharness.processes import running
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 
 def assert_rejected(site, cause, *arguments):
@@ -16,6 +20,7 @@ def assert_rejected(site, cause, *arguments):
     assert not list(pathlib.Path("new").glob("*"))
 
 
+@scenario
 def damage(site):
     site.archive_continuously()
     site.extra_config += 'key_file = "backup.key"\n'
@@ -73,6 +78,7 @@ def damage(site):
     assert site.intact_files() == ["early.bin", "late.bin"]
 
 
+@scenario
 def emptied_nodes(site):
     """A new cluster with the same name must not take over the history."""
     site.founders = 3
@@ -85,13 +91,13 @@ def emptied_nodes(site):
     assert site.states() == ["complete"]
 
 
+@scenario
 def resume(site):
     site.start_with_users()
     site.send_file("large.bin", 9_000_000)
     command = [site.programs / "chasqui", "backup", "create", "--data-dir", site.data(1), "--to", "backups", "--rate", "100kB"]
-    with subprocess.Popen(command) as job:
+    with running(command):
         part = wait_for("a part of the file is written", lambda: objects("*/files/*/*.0"))[0]
-        job.kill()
     assert site.states() == ["incomplete"]
     assert_rejected(site, "no complete backup")
     written = part.stat().st_mtime_ns
@@ -103,6 +109,7 @@ def resume(site):
     assert site.intact_files() == ["large.bin"]
 
 
+@scenario
 def pruning(site):
     site.start_with_users()
     site.send_file("deleted.bin")
@@ -128,6 +135,7 @@ def pruning(site):
     assert site.intact_files() == ["kept.bin"]
 
 
+@scenario
 def outage(site):
     """The logs bridge an outage. A gap arises only if they cannot, here because the backup was switched off."""
     site.shards, site.limits = 1, {"log_trailing_entries": 4}
@@ -181,4 +189,4 @@ def outage(site):
 
 
 if __name__ == "__main__":
-    main(globals())
+    main(backup_site)

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
-"""Usage: restores.py BIN_DIR SCENARIO, or restores.py BIN_DIR released_client OLD_BIN_DIR"""
+"""Tests of what users and their devices see after a restore."""
 
 import pathlib
 import shutil
 
-from harness import PASSWORD, main, timestamp
+from pyharness.backup_site import backup_site, timestamp
+from pyharness.deployment import PASSWORD
+from pyharness.scenarios import main, manual_scenario, scenario
 
 
 def lose_messages(site, roll_back, label):
@@ -26,6 +28,7 @@ def lose_messages(site, roll_back, label):
     assert site.read("beto") == ["kept", *expected]
 
 
+@scenario
 def rewind(site):
     site.start_with_users()
     site.send("ana", "team", "kept")
@@ -36,6 +39,7 @@ def rewind(site):
     assert 1 < epochs[0] < epochs[1]
 
 
+@scenario
 def copied_directory(site):
     site.start_with_users()
     site.send("ana", "team", "kept")
@@ -51,8 +55,9 @@ def copied_directory(site):
     lose_messages(site, roll_back, "a")
 
 
-def released_client(site, programs):
-    old = {"program": programs / "chasqui"}
+@manual_scenario
+def released_client(site, released: pathlib.Path):
+    old = {"program": released / "chasqui"}
     site.start_with_users()
     site.cli("old", "login", "beto", *PASSWORD, **old)
     site.send("ana", "beto", "kept")
@@ -74,6 +79,7 @@ def released_client(site, programs):
     assert site.read("ana", "beto") == ["kept", *new, "unsent", "upgraded"]
 
 
+@scenario
 def restrictions(site):
     site.archive_continuously()
     site.start_with_users()
@@ -125,4 +131,4 @@ def restrictions(site):
 
 
 if __name__ == "__main__":
-    main(globals())
+    main(backup_site)

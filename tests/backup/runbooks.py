@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Usage: runbooks.py BIN_DIR SCENARIO. Runs the commands of docs/operating/backup.md, with paths in a temporary directory."""
+"""Runs the commands of docs/operating/backup.md, with paths in a temporary directory."""
 
 import os
 import re
@@ -7,11 +7,15 @@ import shutil
 import signal
 import subprocess
 
-from harness import TESTS, main, timestamp, wait_for
+from object_store import minio
+from pyharness import REPOSITORY
+from pyharness.backup_site import backup_site, timestamp
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 
 def follow(site, heading, time="", s3=""):
-    section = (TESTS.parent / "docs/operating/backup.md").read_text().split(f"## {heading}\n")[1].split("\n#")[0]
+    section = (REPOSITORY / "docs/operating/backup.md").read_text().split(f"## {heading}\n")[1].split("\n#")[0]
     values = {"/var/lib/chasqui": site.data(1), "/var/backups/chasqui": site.root / "backups", "/var/tmp/node": "data", "/var/tmp/": "",
               "/etc/chasqui/chasquid.toml": site.write_config(1), "/etc/chasqui/": "", "https://s3.example.org": s3,
               "-o chasqui": "", "2027-03-01T14:30:00Z": time}
@@ -29,6 +33,7 @@ def follow(site, heading, time="", s3=""):
             subprocess.run(line, shell=True, check=True, timeout=120, env={"PATH": f"{site.programs}:{os.environ['PATH']}"})
 
 
+@scenario
 def standalone_runbook(site):
     site.shards = 64
     site.start_with_users()
@@ -55,6 +60,7 @@ def standalone_runbook(site):
     assert site.read("beto") == ["first", "second"]
 
 
+@scenario
 def destination_runbooks(site):
     site.archive_continuously()
     site.start_with_users()
@@ -64,13 +70,14 @@ def destination_runbooks(site):
     os.mkdir("backups")
     follow(site, "Replace the destination")
     assert site.backup("verify")["recovery_point"]
-    with site.minio() as s3:
+    with minio(site) as s3:
         follow(site, "Use S3 and encryption", s3=s3)
         site.extra_config, site.source = "", ("--from", f"{s3}/backups/chat", "--s3-keys", "s3.keys", "--key-file", "backup.key")
         site.restore()
     assert site.read("beto") == ["first"]
 
 
+@scenario
 def cluster_runbook(site):
     """The first cluster has grown from a standalone server, and the second has a list of peers and certificates."""
     site.start_with_users()
@@ -85,7 +92,7 @@ def cluster_runbook(site):
     site.send("ana", "team", "recovered")
     assert site.read("beto") == ["first", "recovered"]
     site.start(2, 3)
-    assert [site.processes[node].wait(30) for node in (2, 3)] == [74, 74]
+    assert [site.servers[node].process.wait(30) for node in (2, 3)] == [74, 74]
     site.grow(4, 5)
     wait_for("the cluster has grown again", lambda: site.has_three_replicas(1))
 
@@ -101,4 +108,4 @@ def cluster_runbook(site):
 
 
 if __name__ == "__main__":
-    main(globals())
+    main(backup_site)

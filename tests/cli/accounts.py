@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests of the commands with which users log in and manage their accounts. Usage: accounts.py BIN_DIR SCENARIO"""
+"""Tests of the commands with which users log in and manage their accounts."""
 
 import base64
 import hmac
@@ -7,7 +7,10 @@ import pathlib
 import re
 import time
 
-from organization import PASSWORD, Organization, run_scenario, wait_for
+from organization import Organization, organization
+from pyharness.deployment import PASSWORD
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 
 def totp_code(output: str, steps_ahead: int = 0) -> str:
@@ -18,20 +21,22 @@ def totp_code(output: str, steps_ahead: int = 0) -> str:
     return f"{(int.from_bytes(digest[offset:offset + 4]) & 0x7FFFFFFF) % 1_000_000:06}"
 
 
+@scenario
 def password_reset(site: Organization) -> None:
     site.open("beto")
     link = site.as_admin("user", "reset-password", "beto").stdout
-    assert link.startswith(site.url + "/#reset=")
+    assert link.startswith(site.url() + "/#reset=")
     pathlib.Path("password").write_text("a different long password\n")
-    assert f"--server {site.url} login beto" in site.run("chasqui", "--home", "laptop", "reset-password", link, *PASSWORD).stdout
+    assert f"--server {site.url()} login beto" in site.run("chasqui", "--home", "laptop", "reset-password", link, *PASSWORD).stdout
     site.cli("laptop", "reset-password", link, *PASSWORD, code=1)
     assert "logged out" in site.cli("beto", "inbox", code=1).stderr
     login = site.cli("laptop", "login", "beto", *PASSWORD)
-    assert login.stdout == f"@beto is logged in at {site.url}\n"
+    assert login.stdout == f"@beto is logged in at {site.url()}\n"
     assert re.search("password was reset .* from @ana", login.stderr)
     assert site.cli("laptop", "inbox").stderr == ""
 
 
+@scenario
 def two_factor(site: Organization) -> None:
     site.open("beto")
     setup = site.on_terminal("beto", "totp", "enable", *PASSWORD, prompt="Code from the app", answer=totp_code)
@@ -59,6 +64,7 @@ def two_factor(site: Organization) -> None:
     assert "is off" in site.cli("ana", "totp").stdout
 
 
+@scenario
 def expired_login(site: Organization) -> None:
     site.open("beto")
     assert "already logged in" in site.cli("ana", "login", "ana", *PASSWORD, code=2).stderr
@@ -77,6 +83,7 @@ def expired_login(site: Organization) -> None:
     assert [event["text"] for event in site.objects("beto", "history", "ana")] == ["first", "written offline", "last"]
 
 
+@scenario
 def http_messages(site: Organization) -> None:
     site.open("beto")
     assert "not logged in" in site.cli("empty", "token", code=2).stderr
@@ -90,6 +97,7 @@ def http_messages(site: Organization) -> None:
     assert [item["unread"] for item in site.objects("ana", "conversations")] == [0]
 
 
+@scenario
 def directory(site: Organization) -> None:
     site.open("beto")
     site.cli("ana", "profile", "--name", "Ana María Quispe")
@@ -102,4 +110,4 @@ def directory(site: Organization) -> None:
 
 
 if __name__ == "__main__":
-    run_scenario(globals())
+    main(organization)

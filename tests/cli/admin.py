@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests of `chasqui admin`. Usage: admin.py BIN_DIR SCENARIO"""
+"""Tests of `chasqui admin`."""
 
 import json
 import pathlib
@@ -7,15 +7,18 @@ import re
 import shlex
 import subprocess
 
-from organization import PASSWORD, Organization, run_scenario, wait_for
-
-TOP = pathlib.Path(__file__).resolve().parents[2]
+from organization import Organization, organization
+from pyharness import REPOSITORY
+from pyharness.deployment import PASSWORD
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 
 def wait_for_handles(site: Organization, expected: list[str], *command: str) -> None:
     wait_for(f"{command} lists {expected}", lambda: [user["handle"] for user in site.admin_objects(*command)] == expected)
 
 
+@scenario
 def users(site: Organization) -> None:
     site.open("beto")
     assert "PERMISSION_DENIED" in site.cli("beto", "admin", "user", "list", code=1).stderr
@@ -46,6 +49,7 @@ def users(site: Organization) -> None:
         wait_for(f"the audit log has {entry}", lambda: re.search(entry, site.as_admin("audit").stdout))
 
 
+@scenario
 def paging(site: Organization) -> None:
     site.open()
     handles = ["ana"] + [f"bot{number:03}" for number in range(204)]
@@ -61,11 +65,12 @@ def paging(site: Organization) -> None:
     assert site.as_admin("user", "find", "z&limit=0").stderr == "No results.\n"
 
 
+@scenario
 def invitations(site: Organization) -> None:
     site.open(config='[accounts]\nregistration = "invite"')
     assert "--invitation" in site.cli("beto", "register", "beto", *PASSWORD, code=1).stderr
     link = site.as_admin("invitation", "create", "--uses", 3, "--expires", "2d", "--note", "Sales team").stdout.strip()
-    assert link.startswith(site.url + "/#invite=")
+    assert link.startswith(site.url() + "/#invite=")
     mailed = link.replace("#", "?utm_source=mail#")
     site.run("chasqui", "--home", "beto", "register", "beto", "--invitation", f" “<{mailed[:-9]}\r\n {mailed[-9:]}>”\u200b", *PASSWORD)
     site.cli("carla", "register", "carla", "--invitation", link.split("=")[1], *PASSWORD)
@@ -79,8 +84,9 @@ def invitations(site: Organization) -> None:
         site.as_admin("invitation", "create", *arguments, code=2)
 
 
+@scenario
 def bots(site: Organization) -> None:
-    site.open(config=f'[outbound]\nallow = ["{site.url}"]')
+    site.open(config=f'[outbound]\nallow = ["{site.url()}"]')
     site.as_admin("bot", "create", "alerts", "--name", "Alerts")
     wait_for_handles(site, ["alerts"], "bot", "list")
     assert "(alerts) [bot]" in site.cli("ana", "profile", "alerts").stdout
@@ -88,10 +94,10 @@ def bots(site: Organization) -> None:
     token = site.as_admin("bot", "token", "--scope", "messages:write", "alerts", "--scope", "files,groups").stdout
     assert site.http("/v1/messages", token, {"to": "ana", "text": "by token"})[0] == 201
     hook = site.as_admin("bot", "hook", "alerts", "ana").stdout.strip()
-    assert site.http(hook.removeprefix(site.url), body={"text": "by hook"}) == (200, b"ok")
+    assert site.http(hook.removeprefix(site.url()), body={"text": "by hook"}) == (200, b"ok")
     assert [event["text"] for event in site.objects("ana", "history", "alerts")] == ["by token", "by hook"]
 
-    assert site.as_admin("bot", "set-webhook", "alerts", site.url + "/v1/missing").stdout.startswith("whsec_")
+    assert site.as_admin("bot", "set-webhook", "alerts", site.url() + "/v1/missing").stdout.startswith("whsec_")
     site.cli("ana", "send", "alerts", "hello")
     wait_for("the failed delivery is shown", lambda: re.search("Last error:.*404", site.as_admin("bot", "show", "alerts").stdout))
     site.as_admin("bot", "delete-webhook", "alerts", "--yes")
@@ -104,6 +110,7 @@ def bots(site: Organization) -> None:
     wait_for_handles(site, [], "bot", "list")
 
 
+@scenario
 def reports(site: Organization) -> None:
     site.open("beto", "carla")
     pathlib.Path("ad.txt").write_text("buy now")
@@ -133,6 +140,7 @@ def reports(site: Organization) -> None:
     assert sorted(re.findall(r"Resolved: +(\w+) by ana", resolved)) == ["deleted", "dismissed", "suspended"]
 
 
+@scenario
 def retention(site: Organization) -> None:
     site.open("beto")
     site.cli("ana", "send", "beto", "-", text="one\ntwo\n")
@@ -149,20 +157,22 @@ def retention(site: Organization) -> None:
     assert site.admin_objects("retention", "set", "off") == [{"period_s": 0}]
 
 
+@scenario
 def connections(site: Organization) -> None:
     site.open()
     assert site.as_admin("health").stdout == site.cluster(1, "status").stdout
     assert "not logged in" in site.cli("empty", "admin", "audit", code=2).stderr
     assert "admin.sock" in site.run("chasqui", "admin", "--data-dir", "empty", "audit", code=3).stderr
-    site.run("chasqui", "--home", "ana", "--server", f"http://{site.host}:7402,{site.url}", "admin", "invitation", "create")
+    site.run("chasqui", "--home", "ana", "--server", f"{site.url(2)},{site.url()}", "admin", "invitation", "create")
     assert len(site.admin_objects("invitation", "list")) == 1
     site.stop(1)
     site.as_admin("audit", code=3)
 
 
+@scenario
 def help_and_completion(site: Organization) -> None:
-    routes = re.findall(r'"(\w+)",[\s\\]+"(\S+)",[\s\\]+(?:Admin|Operator),', (TOP / "core/api/routes.h").read_text())
-    actions = re.findall(r'(?:\.method = "(\w+)",\s+)?\.path = "(\S+)"', (TOP / "cli/args/admin_actions.cc").read_text())
+    routes = re.findall(r'"(\w+)",[\s\\]+"(\S+)",[\s\\]+(?:Admin|Operator),', (REPOSITORY / "core/api/routes.h").read_text())
+    actions = re.findall(r'(?:\.method = "(\w+)",\s+)?\.path = "(\S+)"', (REPOSITORY / "cli/args/admin_actions.cc").read_text())
     assert routes and set(routes) == {(method or "GET", path) for method, path in actions}, "each admin route needs an action"
 
     script = site.run("chasqui", "completion", "bash").stdout
@@ -190,4 +200,4 @@ def help_and_completion(site: Organization) -> None:
 
 
 if __name__ == "__main__":
-    run_scenario(globals())
+    main(organization)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests of the commands that organize chats. Usage: chats.py BIN_DIR SCENARIO"""
+"""Tests of the commands that organize chats."""
 
 import contextlib
 import pathlib
@@ -8,7 +8,10 @@ import subprocess
 import time
 from typing import Any, Iterator
 
-from organization import PASSWORD, Organization, run_scenario, wait_for
+from organization import Organization, organization
+from pyharness.deployment import PASSWORD
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 
 def open_with_chats(site: Organization) -> None:
@@ -44,6 +47,7 @@ def running_chat(site: Organization, who: str) -> Iterator[None]:
     assert chat.returncode == 0, output.read_text()
 
 
+@scenario
 def settings(site: Organization) -> None:
     open_with_chats(site)
     released_output = site.cli("laptop", "conversations").stdout
@@ -90,6 +94,7 @@ def settings(site: Organization) -> None:
     site.cli("ana", "--timeout", 1, "archive", "beto", code=3)
 
 
+@scenario
 def stars_and_clearing(site: Organization) -> None:
     open_with_chats(site)
     assert site.cli("ana", "starred").stderr == "No starred messages.\n"
@@ -126,6 +131,7 @@ def stars_and_clearing(site: Organization) -> None:
     assert "still there?" in texts(site, "ana", "starred"), "a deleted group does not hide the other stars"
 
 
+@scenario
 def link_previews(site: Organization) -> None:
     site.open()
     preview = {"url": "https://example.org/a", "title": "A page", "description": "About it"}
@@ -139,4 +145,4 @@ def link_previews(site: Organization) -> None:
 
 
 if __name__ == "__main__":
-    run_scenario(globals())
+    main(organization)

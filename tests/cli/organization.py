@@ -1,5 +1,6 @@
 """A real server with the administrator ana, and helpers that run `chasqui` as its users."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -7,41 +8,24 @@ import pty
 import select
 import signal
 import subprocess
-import sys
-import tempfile
 import urllib.error
 import urllib.request
-from typing import Any, Callable
+from typing import Any, Callable, Iterator
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "durability"))
-from deployment import Deployment, wait_for  # noqa: E402
-
-__all__ = ["PASSWORD", "Organization", "run_scenario", "wait_for"]
-
-PASSWORD = ("--password-file", "password")
+from pyharness.deployment import PASSWORD, Deployment
 
 
 class Organization(Deployment):
     """Each home is a folder in the working directory, usually named after its user."""
 
-    @property
-    def url(self) -> str:
-        return f"http://{self.host}:7401"
-
     def open(self, *users: str, config: str = "") -> None:
         self.extra_config = config
-        self.start(1)
-        self.wait_until_ready(1)
-        pathlib.Path("password").write_text("correct horse battery staple\n")
+        self.start_all()
         link = self.as_operator("user", "create", "ana", "--admin").stdout
         self.cli("ana", "reset-password", link, *PASSWORD)
         assert self.cli("ana", "login", "ana", *PASSWORD).stderr == "", "a first password is not a reset"
         for user in users:
             self.cli(user, "register", user, *PASSWORD)
-
-    def cli(self, home: str, *arguments: object, **options: Any) -> subprocess.CompletedProcess[str]:
-        # Without a session of its own, the client would prompt on the terminal that runs the tests.
-        return self.run("/usr/bin/setsid", "--wait", self.programs / "chasqui", "--home", home, "--server", self.url, *arguments, **options)
 
     def as_admin(self, *arguments: object, **options: Any) -> subprocess.CompletedProcess[str]:
         return self.cli("ana", "admin", *arguments, **options)
@@ -49,15 +33,12 @@ class Organization(Deployment):
     def as_operator(self, *arguments: object, **options: Any) -> subprocess.CompletedProcess[str]:
         return self.run("chasqui", "admin", *arguments, "--data-dir", self.data(1), **options)
 
-    def objects(self, home: str, *arguments: object) -> list[Any]:
-        return [json.loads(line) for line in self.cli(home, "--json", *arguments).stdout.splitlines()]
-
     def admin_objects(self, *arguments: object) -> list[Any]:
         return self.objects("ana", "admin", *arguments)
 
     def http(self, path: str, token: str = "", body: object = None) -> tuple[int, bytes]:
         headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token.strip()}"} if token else {})
-        request = urllib.request.Request(self.url + path, json.dumps(body).encode() if body else None, headers)
+        request = urllib.request.Request(self.url() + path, json.dumps(body).encode() if body else None, headers)
         try:
             with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60) as response:
                 return response.status, response.read()
@@ -68,7 +49,7 @@ class Organization(Deployment):
         """Types the line that `answer` computes from the output up to `prompt`, and returns all output."""
         pid, terminal = pty.fork()
         if pid == 0:
-            os.execv(self.programs / "chasqui", ["chasqui", "--home", home, "--server", self.url, *arguments])
+            os.execv(self.programs / "chasqui", ["chasqui", "--home", home, "--server", self.url(), *arguments])
         output, is_answered = "", False
         with open(terminal, "r+b", buffering=0) as stream:
             while select.select([stream], [], [], 120)[0]:
@@ -85,7 +66,7 @@ class Organization(Deployment):
         return output
 
 
-def run_scenario(scenarios: dict[str, Any]) -> None:
-    with tempfile.TemporaryDirectory() as root, Organization(sys.argv[1], root, shards=4) as site:
-        os.chdir(root)
-        scenarios[sys.argv[2]](site)
+@contextlib.contextmanager
+def organization(programs: pathlib.Path) -> Iterator[Organization]:
+    with Organization.factory(programs) as deploy, deploy(shards=4) as site:
+        yield site

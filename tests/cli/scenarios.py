@@ -1,17 +1,23 @@
 #!/usr/bin/env python3
-"""Usage: scenarios.py BIN_DIR SCENARIO"""
+"""Tests of what the command line keeps, erases and reveals."""
 
+import contextlib
 import json
-import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "durability"))
-from deployment import Deployment  # noqa: E402
+from pyharness.deployment import PASSWORD, Deployment
+from pyharness.scenarios import main, scenario
+
+
+@contextlib.contextmanager
+def registered_site(programs):
+    with Deployment.factory(programs) as deploy, deploy() as site:
+        site.start_and_register()
+        yield site
 
 
 def send_file(site, name, content, *caption):
@@ -23,14 +29,11 @@ def saved(site, seq):
     return pathlib.Path(site.user(1, "save", "ana", seq, "-o", tempfile.mkdtemp(dir=".")).stdout.strip())
 
 
-def on_device(site, home, *arguments, **options):
-    return site.run("chasqui", "--home", home, "--server", f"http://{site.host}:7401", *arguments, **options)
-
-
 def stored_bytes(home):
     return b"".join(path.read_bytes() for path in pathlib.Path(home).rglob("*") if path.is_file())
 
 
+@scenario
 def captions(site):
     send_file(site, "agenda.txt", "item one", "frist")
     site.user(1, "edit", "ana", 1, "first")
@@ -44,6 +47,7 @@ def captions(site):
         assert site.history(1)[-1]["text"] == "afterwards"
 
 
+@scenario
 def pipes(site):
     site.user(1, "send", "ana", "--file", "-", "--name", "build.log", "the log", text="line\n" * 50_000)
     copy = saved(site, 1)
@@ -56,6 +60,7 @@ def pipes(site):
     assert "not attached" in site.user(1, "send", "ana", "--file", copy, "password").stderr
 
 
+@scenario
 def unsent_input(site):
     assert "not sent" in site.user(1, "chat", "ana", text="/usr/bin is full\nsecond\n", code=1).stderr
     assert site.texts(1) == ["second"]
@@ -66,6 +71,7 @@ def unsent_input(site):
             assert ran.returncode != 0 and b"cannot read stdin" in ran.stderr, ran
 
 
+@scenario
 def downloads(site):
     send_file(site, "a.txt", "sent")
     target = pathlib.Path("target")
@@ -80,46 +86,48 @@ def downloads(site):
     assert saved(site, 2).read_text() == "long"
 
 
+@scenario
 def revocation(site):
     site.user(1, "send", "ana", "a private note")
-    password = ("--password-file", "password")
-    for command in (("devices", 2, "--revoke"), ("unregister", *password)):
-        on_device(site, "laptop", "login", "ana", *password)
-        on_device(site, "laptop", "conversations")
+    for command in (("devices", 2, "--revoke"), ("unregister", *PASSWORD)):
+        site.cli("laptop", "login", "ana", *PASSWORD)
+        site.cli("laptop", "conversations")
         assert b"a private note" in stored_bytes("laptop")
         site.user(1, *command)
         for _ in range(2):
-            assert "logged out" in on_device(site, "laptop", "inbox", code=1).stderr
+            assert "logged out" in site.cli("laptop", "inbox", code=1).stderr
             assert b"a private note" not in stored_bytes("laptop")
-        on_device(site, "laptop", "logout")
+        site.cli("laptop", "logout")
 
 
+@scenario
 def unknown_device(site):
     site.user(1, "send", "ana", "first")
     site.stop(1)
     shutil.copytree(site.data(1), "copy")
     site.start(1)
     site.wait_until_ready(1)
-    on_device(site, "laptop", "login", "ana", "--password-file", "password")
-    on_device(site, "laptop", "inbox")
+    site.cli("laptop", "login", "ana", *PASSWORD)
+    site.cli("laptop", "inbox")
     site.stop(1)
-    on_device(site, "laptop", "--timeout", 1, "chat", "ana", text="written offline\n", code=3)
+    site.cli("laptop", "--timeout", 1, "chat", "ana", text="written offline\n", code=3)
     for replacement in (None, "copy"):  # an unmounted disk, then an older copy
         shutil.rmtree(site.data(1))
         if replacement:
             shutil.move(replacement, site.data(1))
         site.start(1)
         site.wait_until_ready(1)
-        assert "does not know this device" in on_device(site, "laptop", "inbox", code=1).stderr
-        assert "--force" in on_device(site, "laptop", "logout", code=1).stderr
+        assert "does not know this device" in site.cli("laptop", "inbox", code=1).stderr
+        assert "--force" in site.cli("laptop", "logout", code=1).stderr
         assert b"written offline" in stored_bytes("laptop")
         if not replacement:
             site.stop(1)
-    on_device(site, "laptop", "login", "ana", "--password-file", "password")
-    on_device(site, "laptop", "send", "ana", "last")
+    site.cli("laptop", "login", "ana", *PASSWORD)
+    site.cli("laptop", "send", "ana", "last")
     assert site.texts(1) == ["first", "written offline", "last"]
 
 
+@scenario
 def export(site):
     for content in ("one", "two", "deleted"):
         send_file(site, "same.txt", content, "caption")
@@ -131,6 +139,7 @@ def export(site):
     site.user(1, "export", "--files", "same.txt", code=2)
 
 
+@scenario
 def metadata(site):
     video, audio, tag = "-f lavfi -i color=s=32x32:d=0.2", "-f lavfi -i sine=d=0.2", "-metadata location=+51.4779-000.0015/"
     pathlib.Path("log.srt").write_text("1\n00:00:00,000 --> 00:00:00,200\n51.4779\n")
@@ -159,9 +168,10 @@ def metadata(site):
     assert site.user(1, "send", "ana", "--unchanged", "--file", "i.tiff").stderr == ""
 
 
+@scenario
 def signed_links(site):
     send_file(site, "a.txt", "content")
-    message, origin = site.history(1)[0], f"http://{site.host}:7401"
+    message, origin = site.history(1)[0], site.url()
     token = "{user}.{device}.{secret}".format(**json.loads(pathlib.Path("home/credentials.json").read_text()))
     url = f"{origin}/v1/files/{message['conversation']}/1/{message['files'][0]['hash']}"
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -174,7 +184,4 @@ def signed_links(site):
 
 
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as root, Deployment(sys.argv[1], root) as deployment:
-        os.chdir(root)
-        deployment.start_and_register()
-        globals()[sys.argv[2]](deployment)
+    main(registered_site)

@@ -1,8 +1,5 @@
 #!/usr/bin/env python3
-"""Usage: cluster_warnings.py BIN_DIR SCENARIO
-
-Warnings about certificates, settings and the backup. The renewals run the commands of docs/operating/tls.md.
-"""
+"""Warnings about certificates, settings and the backup. The renewals run the commands of docs/operating/tls.md."""
 
 import concurrent.futures
 import contextlib
@@ -15,17 +12,16 @@ import signal
 import socket
 import ssl
 import subprocess
-import sys
-import tempfile
 import threading
 import time
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
-TESTS = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(TESTS / "durability"))
-from deployment import DAY, Deployment, wait_for  # noqa: E402
+from pyharness import REPOSITORY
+from pyharness.deployment import DAY, Deployment
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 FOUNDERS = (1, 2, 3)
 RELOADED = "the certificate for peers was reloaded"
@@ -35,24 +31,22 @@ http = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 class Site(Deployment):
     """Each node has metrics, its own `settings`, and a folder that stands for /etc/chasqui."""
 
-    def __init__(self, founders: int = 1) -> None:
-        super().__init__(sys.argv[1], os.getcwd(), founders, shards=3, election_timeout_ms=2_000)
+    def __init__(self, programs: pathlib.Path, root: pathlib.Path, founders: int = 1) -> None:
+        super().__init__(programs, root, founders, shards=3, election_timeout_ms=2_000)
         self.cluster_id = "home"
         self.settings: dict[int, str] = {}
 
     def etc(self, node: int) -> pathlib.Path:
         return self.root / f"etc-{node}"
 
-    def write_config(self, node: int) -> pathlib.Path:
-        config = super().write_config(node)
-        text = config.read_text()
+    def config(self, node: int) -> str:
+        text = super().config(node)
         if node > self.founders:
             text = text.split("[node]")[0]
         elif self.founders > 1:
             stem = self.etc(node) / f"node-{node}"
             text += f'certificate = "{stem}.pem"\nkey = "{stem}.key"\nca = "{self.etc(node)}/ca.pem"\n'
-        config.write_text(f'{text}[metrics]\nlisten = "{self.host}:{7600 + node}"\n{self.settings.get(node, "")}\n')
-        return config
+        return f'{text}[metrics]\nlisten = "{self.host}:{7600 + node}"\n{self.settings.get(node, "")}\n'
 
     def issue_certificates(self, days: int, out: str = "certs") -> None:
         self.run("chasqui", "cluster", "init-certs", "--cluster", "home", "--node", "1,2,3", "--out", out, "--days", days)
@@ -85,6 +79,9 @@ class Site(Deployment):
         return sum(one["state"] != "away" for one in self.admin(node, "cluster").get("processes", [])) == count
 
 
+Deploy = Callable[..., Site]
+
+
 def openssl(*arguments: Any) -> str:
     return subprocess.run(["openssl", *map(str, arguments)], check=True, capture_output=True, text=True).stdout
 
@@ -106,7 +103,7 @@ def expiry_in(path: str) -> int:
 
 
 def commands_under(heading: str) -> list[str]:
-    section = (TESTS.parent / "docs/operating/tls.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    section = (REPOSITORY / "docs/operating/tls.md").read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return re.findall(r"```sh\n(.*?)```", section, re.S)
 
 
@@ -119,7 +116,7 @@ def run_on_nodes(site: Site, commands: str, *nodes: int) -> None:
     for node in nodes:
         reloads = site.log(node).count(RELOADED)
         values = {"node-2": f"node-{node}", "/etc/chasqui": str(site.etc(node)), "-o chasqui": "",
-                  "systemctl reload chasquid": f"kill -HUP {site.processes[node].pid}"}
+                  "systemctl reload chasquid": f"kill -HUP {site.servers[node].process.pid}"}
         adapted = re.sub("|".join(values), lambda found: values[found[0]], commands)
         assert "systemctl" not in adapted and "/etc/" not in adapted, adapted
         run_commands(site, adapted)
@@ -158,8 +155,9 @@ def without_downtime(site: Site) -> Iterator[None]:
     print(f"{len(sent)} messages were accepted")
 
 
-def certificate_renewal() -> None:
-    with Site(3) as site:
+@scenario
+def certificate_renewal(deploy: Deploy) -> None:
+    with deploy(3) as site:
         site.issue_certificates(days=1)
         assert "cluster.certificate) on node 1 expires on" in site.check_config(1)
         site.start_and_register()
@@ -189,13 +187,14 @@ def certificate_renewal() -> None:
         for name in ("node-1.pem", "node-1.key"):
             shutil.copy(f"foreign/{name}", site.etc(1))
         assert "not valid under cluster.ca" in site.check_config(1)
-        site.processes[1].send_signal(signal.SIGHUP)
+        site.servers[1].process.send_signal(signal.SIGHUP)
         wait_for("a certificate of another CA is refused", lambda: "the certificate for peers was not reloaded" in site.log(1))
         assert site.expiries(1)["peer"] == expiry_in("certs/node-1.pem")
 
 
-def expired_certificates() -> None:
-    with Site(3) as site:
+@scenario
+def expired_certificates(deploy: Deploy) -> None:
+    with deploy(3) as site:
         site.issue_certificates(days=1)
         for node in FOUNDERS:
             expire(site.etc(node) / f"node-{node}.pem", "-CA", "certs/ca.pem", "-CAkey", "certs/ca.key")
@@ -209,8 +208,9 @@ def expired_certificates() -> None:
         assert site.warnings(1) == []
 
 
-def ca_replacement() -> None:
-    with Site(3) as site:
+@scenario
+def ca_replacement(deploy: Deploy) -> None:
+    with deploy(3) as site:
         os.mkdir("certs")
         self_sign("certs/ca", "chasqui cluster home", days=20)
         site.issue_certificates(days=90)
@@ -239,8 +239,9 @@ def ca_replacement() -> None:
             assert site.warnings(node) == [] and site.expiries(node)["peer_ca"] == expiry_in("new-certs/ca.pem")
 
 
-def client_certificate() -> None:
-    with Site() as site:
+@scenario
+def client_certificate(deploy: Deploy) -> None:
+    with deploy() as site:
         self_sign("intermediate", "intermediate", days=13)
         self_sign("server", "localhost", days=90)
         pathlib.Path("chain.pem").write_text(pathlib.Path("server.pem").read_text() + pathlib.Path("intermediate.pem").read_text())
@@ -253,18 +254,19 @@ def client_certificate() -> None:
 
         self_sign("server", "localhost", days=15)
         shutil.copy("server.pem", "chain.pem")
-        site.processes[1].send_signal(signal.SIGHUP)
+        site.servers[1].process.send_signal(signal.SIGHUP)
         wait_for("the metric has the new date", lambda: site.expiries(1) == {"client": expiry_in("server.pem")})
         assert site.warnings(1) == []
 
 
-def versions() -> None:
-    with Site() as site:
+@scenario
+def versions(deploy: Deploy) -> None:
+    with deploy() as site:
         site.start_and_register()
         site.grow(2, 3)
         printed = site.run("chasquid", "--version")
         version, commit = printed.stdout.split()[1], re.findall(r"^commit (\S+)$", printed.stderr, re.M)[0]
-        assert version == (pathlib.Path(__file__).parents[2] / "VERSION").read_text().strip()
+        assert version == (REPOSITORY / "VERSION").read_text().strip()
         client = site.run("chasqui", "--version")
         assert (client.stdout, client.stderr) == (f"chasqui {version}\n", f"commit {commit}\n")
         build = f"{version}, commit {commit}\n"
@@ -275,8 +277,9 @@ def versions() -> None:
         assert [one.get("commit") for one in site.admin(1, "cluster")["processes"]] == [commit, commit, None]
 
 
-def grown_server() -> None:
-    with Site() as site:
+@scenario
+def grown_server(deploy: Deploy) -> None:
+    with deploy() as site:
         os.mkdir("backups")
         os.symlink("backups", "mounted-elsewhere")
         shared = '[accounts]\ndirectory = true\n[backup]\nkeep_days = 30\ndestination = '
@@ -305,9 +308,10 @@ def grown_server() -> None:
             assert site.metric(node, "chasqui_setting_differs") == {}
 
 
-def backup_status() -> None:
+@scenario
+def backup_status(deploy: Deploy) -> None:
     """A stand-in for the admin socket adds each state of the backup to a real status."""
-    with Site() as site, socket.socket(socket.AF_UNIX) as listener, concurrent.futures.ThreadPoolExecutor() as pool:
+    with deploy() as site, socket.socket(socket.AF_UNIX) as listener, concurrent.futures.ThreadPoolExecutor() as pool:
         site.start(1)
         site.wait_until_ready(1)
         plain = site.cluster(1, "status")
@@ -333,6 +337,4 @@ def backup_status() -> None:
 
 
 if __name__ == "__main__":
-    sys.argv[1] = os.path.abspath(sys.argv[1])
-    with tempfile.TemporaryDirectory() as root, contextlib.chdir(root):
-        globals()[sys.argv[2]]()
+    main(Site.factory)

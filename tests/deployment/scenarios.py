@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""Usage: scenarios.py BIN_DIR SCENARIO"""
+"""Tests of servers behind proxies, and of their addresses, readiness and environment variables."""
 
 import base64
 import contextlib
-import functools
 import hashlib
 import http.client
 import json
@@ -12,14 +11,13 @@ import pathlib
 import signal
 import socket
 import subprocess
-import sys
-import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "durability"))
-from deployment import DAY, Deployment, wait_for  # noqa: E402
+from pyharness.deployment import DAY, PASSWORD_TEXT, Deployment
+from pyharness.processes import running
+from pyharness.scenarios import main, scenario, slow_scenario
+from pyharness.waiting import wait_for
 
-PASSWORD = "correct horse battery staple"
 PROXY = "127.0.0.2"  # the source address of the requests that play a proxy
 PASS_UPGRADE = "proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection $http_connection;"
 UPGRADE = {"Upgrade": "websocket", "Connection": "Upgrade", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
@@ -36,7 +34,7 @@ def request(site, node, method, path, headers=(), body=None, source=PROXY, prefi
         return response
 
 
-def account_call(site, path, client, handle="ana", password=PASSWORD, secret=None):
+def account_call(site, path, client, handle="ana", password=PASSWORD_TEXT, secret=None):
     digest = hashlib.blake2b(secret or os.urandom(32), digest_size=32).hexdigest()
     body = json.dumps({"handle": handle, "password": password, "device_name": "desk", "secret_hash": digest})
     return request(site, 1, "POST", path, {"Content-Type": "application/json", "X-Forwarded-For": client}, body)
@@ -48,6 +46,7 @@ def seen_address(site, **options):
         return json.loads(request(site, 1, "GET", "/v1/diagnostics", **options).body)["client_address"]
 
 
+@scenario
 def forwarded_for(deploy):
     slow = 3_600_000
     with deploy(login_failure_burst=2, login_failure_refill_ms=slow,
@@ -66,6 +65,7 @@ def forwarded_for(deploy):
             assert site.log(1).count(name) == 1, name
 
 
+@scenario
 def proxy_protocol(deploy):
     header = b"PROXY TCP4 192.0.2.7 10.0.0.1 4711 443\r\n"
     with deploy() as site:
@@ -81,8 +81,12 @@ def proxy_protocol(deploy):
         assert site.log(1).count("rejecting a PROXY header") == site.log(1).count("no valid PROXY header") == 1
 
 
+@slow_scenario
 def office(deploy):
-    """500 people behind one address sign up, log in on a second device and connect both, with the default limits."""
+    """500 people behind one address sign up, log in on a second device and connect both, with the default limits.
+
+    It is slow because it hashes 1,000 passwords.
+    """
     with deploy() as site:
         site.environment = {"CHASQUID_HTTP_TRUSTED_PROXIES": PROXY, "CHASQUID_LIMITS_PROFILE": "default"}
         site.start_and_register()
@@ -101,6 +105,7 @@ def token(site, path, handle):
     return {"Authorization": f"Bearer {login['user']}.{login['device']}.{secret.hex()}"}
 
 
+@scenario
 def relayed_upload(deploy):
     content = os.urandom(4_000_000)
     with deploy(3, shards=4, nodes_per_process=2) as site:
@@ -153,21 +158,19 @@ def nginx(site, directives, upstreams=""):
         with socket.socket() as probe:
             return probe.connect_ex((site.host, 7409)) == 0
 
-    with subprocess.Popen(["/usr/sbin/nginx", "-e", site.root / "log-nginx", "-c", site.root / "nginx.conf"]) as process:
-        try:
-            wait_for("nginx listens", listens)
-            yield (site.root / "access").read_text
-        finally:
-            process.kill()
+    with running(["/usr/sbin/nginx", "-e", site.root / "nginx.log", "-c", site.root / "nginx.conf"]):
+        wait_for("nginx listens", listens)
+        yield (site.root / "access").read_text
 
 
 def failed_checks(site, node):
-    ran = site.run("chasqui", "doctor", f"http://{site.host}:{7400 + node}", "--json", code=None)
+    ran = site.run("chasqui", "doctor", site.url(node), "--json", code=None)
     failed = {check["name"] for check in json.loads(ran.stdout)["checks"] if not check["ok"] and check["fix"]}
     assert ran.returncode == (1 if failed else 0)
     return failed
 
 
+@scenario
 def faulty_proxy(deploy):
     with deploy() as site:
         site.start_and_register()
@@ -197,6 +200,7 @@ def faulty_proxy(deploy):
         assert failed_checks(site, 1) == {"clock"}
 
 
+@scenario
 def hung_node(deploy):
     """The proxy gives the first upload and download request to a node that accepts connections but never responds."""
     with deploy() as site, socket.create_server((site.host, 7408)):
@@ -211,6 +215,7 @@ def hung_node(deploy):
             assert access().count('" 499 ') == 2, "the client abandons one request of each kind"
 
 
+@scenario
 def readiness(deploy):
     with deploy(5, shards=10) as site, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
         def statuses():
@@ -228,12 +233,13 @@ def readiness(deploy):
         assert statuses() == [503, 503], "a new cluster accepts no files until all nodes have started"
         site.start(5)
         wait_for("the cluster is ready", lambda: statuses() == [200, 200])
-        site.user(1, "register", "ana", "--password-file", "-", text=PASSWORD)
+        site.user(1, "register", "ana", "--password-file", "-", text=PASSWORD_TEXT)
         site.user(1, "send", "ana", "--file", __file__)
         site.stop(4, 5, how=signal.SIGKILL)
         wait_for("only the cluster-wide check fails", lambda: statuses() == [503, 200])
 
 
+@scenario
 def new_addresses(deploy):
     with deploy(shards=2) as site:
         def configure(*ports):
@@ -270,6 +276,7 @@ def new_addresses(deploy):
             site.run("chasquid", "--check-config", "--config", site.root / "remote.toml", "--data-dir", folder, code=code)
 
 
+@scenario
 def environment(deploy):
     with deploy() as site:
         (site.root / "public").write_text("\ufeffhttps://Chat.Example.org:443/\r\n", encoding="utf-8")
@@ -284,10 +291,11 @@ def environment(deploy):
         (site.root / "me").mkdir()
         for path, folder in (("~/new", "me/new"), ("~/old", "~/old")):
             variables = {"HOME": str(site.root / "me"), "CHASQUID_DATA_DIR": path, "CHASQUID_LISTEN": "127.0.0.1:0"}
-            site.processes[folder] = subprocess.Popen([site.programs / "chasquid"], cwd=site.root, env=variables)
-            wait_for(f"{path} is {folder}", (site.root / folder / "listen").exists)
+            with running([site.programs / "chasquid"], env=variables):  # Flags would override the variables.
+                wait_for(f"{path} is {folder}", (site.root / folder / "listen").exists)
 
 
+@scenario
 def certificate_days(deploy):
     with deploy() as site:
         site.run("chasqui", "cluster", "init-certs", "--cluster", "home", "--node", 1, "--out", site.root, "--days", 400)
@@ -296,5 +304,4 @@ def certificate_days(deploy):
 
 
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as root:
-        globals()[sys.argv[2]](functools.partial(Deployment, sys.argv[1], root))
+    main(Deployment.factory)

@@ -19,7 +19,8 @@ import tempfile
 import time
 import traceback
 
-from deployment import Deployment, flip_bit, wait_for
+from pyharness.deployment import Deployment, flip_bit
+from pyharness.waiting import wait_for
 
 PATTERNS = {"table": "store/db/*.sst", "wal": "store/db/*.log", "manifest": "store/db/MANIFEST-*", "file": "files/*/*"}
 ATTACHMENT = random.Random(0).randbytes(200_000)
@@ -37,7 +38,7 @@ def make_template(programs, root, replicas):
         texts = site.fill(1_500)
         site.cluster(1, "verify")
         # After a purge, a move must copy the tables because the log is trimmed, and no compaction reads them first.
-        nodes = list(site.processes)
+        nodes = list(site.servers)
         site.limits["purge_interval_ms"] = 3_000
         site.restart(*nodes)
         wait_for("all stores are purged", lambda: all("was purged" in site.log(node) for node in nodes))
@@ -45,7 +46,7 @@ def make_template(programs, root, replicas):
         site.restart(*nodes)
         texts += site.fill(40)
         time.sleep(3)  # until the tail guard covers the whole WAL
-    for leftover in [*root.glob("data-*/admin.sock"), *root.glob("log-*")]:
+    for leftover in [*root.glob("data-*/admin.sock"), *root.glob("*.log")]:
         leftover.unlink()
     return texts
 
@@ -97,14 +98,14 @@ def with_one_replica(site, action, texts):
         return re.search(r"damaged|DATA_LOSS|Corruption", site.log(1))
 
     def has_exited():
-        return site.processes[1].poll() is not None
+        return not site.servers[1].is_running()
 
     verdict = site.check(1, code=None).returncode
     assert verdict in (0, 74), f"chasquid check exited with {verdict}"
     site.start(1)
     wait_for("the server is ready or has exited", lambda: site.is_ready(1) or has_exited())
     if has_exited():
-        assert site.processes[1].returncode == verdict == 74, "the server and chasquid check disagree"
+        assert site.servers[1].process.returncode == verdict == 74, "the server and chasquid check disagree"
         return "reported at start"
     if action == "move":
         try:
@@ -152,7 +153,7 @@ def run_seed(programs, scratch, texts, seed):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("programs", help="the folder with chasquid and chasqui")
+    parser.add_argument("programs", type=pathlib.Path, help="the folder with chasquid and chasqui")
     parser.add_argument("--seeds", default="1..200", metavar="FIRST..LAST")
     parser.add_argument("--jobs", type=int, default=4)
     arguments = parser.parse_args()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The promises of docs/operating/durability.md, tested with real processes. Usage: scenarios.py PROGRAMS SCENARIO"""
+"""The promises of docs/operating/durability.md, tested with real processes."""
 
 import functools
 import json
@@ -7,17 +7,23 @@ import random
 import shutil
 import signal
 import subprocess
-import sys
-import tempfile
 import time
 
-from deployment import DAY, Deployment, flip_bit, wait_for
+from pyharness.deployment import DAY, Deployment, flip_bit
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 
 def damage_a_table(site, node):
     table = max(site.state_tables(node), key=lambda path: path.stat().st_size)
     flip_bit(table, table.stat().st_size // 2)
     return table
+
+
+def has_stopped_compacting(site, node):
+    before = set(site.data(node).glob("store*/db/*.sst"))
+    time.sleep(1)
+    return before == set(site.data(node).glob("store*/db/*.sst"))
 
 
 def damage_the_manifest(site, node):
@@ -40,6 +46,7 @@ def wait_for_level(site):
     wait_for("the feature level has risen", lambda: site.admin(1, "cluster")["feature_level"] >= 8)
 
 
+@scenario
 def check_and_verify(deploy):
     with deploy() as site:
         assert "contains no readable store" in site.check(1, code=1).stderr
@@ -67,6 +74,7 @@ def check_and_verify(deploy):
         assert table.exists()
 
 
+@scenario
 def repair_from_memory(deploy):
     """A damaged length makes the rest of a WAL or manifest look like a torn write, which a restart would drop."""
     with deploy() as site:
@@ -88,6 +96,7 @@ def repair_from_memory(deploy):
             assert "store is damaged" not in site.cluster(1, "status").stderr
 
 
+@scenario
 def identity_files(deploy):
     """A cluster node cannot start without these files, although they are not part of a store."""
     with deploy() as site:
@@ -114,20 +123,23 @@ def identity_files(deploy):
         site.check(1, code=0)
 
 
+@scenario
 def background_repair(deploy):
     """Nobody reads the damaged block, and no operator does anything. Each process has two stores."""
     with deploy(3, shards=4, nodes_per_process=2, scrub_interval_ms=5_000) as site:
         site.start_and_register()
         texts = site.fill(100)
         site.restart(3)
+        wait_for("the compaction after the start has ended", lambda: has_stopped_compacting(site, 3))
         damage_a_table(site, 3)
         wait_for("node 3 is repaired", lambda: site.is_repaired(3))
-        assert site.processes[3].poll() is None
+        assert site.servers[3].is_running()
         site.cluster(3, "verify")
         site.stop(1)
         assert site.texts(3) == texts
 
 
+@scenario
 def repair_without_majority(deploy):
     with deploy(3, shards=2) as site:
         site.start_and_register()
@@ -153,6 +165,7 @@ def repair_without_majority(deploy):
         assert not site.is_ready(2), "an empty directory needs an operator"
 
 
+@scenario
 def repair_in_a_grown_cluster(deploy):
     """The founder, a node that joined, and the founder a second time."""
     with deploy(shards=2) as site:
@@ -163,13 +176,14 @@ def repair_in_a_grown_cluster(deploy):
         for node in (1, 2, 1):
             site.stop(node)
             damage_the_manifest(site, node)
-            (site.root / f"log-{node}").unlink()
+            site.server(node).log.unlink()
             site.start(node)
             wait_for(f"node {node} is repaired", functools.partial(site.is_repaired, node))
         site.stop(3)
         assert site.texts(1) == texts
 
 
+@scenario
 def file_lost_everywhere(deploy):
     with deploy(3, file_sweep_ms=500) as site:
         site.start_and_register()
@@ -183,6 +197,7 @@ def file_lost_everywhere(deploy):
         wait_for("the loss is reported", lambda: "cannot be fetched from any replica" in site.log(1))
 
 
+@scenario
 def standalone_clock(deploy):
     with deploy(shards=4, file_sweep_ms=200) as site:
         site.start_and_register()
@@ -210,6 +225,7 @@ def standalone_clock(deploy):
         assert "for a week" not in site.texts(1), "a confirmed clock erases"
 
 
+@scenario
 def cluster_clock(deploy):
     with deploy(3, shards=6) as site:
         site.start_and_register()
@@ -218,7 +234,7 @@ def cluster_clock(deploy):
             site.user(1, "timer", group, "7d")
             site.user(1, "send", group, "for a week")
         for others in ((1, 3), (1,)):  # with only one other node, no majority of clocks exists
-            site.stop(*site.processes)
+            site.stop(*site.servers)
             site.start(2, clock_shift=366 * DAY)
             site.start(*others)
             site.wait_until_ready(1)
@@ -232,6 +248,7 @@ def cluster_clock(deploy):
             assert all(map(is_today, site.history(2, group)))
 
 
+@scenario
 def purge(deploy):
     """The cluster is idle after the deletion. The texts are random, so that compression cannot hide them."""
     deleted, expired, kept = "Zq7vKx93LmPw0RtY", "Hj5nBv28XcQe6UoI", "Wd4gTs61FyAk8NbC"
@@ -256,6 +273,7 @@ def purge(deploy):
         assert site.texts(3) == [kept]
 
 
+@scenario
 def deleted_group(deploy):
     """Time passes as downtime, which uptime confirms without an operator."""
     text = "Pb3xRm57VeJh2QsL"
@@ -279,5 +297,4 @@ def deleted_group(deploy):
 
 
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory() as root:
-        globals()[sys.argv[2]](functools.partial(Deployment, sys.argv[1], root))
+    main(Deployment.factory)

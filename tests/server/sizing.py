@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Usage: scenarios.py BIN_DIR SCENARIO"""
+"""Tests of how a server chooses and changes its numbers of threads and shards."""
 
 import contextlib
 import hashlib
@@ -7,14 +7,13 @@ import http.client
 import itertools
 import json
 import os
-import pathlib
 import shutil
 import signal
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "backup"))
-from harness import main, wait_for  # noqa: E402
+from pyharness.backup_site import backup_site
+from pyharness.scenarios import main, scenario
+from pyharness.waiting import wait_for
 
 THREADS = "CHASQUID_CLUSTER_NODES_PER_PROCESS"
 
@@ -33,8 +32,7 @@ def start_with_threads(site, count):
 
 def failed_start(site, code):
     site.start(1)
-    assert site.processes[1].wait(60) == code
-    del site.processes[1]
+    assert site.servers[1].process.wait(60) == code
     return site.log(1).splitlines()[-1]
 
 
@@ -46,6 +44,7 @@ def logged_sizes(site):
     return json.loads([line for line in site.log(1).splitlines() if "opened the stores" in line][-1])
 
 
+@scenario
 def defaults(site):
     cpus = sorted(os.sched_getaffinity(0))
     site.environment = {"CHASQUID_LOG_FORMAT": "json"}
@@ -67,6 +66,7 @@ def defaults(site):
     assert logged_sizes(site)["block_cache_bytes"] == 5_000_000
 
 
+@scenario
 def shared_limits(site):
     """Each request has its own connection, which the kernel gives to any thread."""
     def request(method, path, body=None, **headers):
@@ -89,6 +89,7 @@ def shared_limits(site):
     assert [log_in("a wrong guess")[0] for _ in range(20)] == [401] * 2 + [429] * 18
 
 
+@scenario
 def missing_store(site):
     start_with_threads(site, 3)
     site.stop(1)
@@ -101,6 +102,7 @@ def missing_store(site):
     assert site.read("beto") == ["first"]
 
 
+@scenario
 def set_threads(site):
     site.archive_continuously()
     site.environment = {"CHASQUID_NODE_ID": "7"}
@@ -132,6 +134,7 @@ def set_threads(site):
     assert threads(site) == 3 and site.read("beto") == expected and site.intact_files() == ["report"]
 
 
+@scenario
 def interrupted_set_threads(site):
     start_with_threads(site, 2)
     site.stop(1, how=signal.SIGKILL)
@@ -159,6 +162,7 @@ def interrupted_set_threads(site):
     assert outcomes == {2, 3} and not (site.data(1) / "set-threads").exists()
 
 
+@scenario
 def larger_machine(site):
     start_with_threads(site, 2)
     site.shards = 0
@@ -178,6 +182,7 @@ def larger_machine(site):
     assert "belongs to a cluster" in change_threads(site, 4, node=3, code=1).stderr
 
 
+@scenario
 def stored_shards(site):
     start_with_threads(site, 2)
     site.stop(1)
@@ -192,6 +197,7 @@ def stored_shards(site):
     assert site.admin(1, "cluster")["shards"] == 4 and site.read("beto") == ["first"]
 
 
+@scenario
 def shards_of_peers(site):
     def shards(node):
         return site.admin(node, "cluster").get("shards")
@@ -229,6 +235,7 @@ def shards_of_peers(site):
     assert site.texts(2) == site.texts(3) == texts
 
 
+@scenario
 def unreachable_stores(site):
     site.founders, site.nodes_per_process = 3, 2
     site.start_all()
@@ -240,4 +247,4 @@ def unreachable_stores(site):
 
 
 if __name__ == "__main__":
-    main(globals())
+    main(backup_site)

@@ -9,9 +9,10 @@ import time
 
 import yaml
 
-from sandbox import TOP, responds, run, start, wait_for
+from pyharness import REPOSITORY
+from sandbox import responds, run, start, wait_for
 
-CHART = TOP / "packaging/helm/chasqui"
+CHART = REPOSITORY / "packaging/helm/chasqui"
 NAMESPACE = "team"
 
 

@@ -5,13 +5,14 @@ import json
 import pathlib
 import shutil
 
-from sandbox import TOP, image_setting, run, start, succeeds, wait_for
+from pyharness import REPOSITORY
+from sandbox import image_setting, run, start, succeeds, wait_for
 
 
 class ComposeProject:
     def __init__(self, sandbox, host):
         self.sandbox = sandbox
-        rendered = run("env", f"CHASQUI_HOST={host}", "docker-compose", "--env-file", "/dev/null", "--file", TOP / "compose.yaml",
+        rendered = run("env", f"CHASQUI_HOST={host}", "docker-compose", "--env-file", "/dev/null", "--file", REPOSITORY / "compose.yaml",
                        "config", "--format=json")
         self.services = json.loads(rendered.replace("$$", "$"))["services"]
         self.processes, self.prefixes = {}, {}

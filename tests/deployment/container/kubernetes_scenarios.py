@@ -2,6 +2,7 @@
 
 from chart import NAMESPACE, Release, helm
 from control_plane import STATEFUL_SET, TEAM, ControlPlane, pod_path
+from pyharness.scenarios import slow_scenario
 from sandbox import run, wait_for
 
 
@@ -17,7 +18,8 @@ def install(zones: str, **values: object) -> ControlPlane:
     return plane
 
 
-def api_server() -> None:
+@slow_scenario
+def kubernetes_api_server(_: str) -> None:
     plane = ControlPlane()
     pod = Release().spec["template"]["spec"]
     pod["volumes"].append({"name": "data", "persistentVolumeClaim": {"claimName": "data"}})
@@ -35,7 +37,8 @@ def api_server() -> None:
     assert plane.call("GET", secret)["data"] == peer_ca
 
 
-def machines() -> None:
+@slow_scenario
+def kubernetes_machines(_: str) -> None:
     plane = install("aaa")
     first, second, third = map(plane.wait_for_machine, range(3))
     assert len({first, second, third}) == 3
@@ -55,7 +58,8 @@ def machines() -> None:
     assert [plane.wait_for_machine(ordinal) for ordinal in range(3)] == [first] * 3
 
 
-def zones() -> None:
+@slow_scenario
+def kubernetes_zones(_: str) -> None:
     plane = install("aabbc", spread={"zones": "DoNotSchedule"})
     placed = [plane.wait_for_machine(ordinal) for ordinal in range(3)]
     assert sorted(machine[0] for machine in placed) == ["a", "b", "c"]
@@ -67,7 +71,8 @@ def zones() -> None:
     assert plane.wait_for_machine(ordinal) == "c4"
 
 
-def upgrades() -> None:
+@slow_scenario
+def kubernetes_upgrades(_: str) -> None:
     plane = install("abc")
     for ordinal in (0, 1):
         plane.set_ready(ordinal, False)
@@ -97,7 +102,8 @@ def upgrades() -> None:
     helm("upgrade", replicas=0)  # A recovery starts by stopping a cluster that has lost nodes.
 
 
-def evictions() -> None:
+@slow_scenario
+def kubernetes_evictions(_: str) -> None:
     """With OnDelete, the disruption budget stops a roll-out during which another node fails."""
     plane = install("abc")
     plane.set_ready(0, False)

@@ -3,6 +3,7 @@
 It must run in the namespaces and the temporary directory that `check` creates. A shared /etc/hosts takes the place of DNS.
 """
 
+import functools
 import http.client
 import itertools
 import pathlib
@@ -10,12 +11,15 @@ import re
 import shlex
 import shutil
 import subprocess
-import time
 import urllib.request
 
-TOP = pathlib.Path(__file__).resolve().parents[3]
+from pyharness import REPOSITORY, waiting
+from pyharness.processes import spawn
+
 NETWORK = "172.29.74"
 CLIENT_ADDRESS = f"{NETWORK}.1"
+
+wait_for = functools.partial(waiting.wait_for, seconds=180)
 
 
 def run(*command, fails=False, stdin=""):
@@ -30,15 +34,7 @@ def succeeds(*command):
 
 
 def start(name, *command):
-    with open(f"{name}.log", "a") as log:
-        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-
-
-def wait_for(description, condition):
-    deadline = time.monotonic() + 180
-    while not condition():
-        assert time.monotonic() < deadline, f"timed out waiting for {description}"
-        time.sleep(0.3)
+    return spawn(command, pathlib.Path(f"{name}.log"))
 
 
 def responds(url):
@@ -50,7 +46,7 @@ def responds(url):
 
 
 def image_setting(instruction):
-    return re.search(f"^{instruction} (.*)", (TOP / "Dockerfile").read_text(), re.M)[1]
+    return re.search(f"^{instruction} (.*)", (REPOSITORY / "Dockerfile").read_text(), re.M)[1]
 
 
 class Sandbox:
@@ -58,7 +54,7 @@ class Sandbox:
         self.root = pathlib.Path("rootfs")
         self.hosts = {"localhost": "127.0.0.1"}
         self.addresses = (f"{NETWORK}.{n}" for n in itertools.count(129))
-        run(TOP / "packaging/container/assemble_root", bin_dir, self.root)
+        run(REPOSITORY / "packaging/container/assemble_root", bin_dir, self.root)
         run("mount", "-t", "tmpfs", "tmpfs", "/run")
         run("ip", "-batch", "-", stdin=f"link add lan up type bridge\naddress add {CLIENT_ADDRESS}/24 dev lan\n")
         self.publish_names()

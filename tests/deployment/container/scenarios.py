@@ -1,17 +1,20 @@
 """Scenarios for the image, the Compose file and the Helm chart. Run them with `check`."""
 
+import contextlib
 import json
 import os
 import pathlib
 import re
-import sys
 import tempfile
 
-import kubernetes_scenarios
+import kubernetes_scenarios  # noqa: F401 (the import registers its scenarios)
 import public_cas
 from chart import CHART, Pod, Release, helm
 from compose_project import ComposeProject
-from sandbox import CLIENT_ADDRESS, TOP, Sandbox, responds, run, start, succeeds, wait_for
+from pyharness import REPOSITORY
+from pyharness.processes import attach_logs
+from pyharness.scenarios import main, scenario, slow_scenario
+from sandbox import CLIENT_ADDRESS, Sandbox, responds, run, start, succeeds, wait_for
 
 INGRESS = {"host": "chat.example.org", "trustedProxies": [CLIENT_ADDRESS, "10.1.0.0/16"], "ingress": {"enabled": True}}
 
@@ -43,8 +46,9 @@ def block_cache_bytes(server: str) -> int:
     return int(re.findall(r"block_cache_bytes\W+(\d+)", pathlib.Path(f"{server}.log").read_text())[-1])
 
 
+@slow_scenario
 def image(bin_dir):
-    print(run(TOP / "packaging/container/build_image", bin_dir, "image.tar"))
+    print(run(REPOSITORY / "packaging/container/build_image", bin_dir, "image.tar"))
     assert os.path.getsize("image.tar") < 48 << 20
     buildah = ["buildah", "--root", os.path.abspath("storage"), "--runroot", os.path.abspath("run"), "--storage-driver", "vfs"]
     container = run(*buildah, "from", "--quiet", "oci-archive:image.tar").strip()
@@ -59,10 +63,12 @@ def image(bin_dir):
     run(*execute, "chasqui", "cluster", "verify")
 
 
+@slow_scenario
 def image_public_cas(bin_dir: str) -> None:
     public_cas.check(bin_dir)
 
 
+@slow_scenario
 def compose(bin_dir):
     # Caddy uses its internal CA for this name. Unlike "localhost", curl does not resolve it to the loopback address.
     url, ca = "https://chat.local", "proxy/caddy/pki/authorities/local/root.crt"
@@ -100,6 +106,7 @@ def install_chart(bin_dir):
     return pods, chat
 
 
+@slow_scenario
 def helm_first_start(bin_dir):
     [pod, *_], _ = install_chart(bin_dir)
     assert responds(pod.url("metrics") + "/metrics")
@@ -116,6 +123,7 @@ def helm_first_start(bin_dir):
     assert "beto" in run(*carla, "admin", "user", "show", "beto")
 
 
+@slow_scenario
 def helm_restarts(bin_dir):
     """Every start gives the pod a new IP address and a new certificate."""
     pods, chat = install_chart(bin_dir)
@@ -135,6 +143,7 @@ def helm_restarts(bin_dir):
     chat.exchange()
 
 
+@slow_scenario
 def helm_lost_volume(bin_dir):
     [first, _, last], chat = install_chart(bin_dir)
     last.delete()
@@ -147,6 +156,7 @@ def helm_lost_volume(bin_dir):
     chat.exchange(last.url(), last.url())
 
 
+@slow_scenario
 def helm_scaling(bin_dir):
     [first, *_], chat = install_chart(bin_dir)
     scaled = Release(replicas=4)
@@ -170,6 +180,7 @@ def helm_scaling(bin_dir):
     chat.exchange()
 
 
+@slow_scenario
 def helm_memory(bin_dir: str) -> None:
     sandbox = Sandbox(bin_dir)
 
@@ -188,6 +199,7 @@ def helm_memory(bin_dir: str) -> None:
     assert cache_with(resources={"requests": {"memory": None}}) == cache_with(env={"CHASQUID_STORAGE_BLOCK_CACHE_BYTES": 0})
 
 
+@scenario
 def helm_values(_):
     run("helm", "lint", "--strict", CHART, "--set", "image=localhost/chasqui:1")
     for values, error in [({"image": ""}, "image is not set"), ({"replicas": 2}, "set it to 3 or more"),
@@ -202,6 +214,7 @@ def helm_values(_):
     assert helm("template", peerCaSecret="own") == helm("template", peerCaSecret="own")
 
 
+@scenario
 def helm_accounts(_: str) -> None:
     assert Release().environment()["CHASQUID_ACCOUNTS_REGISTRATION"] == "invite"
     assert Release(env={"CHASQUID_ACCOUNTS_REGISTRATION": "open"}).environment()["CHASQUID_ACCOUNTS_REGISTRATION"] == "open"
@@ -232,16 +245,17 @@ def helm_accounts(_: str) -> None:
                         "push": True, "link_previews": False}
 
 
-if __name__ == "__main__":
+@contextlib.contextmanager
+def prepared_namespaces(programs):
     assert os.getpid() == 1, "this program changes mounts and network interfaces: run it with tests/deployment/container/check"
     os.umask(0o022)
     run("ip", "link", "set", "lo", "up")
     try:
-        if sys.argv[2].startswith("kubernetes_"):
-            getattr(kubernetes_scenarios, sys.argv[2].removeprefix("kubernetes_"))()
-        else:
-            globals()[sys.argv[2]](sys.argv[1])
-    except Exception:
-        for log in sorted(pathlib.Path().glob("*.log")):
-            print(f"== {log}", *log.read_text().splitlines()[-15:], sep="\n", flush=True)
+        yield str(programs)
+    except Exception as error:
+        attach_logs(error, pathlib.Path())
         raise
+
+
+if __name__ == "__main__":
+    main(prepared_namespaces)

@@ -1,0 +1,27 @@
+"""Runs MinIO as the S3 server of a scenario."""
+
+import contextlib
+import pathlib
+import subprocess
+import sys
+
+from pyharness import REPOSITORY
+from pyharness.addresses import free_port
+from pyharness.processes import running
+from pyharness.waiting import wait_for
+
+
+@contextlib.contextmanager
+def minio(site):
+    """Yields the URL of an S3 server with the buckets `media` and `backups`, whose credentials are in s3.keys."""
+    found = subprocess.run([REPOSITORY / "tests/media/find_minio", site.programs.parent], stdout=subprocess.PIPE, text=True)
+    if found.returncode:
+        sys.exit(found.returncode)
+    pathlib.Path("s3.keys").write_text("chasqui\ns3-secret\n")
+    env = {"MINIO_ROOT_USER": "chasqui", "MINIO_ROOT_PASSWORD": "s3-secret", "MINIO_BROWSER": "off", "MINIO_UPDATE": "off", "HOME": "."}
+    address = f"127.0.0.1:{free_port()}"  # MinIO accepts only the addresses of interfaces, which excludes the site's own.
+    with running([found.stdout.strip(), "server", "--quiet", "--address", address, "s3"], env=env):
+        curl = ["curl", "-sf", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", "chasqui:s3-secret", "-X", "PUT"]
+        wait_for("MinIO is ready", lambda: subprocess.run([*curl, f"http://{address}/media"]).returncode == 0)
+        subprocess.run([*curl, f"http://{address}/backups"], check=True)
+        yield f"http://{address}"
