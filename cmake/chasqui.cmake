@@ -209,4 +209,5 @@ function(chasqui_link_first program)
 endfunction()
 
 include(tests)
+include(scenarios)
 include(fuzzers)

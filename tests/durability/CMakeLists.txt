@@ -5,16 +5,10 @@ if(NOT wanted)
 endif()
 chasqui_needs(chasquid chasqui shifted_clock)
 
-function(durability_test name script)
-  add_test(NAME durability.${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${CMAKE_BINARY_DIR}/bin ${ARGN})
-  set_tests_properties(durability.${name} PROPERTIES LABELS "release;durability" TIMEOUT 400)
-endfunction()
-
-durability_test(corruption corruption.py --seeds 1..8 --jobs 2)
-foreach(scenario check_and_verify repair_from_memory identity_files background_repair repair_without_majority
-    repair_in_a_grown_cluster file_lost_everywhere standalone_clock cluster_clock purge deleted_group)
-  durability_test(${scenario} scenarios.py ${scenario})
-endforeach()
+chasqui_scenarios(durability LABELS release durability TIMEOUT 400)
+add_test(NAME durability.corruption
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/corruption.py ${CMAKE_BINARY_DIR}/bin --seeds 1..8 --jobs 2)
+set_tests_properties(durability.corruption PROPERTIES LABELS "release;durability" TIMEOUT 400)
 
 # This test needs real load, so it runs in the release build. `sim` comes first because its histories use the core's IDs.
 chasqui_test(e2e_kill9_test SOURCES kill9_test.cc DEPS sim runtime bench_harness Boost::json util LABELS e2e release
