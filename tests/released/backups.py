@@ -6,6 +6,8 @@ import pathlib
 import subprocess
 import time
 
+from pyharness.waiting import wait_for
+
 WAIT_S_MAX = 60
 
 
@@ -13,13 +15,19 @@ def wait(programs: pathlib.Path, destination: pathlib.Path) -> list[str]:
     """Returns nothing once the newest snapshot is verified and the archive has all earlier steps, or else the last listing."""
     command = [str(programs / "chasqui"), "backup", "list", "--from", str(destination), "--json"]
     wanted_s = time.time()
-    until = time.monotonic() + WAIT_S_MAX
-    while True:
+    listings = []
+
+    def is_archived() -> bool:
         listing = subprocess.run(command, capture_output=True, text=True, check=False)
+        listings.append(listing.stdout + listing.stderr)
         for history in json.loads(listing.stdout or "{}").get("histories", []):
             archived = datetime.datetime.fromisoformat(history.get("archived_until", "1970-01-01T00:00:00Z"))
             if archived.timestamp() > wanted_s and history["backups"][-1]["state"] == "verified":
-                return []
-        if time.monotonic() > until:
-            return [f"not archived within {WAIT_S_MAX} s: {listing.stdout}{listing.stderr}"]
-        time.sleep(0.2)
+                return True
+        return False
+
+    try:
+        wait_for("everything is archived", is_archived, WAIT_S_MAX)
+    except AssertionError as error:
+        return [f"{error}: {listings[-1]}"]
+    return []

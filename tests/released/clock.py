@@ -9,7 +9,9 @@ import re
 import subprocess
 import time
 
-SHIFT_SOURCE = pathlib.Path(__file__).resolve().parents[1] / "durability/shifted_clock.cc"
+from pyharness import REPOSITORY
+
+SHIFT_SOURCE = REPOSITORY / "tests/harness/preload/shifted_clock.cc"
 TOTP_STEP_S = 30
 
 

@@ -6,14 +6,14 @@ it, and concurrent runs wait for each other.
 
 import base64
 import collections
-import errno
 import hmac
 import http.server
 import json
 import queue
 import socket
 import threading
-import time
+
+from pyharness.addresses import bind_when_free
 
 ADDRESS = ("127.77.9.1", 7479)
 BIND_S_MAX = 200
@@ -34,15 +34,7 @@ class Receiver(http.server.ThreadingHTTPServer):
 
     def server_bind(self) -> None:
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        until = time.monotonic() + BIND_S_MAX
-        while time.monotonic() < until:
-            try:
-                return self.socket.bind(ADDRESS)
-            except OSError as error:
-                if error.errno != errno.EADDRINUSE:
-                    raise
-            time.sleep(0.1)
-        raise RuntimeError(f"another run has held {ADDRESS} for {BIND_S_MAX} s")
+        bind_when_free(self.socket, ADDRESS, BIND_S_MAX)
 
     def close(self) -> None:
         self.shutdown()

@@ -18,6 +18,7 @@ import routes
 import sdk
 import server
 import transcript
+from pyharness.processes import attach_logs, log_tail
 
 COMMAND_S_MAX = 60
 _FLAG = re.compile(r"^  (?:-\w,)?(--[\w,-]+|(?!chasqui )[A-Za-z][\w-]*)", re.MULTILINE)
@@ -46,12 +47,14 @@ class World:
     def __enter__(self) -> "World":
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
         self.server.kill()
         self.cluster.close()
         self._closed.close()
         if self._receiver:
             self._receiver.close()
+        if error:
+            attach_logs(error, self.folder)
 
     def answer(self, step: transcript.Step) -> list[str]:
         """Does it, and returns what was printed, with {NAME} for what has a name."""
@@ -154,7 +157,7 @@ class World:
             self.server = server.Server(self.programs, self.folder, name, self._config)
             if "--recorded-time" in arguments:
                 self.server.environment = clock.environment_at(self.kept_ms, self.folder)
-        {"start": self.server.start, "stop": self.server.stop}[action]()
+        {"start": self.server.start, "stop": self.server.stop_cleanly}[action]()
         self.address = ""
         self.names["address"] = self.server.address
         return []
@@ -196,7 +199,7 @@ class World:
 
     def log_tails(self) -> list[str]:
         servers = [*self.cluster.nodes.values(), self.server]
-        return [f"end of the log of {one.data.name}:\n{one.last_words()}" for one in servers]
+        return [log_tail(one.log) for one in servers]
 
 
 def _member(lines: list[str], path: str) -> str:
