@@ -19,7 +19,8 @@ from collections.abc import Callable, Iterator
 
 import media
 from api_clients import Http, User, WebSocket
-from media import BIN, Server, run, say, wait_for
+from measured_server import BIN, Server
+from media import run, say
 
 TEXT = "x" * 100
 PAGE_SIZE = 50
@@ -27,12 +28,8 @@ PAGE_SAMPLES = 100
 PROVISION_BATCH = 100_000
 
 
-def admin(server: Server, *words: str) -> str:
-    return run(BIN / "chasquid", "admin", "--data-dir", server.folder / "data", *words)
-
-
 def provision(server: Server, count: int, prefix: str) -> list[User]:
-    return [User(*line.split()) for line in admin(server, "provision", str(count), prefix).splitlines()]
+    return [User(*fields) for fields in server.provision(count, prefix)]
 
 
 @contextlib.contextmanager
@@ -40,11 +37,10 @@ def running_server(config: str = "") -> Iterator[Server]:
     with tempfile.TemporaryDirectory(prefix="chasqui-api-") as folder:
         server = Server(pathlib.Path(folder), config)
         try:
-            server.port()
-            wait_for("a ready server", lambda: bool(json.loads(admin(server, "stats"))["ready"]))
+            server.wait_until_ready()
             yield server
         finally:
-            server.end()
+            server.stop()
 
 
 def open_conversation(server: Server, prefix: str) -> tuple[User, User, bytes]:
@@ -101,7 +97,7 @@ def prepare_list(server: Server, accounts: int) -> tuple[User, dict[str, str]]:
     for start in range(0, accounts, PROVISION_BATCH):
         provision(server, min(PROVISION_BATCH, accounts - start), f"user{start // PROVISION_BATCH}_")
     [administrator] = provision(server, 1, "admin")
-    run(BIN / "chasqui", "admin", "user", "promote", administrator.handle, "--yes", "--data-dir", server.folder / "data")
+    run(BIN / "chasqui", "admin", "user", "promote", administrator.handle, "--yes", "--data-dir", server.data)
     client = Http(server.port(), administrator)
     middle = ""
     for _ in range(accounts // 2 // 200):

@@ -16,7 +16,9 @@ import tempfile
 import time
 
 import media
-from media import BIN, MIB, Peak, Server, run, say, wait_for
+from measured_server import BIN, Peak, Server
+from media import MIB, run, say
+from pyharness.waiting import wait_for
 
 SENDERS = 32
 WORDS = ["".join(random.Random(seed).choices(string.ascii_lowercase, k=2 + seed % 9)) for seed in range(20_000)]
@@ -70,7 +72,7 @@ def measure_archive(folder: pathlib.Path) -> None:
             time.sleep(3)
             say(f"  archived for {megabytes} MB of new text", f"{(size_of(folder / 'backups') - before) / 1e6:.2f} MB")
     finally:
-        server.end()
+        server.stop()
 
 
 def measure_size(folder: pathlib.Path, gigabytes: float, file_share: float) -> None:
@@ -81,18 +83,18 @@ def measure_size(folder: pathlib.Path, gigabytes: float, file_share: float) -> N
         share = gigabytes * 1e9 / SENDERS
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
             list(pool.map(lambda sender: send(server, sender, int(share * (1 - file_share)), int(share * file_share)), range(SENDERS)))
-        server.end()
-        server = Server(folder)
+        server.stop()
+        server.launch()
         cli(server, 0, "devices")
         busy = 0.0
         while server.cpu_s() - busy > 0.1:  # until its compactions have ended
             busy = server.cpu_s()
             time.sleep(1)
         idle = server.memory_mib()
-        with Peak(lambda: server) as peak:
+        with Peak(server) as peak:
             seconds, memory = measure(folder, "chasqui backup create --data-dir data --to backups")
     finally:
-        server.end()
+        server.stop()
     say(f"{gigabytes} GB, {file_share:.0%} in files: data directory", f"{size_of(folder / 'data') / 1e9:.2f} GB")
     compare("backup", (seconds, memory + max(0, peak.mib - idle)), measure(folder, "tar -c data | zstd -q -o data.tar.zst")[0])
     restore = measure(folder, "chasqui backup restore --from backups --data-dir restored")

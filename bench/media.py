@@ -11,15 +11,12 @@ Prints what it found beside what must hold, and ends with 1 if something does no
 """
 
 import asyncio
-import contextlib
 import filecmp
 import json
 import os
 import pathlib
 import random
 import shutil
-import signal
-import socket
 import statistics
 import subprocess
 import sys
@@ -28,7 +25,12 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 
-BIN = pathlib.Path(__file__).resolve().parent.parent / "build" / "package" / "bin"
+from measured_server import BIN, Peak, Server, cpu_s
+from pyharness.addresses import free_port
+from pyharness.processes import spawn
+from pyharness.proxy import Proxy
+from pyharness.waiting import wait_for
+
 PASSWORD = "a long password"
 MIB = 1 << 20
 
@@ -39,16 +41,6 @@ def say(what: str, figure: str, must: str = "", holds: bool = True) -> None:
     global failed
     failed = failed or not holds
     print(f"{what:<58} {figure:>14}  {must}{'' if holds else '  <-- does not hold'}", flush=True)
-
-
-def wait_for(what: str, holds: Callable[[], bool], seconds: float = 60) -> float:
-    """How long it took."""
-    began = time.monotonic()
-    while not holds():
-        if time.monotonic() - began > seconds:
-            sys.exit(f"media: waited {seconds:.0f} s for {what}")
-        time.sleep(0.05)
-    return time.monotonic() - began
 
 
 def run(*words: str | pathlib.Path, **more: str) -> str:
@@ -63,124 +55,6 @@ def write_random(path: pathlib.Path, size: int) -> pathlib.Path:
         for _ in range(size // MIB):
             file.write(os.urandom(MIB))
     return path
-
-
-class Process:
-    """A server, and what it takes of memory and CPU."""
-
-    def __init__(self, words: list[str], log: pathlib.Path) -> None:
-        with log.open("ab") as out:
-            self.process = subprocess.Popen(words, stdout=out, stderr=out)
-
-    def pids(self) -> list[int]:
-        children = pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()
-        return [self.process.pid, *(int(child) for child in children)]
-
-    def cpu_s(self) -> float:
-        """To the nanosecond: ticks miss what is short, such as sending from the page cache."""
-        tasks = (task for pid in self.pids() for task in pathlib.Path(f"/proc/{pid}/task").iterdir())
-        return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
-
-    def memory_mib(self) -> float:
-        """What is its own, and no cache of the disk's."""
-        with contextlib.suppress(OSError):
-            for line in pathlib.Path(f"/proc/{self.process.pid}/status").read_text().splitlines():
-                if line.startswith("RssAnon"):
-                    return int(line.split()[1]) / 1024
-        return 0
-
-    def end(self, how: signal.Signals = signal.SIGTERM) -> None:
-        if self.process.poll() is None:
-            self.process.send_signal(how)
-        self.process.wait()
-
-
-class Server(Process):
-    def __init__(self, folder: pathlib.Path, config: str = "", port: int = 0) -> None:
-        folder.mkdir(exist_ok=True)
-        self.folder = folder
-        toml = folder / "chasquid.toml"
-        toml.write_text(f"{config}\n[storage]\nballast_bytes_max = 0\n")
-        (folder / "data" / "listen").unlink(missing_ok=True)
-        words = [BIN / "chasquid", "--config", toml, "--data-dir", folder / "data", "--listen", f"127.0.0.1:{port}"]
-        super().__init__([str(word) for word in [*words, "--limits", "bench"]], folder / "log")
-
-    def port(self) -> int:
-        listen = self.folder / "data" / "listen"
-        wait_for("a server", lambda: listen.exists() and listen.read_text().strip() != "")
-        return int(listen.read_text().strip().rpartition(":")[2])
-
-
-class Peak:
-    """The most that a server's memory has been while this was open."""
-
-    def __init__(self, server: Callable[[], Process]) -> None:
-        self.mib = 0.0
-        self._server = server
-        self._over = threading.Event()
-        self._thread = threading.Thread(target=self._look)
-
-    def _look(self) -> None:
-        while not self._over.wait(0.05):
-            self.mib = max(self.mib, self._server().memory_mib())
-
-    def __enter__(self) -> "Peak":
-        self._thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self._over.set()
-        self._thread.join()
-
-
-class BadLine:
-    """Passes on what comes to it, and breaks all connections each time so many bytes have passed."""
-
-    def __init__(self, to: int, break_each: int) -> None:
-        self.breaks = 0
-        self.passed = 0
-        self._to = to
-        self._break_each = break_each
-        self._open: list[socket.socket] = []
-        self._lock = threading.Lock()
-        self._listener = socket.create_server(("127.0.0.1", 0))
-        self.port = int(self._listener.getsockname()[1])
-        threading.Thread(target=self._accept, daemon=True).start()
-
-    def _accept(self) -> None:
-        while True:
-            near, _ = self._listener.accept()
-            try:
-                far = socket.create_connection(("127.0.0.1", self._to))
-            except OSError:
-                near.close()
-                continue
-            with self._lock:
-                self._open += [near, far]
-            for one, other in ((near, far), (far, near)):
-                threading.Thread(target=self._pass, args=(one, other), daemon=True).start()
-
-    def _pass(self, one: socket.socket, other: socket.socket) -> None:
-        piece = bytearray(256 * 1024)
-        with contextlib.suppress(OSError):
-            while count := one.recv_into(piece):
-                other.sendall(memoryview(piece)[:count])
-                self._count(count)
-        for end in (one, other):
-            with contextlib.suppress(OSError):
-                end.shutdown(socket.SHUT_RDWR)
-
-    def _count(self, count: int) -> None:
-        with self._lock:
-            self.passed += count
-            if self.passed < (self.breaks + 1) * self._break_each:
-                return
-            self.breaks += 1
-            for end in self._open:
-                with contextlib.suppress(OSError):
-                    end.shutdown(socket.SHUT_RDWR)
-                end.close()
-            self._open.clear()
 
 
 def token_of(user: str, device: str, secret: str) -> str:
@@ -223,46 +97,45 @@ def film(folder: pathlib.Path) -> None:
     size = 2048 * MIB
     path = write_random(folder / "film.mkv", size)
     server = Server(folder / "server")
-    port = server.port()
-    people = People(folder, f"http://127.0.0.1:{port}")
+    people = People(folder, f"http://127.0.0.1:{server.port()}")
     people.send(write_random(folder / "small.bin", 4 * MIB))
     idle_mib = server.memory_mib()
-    line = BadLine(port, size // 21)
-    people.url = f"http://127.0.0.1:{line.port}"
 
-    def kill_amid() -> None:
-        nonlocal server
-        wait_for("half of the film", lambda: line.passed > size // 2, 600)
-        server.end(signal.SIGKILL)
-        server = Server(folder / "server", port=port)
+    def kill_amid(line: Proxy) -> None:
+        wait_for("half of the film", lambda: line.counts()["bytes"] > size // 2, 600)
+        server.kill()
+        server.listen = server.address
+        server.launch()
 
-    with Peak(lambda: server) as peak:
-        killer = threading.Thread(target=kill_amid)
+    with Proxy(server.address, reset_every_bytes=size // 21) as line, Peak(server) as peak:
+        people.url = f"http://{line.address}"
+        killer = threading.Thread(target=kill_amid, args=(line,))
         killer.start()
         began = time.monotonic()
         people.do("ana", "--server", people.url, "send", "beto", "--file", path, "--timeout", "600")
         up_s = time.monotonic() - began
         killer.join()
-        breaks_up = line.breaks
+        breaks_up = line.counts()["resets"]
         began = time.monotonic()
         (folder / "saved").mkdir()
         people.do("beto", "--server", people.url, "save", "ana", "2", "-o", folder / "saved", "--timeout", "600")
         down_s = time.monotonic() - began
+        breaks_down = line.counts()["resets"] - breaks_up
     is_right = filecmp.cmp(path, folder / "saved" / "film.mkv", shallow=False)
     say("2 GiB up, one kill -9", f"{up_s:.0f} s", f"{breaks_up} breaks; at least 20", breaks_up >= 20)
-    say("2 GiB down", f"{down_s:.0f} s", f"{line.breaks - breaks_up} breaks; at least 20", line.breaks - breaks_up >= 20)
+    say("2 GiB down", f"{down_s:.0f} s", f"{breaks_down} breaks; at least 20", breaks_down >= 20)
     say("the same bytes", "yes" if is_right else "no", "yes", is_right)
     more = peak.mib - idle_mib
     say("the server's memory above idle", f"{more:.0f} MiB", "at most 64", more <= 64)
-    server.end()
+    server.stop()
 
 
-def cpu_s_per_gb(server: Process, url: str, *options: str) -> float:
-    before = server.cpu_s()
+def cpu_s_per_gb(pid: int, url: str, *options: str) -> float:
+    before = cpu_s(pid)
     fetched = 0
     while fetched < 4 * 1024 * MIB:
         fetched += int(run("curl", "-s", "-k", "-o", "/dev/null", "-w", "%{size_download}", *options, url))
-    return (server.cpu_s() - before) / (fetched / 1e9)
+    return (cpu_s(pid) - before) / (fetched / 1e9)
 
 
 def cpu(folder: pathlib.Path) -> None:
@@ -272,8 +145,7 @@ def cpu(folder: pathlib.Path) -> None:
     key, certificate = folder / "key.pem", folder / "certificate.pem"
     run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", key, "-out",
         certificate, "-days", "2", "-subj", "/CN=localhost", "-addext", "subjectAltName=IP:127.0.0.1")
-    with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
-        ports = {"plain": one.getsockname()[1], "TLS": other.getsockname()[1]}
+    ports = {"plain": free_port(), "TLS": free_port()}
     config = folder / "nginx.conf"
     config.write_text(f"""
 daemon off; worker_processes 1; pid {folder}/nginx.pid; error_log stderr; user root;
@@ -282,18 +154,19 @@ http {{ access_log off; sendfile on; server {{
   listen 127.0.0.1:{ports["plain"]}; listen 127.0.0.1:{ports["TLS"]} ssl;
   ssl_certificate {certificate}; ssl_certificate_key {key}; root {folder}; }} }}
 """)
-    nginx = Process(["nginx", "-c", str(config)], folder / "nginx.log")
+    nginx = spawn(["nginx", "-c", str(config)], folder / "nginx.log")
     for kind, scheme in (("plain", "http"), ("TLS", "https")):
         tls = "" if kind == "plain" else f'[tls]\ncertificate = "{certificate}"\nkey = "{key}"\n'
         server = Server(folder / kind, tls)
         people = People(folder / kind, f"{scheme}://127.0.0.1:{server.port()}", certificate if tls else None)
         target = people.target(people.send(path))
-        ours = cpu_s_per_gb(server, people.url + target, "-H", people.token())
-        theirs = cpu_s_per_gb(nginx, f"{scheme}://127.0.0.1:{ports[kind]}/film.bin")
+        ours = cpu_s_per_gb(server.process.pid, people.url + target, "-H", people.token())
+        theirs = cpu_s_per_gb(nginx.pid, f"{scheme}://127.0.0.1:{ports[kind]}/film.bin")
         say(f"CPU of a download, {kind}: nginx", f"{theirs:.2f} s/GB")
         say(f"CPU of a download, {kind}: chasquid", f"{ours:.2f} s/GB", "at most twice that", ours <= 2 * theirs)
-        server.end()
-    nginx.end()
+        server.stop()
+    nginx.terminate()
+    nginx.wait()
 
 
 def latency_p99_us(folder: pathlib.Path, beside: Callable[[str], None] | None) -> float:
@@ -342,10 +215,7 @@ def fetched(token: str, url: str, size: int) -> bytes:
 
 
 def repair(folder: pathlib.Path) -> None:
-    with contextlib.ExitStack() as stack:
-        held = [stack.enter_context(socket.create_server(("127.0.0.1", 0))) for _ in range(3)]
-        peer_ports = [each.getsockname()[1] for each in held]
-    peers = ", ".join(f'{{node = {i + 1}, address = "127.0.0.1:{port}"}}' for i, port in enumerate(peer_ports))
+    peers = ", ".join(f'{{node = {node}, address = "127.0.0.1:{free_port()}"}}' for node in (1, 2, 3))
 
     def start(place: int) -> Server:
         config = f'[node]\nid = {place + 1}\n[cluster]\nid = "media"\nnodes_per_process = 1\npeers = [{peers}]\n'
@@ -365,12 +235,13 @@ def repair(folder: pathlib.Path) -> None:
 
     wait_for("all replicas", lambda: all(len(files_of(place)) >= len(sent) for place in range(3)))
     whole = sum(path.stat().st_size for path in files_of(1))
-    servers[1].end(signal.SIGKILL)
+    servers[1].kill()
     for path in files_of(1):
         path.unlink()
     servers[1] = start(1)
-    back_s = wait_for("the files that were deleted", lambda: sum(path.stat().st_size for path in files_of(1)) >= whole, 300)
-    say("320 MiB were deleted: all there again after", f"{back_s:.1f} s")
+    began = time.monotonic()
+    wait_for("the files that were deleted", lambda: sum(path.stat().st_size for path in files_of(1)) >= whole, 300, pause_s_max=0.05)
+    say("320 MiB were deleted: all there again after", f"{time.monotonic() - began:.1f} s")
     for path in files_of(2):
         with path.open("r+b") as file:
             file.seek(random.randrange(path.stat().st_size))
@@ -388,10 +259,10 @@ def repair(folder: pathlib.Path) -> None:
         pairs = ((path, pathlib.Path(str(path).replace("/server2/", "/server3/"))) for path in files_of(1) if path.stem in hashes)
         return all(other.exists() and filecmp.cmp(path, other, shallow=False) for path, other in pairs)
 
-    wait_for("the files that were damaged", is_whole)
+    wait_for("the files that were damaged", is_whole, pause_s_max=0.05)
     say("and whole on that disk, too, after", f"{time.monotonic() - began:.1f} s")
     for server in servers:
-        server.end()
+        server.stop()
 
 
 async def fetch_all(port: int, target: str, tokens: list[str]) -> int:
@@ -414,8 +285,7 @@ def crowd(folder: pathlib.Path, count: int = 1000) -> None:
     server = Server(folder / "server")
     port = server.port()
     people = People(folder, f"http://127.0.0.1:{port}")
-    made = run(BIN / "chasquid", "admin", "--data-dir", folder / "server" / "data", "provision", str(count), "guest")
-    guests = [line.split() for line in made.splitlines()]
+    guests = server.provision(count, "guest")
     group = people.do("ana", "group", "create", "Llamas", "beto", *(guest[0] for guest in guests)).strip()
     people.do("ana", "send", group, "--file", write_random(folder / "picture.jpg", 5 * MIB))
     message = json.loads(people.do("ana", "history", group, "--json").splitlines()[-1])
@@ -426,7 +296,7 @@ def crowd(folder: pathlib.Path, count: int = 1000) -> None:
         wait_for("the chat", lambda: b"online" in log.read_bytes())
         idle_mib = server.memory_mib()
         began = time.monotonic()
-        with Peak(lambda: server) as peak:
+        with Peak(server) as peak:
             whole = asyncio.run(fetch_all(port, target, [token_of(*guest[1:]) for guest in guests]))
         took_s = time.monotonic() - began
         talk.terminate()
@@ -435,7 +305,7 @@ def crowd(folder: pathlib.Path, count: int = 1000) -> None:
     more = peak.mib - idle_mib
     say("the server's memory above idle", f"{more:.0f} MiB", "at most 64", more <= 64)
     say("chats that were interrupted", str(dropped), "0", dropped == 0)
-    server.end()
+    server.stop()
 
 
 PARTS = {"film": film, "cpu": cpu, "chat": chat, "repair": repair, "crowd": crowd}

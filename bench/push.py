@@ -24,7 +24,8 @@ from typing import NamedTuple
 import media
 from api import TEXT, provision, running_server
 from api_clients import Http, User
-from media import Server, say
+from measured_server import Server
+from media import say
 
 SCENARIOS = {"healthy": "No dead endpoints", "other-origin": "Dead endpoints on another origin",
              "same-origin": "Dead endpoints on the same origin"}
