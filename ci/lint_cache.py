@@ -9,7 +9,7 @@ import subprocess
 
 SETTINGS = {"clang-tidy-19": {".clang-tidy", "ci/lint"}, "/usr/bin/mypy": {"ci/mypy.ini"}}  # besides the command
 INCLUDE = re.compile(r'^(?:#include|import) "(.+)"', re.MULTILINE)  # in C++ and in Protobuf
-PYTHON_IMPORT = re.compile(r"^(?:from|import) (\w+)", re.MULTILINE)
+PYTHON_IMPORT = re.compile(r"^(?:from|import) ([\w.]+)", re.MULTILINE)
 
 
 @functools.cache
@@ -30,7 +30,8 @@ class Cache:
         if path not in self.files:
             text = (self.root / path).read_text()
             names = [re.sub(r"\.pb\.h$", ".proto", name) for name in INCLUDE.findall(text)]
-            names += [os.path.join(os.path.dirname(path), f"{module}.py") for module in PYTHON_IMPORT.findall(text)]
+            modules = [module.lstrip(".").replace(".", "/") or "__init__" for module in PYTHON_IMPORT.findall(text)]
+            names += [os.path.join(os.path.dirname(path), f"{module}.py") for module in modules]
             self.files[path] = hashlib.sha256(text.encode()).hexdigest(), [name for name in names if (self.root / name).is_file()]
         return self.files[path]
 
