@@ -46,21 +46,17 @@ pkg_check_modules(SODIUM REQUIRED IMPORTED_TARGET libsodium)
 pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
 find_library(RAPIDCHECK_LIBRARY rapidcheck REQUIRED)
 
-find_program(CCACHE ccache)
-if(CCACHE)
-  # Debug information and macros name paths relative to the source tree, so that build folders and clones share one
-  # cache. Never allow include_file_mtime: a header that is saved during a compilation then leaves a wrong object in the
-  # cache. CCACHE_DEPEND would save the preprocessing, but unity sources contain absolute paths, so clones would share nothing.
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_SLOPPINESS=time_macros,pch_defines CCACHE_PCH_EXTSUM=1
-    LD_PRELOAD=${JEMALLOC_LINK_LIBRARIES} ${CCACHE})  # Clang is faster with jemalloc.
-  set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
-endif()
+include(compiler_cache)
+chasqui_use_ccache(${CMAKE_SOURCE_DIR})
 
 add_library(chasqui_options INTERFACE)
 target_include_directories(chasqui_options INTERFACE ${CMAKE_SOURCE_DIR})
 target_compile_options(chasqui_options INTERFACE
   -ffile-prefix-map=${CMAKE_SOURCE_DIR}/= -fno-omit-frame-pointer -fstack-protector-strong)
+if(NOT CHASQUI_COVERAGE)  # ccache passes relative paths to the compiler.
+  file(RELATIVE_PATH to_sources ${CMAKE_BINARY_DIR} ${CMAKE_SOURCE_DIR})
+  target_compile_options(chasqui_options INTERFACE -ffile-prefix-map=${to_sources}=)
+endif()
 # Else GCC inlines no function of a library into another: with -fPIC it expects each to be replaced at run time.
 target_compile_options(chasqui_options INTERFACE $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-fno-semantic-interposition>)
 target_compile_definitions(chasqui_options INTERFACE _GLIBCXX_ASSERTIONS BOOST_ASIO_NO_DEPRECATED
@@ -105,7 +101,7 @@ endif()
 
 add_library(chasqui_warnings INTERFACE)
 target_compile_options(chasqui_warnings INTERFACE -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion
-  $<$<NOT:$<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>>:-Wshadow>  # of neighbours' names it would warn, too: chasqui_unity
+  $<$<NOT:$<BOOL:$<TARGET_PROPERTY:CHASQUI_GROUPED>>>:-Wshadow>  # of neighbours' names it would warn, too: chasqui_unity
   -Wnon-virtual-dtor -Woverloaded-virtual -Wold-style-cast -Wcast-align -Wformat=2 -Wimplicit-fallthrough -Wswitch-enum
   $<$<CXX_COMPILER_ID:Clang>:-Wno-keyword-macro>  # core/replica/raft_c.h, where libraft's header is C11
   # std::stable_sort of libstdc++ 12 itself uses what it deprecates, which clang says at whoever calls it.

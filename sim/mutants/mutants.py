@@ -188,7 +188,7 @@ def make_hunks(source: list[str], draft: list[str]) -> list[Hunk]:
 def apply_all(root: Path, folder: Path, *, line_directives: bool) -> None:
     for path in patched_paths(root):
         lines = patched(root, path)
-        write(folder / path, with_line_directives(lines, root / path) if line_directives else plain_text(lines))
+        write(folder / path, with_line_directives(lines, Path(path)) if line_directives else plain_text(lines))
 
 
 def edit(root: Path, path: Path) -> None:

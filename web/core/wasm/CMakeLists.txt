@@ -12,11 +12,8 @@ set(LIBRARIES ${CMAKE_BINARY_DIR}/../libraries CACHE PATH "as `libraries` has fe
 file(REAL_PATH ${CMAKE_SOURCE_DIR}/../../.. root)
 file(REAL_PATH ${LIBRARIES} libraries)
 
-find_program(CCACHE ccache NO_CMAKE_FIND_ROOT_PATH)
-if(CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${root} CCACHE_NOHASHDIR=1 ${CCACHE})
-  set(CMAKE_C_COMPILER_LAUNCHER ${CMAKE_CXX_COMPILER_LAUNCHER})
-endif()
+include(${root}/cmake/compiler_cache.cmake)
+chasqui_use_ccache(${root})
 
 # Assertions name files: the same bytes wherever it is built.
 add_compile_options(-ffunction-sections -fdata-sections -ffile-prefix-map=${libraries}/= -ffile-prefix-map=${root}/=
@@ -92,7 +89,7 @@ target_compile_options(proto PRIVATE -w)
 file(GLOB core_files CONFIGURE_DEPENDS ${root}/core/base/*.cc ${root}/core/client/*.cc)
 list(FILTER core_files EXCLUDE REGEX "_test.cc$|/keys.cc$")
 add_library(core OBJECT ${core_files} ../boundary.cc ../happenings.cc)
-set_target_properties(core PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 20)
+set_target_properties(core PROPERTIES UNITY_BUILD ON)
 target_include_directories(core PUBLIC ${root})
 target_include_directories(core SYSTEM PUBLIC ${sodium_headers} ${libraries}/xxhash)
 target_link_libraries(core PUBLIC proto absl)
