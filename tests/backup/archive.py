@@ -148,6 +148,8 @@ def wrong_clock(site):
     site.send("ana", "beto", "the last one in its conversation")
     site.restart(1)
     site.send("ana", "team", "corrected")
+    # Until then, the newest heads still carry the wrong clock's time.
+    wait_for("a round has run with the corrected clock", lambda: site.listed()["recovery_point"][:19] <= timestamp()[:19])
     site.wait_for_archive()
     point = site.listed()["recovery_point"]
     assert point[:19] <= timestamp()[:19]
