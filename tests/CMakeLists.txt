@@ -12,7 +12,7 @@ endforeach()
 file(GLOB sources CONFIGURE_DEPENDS cli/*_test.cc cluster/*_test.cc durability/*_test.cc harness/*_test.cc media/*_test.cc
   server/*_test.cc)
 list(FILTER sources EXCLUDE REGEX "/kill9_test\\.cc$")
-chasqui_test(e2e_test SOURCES ${sources} DEPS runtime test_harness Boost::json util LABELS e2e TIMEOUT 300)
+chasqui_test(e2e_test SOURCES ${sources} DEPS runtime test_harness client_transport Boost::json util LABELS e2e TIMEOUT 300)
 if(TARGET e2e_test)
   add_dependencies(e2e_test chasquid chasqui)
 endif()
