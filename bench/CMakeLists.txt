@@ -2,7 +2,7 @@
 if(NOT TARGET client_transport)
   add_subdirectory(${CMAKE_SOURCE_DIR}/net/client ${CMAKE_BINARY_DIR}/net/client)
 endif()
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 add_subdirectory(harness)
 set(servers cold compare group idle isolation latency realistic storm throughput)
 list(TRANSFORM servers APPEND .cc OUTPUT_VARIABLE files)

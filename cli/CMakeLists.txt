@@ -2,7 +2,7 @@
 if(NOT TARGET client_transport)
   add_subdirectory(${CMAKE_SOURCE_DIR}/net/client ${CMAKE_BINARY_DIR}/net/client)
 endif()
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(CLI11 CONFIG)
 find_library(EDIT_LIBRARY edit REQUIRED)
 pkg_check_modules(CURL REQUIRED IMPORTED_TARGET libcurl)

@@ -41,7 +41,7 @@ if(TARGET core_shard)
   chasqui_fuzz(backup SOURCES backup_fuzz.cc ${backup_readers} DEPS core_shard core_backup PkgConfig::ZSTD PkgConfig::SODIUM RUNS 800)
 endif()
 
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(OpenSSL REQUIRED)
 find_library(CJOSE_LIBRARY cjose REQUIRED)
 set(outbound_parsers encoding.cc id_token.cc push_encryption.cc slack_message.cc)

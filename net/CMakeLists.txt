@@ -1,5 +1,5 @@
 # net: sockets, TLS, HTTP and WebSocket. Sees proto, core's base, wire and client, and Boost; never RocksDB.
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 
 # Header-only Beast and Asio: system headers, so that our warnings do not apply to them.
 add_library(chasqui_boost INTERFACE)

@@ -1,5 +1,5 @@
 # Tests that span several components, in one folder for each subject. harness/README.md explains how to write one.
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 
 file(GLOB_RECURSE folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CMakeLists.txt)
 list(FILTER folders INCLUDE REGEX /)

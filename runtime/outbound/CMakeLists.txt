@@ -1,6 +1,6 @@
 # Requests that the server sends to other services, and those services' formats: OpenID Connect, webhooks, Web Push
 # and the metadata of web pages.
-find_package(Boost 1.81 REQUIRED COMPONENTS json)
+find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(LibXml2 REQUIRED)
 find_package(ICU REQUIRED COMPONENTS uc)
 find_library(CJOSE_LIBRARY cjose REQUIRED)  # Its pkg-config file needs libjansson-dev, which nothing here uses.
