@@ -158,6 +158,9 @@ TEST(Arguments, what_is_about_a_message_names_it_by_its_number) {
   EXPECT_EQ(type({"vote", "beto", "3", "13"}).exit_code, 2);
   EXPECT_EQ(type({"poll", "beto", "when?", "at 5"}).exit_code, 2) << "one option is no poll";
   EXPECT_EQ(type({"poll", "beto", "when?", "at 5", "at 6"}).options.words.size(), 3U);
+  EXPECT_EQ(type({"poll", "beto", "when?", "5", "6", "7"}).options.words,
+            (std::vector<std::string>{"when?", "5", "6", "7"}));
+  EXPECT_EQ(type({"location", "beto", "1", "2", "Lima", "Peru"}).exit_code, 2);
   EXPECT_EQ(type({"timer", "beto", "24h"}).options.command, Command::Timer);
   EXPECT_EQ(type({"timer", "beto", "soon"}).exit_code, 2);
   EXPECT_EQ(type({"privacy", "--presence", "some"}).exit_code, 2);

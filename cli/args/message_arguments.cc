@@ -68,7 +68,8 @@ void add_words(CLI::App& command, Options& options, const char* name, const char
   command.add_option(name, CLI::callback_t(append), help)
       ->type_name("TEXT")
       ->required()
-      ->expected(count_min, count_max);
+      ->expected(count_min, count_max)
+      ->allow_extra_args(count_max > count_min);
 }
 
 void add_contents(CLI::App& grammar, Options& options) {
