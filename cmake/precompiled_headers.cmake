@@ -56,6 +56,5 @@ foreach(target ${targets})
   if(NOT TARGET pch_${kind}${level})
     chasqui_add_pch(pch_${kind}${level} ${kind} "${level}")
   endif()
-  target_include_directories(${target} SYSTEM PRIVATE ${CMAKE_BINARY_DIR})  # Clang may look up the generated headers again.
   target_precompile_headers(${target} REUSE_FROM pch_${kind}${level})
 endforeach()
