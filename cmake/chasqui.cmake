@@ -65,6 +65,8 @@ target_compile_definitions(chasqui_options INTERFACE _GLIBCXX_ASSERTIONS BOOST_A
 if(CHASQUI_SANITIZE)
   target_compile_options(chasqui_options INTERFACE -fsanitize=${CHASQUI_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(chasqui_options INTERFACE -fsanitize=${CHASQUI_SANITIZE})
+  # Under ASan, newer versions of Abseil would lay out hash tables differently from their installed library.
+  target_compile_definitions(chasqui_options INTERFACE NDEBUG_SANITIZER)
 else()
   target_compile_options(chasqui_options INTERFACE
     $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=2> -fstack-clash-protection
