@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <system_error>
 
 #include "absl/strings/str_cat.h"
 #include "storage/failure.h"
@@ -21,6 +22,11 @@ absl::Status make_directory(const std::string& path) {
     if (S_ISDIR(info.st_mode)) return absl::OkStatus();
     return absl::FailedPreconditionError(
         absl::StrCat(path, " is not a directory: use another path, or move the file away"));
+  }
+  if (path == ".") {  // It has no parent to create first.
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot access the working directory: ", std::generic_category().message(errno),
+                     "; change to another directory, or use an absolute path"));
   }
   const auto slash = path.find_last_of('/');
   const std::string parent = slash == std::string::npos ? "." : slash == 0 ? "/" : path.substr(0, slash);
