@@ -65,8 +65,14 @@ target_compile_definitions(chasqui_options INTERFACE _GLIBCXX_ASSERTIONS BOOST_A
 if(CHASQUI_SANITIZE)
   target_compile_options(chasqui_options INTERFACE -fsanitize=${CHASQUI_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(chasqui_options INTERFACE -fsanitize=${CHASQUI_SANITIZE})
-  # Under ASan, newer versions of Abseil would lay out hash tables differently from their installed library.
-  target_compile_definitions(chasqui_options INTERFACE NDEBUG_SANITIZER)
+  # Under ASan, Debian 13's Abseil headers add generations to hash tables and poison their free slots. The installed
+  # library is built without ASan and knows of neither, so both are turned off. ASan's own checks are unaffected.
+  if(absl_VERSION VERSION_GREATER 20220623 AND CHASQUI_SANITIZE MATCHES address)
+    target_compile_definitions(chasqui_options INTERFACE NDEBUG_SANITIZER)
+    file(CONFIGURE OUTPUT asan_options.c CONTENT "const char* __asan_default_options(void) { return \"allow_user_poisoning=0\"; }\n")
+    add_library(asan_options OBJECT ${CMAKE_BINARY_DIR}/asan_options.c)
+    target_link_libraries(chasqui_options INTERFACE asan_options $<TARGET_OBJECTS:asan_options>)
+  endif()
 else()
   target_compile_options(chasqui_options INTERFACE
     $<$<NOT:$<CONFIG:Debug>>:-U_FORTIFY_SOURCE;-D_FORTIFY_SOURCE=2> -fstack-clash-protection
