@@ -59,30 +59,19 @@ void add_about(CLI::App& grammar, Options& options) {
       ->check(CLI::Range(std::uint64_t{1}, bounds::poll_options_max));
 }
 
-// Adds a required operand whose words are appended to `options.words`.
-void add_words(CLI::App& command, Options& options, const char* name, const char* help, int count_min, int count_max) {
-  const auto append = [&options](const CLI::results_t& words) {
-    options.words.insert(options.words.end(), words.begin(), words.end());
-    return true;
-  };
-  command.add_option(name, CLI::callback_t(append), help)
-      ->type_name("TEXT")
-      ->required()
-      ->expected(count_min, count_max)
-      ->allow_extra_args(count_max > count_min);
-}
-
 void add_contents(CLI::App& grammar, Options& options) {
   CLI::App* poll = add_command(grammar, options, Command::Poll, "poll", "Create a poll");
   add_who(*poll, options);
-  add_words(*poll, options, "QUESTION", "The question", 1, 1);
-  add_words(*poll, options, "OPTION", "2 to 12 options", 2, 12);
+  poll->add_option("QUESTION", options.words, "The question, followed by 2 to 12 options")->required()->expected(3, 13);
   poll->add_option("--choices", options.choices, "Number of options that each voter may choose (default 1)")
       ->check(CLI::Range(std::uint64_t{1}, bounds::poll_options_max));
   CLI::App* location = add_command(grammar, options, Command::Location, "location", "Send a location");
   add_who(*location, options);
-  add_words(*location, options, "LATITUDE", "In degrees, such as -12.0464", 1, 1);
-  add_words(*location, options, "LONGITUDE", "In degrees, such as -77.0428, followed by an optional name", 1, 2);
+  location
+      ->add_option("LATITUDE", options.words,
+                   "Latitude and longitude in degrees, such as -12.0464 -77.0428, and an optional name")
+      ->required()
+      ->expected(2, 3);
   CLI::App* contact = add_command(grammar, options, Command::Contact, "contact", "Send a contact card");
   add_who(*contact, options);
   contact->add_option("NAME", options.words, "Name of the contact, or @username for a user of this server")->required();
