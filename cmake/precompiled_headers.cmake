@@ -1,4 +1,4 @@
-# Precompiles the libraries' and protobuf's generated headers, which would otherwise take a quarter of the build.
+# Precompiles the libraries' and protobuf's generated headers, which every unit would otherwise parse again.
 # The top-level CMakeLists.txt includes this file last, when every target's optimization level is known.
 #
 # There is one precompiled header for each kind of target, and a second one if such a target is not optimized. A build

@@ -14,7 +14,7 @@ from pyharness.waiting import wait_for
 @contextlib.contextmanager
 def minio(site):
     """Yields the URL of an S3 server with the buckets `media` and `backups`, whose credentials are in s3.keys."""
-    found = subprocess.run([REPOSITORY / "tests/media/find_minio", site.programs.parent], stdout=subprocess.PIPE, text=True)
+    found = subprocess.run([REPOSITORY / "tests/media/find_minio"], stdout=subprocess.PIPE, text=True)
     if found.returncode:
         sys.exit(found.returncode)
     pathlib.Path("s3.keys").write_text("chasqui\ns3-secret\n")
