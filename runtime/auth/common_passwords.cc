@@ -25,11 +25,13 @@ bool is_listed_password(std::string_view candidate) {
 }
 
 bool repeats_a_guess(std::string_view password, std::string_view handle) {
+  constexpr std::size_t short_unit_bytes_max = 4;  // one character of any script
+  constexpr std::string_view alphabet = "abcdefghijklmnopqrstuvwxyz";
   for (std::size_t period = 1; period <= password.size(); ++period) {
-    const bool is_whole = period == password.size();
-    if (!is_whole && (2 * period > password.size() || !password.starts_with(password.substr(period)))) continue;
+    if (!password.starts_with(password.substr(period))) continue;
     const std::string_view unit = password.substr(0, period);
-    if (unit == handle || is_listed_password(unit)) return true;
+    if (period <= short_unit_bytes_max || unit == handle || alphabet.starts_with(unit) || is_listed_password(unit))
+      return true;
   }
   return false;
 }

@@ -24,6 +24,13 @@ TEST(CommonPasswords, case_spaces_and_repetition_do_not_help) {
     EXPECT_TRUE(is_common_password(Secret(password), "ana")) << password;
 }
 
+// The list lacks these, because its source recognizes them as patterns.
+TEST(CommonPasswords, the_obvious_ways_to_reach_the_minimum_length_are_refused) {
+  for (const char* password : {"aaaaaaaaaaaaaaaaa", "\u0436\u0436\u0436\u0436\u0436\u0436\u0436\u0436",
+                               "zq7zq7zq7zq7zq7z", "123456789012345", "abcdefghijklmnop"})
+    EXPECT_TRUE(is_common_password(Secret(password), "ana")) << password;
+}
+
 TEST(CommonPasswords, the_username_is_refused_only_for_its_own_account) {
   for (const char* password : {"Ana.Quispe.Mamani", "ana.quispe.mamaniana.quispe.mamani"}) {
     EXPECT_TRUE(is_common_password(Secret(password), "ana.quispe.mamani")) << password;
