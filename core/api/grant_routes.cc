@@ -7,6 +7,7 @@
 #include "core/api/access_log.h"
 #include "core/api/grants.h"
 #include "core/api/handlers.h"
+#include "core/api/invitations.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
 #include "core/base/check.h"
@@ -23,10 +24,6 @@ struct FoundGrant {
   StoredAccount account;   // unless it is an invitation
   std::string invitation;  // its record
 };
-
-std::string invitation_key(const Call& call, const std::string& id) {
-  return shard::hashed_record_key(call.shards(), Table::Invitations, id);
-}
 
 Task<GrantId> parse_grant_id(Call& call, const std::string& text) {
   const std::optional<GrantId> id = GrantId::parse(text);

@@ -49,7 +49,7 @@ Task<PresentedInvitation> read_presented(Call& call, const std::string& token, c
     co_return found;
   }
   found.id = bytes.substr(0, 16);
-  found.key = shard::hashed_record_key(call.shards(), Table::Invitations, found.id);
+  found.key = invitation_key(call, found.id);
   std::string row = co_await get_row(call, found.key);
   found.row = std::move(row);
   const records::Invitation invitation = decode<records::Record>(found.row).invitation();
@@ -70,6 +70,10 @@ Task<PresentedInvitation> read_presented(Call& call, const std::string& token, c
 }
 
 }  // namespace
+
+std::string invitation_key(const Call& call, const std::string& id) {
+  return shard::hashed_record_key(call.shards(), Table::Invitations, id);
+}
 
 Task<> list_invitations(Call& call, const PageRequest& request, InvitationPage& response) {
   const Listing listing = co_await list_table(call, Table::Invitations, request.cursor(), request.limit());
@@ -106,8 +110,7 @@ Task<> create_invitation(Call& call, const CreateInvitationRequest& request, Inv
   invitation.set_valid_until_ms(call.now().wall.ms + valid_s * 1'000);
   invitation.set_max_uses(request.max_uses());
   record.set_expires_ms(invitation.valid_until_ms() + 30 * day_s * 1'000);  // it stays listed for a month
-  Query query =
-      write_record(shard::hashed_record_key(call.shards(), Table::Invitations, id), record.SerializeAsString());
+  Query query = write_record(invitation_key(call, id), record.SerializeAsString());
   index_invitation(call, query, id, invitation);
   add_audit(call, query, "invitation.create", absl::BytesToHexString(id), request.note());
   co_await call.ask(std::move(query));
@@ -116,7 +119,7 @@ Task<> create_invitation(Call& call, const CreateInvitationRequest& request, Inv
 }
 
 Task<> revoke_invitation(Call& call, const IdRequest& request, Empty&) {
-  const std::string key = shard::hashed_record_key(call.shards(), Table::Invitations, request.id());
+  const std::string key = invitation_key(call, request.id());
   const std::string stored = co_await get_row(call, key);
   if (stored.empty())
     co_await call.fail(client::NOT_FOUND, "there is no invitation with this ID: it may already be revoked");

@@ -8,6 +8,8 @@
 
 namespace chasqui::api {
 
+[[nodiscard]] std::string invitation_key(const Call& call, const std::string& id);
+
 struct InvitationCheck {
   std::optional<shard::Refused> refusal;  // why the invitation admits no further user
   bool is_reserved = false;               // it is used up, but an earlier attempt has counted this handle
