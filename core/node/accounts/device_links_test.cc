@@ -172,6 +172,17 @@ TEST_F(DeviceLinks, an_open_session_cannot_use_a_link_whose_device_has_logged_ou
   EXPECT_EQ(refusal_of_hello(gateway, link).code(), client::UNAUTHENTICATED);
 }
 
+TEST_F(DeviceLinks, a_link_is_not_listed_after_its_device_has_logged_out) {
+  const std::string secret(32, 'T');
+  const DeviceId device(ask(world, phone, link_request(secret, 0)).device_added().device());
+  const Client tablet = world.connect(gateway, {link.user, device, secret, "beto"});
+  ASSERT_EQ(ask(world, tablet, request("ask_devices {}")).devices().devices_size(), 3);
+  ASSERT_TRUE(ask(world, phone, request("logout {}")).has_logged_out());
+  const client::Devices devices = ask(world, tablet, request("ask_devices {}")).devices();
+  ASSERT_EQ(devices.devices_size(), 1);
+  EXPECT_EQ(DeviceId(devices.devices(0).device()), device);
+}
+
 TEST(DeviceLinksInAnUpgrade, the_client_learns_that_its_link_is_an_ordinary_device) {
   Nodes world(3, {2}, Limits{}, {levels::newest, levels::newest, levels::grants - 1});
   const Login ana = world.provision("ana");

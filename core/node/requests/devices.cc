@@ -56,15 +56,17 @@ void remove_device(Service& node, Now now, Shard& shard, const RequestPtr& reque
 
 void ask_devices(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   node.read_fresh(
-      now, shard, request->asker, {devices_of(shard.id, request->user)},
+      now, shard, request->asker,
+      {devices_of(shard.id, request->user), RangeRead::row(keys::account(shard.id, request->user))},
       [&node, &shard, request](Now then, ReadDone& done, Outputs& outputs) {
         client::ServerFrame frame;
         client::Devices& devices = *frame.mutable_devices();
+        const auto account = parsed_or_empty<state::Account>(done, 1);
         for (const Row& row : done.results.empty() ? std::vector<Row>() : done.results[0].rows) {
           const auto key = keys::parse(row.key);
           state::Device device;
           CHASQUI_ASSERT(key && device.ParseFromString(row.value), "a device's row is one that apply wrote");
-          if (shard::is_link(device) && device.link_expires_ms() <= then.wall.ms) continue;
+          if (shard::is_dead_link(device, account, then.wall.ms)) continue;
           client::DeviceInfo& told = *devices.add_devices();
           told.set_device(static_cast<std::uint32_t>(key->number));
           told.set_name(device.name());
