@@ -40,18 +40,15 @@ bool may_log_in_again(const Options& options, const Login& login) {
   return login.is_unknown_device || problem_reason(fetch_own_account(options, login).status()) == "LOGIN_EXPIRED";
 }
 
-// A server that cannot tell, such as an older one, does not make the login fail.
-void warn_of_required_totp(const Options& options, const Login& login) {
-  const absl::StatusOr<boost::json::object> me = fetch_own_account(options, login);
-  if (me.ok() && flag_at(*me, "must_set_up_totp"))
-    print_notice("This server requires two-factor authentication for your account. Next, run: chasqui totp enable");
-}
-
 // The login has already succeeded, so a failure, such as an older server's 404, is ignored.
-void warn_of_outside_access(const Options& options, const Login& login) {
+void print_account_warnings(const Options& options, const Login& login) {
   const absl::StatusOr<boost::json::object> me = fetch_own_account(options, login);
-  if (me.ok()) warn_of_linked_identity(*me);
-  if (!me.ok() || !me->contains("password_reset_ms")) return;
+  if (!me.ok()) return;
+  if (flag_at(*me, "must_set_up_totp"))
+    print_notice("This server requires two-factor authentication for your account. Next, run: chasqui totp enable");
+  if (options.command != Command::Login) return;
+  warn_of_linked_identity(*me);
+  if (!me->contains("password_reset_ms")) return;
   const std::string issuer = string_at(*me, "password_reset_by");
   print_notice(absl::StrCat(
       "chasqui: warning: your password was reset on ",
@@ -187,8 +184,7 @@ int run_account(const Options& options) {
     std::printf("@%s is %s at %s\n", me.handle.c_str(),
                 options.command == Command::Register ? "registered and logged in" : "logged in", login->server.c_str());
   }
-  warn_of_required_totp(options, *login);
-  if (options.command == Command::Login) warn_of_outside_access(options, *login);
+  print_account_warnings(options, *login);
   return exit_done;
 }
 
