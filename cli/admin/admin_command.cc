@@ -183,7 +183,11 @@ absl::Status run_admin_action(const Options& options) {
     print_admin_view(action.view, *response, table);
     table.flush();
   }
-  if (action.reviews_grants) print_grant_review(*api, request->placeholders.at("{user}"));
+  if (action.reviews_grants && request->placeholders.contains("{user}")) {
+    print_grant_review(*api, request->placeholders.at("{user}"));
+  } else if (action.reviews_grants) {
+    print_grant_review_for_report(*api, request->placeholders.at("{id}"));
+  }
   return absl::OkStatus();
 }
 

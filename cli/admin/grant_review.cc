@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/format/grant_text.h"
 #include "cli/format/json_members.h"
@@ -53,6 +54,21 @@ void warn_of_failed_review(const absl::Status& status, const std::string& comman
                             status.message(), "). Run: ", command));
 }
 
+absl::StatusOr<std::string> reported_user(const ApiClient& api, const std::string& report_id) {
+  json::object query{{"resolved", true}, {"limit", review_grants_max}};
+  for (int pages = 0; pages < review_pages_max; ++pages) {
+    const absl::StatusOr<json::object> page = api.call("GET", "/v1/admin/reports", query);
+    if (!page.ok()) return page.status();
+    for (const json::object& report : objects_at(*page, "items")) {
+      const json::object* user = object_at(report, "user");
+      if (user == nullptr || !absl::EqualsIgnoreCase(string_at(report, "id"), report_id)) continue;
+      return user->contains("handle") ? string_at(*user, "handle") : "id:" + string_at(*user, "id");
+    }
+    if (!advance_cursor(*page, query)) break;
+  }
+  return absl::NotFoundError("the report is not among the most recent resolved ones");
+}
+
 }  // namespace
 
 void print_grant_review(const ApiClient& api, const std::string& user) {
@@ -75,6 +91,12 @@ void print_grant_review(const ApiClient& api, const std::string& user) {
   if (unknown->is_complete && unknown->grants.empty()) return;
   print_notice(absl::StrCat(unknown->grants.empty() ? "There may be" : "There are",
                             " older grants whose issuer is unknown. To review them, run: ", list_unknown));
+}
+
+void print_grant_review_for_report(const ApiClient& api, const std::string& report_id) {
+  const absl::StatusOr<std::string> user = reported_user(api, report_id);
+  if (!user.ok()) return warn_of_failed_review(user.status(), "chasqui admin grant list --all --issuer USER");
+  print_grant_review(api, *user);
 }
 
 }  // namespace chasqui::cli

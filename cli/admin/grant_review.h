@@ -11,4 +11,7 @@ namespace chasqui::cli {
 // succeeded, so a failure here is a warning. Prints nothing if the server is too old to record issuers.
 void print_grant_review(const ApiClient& api, const std::string& user);
 
+// The same for the user whom a resolved report is about.
+void print_grant_review_for_report(const ApiClient& api, const std::string& report_id);
+
 }  // namespace chasqui::cli

@@ -306,7 +306,8 @@ constexpr AdminAction report_actions[] = {
      .fixed_members = R"({"suspend_user": true})",
      .result = "The user is suspended, and report {id} is resolved.",
      .question = "Suspend the user reported in {id} and permanently revoke all of their devices?",
-     .example = "ID --delete-message"},
+     .example = "ID --delete-message",
+     .reviews_grants = true},
 };
 
 constexpr AdminAction retention_actions[] = {

@@ -51,7 +51,7 @@ struct AdminAction {
   const char* example = "";        // the arguments that follow the action's name
   bool needs_socket = false;       // the route is not served over HTTP
   bool needs_bot = false;          // the route accepts people too, but the action must not
-  bool reviews_grants = false;     // afterwards, the command lists what {user} has issued
+  bool reviews_grants = false;     // afterwards, the command lists what {user} or the reported user has issued
 
   [[nodiscard]] bool is_paged() const {
     return view == AdminView::Users || view == AdminView::Invitations || view == AdminView::Grants ||

@@ -139,7 +139,8 @@ def reports(site: Organization) -> None:
     assert site.objects("carla", "history", "sunday")[-1]["by_moderator"]
     for action, code in (("dismiss", 0), ("suspend-user", 1)):
         [report] = site.objects("carla", "report", "@beto")
-        site.as_admin("report", action, report["id"], "--yes")
+        review = site.as_admin("report", action, report["id"], "--yes").stderr
+        assert ("No grant names beto as its issuer" in review) == (action == "suspend-user")
         site.cli("beto", "inbox", code=code)
     resolved = site.as_admin("report", "list", "--resolved").stdout
     assert sorted(re.findall(r"Resolved: +(\w+) by ana", resolved)) == ["deleted", "dismissed", "suspended"]
