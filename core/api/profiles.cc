@@ -9,6 +9,7 @@
 #include "core/shard/access.h"
 #include "core/shard/gates.h"
 #include "core/shard/profile.h"
+#include "core/shard/search_words.h"
 
 namespace chasqui::api {
 
@@ -64,13 +65,15 @@ Task<> search_directory(Call& call, const SearchRequest& request, ProfilePage& r
     if (account.security().is_suspended()) continue;
     const ConversationId conversation = ConversationId::direct(id, call.caller.id);
     const client::Gate gate = shard::gate_of(decode<state::Index>(rows[gates[i]]), conversation);
+    const bool shows_name = id == call.caller.id || shard::shows_profile(account, gate);
+    // A match would confirm a hidden name, and tell a block apart from the privacy setting.
+    if (!shows_name && !matches_query(shard::search_words(account.handle()), request.q())) continue;
     Profile& profile = *response.add_items();
     profile.set_id(id.value());
     profile.set_handle(account.handle());
     profile.set_is_bot(account.security().is_bot());
     profile.set_conversation(conversation.str());
-    if (!account.name().empty() && (id == call.caller.id || shard::shows_profile(account, gate)))
-      profile.set_name(account.name());
+    if (shows_name && !account.name().empty()) profile.set_name(account.name());
   }
   if (!page.next_cursor.empty()) response.set_next_cursor(page.next_cursor);
 }

@@ -145,6 +145,11 @@ Task<AccountListing> list_accounts(Call& call, const std::string& prefix, const 
   co_return page;
 }
 
+bool matches_query(const std::set<std::string>& words, const std::string& query) {
+  const auto matches = [&](const std::string& prefix) { return !first_match(words, prefix).empty(); };
+  return std::ranges::all_of(shard::search_words(query), matches);
+}
+
 Task<AccountListing> search_accounts(Call& call, const std::string& query, const std::string& cursor,
                                      std::uint32_t limit) {
   constexpr int empty_pages_max = 16;
@@ -166,8 +171,7 @@ Task<AccountListing> search_accounts(Call& call, const std::string& query, const
       const std::set<std::string> words = shard::indexed_words(account.row);
       // An account with several matching words is listed at the first.
       const bool is_first = (longest + (row++)->first).starts_with(first_match(words, longest) + '\0');
-      const auto matches = [&](const std::string& word) { return !first_match(words, word).empty(); };
-      if (is_first && std::ranges::all_of(wanted, matches)) page.accounts.push_back(std::move(account));
+      if (is_first && matches_query(words, query)) page.accounts.push_back(std::move(account));
     }
     page.next_cursor = listing.next_cursor;
     if (page.next_cursor.empty()) break;

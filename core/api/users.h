@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -36,7 +37,9 @@ struct AccountListing {
 // A page of the accounts that the rows under `prefix` name: handles, or records of the Flags table.
 Task<AccountListing> list_accounts(Call& call, const std::string& prefix, const std::string& cursor,
                                    std::uint32_t limit);
-// A page of the accounts that have, for each word of `query`, a word that starts with it.
+// Whether `words` has, for each word of `query`, a word that starts with it.
+[[nodiscard]] bool matches_query(const std::set<std::string>& words, const std::string& query);
+// A page of the accounts whose indexed words match `query`. It does not depend on the caller.
 Task<AccountListing> search_accounts(Call& call, const std::string& query, const std::string& cursor,
                                      std::uint32_t limit);
 
