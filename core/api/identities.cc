@@ -8,6 +8,7 @@
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
 #include "core/base/check.h"
+#include "core/shard/access.h"
 
 namespace chasqui::api {
 namespace {
@@ -193,6 +194,14 @@ Task<> require_sso(Call& call) {
   if (!is_configured)
     co_await call.fail(client::FAILED_PRECONDITION,
                        "this server has no single sign-on: the operator can set oidc.issuer");
+}
+
+Task<> keep_own_last_login(Call& call, const StoredAccount& account) {
+  const bool has_other_login = shard::has_password(account.row) && call.policy().password_login;
+  if (account.id != call.caller.id || account.row.security().identity().empty() || has_other_login) co_return;
+  co_await call.fail(client::FAILED_PRECONDITION,
+                     "single sign-on is the only way to log in to this account, so you cannot unlink it: ask an "
+                     "administrator to link another identity");
 }
 
 Task<> refuse_taken_identity(Call& call, const StoredAccount& owner) {

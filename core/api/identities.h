@@ -68,6 +68,8 @@ Task<IdentityMatch> match_identity(Call& call, const VerifiedIdentity& verified)
 
 // Fails the call if the server has no identity provider.
 Task<> require_sso(Call& call);
+// Fails the call if `account` is the caller's own, and its identity is the only way to log in to it.
+Task<> keep_own_last_login(Call& call, const StoredAccount& account);
 // Fails the call with ALREADY_EXISTS.
 Task<> refuse_taken_identity(Call& call, const StoredAccount& owner);
 // Writes a line to the server's log. `reason` must contain no name, and no text from outside the server.

@@ -113,11 +113,7 @@ Task<> confirm_identity_link(Call& call, const ConfirmIdentityLinkRequest& reque
 
 Task<> unlink_own_identity(Call& call, const UnlinkOwnIdentityRequest&, Empty&) {
   if (call.caller.row.security().identity().empty()) co_return;
-  if (!shard::has_password(call.caller.row) || !call.policy().password_login) {
-    co_await call.fail(client::FAILED_PRECONDITION,
-                       "single sign-on is the only way to log in to this account, so you cannot unlink it: ask an "
-                       "administrator to link another identity");
-  }
+  co_await keep_own_last_login(call, call.caller);
   co_await verify_password(call);
   AccountEdit edit(call, call.caller, "user.identity", "unlinked");
   edit->set_unlink_identity_from(static_cast<std::uint32_t>(call.input.token->device.value()));

@@ -229,6 +229,7 @@ Task<> link_identity(Call& call, const LinkIdentityRequest& request, Empty&) {
 
 Task<> unlink_identity(Call& call, const UserRequest& request, Empty&) {
   const StoredAccount account = co_await resolve_user(call, request.user());
+  co_await keep_own_last_login(call, account);
   AccountEdit edit(call, account, "user.identity", "unlinked");
   edit->set_set_identity("");
   co_await call.ask(edit.query);
