@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/events.h"
 #include "core/api/handlers.h"
+#include "core/api/issuers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
@@ -117,6 +118,7 @@ Task<> open_report_files(Call& call, const IdRequest& request, Empty&) {
   const ConversationId conversation = co_await reported_conversation(call, report);
   records::Record grant;
   grant.set_marker(true);
+  *grant.mutable_authorities() = caller_as_issuer(call).authorities();
   grant.set_expires_ms(call.now().wall.ms + 600'000);
   Query query(shard_of(conversation, call.shards()));
   for (int i = 0; i < 2; ++i) {

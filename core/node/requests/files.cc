@@ -34,23 +34,26 @@ std::optional<bool> sees_in_group(const ReadDone& done, std::size_t first, UserI
                              [seq](const shard::SeqRange& range) { return range.from <= seq && seq <= range.to; });
 }
 
-// Accepts the token once all of `unchecked` have been found to hold, each at the leader of its user's shard.
-void check_authorities(Service& node, Now now, const Asker& asker, state::Issuer unchecked, Outputs& out) {
-  if (unchecked.authorities().empty()) return node.respond(now, asker, DeviceProven{}, out);
-  const state::Authority authority = *unchecked.authorities().rbegin();
-  unchecked.mutable_authorities()->RemoveLast();
+using AuthorityList = google::protobuf::RepeatedPtrField<state::Authority>;
+
+// Responds with `granted` once all of `unchecked` have been found to hold, each at the leader of its user's shard.
+void check_authorities(Service& node, Now now, const Asker& asker, AuthorityList unchecked, Outcome granted,
+                       const shard::Refused& ended, Outputs& out) {
+  if (unchecked.empty()) return node.respond(now, asker, std::move(granted), out);
+  const state::Authority authority = *unchecked.rbegin();
+  unchecked.RemoveLast();
   const UserId user(authority.user());
   const ShardId shard = node.router().of_user(user).shard;
   peer::ApiQuery query;
   query.mutable_get()->add_keys(keys::account(shard, user));
-  const auto then = [&node, asker, authority, unchecked](Now later, Outcome& outcome, Outputs& more) {
+  const auto then = [&node, asker, authority, unchecked, granted, ended](Now later, Outcome& outcome, Outputs& more) {
     const auto* found = std::get_if<peer::ApiRows>(&outcome);
     if (found == nullptr)
-      return node.refuse(later, asker, client::UNAVAILABLE, "the token's issuer cannot be checked: try again", more);
+      return node.refuse(later, asker, client::UNAVAILABLE, "the grant's issuer cannot be checked: try again", more);
     state::Account account;
     if (found->rows().empty() || !account.ParseFromString(found->rows(0).value()) || !shard::holds(authority, account))
-      return node.respond(later, asker, as_refusal(shard::token_ended()), more);
-    check_authorities(node, later, asker, unchecked, more);
+      return node.respond(later, asker, as_refusal(ended), more);
+    check_authorities(node, later, asker, unchecked, granted, ended, more);
   };
   node.ask_shard(now, shard, now.mono + limit_ms(node.limits().deadline_ms_max), {std::move(query), then}, out);
 }
@@ -75,7 +78,8 @@ void prove_device(Service& node, Now now, Shard& shard, const Asker& asker, cons
           if (shard::lacks_totp(*device, account, node.policy(), false)) refused->code = client::UNAUTHENTICATED;
           return node.respond(then, asker, as_refusal(*refused), more);
         }
-        check_authorities(node, then, asker, shard::ends_with_issuer(*device) ? device->issuer() : state::Issuer(),
+        if (!shard::ends_with_issuer(*device)) return node.respond(then, asker, DeviceProven{}, more);
+        check_authorities(node, then, asker, device->issuer().authorities(), DeviceProven{}, shard::token_ended(),
                           more);
       },
       out);
@@ -115,11 +119,12 @@ void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const F
       now, shard, asker, std::move(rows),
       [&node, asker, ask, seq, is_group = conversation->is_group(),
        is_member = conversation->has_direct_member(ask.user)](Now then, ReadDone& done, Outputs& more) {
-        // An administrator who reviews a report has a grant for the reported message.
-        const bool is_granted = parsed_or_empty<records::Record>(done, is_group ? 5 : 2).expires_ms() >
-                                std::max<std::int64_t>(then.wall.ms, 0);
         std::optional<bool> sees = is_group ? sees_in_group(done, 2, ask.user, seq) : std::nullopt;
-        if (is_member || is_granted) sees = true;
+        if (is_member) sees = true;
+        // An administrator who reviews a report has a grant for the reported message.
+        const auto grant = parsed_or_empty<records::Record>(done, is_group ? 5 : 2);
+        const bool uses_grant = !sees.value_or(false) && grant.expires_ms() > std::max<std::int64_t>(then.wall.ms, 0);
+        if (uses_grant) sees = true;
         if (!sees) return node.refuse(then, asker, client::PERMISSION_DENIED, not_a_member, more);
         const auto blob = parsed<state::Blob>(done, 1);
         const client::Event event = shard::as_seen(parsed_or_empty<client::Event>(done, 0), ask.user);
@@ -127,7 +132,10 @@ void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const F
                            std::ranges::find(event.blobs(), ask.query.hash()) != event.blobs().end();
         const bool is_there = names || (is_group && seq == Seq() && is_picture(done, 3, ask));
         if (!blob || !is_there) return node.refuse(then, asker, client::NOT_FOUND, no_such_file, more);
-        node.respond(then, asker, FileGranted{blob->size_bytes()}, more);
+        const FileGranted file{blob->size_bytes()};
+        if (!uses_grant) return node.respond(then, asker, file, more);
+        check_authorities(node, then, asker, grant.authorities(), file, {client::PERMISSION_DENIED, not_a_member, {}},
+                          more);
       },
       out);
 }
