@@ -44,13 +44,19 @@ Task<std::string> free_handle(Call& call, const ExternalResponse& claims) {
   const std::string from_email = handle_base(claims.email());
   if (std::ranges::none_of(base, absl::ascii_isalpha) && !from_email.empty()) base = from_email;
   if (base.size() < 2) base.insert(0, "user");
+  const std::size_t bytes_max = call.limits().handle_bytes_max;
+  if (base.size() >= bytes_max) base.resize(bytes_max - 1);  // leaves room for one digit
   std::string handle = base;
   for (std::uint64_t number = 2; number < 10; handle = absl::StrCat(base, number++)) {
     if (!gateway::fold_handle(handle, call.limits()).ok()) continue;
     const std::string owner = co_await get_row(call, handle_key(call, handle));
     if (owner.empty()) co_return handle;
   }
-  co_return absl::StrCat(base, 10 + call.random().below(99'999'990));
+  std::string digits = absl::StrCat(10 + call.random().below(99'999'990));
+  digits.resize(std::min(digits.size(), bytes_max));
+  handle = base.substr(0, bytes_max - digits.size()) + digits;
+  handle.resize(std::max<std::size_t>(handle.size(), call.limits().handle_bytes_min), '0');
+  co_return handle;
 }
 
 Task<> refuse_unknown_identity(Call& call, const std::string& subject) {
