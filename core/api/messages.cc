@@ -20,8 +20,6 @@
 namespace chasqui::api {
 namespace {
 
-constexpr std::size_t mentions_max = 50;
-
 client::Payload payload_about(client::About::Kind kind, std::uint64_t seq) {
   client::Payload payload;
   payload.mutable_about()->set_kind(kind);
@@ -38,7 +36,7 @@ Seq message_of(const client::Event& event) {
 Task<> add_mentions(Call& call, const ConversationId& conversation, const std::string& text, client::Payload& payload) {
   std::vector<client::PossibleHandles> places = client::named_in(text);
   if (places.empty()) co_return;
-  places.resize(std::min(places.size(), mentions_max));
+  places.resize(std::min<std::size_t>(places.size(), bounds::mentions_max));
   std::vector<std::string> wanted;
   for (const auto& handles : places) {
     for (const std::string& handle : handles) wanted.push_back(handle_key(call, handle));
@@ -67,7 +65,7 @@ Task<> send_text(Call& call, const ConversationId& conversation, const std::stri
   if (text.empty() && !has_files) co_await call.invalid("the message is empty: set its \"text\" field");
   has_files ? payload.mutable_files()->set_caption(text) : payload.set_text(text);
   co_await add_mentions(call, conversation, text, payload);
-  CHASQUI_ASSERT(std::cmp_less_equal(payload.mentions_size(), mentions_max), "further mentions are plain text");
+  CHASQUI_ASSERT(std::cmp_less_equal(payload.mentions_size(), bounds::mentions_max), "further mentions are plain text");
   co_await append_event(call, conversation, std::move(payload), response);
 }
 
