@@ -97,13 +97,17 @@ gateway::Bucket& Call::bucket(LimitId limit, const std::string& key) {
   return context.rates.at(absl::StrCat(static_cast<int>(limit), " ", key));
 }
 
-Task<> Call::charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what, std::uint64_t tokens) {
-  gateway::Bucket& tracked = bucket(limit, key);
-  if (tracked.take(now().mono, rate, tokens)) co_return;
-  const std::uint32_t wait_ms = tracked.wait_ms(now().mono, rate, tokens);
-  std::string message = absl::StrCat("too many ", what, ": the limit is a burst of ", rate.burst, ", so try again in ",
-                                     (wait_ms + 999) / 1'000, " s");
-  co_await fail_at_limit(limit, std::move(message), wait_ms);
+gateway::Requester Call::requester() const {
+  CHASQUI_ASSERT(caller.id && input.token, "only a request with a valid token is counted against a device");
+  return {caller.id, input.token.value_or(DeviceProof()).device, is_bot() || caller.row.security().is_admin()};
+}
+
+Task<> Call::enforce(std::optional<gateway::RateRefusal> refusal) {
+  if (refusal) co_await fail_at_limit(refusal->limit, refusal->message, refusal->retry_after_ms);
+}
+
+Task<> Call::charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what) {
+  return enforce(gateway::take_tokens(now().mono, bucket(limit, key), limit, rate, what));
 }
 
 void Call::refund(LimitId limit, const std::string& key, gateway::Rate rate) {

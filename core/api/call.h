@@ -19,6 +19,7 @@
 #include "core/api/task.h"
 #include "core/base/random.h"
 #include "core/gateway/bucket.h"
+#include "core/gateway/request_rates.h"
 #include "core/io.h"
 #include "core/node.h"
 #include "core/shard/apply.h"
@@ -32,7 +33,8 @@ namespace chasqui::api {
 struct Context {
   const NodeConfig& config;
   Random& random;
-  gateway::BucketTable<std::string> rates;
+  gateway::RequestRates& request_rates;     // the limits that WebSocket requests count against too
+  gateway::BucketTable<std::string> rates;  // the limits that only HTTP requests can reach
   gateway::BucketTable<std::string> guesses{config.limits.rate_entries_max};  // see passwords.h
   Senders senders{config.limits};
   Now now{};
@@ -106,6 +108,8 @@ class Call {
   [[nodiscard]] ShardCount shards() const { return context.config.shards; }
   [[nodiscard]] Random& random() const { return context.random; }
   [[nodiscard]] bool is_bot() const { return caller.row.security().is_bot(); }
+  // The authenticated caller, as `context.request_rates` identifies it.
+  [[nodiscard]] gateway::Requester requester() const;
 
   // Awaiting one of these never returns.
   Suspension fail(client::Error error);
@@ -125,8 +129,10 @@ class Call {
   Suspension sleep(std::int64_t ms);
   Suspension sleep_until_woken(MonoTime at_most);
 
-  // Takes tokens from the bucket `key` of a limit, or fails the call with RESOURCE_EXHAUSTED.
-  Task<> charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what, std::uint64_t tokens = 1);
+  // Fails the call with RESOURCE_EXHAUSTED if there is a refusal.
+  Task<> enforce(std::optional<gateway::RateRefusal> refusal);
+  // Takes a token from the bucket `key` of a limit, or fails the call with RESOURCE_EXHAUSTED.
+  Task<> charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what);
   void refund(LimitId limit, const std::string& key, gateway::Rate rate);
   // Takes one token, and waits for it if necessary.
   Task<> throttle(LimitId limit, const std::string& key, gateway::Rate rate);

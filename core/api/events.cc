@@ -72,6 +72,23 @@ void describe_content(const ConversationId& conversation, const client::Event& e
   }
 }
 
+client::ClientFrame send_frame(Call& call, const ConversationId& conversation, client::Payload payload) {
+  payload.set_nonce(call.random().bytes(bounds::nonce_bytes));
+  client::ClientFrame frame;
+  frame.mutable_send()->set_conversation(conversation.str());
+  frame.mutable_send()->set_payload(payload.SerializeAsString());
+  return frame;
+}
+
+Query keyed_query(Call& call, const ConversationId& conversation, const client::ClientFrame& frame) {
+  Query query = frame_query(call, shard_of(conversation, call.shards()), frame);
+  query.body.mutable_send_key()->set_id(call.random().bytes(16));
+  query.body.mutable_send_key()->set_by_bot(call.is_bot());
+  if (call.input.token)
+    query.body.mutable_send_key()->set_device(static_cast<std::uint32_t>(call.input.token->device.value()));
+  return query;
+}
+
 }  // namespace
 
 Query history_query(const Call& call, const ConversationId& conversation, Seq after, std::uint32_t limit, bool newest) {
@@ -90,28 +107,15 @@ Query group_query(const Call& call, const ConversationId& conversation) {
 }
 
 Query send_query(Call& call, const ConversationId& conversation, client::Payload payload) {
-  payload.set_nonce(call.random().bytes(bounds::nonce_bytes));
-  client::ClientFrame frame;
-  frame.mutable_send()->set_conversation(conversation.str());
-  frame.mutable_send()->set_payload(payload.SerializeAsString());
-  Query query = frame_query(call, shard_of(conversation, call.shards()), frame);
-  query.body.mutable_send_key()->set_id(call.random().bytes(16));
-  query.body.mutable_send_key()->set_by_bot(call.is_bot());
-  if (call.input.token)
-    query.body.mutable_send_key()->set_device(static_cast<std::uint32_t>(call.input.token->device.value()));
-  return query;
+  return keyed_query(call, conversation, send_frame(call, conversation, std::move(payload)));
 }
 
 Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response) {
   CHASQUI_ASSERT(call.caller.id && routes()[call.input.operation].appends_event(),
                  "only a user appends events, through a route that takes an Idempotency-Key");
-  const Limits& limits = call.limits();
-  const auto sends = gateway::Rate::per_token_ms(limits.send_device_burst, limits.send_device_refill_ms);
-  const auto bytes = gateway::Rate::per_second(limits.send_bytes_user_burst, limits.send_bytes_user_per_ms * 1'000);
-  co_await call.charge(LimitId::send_device_burst, call.token.secret_hash(), sends, "messages with this token");
-  Query query = send_query(call, conversation, std::move(payload));
-  co_await call.charge(LimitId::send_bytes_user_burst, call.token.secret_hash(), bytes, "bytes with this token",
-                       query.body.frame().size());
+  const client::ClientFrame frame = send_frame(call, conversation, std::move(payload));
+  co_await call.enforce(call.context.request_rates.take_send(call.now().mono, call.requester(), frame.send()));
+  Query query = keyed_query(call, conversation, frame);
   if (const std::string& key = call.input.idempotency_key; !key.empty()) {
     const Digest digest = blake2b_256(shard::big_endian_64(call.caller.id.value()) + conversation.str(), key);
     // The half that is not stored salts the fingerprint, which outlives a deleted message.

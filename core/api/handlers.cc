@@ -64,11 +64,8 @@ std::string secret_hash(std::string_view secret) {
   return std::string(view(blake2b_256(secret)));
 }
 
-Task<> charge_setting(Call& call) {
-  CHASQUI_ASSERT(call.caller.id, "only a user has settings");
-  const auto rate =
-      gateway::Rate::per_token_ms(call.limits().setting_device_burst, call.limits().setting_device_refill_ms);
-  return call.charge(LimitId::setting_device_burst, call.token.secret_hash(), rate, "changes of settings");
+Task<> charge_setting(Call& call, std::uint64_t picture_bytes) {
+  return call.enforce(call.context.request_rates.take_setting(call.now().mono, call.requester(), picture_bytes));
 }
 
 }  // namespace chasqui::api

@@ -28,8 +28,8 @@ Task<> verify_password(Call& call);
 // RESOURCE_EXHAUSTED if the address has sent too many.
 Task<> reject_stranger(Call& call, const shard::Refused& why);
 
-// Counts a change of a setting against the rate limit that a WebSocket session has for it.
-Task<> charge_setting(Call& call);
+// Counts a change of a setting, and any picture that it stores, against the rate limits of the caller's device.
+Task<> charge_setting(Call& call, std::uint64_t picture_bytes = 0);
 
 // Fails the call if the field `name` is too long.
 Task<> check_size(Call& call, const char* name, const std::string& value, std::size_t bytes_max);

@@ -22,12 +22,12 @@ Task<> get_me(Call& call, const Empty&, Account& response) {
 }
 
 Task<> edit_profile(Call& call, const EditProfileRequest& request, Empty&) {
-  co_await charge_setting(call);
   client::ClientFrame frame;
   client::SetProfile& profile = *frame.mutable_set_profile();
   if (request.has_name()) profile.set_name(request.name());
   if (request.has_picture() && !absl::Base64Unescape(request.picture(), profile.mutable_picture()))
     co_await call.invalid("picture must be Base64");
+  co_await charge_setting(call, profile.picture().size());
   co_await call.ask(frame_query(call, shard_of(call.caller.id, call.shards()), frame));
 }
 

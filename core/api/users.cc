@@ -20,11 +20,11 @@ namespace {
 
 // Keeps people from enumerating handles. Only unknown ones count, since a script names its recipient in every request.
 Task<> charge_lookup(Call& call, bool is_known) {
-  const std::string key = shard::big_endian_64(call.caller.id.value());
-  if (!call.caller.id || call.is_bot() || call.caller.row.security().is_admin() || call.policy().directory) co_return;
-  const auto rate = gateway::Rate::per_token_ms(call.limits().lookup_user_burst, call.limits().lookup_user_refill_ms);
-  co_await call.charge(LimitId::lookup_user_burst, key, rate, "unknown handles");
-  if (is_known) call.refund(LimitId::lookup_user_burst, key, rate);
+  if (!call.caller.id || call.policy().directory) co_return;
+  gateway::RequestRates& rates = call.context.request_rates;
+  const gateway::Requester requester = call.requester();
+  co_await call.enforce(rates.take_lookup(call.now().mono, requester));
+  if (is_known) rates.refund_lookup(requester);
 }
 
 void collect_users(google::protobuf::Message& root, std::vector<User*>& users) {

@@ -87,12 +87,13 @@
     "Password hashes queued for a worker thread. Excess requests fail with RESOURCE_EXHAUSTED.")                       \
   X(reads_outstanding_max, 4096, 65536, "reads", "In-flight store reads. Excess requests fail with UNAVAILABLE.")      \
   X(send_device_burst, 60, 1000000, "sends",                                                                           \
-    "Burst of sends per device. Excess requests fail with RESOURCE_EXHAUSTED.")                                        \
+    "Burst of sends per device or bot token and node, over WebSocket and HTTP together. Excess requests fail with "    \
+    "RESOURCE_EXHAUSTED.")                                                                                             \
   X(send_device_refill_ms, 200, 1, "ms per send", "Refill interval of `send_device_burst`.")                           \
   X(send_bytes_user_burst, 16777216, 1073741824, "bytes",                                                              \
-    "Burst of bytes sent per session (not per user, despite the name), including profile pictures. Excess requests "   \
-    "fail with RESOURCE_EXHAUSTED.")                                                                                   \
-  X(send_bytes_user_per_ms, 262, 1000000, "bytes per ms", "Refill rate of `send_bytes_user_burst`, per session.")      \
+    "Burst of bytes sent per device or bot token (not per user, despite the name) and node, over WebSocket and HTTP "  \
+    "together. Profile pictures count too. Excess requests fail with RESOURCE_EXHAUSTED.")                             \
+  X(send_bytes_user_per_ms, 262, 1000000, "bytes per ms", "Refill rate of `send_bytes_user_burst`.")                   \
   X(send_conversation_burst, 200, 1000000, "sends",                                                                    \
     "Burst of sends per conversation. Excess requests fail with RESOURCE_EXHAUSTED.")                                  \
   X(send_conversation_refill_ms, 20, 1, "ms per send", "Refill interval of `send_conversation_burst`.")                \
@@ -107,10 +108,13 @@
     "RESOURCE_EXHAUSTED.")                                                                                             \
   X(page_device_refill_ms, 50, 1, "ms per request", "Refill interval of `page_device_burst`.")                         \
   X(lookup_user_burst, 50, 1000000, "lookups",                                                                         \
-    "Burst of username lookups per user. Excess requests fail with RESOURCE_EXHAUSTED.")                               \
+    "Burst of username lookups per user and node, over WebSocket and HTTP together. HTTP counts only unknown "         \
+    "usernames, and exempts bots, administrators and servers with a directory. Excess requests fail with "             \
+    "RESOURCE_EXHAUSTED.")                                                                                             \
   X(lookup_user_refill_ms, 300000, 1, "ms per lookup", "Refill interval of `lookup_user_burst`.")                      \
   X(group_create_user_burst, 10, 1000000, "groups",                                                                    \
-    "Burst of groups created per user. Excess requests fail with RESOURCE_EXHAUSTED.")                                 \
+    "Burst of groups created per user and node, over WebSocket and HTTP together. HTTP exempts bots and "              \
+    "administrators. Excess requests fail with RESOURCE_EXHAUSTED.")                                                   \
   X(group_create_user_refill_ms, 360000, 1, "ms per group", "Refill interval of `group_create_user_burst`.")           \
   X(first_message_user_burst, 20, 1000000, "messages",                                                                 \
     "Burst of messages from one user to people who have neither written to nor accepted that user. Excess requests "   \
@@ -149,14 +153,12 @@
   X(rate_entries_max, 100000, 100000, "entries",                                                                       \
     "Rate-limit buckets kept in memory. The fullest buckets are evicted first.")                                       \
   X(forward_device_burst, 5, 1000000, "forwards",                                                                      \
-    "Burst of forwards per device. Messages to the same conversation within a minute count as one, but each message "  \
-    "that was already forwarded 5 times counts as 5. Excess "                                                          \
-    "requests fail with RESOURCE_EXHAUSTED.")                                                                          \
+    "Burst of forwards per device and node. Messages to the same conversation within a minute count as one, but each " \
+    "message that was already forwarded 5 times counts as 5. Excess requests fail with RESOURCE_EXHAUSTED.")           \
   X(forward_device_refill_ms, 12000, 1, "ms per forward", "Refill interval of `forward_device_burst`.")                \
   X(setting_device_burst, 60, 1000000, "requests",                                                                     \
-    "Burst of HideEvents, ChangeChat, SetGate, SetPrivacy, SetProfile and device management requests per device. "     \
-    "Excess requests "                                                                                                 \
-    "fail with RESOURCE_EXHAUSTED.")                                                                                   \
+    "Burst of HideEvents, ChangeChat, SetGate, SetPrivacy, SetProfile and device management requests per device and "  \
+    "node, together with the HTTP requests that make such changes. Excess requests fail with RESOURCE_EXHAUSTED.")     \
   X(setting_device_refill_ms, 1000, 1, "ms per request", "Refill interval of `setting_device_burst`.")                 \
   X(ephemeral_device_burst, 10, 1000000, "requests",                                                                   \
     "Burst of Typing and Watch requests per device. Above it, Typing is dropped and Watch fails with "                 \

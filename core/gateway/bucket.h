@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
 #include "core/base/check.h"
 #include "core/base/hash_index.h"
@@ -36,20 +37,20 @@ class Bucket {
 };
 
 // Buckets by a key that strangers choose, in bounded memory: two generations of at most half the limit each; what was
-// not touched for a whole generation is forgotten (and so full again).
-template <class Key>
+// not touched for a whole generation is forgotten (and so full again). A Value may hold several buckets.
+template <class Key, class Value = Bucket>
 class BucketTable {
  public:
   explicit BucketTable(std::uint64_t entries_max) : half_(entries_max / 2 + 1) {}
-  Bucket& at(const Key& key) {
-    if (Bucket* found = young_.find(key)) return *found;
-    Bucket bucket;
-    if (const Bucket* found = old_.find(key)) bucket = *found;
+  Value& at(const Key& key) {
+    if (Value* found = young_.find(key)) return *found;
+    Value value;
+    if (const Value* found = old_.find(key)) value = *found;
     if (young_.size() >= half_) {
       old_ = std::move(young_);
       young_ = {};
     }
-    young_.insert(key, bucket);
+    young_.insert(key, std::move(value));
     return *young_.find(key);
   }
   [[nodiscard]] std::uint64_t size() const { return young_.size() + old_.size(); }
@@ -60,8 +61,8 @@ class BucketTable {
 
  private:
   std::uint64_t half_;
-  HashIndex<Key, Bucket> young_;
-  HashIndex<Key, Bucket> old_;
+  HashIndex<Key, Value> young_;
+  HashIndex<Key, Value> old_;
 };
 
 }  // namespace chasqui::gateway

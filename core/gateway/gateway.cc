@@ -12,7 +12,6 @@
 #include "core/base/text.h"
 #include "core/gateway/frames_out.h"
 #include "core/gateway/private_reads.h"
-#include "core/gateway/typed_content.h"
 #include "core/wire/frames.h"
 #include "core/wire/request_table.h"
 
@@ -55,12 +54,7 @@ bool is_of_watched(const Session& session, const client::ServerFrame& frame) {
 }  // namespace
 
 Gateway::Gateway(const Limits& limits, ShardCount shards)
-    : limits_(limits),
-      shards_(shards),
-      connections_(limits.rate_entries_max),
-      look_ups_(limits.rate_entries_max),
-      group_creations_(limits.rate_entries_max),
-      groups_counted_(limits.rate_entries_max) {}
+    : limits_(limits), shards_(shards), connections_(limits.rate_entries_max), rates_(limits) {}
 
 Session* Gateway::find(SessionId session) {
   std::unique_ptr<Session>* found = sessions_.find(session);
@@ -254,39 +248,20 @@ Rate Gateway::hello_rate() const {
 
 // Rates. What is refused is answered here; acks over their rate are dropped: the device says them again.
 bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame, Outputs& out) {
-  const auto take = [&](Bucket& bucket, Rate rate, LimitId limit, std::string_view what, std::uint64_t tokens = 1) {
-    if (bucket.take(now.mono, rate, tokens)) return true;
+  const auto passes = [&](std::optional<RateRefusal> refusal) {
+    if (!refusal) return true;
     CHASQUI_MARK("rate_refused");
-    out.push_back(limit_reached(limit));
-
+    out.push_back(limit_reached(refusal->limit));
     refuse(now, session.id, frame.request_id(),
-           {client::RESOURCE_EXHAUSTED, absl::StrCat("too many ", text(what), ": try again later"),
-            bucket.wait_ms(now.mono, rate, tokens), OutboxSeq()},
-           out);
+           {client::RESOURCE_EXHAUSTED, std::move(refusal->message), refusal->retry_after_ms, OutboxSeq()}, out);
     return false;
   };
-  constexpr std::uint64_t group_counted_for_ms = 3'600'000;
-  // The first thing that a device sends into a group of this user's making is its creation.
-  const auto take_group_creation = [&](const client::Send& send) {
-    if (send.outbox_seq() != 1) return true;
-    const auto conversation = ConversationId::parse(send.conversation());
-    if (!conversation || !conversation->is_group_of(session.user)) return true;
-    const Rate rate = Rate::per_token_ms(limits_.group_create_user_burst, limits_.group_create_user_refill_ms);
-    // An id makes one group at most, however often a shard that cannot take it has it sent again.
-    const Rate once = Rate::per_token_ms(1, group_counted_for_ms);
-    Bucket& counted = groups_counted_.at(*conversation);
-    if (!counted.take(now.mono, once) ||
-        take(group_creations_.at(session.user), rate, LimitId::group_create_user_burst, "groups created"))
-      return true;
-    counted.give_back(once);
-    return false;
+  const auto take_page = [&] {
+    const Rate rate = Rate::per_token_ms(limits_.page_device_burst, limits_.page_device_refill_ms);
+    return take_tokens(now.mono, session.pages, LimitId::page_device_burst, rate, "pages requested");
   };
-  const auto take_bytes = [&](std::uint64_t bytes) {
-    const std::uint64_t per_ms = std::max<std::uint64_t>(1, limits_.send_bytes_user_per_ms);
-    return take(session.send_bytes, {limits_.send_bytes_user_burst, 1'000'000 / per_ms}, LimitId::send_bytes_user_burst,
-                "bytes sent", bytes);
-  };
-  const Rate pages = Rate::per_token_ms(limits_.page_device_burst, limits_.page_device_refill_ms);
+  const Rate ephemerals = Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms);
+  const Requester requester{session.user, session.device};
   switch (static_cast<int>(frame.body_case())) {
     case client::ClientFrame::kHello: {
       if (hellos_.take(now.mono, hello_rate())) return true;
@@ -298,49 +273,23 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
              {client::UNAVAILABLE, too_many, turn_of_next_hello(now.mono, first), OutboxSeq()}, out);
       return false;
     }
-    case client::ClientFrame::kSend: {
-      // The brake on forwards: what went through many hands already goes on to one conversation at a time.
-      const std::uint32_t forwards = forwards_in(frame.send().payload());
-      const std::uint64_t steps = forwards == 0 ? 0 : forwards > bounds::forwards_viral ? bounds::forwards_viral : 1;
-      const Rate rate = Rate::per_token_ms(limits_.forward_device_burst, limits_.forward_device_refill_ms);
-      if (steps > 1 || (steps == 1 && !session.forward_targets.contains(now.mono, frame.send().conversation()))) {
-        if (!take(session.forwards, rate, LimitId::forward_device_burst, "forwards",
-                  std::min(steps, limits_.forward_device_burst)))
-          return false;
-        session.forward_targets.add(now.mono, frame.send().conversation());
-      }
-      return take_group_creation(frame.send()) &&
-             take(session.sends, Rate::per_token_ms(limits_.send_device_burst, limits_.send_device_refill_ms),
-                  LimitId::send_device_burst, "sends") &&
-             take_bytes(frame.send().payload().size());
-    }
+    case client::ClientFrame::kSend: return passes(rates_.take_send(now.mono, requester, frame.send()));
     case client::ClientFrame::kAck:
       return session.acks.take(now.mono, Rate::per_token_ms(limits_.ack_device_burst, limits_.ack_device_refill_ms));
-    case client::ClientFrame::kTyping:
-      return session.ephemerals.take(
-          now.mono, Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms));
+    case client::ClientFrame::kTyping: return session.ephemerals.take(now.mono, ephemerals);
     case client::ClientFrame::kWatch:
-      return take(session.ephemerals,
-                  Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms),
-                  LimitId::ephemeral_device_burst, "watches");
+      return passes(take_tokens(now.mono, session.ephemerals, LimitId::ephemeral_device_burst, ephemerals, "watches"));
     case client::ClientFrame::kLookup:
       // Handles can be guessed; who knows an id has met its user, and asks now and then what they are called today.
-      if (frame.lookup().handle().empty())
-        return take(session.pages, pages, LimitId::page_device_burst, "pages requested");
-      return take(look_ups_.at(session.user),
-                  Rate::per_token_ms(limits_.lookup_user_burst, limits_.lookup_user_refill_ms),
-                  LimitId::lookup_user_burst, "look-ups");
+      return passes(frame.lookup().handle().empty() ? take_page() : rates_.take_lookup(now.mono, requester));
     case client::ClientFrame::kRenewDevice:
     case client::ClientFrame::kLogout:
     case client::ClientFrame::kPing: return true;
     case client::ClientFrame::BODY_NOT_SET: break;
     default:
-      if (wire::effect_of(frame) == wire::RequestEffect::Reads)
-        return take(session.pages, pages, LimitId::page_device_burst, "pages requested");
+      if (wire::effect_of(frame) == wire::RequestEffect::Reads) return passes(take_page());
       if (!wire::effect_of(frame)) break;
-      return take(session.settings, Rate::per_token_ms(limits_.setting_device_burst, limits_.setting_device_refill_ms),
-                  LimitId::setting_device_burst, "settings") &&
-             take_bytes(frame.set_profile().picture().size());
+      return passes(rates_.take_setting(now.mono, requester, frame.set_profile().picture().size()));
   }
   refuse(now, session.id, frame.request_id(),
          {client::UNIMPLEMENTED, "this server does not support this request type: it may be older than the client", 0,

@@ -22,6 +22,7 @@
 #include "core/base/segmented_index.h"
 #include "core/base/turns.h"
 #include "core/gateway/frames_out.h"
+#include "core/gateway/request_rates.h"
 #include "core/gateway/session.h"
 #include "core/io.h"
 #include "proto/client.pb.h"
@@ -132,6 +133,8 @@ class Gateway {
   void tick(Now now, Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const;
 
+  // The HTTP API counts its requests here too.
+  [[nodiscard]] RequestRates& rates() { return rates_; }
   [[nodiscard]] bool online(UserId user) const { return by_user_.contains(user); }
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
   [[nodiscard]] std::uint64_t memory_bytes() const;
@@ -181,9 +184,7 @@ class Gateway {
   Bucket hellos_;
   Turns hello_turns_;  // of those who were not let in
   BucketTable<Address> connections_;
-  BucketTable<UserId> look_ups_;
-  BucketTable<UserId> group_creations_;
-  BucketTable<ConversationId> groups_counted_;  // one token each: taken when its creation is counted
+  RequestRates rates_;
   Latencies delivered_;
   std::uint64_t pushes_ = 0;  // events so far: each 16th is timed
   PushFrames push_frames_;

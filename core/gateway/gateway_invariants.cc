@@ -56,6 +56,7 @@ void Gateway::check_registered(const Session& session) const {
 
 void Gateway::check_invariants() const {
   check_counts();
+  rates_.check_invariants();
   std::size_t registered = 0;
   std::size_t behind = 0;
   std::size_t recounts = 0;

@@ -10,8 +10,7 @@ Gateway::Sizes Gateway::sizes() const {
   Sizes sizes;
   sizes.sessions = sessions_.size();
   sizes.sockets_before_hello = not_logged_in_.size();
-  sizes.rate_entries_most =
-      std::max({connections_.size(), look_ups_.size(), group_creations_.size(), groups_counted_.size()});
+  sizes.rate_entries_most = std::max(connections_.size(), rates_.entries_most());
   for (const SessionId id : all_) {
     const std::unique_ptr<Session>* session = sessions_.find(id);
     CHASQUI_ASSERT(session != nullptr, "every session is in both");
@@ -22,8 +21,7 @@ Gateway::Sizes Gateway::sizes() const {
 }
 
 std::uint64_t Gateway::memory_bytes() const {
-  return sessions_.size() * (sizeof(Session) + 200) +
-         (missed_ + connections_.size() + look_ups_.size() + group_creations_.size() + groups_counted_.size()) * 112;
+  return sessions_.size() * (sizeof(Session) + 200) + (missed_ + connections_.size()) * 112 + rates_.memory_bytes();
 }
 
 }  // namespace chasqui::gateway

@@ -310,6 +310,9 @@ TEST_F(GatewayTest, a_creation_that_is_sent_again_counts_as_one_group) {
     client::ClientFrame creation;
     creation.mutable_send()->set_conversation(ConversationId::group(UserId(7), drawn).str());
     creation.mutable_send()->set_outbox_seq(1);
+    client::Payload payload;
+    payload.mutable_change()->mutable_create()->set_title("Club");
+    creation.mutable_send()->set_payload(payload.SerializeAsString());
     const std::size_t before = requests.size();
     frame(1, creation);
     return requests.size() > before;

@@ -18,7 +18,6 @@
 #include "core/base/index_marks.h"
 #include "core/base/now.h"
 #include "core/gateway/bucket.h"
-#include "core/gateway/forward_targets.h"
 #include "proto/client.pb.h"
 
 namespace chasqui::gateway {
@@ -145,13 +144,10 @@ struct Session {
   bool reads_private = false;  // SetPrivacy.read_receipts is off: nothing of others' reads is told to it
   std::uint64_t privacy_changes = 0;
   PushedHeads pushed;
-  Bucket sends;
-  Bucket send_bytes;
+  // A new session must synchronize, acknowledge and watch again, so it has these buckets to itself. RequestRates has
+  // those that belong to the device.
   Bucket acks;
   Bucket pages;
-  Bucket forwards;
-  ForwardTargets forward_targets;
-  Bucket settings;
   Bucket ephemerals;
   std::vector<UserId> watched;   // ascending: presence and typing of others are not for it
   std::vector<UserId> to_watch;  // ascending: asked for, and not known yet whether the user has blocked them

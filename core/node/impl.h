@@ -268,7 +268,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Sends sends_;
   FeedExchange feed_;
   Expiry expiry_;
-  TaskScheduler tasks_{config_, random_, *this};
+  TaskScheduler tasks_{config_, random_, gateway_.rates(), *this};
   Files files_;
   ShardJobs jobs_{config_, shards_, tasks_};
   Scrub scrub_;

@@ -30,8 +30,9 @@ class TaskScheduler {
   using Done = std::function<void(Now, api::Call&, const client::Error* error, Outputs&)>;
   using Respond = void (*)(ApiAnswer answer, bool is_abandoned, Outputs& out);
 
-  TaskScheduler(const NodeConfig& config, Random& random, Service& node)
-      : context_{config, random, gateway::BucketTable<std::string>(config.limits.rate_entries_max)}, node_(node) {}
+  TaskScheduler(const NodeConfig& config, Random& random, gateway::RequestRates& request_rates, Service& node)
+      : context_{config, random, request_rates, gateway::BucketTable<std::string>(config.limits.rate_entries_max)},
+        node_(node) {}
 
   // `body` is called immediately, and its task starts in the next run(). `done` is called once, unless it is cancelled.
   TaskId start(const Body& body, Done done);

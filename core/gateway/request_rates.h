@@ -1,0 +1,75 @@
+// The rate limits that a node applies to a device or a user, whether a request arrives by WebSocket or by HTTP.
+//
+// The buckets outlive sessions, so a reconnection does not refill them. They are in memory, and each of the tables has
+// at most rate_entries_max entries. A request that is refused may already have been counted against another limit.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/base/bounds.h"
+#include "core/base/ids.h"
+#include "core/gateway/bucket.h"
+#include "core/gateway/forward_targets.h"
+#include "proto/client.pb.h"
+
+namespace chasqui::gateway {
+
+// Why a request fails with RESOURCE_EXHAUSTED.
+struct RateRefusal {
+  LimitId limit;
+  std::string message;
+  std::uint32_t retry_after_ms = 0;
+};
+
+// Takes tokens from `bucket`, or returns the refusal. `what` is a plural noun for the things that are counted.
+[[nodiscard]] std::optional<RateRefusal> take_tokens(MonoTime now, Bucket& bucket, LimitId limit, Rate rate,
+                                                     std::string_view what, std::uint64_t tokens = 1);
+
+struct Requester {
+  UserId user;
+  DeviceId device;  // a bot's token and an incoming webhook are devices too
+  // A bot or an administrator who uses the HTTP API. Such a requester may look up handles and create groups freely.
+  bool is_trusted = false;
+};
+
+class RequestRates {
+ public:
+  explicit RequestRates(const Limits& limits);
+
+  // Each of these counts one request, or returns the refusal.
+  [[nodiscard]] std::optional<RateRefusal> take_send(MonoTime now, const Requester& by, const client::Send& send);
+  [[nodiscard]] std::optional<RateRefusal> take_setting(MonoTime now, const Requester& by, std::uint64_t picture_bytes);
+  [[nodiscard]] std::optional<RateRefusal> take_lookup(MonoTime now, const Requester& by);
+  // Undoes a successful take_lookup().
+  void refund_lookup(const Requester& by);
+
+  [[nodiscard]] std::uint64_t entries_most() const;  // of one table
+  [[nodiscard]] std::uint64_t memory_bytes() const;
+  void check_invariants() const;
+
+ private:
+  struct DeviceBuckets {
+    Bucket sends;
+    Bucket bytes;
+    Bucket settings;
+    Bucket forwards;
+    ForwardTargets forward_targets;
+  };
+
+  std::optional<RateRefusal> take_forward(MonoTime now, DeviceBuckets& device, const client::Send& send) const;
+  std::optional<RateRefusal> take_bytes(MonoTime now, DeviceBuckets& device, std::uint64_t bytes) const;
+  std::optional<RateRefusal> take_group_creation(MonoTime now, UserId user, const client::Send& send);
+  [[nodiscard]] Rate lookup_rate() const;
+
+  const Limits& limits_;
+  BucketTable<std::pair<UserId, DeviceId>, DeviceBuckets> devices_;
+  BucketTable<UserId> lookups_;
+  BucketTable<UserId> group_creations_;
+  BucketTable<ConversationId> counted_groups_;  // each has one token, which is taken when its creation is counted
+};
+
+}  // namespace chasqui::gateway
