@@ -9,7 +9,7 @@
 #define CHASQUI_LIMITS(X)                                                                                              \
   X(message_bytes_max, 65536, 65536, "bytes",                                                                          \
     "Size of a message's text or sealed content. A larger message fails with INVALID_ARGUMENT and still consumes its " \
-    "send number.")                                                                                                    \
+    "send number. An incoming webhook truncates its text instead.")                                                    \
   X(websocket_message_bytes_max, 262144, 262144, "bytes",                                                              \
     "Size of one WebSocket message. A larger one closes the session with code 1009.")                                  \
   X(frames_per_message_max, 1024, 1024, "frames",                                                                      \
@@ -69,16 +69,20 @@
   X(page_events_max, 200, 200, "events", "Events in one HistoryPage or SyncPage.")                                     \
   X(page_bytes_max, 131072, 131072, "bytes", "Size of one HistoryPage or SyncPage.")                                   \
   X(devices_max, 10, 10, "devices",                                                                                    \
-    "Devices per user. At the limit, a login fails with RESOURCE_EXHAUSTED until a device is logged out.")             \
+    "Devices per user, or tokens and incoming webhooks per bot. At the limit, a login fails with RESOURCE_EXHAUSTED "  \
+    "until a device is logged out, and creating a token fails with FAILED_PRECONDITION. The replicated state always "  \
+    "allows 10, whatever value you set.")                                                                              \
   X(handle_bytes_min, 3, 3, "bytes",                                                                                   \
-    "Minimum length of a username (handle). A shorter one fails with INVALID_ARGUMENT.")                               \
+    "Minimum length of a username (handle). A shorter one fails with INVALID_ARGUMENT. A value below 3 acts as 3.")    \
   X(handle_bytes_max, 32, 32, "bytes",                                                                                 \
-    "Maximum length of a username (handle). A longer one fails with INVALID_ARGUMENT.")                                \
+    "Maximum length of a username (handle). A longer one fails with INVALID_ARGUMENT. A value above 32 acts as 32.")   \
   X(password_bytes_min, 15, 8, "bytes",                                                                                \
     "Minimum password length, following NIST SP 800-63B-4 for single-factor login. A shorter password fails with "     \
     "INVALID_ARGUMENT.")                                                                                               \
   X(password_bytes_max, 256, 256, "bytes", "Maximum password length. A longer password fails with INVALID_ARGUMENT.")  \
-  X(device_name_bytes_max, 64, 64, "bytes", "Length of a device name. A longer name fails with INVALID_ARGUMENT.")     \
+  X(device_name_bytes_max, 64, 64, "bytes",                                                                            \
+    "Length of the name of a device, a bot token or an incoming webhook. A longer name fails with INVALID_ARGUMENT. "  \
+    "A value above 64 acts as 64.")                                                                                    \
   X(calls_max, 1024, 4096, "calls",                                                                                    \
     "In-flight HTTP calls per node, for each of: account routes, files, tokens that were valid at their last use, "    \
     "and all other requests. Excess requests fail with RESOURCE_EXHAUSTED.")                                           \
@@ -95,17 +99,18 @@
     "together. Profile pictures count too. Excess requests fail with RESOURCE_EXHAUSTED.")                             \
   X(send_bytes_user_per_ms, 262, 1000000, "bytes per ms", "Refill rate of `send_bytes_user_burst`.")                   \
   X(send_conversation_burst, 200, 1000000, "sends",                                                                    \
-    "Burst of sends per conversation. Excess requests fail with RESOURCE_EXHAUSTED.")                                  \
+    "Burst of sends per conversation, except deletions by a moderator. Excess requests fail with RESOURCE_EXHAUSTED.") \
   X(send_conversation_refill_ms, 20, 1, "ms per send", "Refill interval of `send_conversation_burst`.")                \
   X(send_conversation_deliveries_per_s, 5000, 1000000000, "per s",                                                     \
     "Sustained deliveries to the members of one conversation. This slows the refill of `send_conversation_burst` in "  \
     "large groups.")                                                                                                   \
   X(ack_device_burst, 200, 1000000, "acks",                                                                            \
-    "Burst of acknowledgements per device. Excess ones are dropped, and the device repeats them.")                     \
+    "Burst of acknowledgements per session (not per device, despite the name). Excess ones are dropped, and the "      \
+    "device repeats them. Over HTTP, `api_token_burst` applies instead.")                                              \
   X(ack_device_refill_ms, 20, 1, "ms per ack", "Refill interval of `ack_device_burst`.")                               \
   X(page_device_burst, 100, 1000000, "requests",                                                                       \
-    "Burst of Sync, History, Marks and Lookup-by-ID requests per device. Excess requests fail with "                   \
-    "RESOURCE_EXHAUSTED.")                                                                                             \
+    "Burst of Sync, History, Marks, Lookup-by-ID and other read requests per session (not per device, despite the "    \
+    "name). Excess requests fail with RESOURCE_EXHAUSTED. Over HTTP, `api_token_burst` applies instead.")              \
   X(page_device_refill_ms, 50, 1, "ms per request", "Refill interval of `page_device_burst`.")                         \
   X(lookup_user_burst, 50, 1000000, "lookups",                                                                         \
     "Burst of username lookups per user and node, over WebSocket and HTTP together. HTTP counts only unknown "         \
@@ -117,17 +122,19 @@
     "administrators. Excess requests fail with RESOURCE_EXHAUSTED.")                                                   \
   X(group_create_user_refill_ms, 360000, 1, "ms per group", "Refill interval of `group_create_user_burst`.")           \
   X(first_message_user_burst, 20, 1000000, "messages",                                                                 \
-    "Burst of messages from one user to people who have neither written to nor accepted that user. Excess requests "   \
-    "fail with RESOURCE_EXHAUSTED.")                                                                                   \
+    "Burst of messages from one user to people who have neither written to nor accepted that user. Bots are exempt. "  \
+    "Excess requests fail with RESOURCE_EXHAUSTED.")                                                                   \
   X(first_message_user_refill_ms, 180000, 1, "ms per message", "Refill interval of `first_message_user_burst`.")       \
   X(add_user_burst, 100, 1000000, "people",                                                                            \
     "Burst of people that one user adds or invites to groups. Excess requests fail with RESOURCE_EXHAUSTED.")          \
   X(add_user_refill_ms, 10000, 1, "ms per person", "Refill interval of `add_user_burst`.")                             \
   X(registration_address_burst, 600, 1000000, "accounts",                                                              \
-    "Burst of sign-ups per IP address, except loopback. Excess requests fail with RESOURCE_EXHAUSTED.")                \
+    "Burst of sign-ups with a password per IP address, except loopback. Accounts that single sign-on, an "             \
+    "administrator or the admin socket creates do not count. Excess requests fail with RESOURCE_EXHAUSTED.")           \
   X(registration_address_refill_ms, 120000, 1, "ms per account", "Refill interval of `registration_address_burst`.")   \
   X(login_address_burst, 1200, 1000000, "logins",                                                                      \
-    "Burst of logins per IP address, except loopback. Excess requests fail with RESOURCE_EXHAUSTED.")                  \
+    "Burst of password logins, password changes and account deletions per IP address, except loopback. Excess "        \
+    "requests fail with RESOURCE_EXHAUSTED. Single sign-on and reset links count against `api_token_burst` instead.")  \
   X(login_address_refill_ms, 5000, 1, "ms per login", "Refill interval of `login_address_burst`.")                     \
   X(login_failure_burst, 5, 1000000, "failures",                                                                       \
     "Burst of wrong passwords per account and IP address on all routes, and per account for all requests with its "    \
@@ -161,8 +168,8 @@
     "node, together with the HTTP requests that make such changes. Excess requests fail with RESOURCE_EXHAUSTED.")     \
   X(setting_device_refill_ms, 1000, 1, "ms per request", "Refill interval of `setting_device_burst`.")                 \
   X(ephemeral_device_burst, 10, 1000000, "requests",                                                                   \
-    "Burst of Typing and Watch requests per device. Above it, Typing is dropped and Watch fails with "                 \
-    "RESOURCE_EXHAUSTED.")                                                                                             \
+    "Burst of Typing and Watch requests per session (not per device, despite the name). Above it, Typing is dropped "  \
+    "and Watch fails with RESOURCE_EXHAUSTED.")                                                                        \
   X(ephemeral_device_refill_ms, 1000, 1, "ms per request", "Refill interval of `ephemeral_device_burst`.")             \
   X(recount_linger_ms, 1000, 1000, "ms",                                                                               \
     "Delay before a session receives new unread counts, if there is no other update.")                                 \
@@ -195,13 +202,15 @@
     "Size of a request body that the server reads before it has checked the token. On a route that takes no token, a " \
     "larger body gets 413 and its connection is closed.")                                                              \
   X(api_body_bytes_max, 524288, 524288, "bytes",                                                                       \
-    "Size of an HTTP API request's body. Above it, the server returns 413 and closes the connection.")                 \
+    "Size of an HTTP API request's body. Above it, the server returns 413 and closes the connection. The admin "       \
+    "socket has a fixed limit of 16384 bytes per line instead.")                                                       \
   X(http_bodies_bytes_max, 67108864, 67108864, "bytes",                                                                \
     "Total size of the API request bodies above `http_body_bytes_max` that a node holds. One user can have a quarter " \
     "of it. Excess requests get 429.")                                                                                 \
   X(api_token_burst, 200, 1000000, "requests",                                                                         \
     "Burst of HTTP API requests per token and node, or per IP address, except loopback, for API and file requests "    \
-    "without a valid token. Excess requests get 429.")                                                                 \
+    "without a valid token. Excess requests get 429. File requests with a valid token, well-formed requests to the "   \
+    "account routes, and the admin socket do not count.")                                                              \
   X(api_token_refill_ms, 50, 1, "ms per request", "Refill interval of `api_token_burst`.")                             \
   X(http_rejection_burst, 1000, 1000, "responses",                                                                     \
     "Burst of responses to malformed or unauthenticated requests, from all addresses including loopback. Further "     \
@@ -213,7 +222,8 @@
   X(report_user_burst, 20, 1000000, "reports", "Burst of abuse reports per user and node. Excess requests get 429.")   \
   X(report_user_refill_ms, 600000, 1, "ms per report", "Refill interval of `report_user_burst`.")                      \
   X(push_device_burst, 10, 1000000, "pushes",                                                                          \
-    "Burst of push notifications per device. Further messages are combined into the next push.")                       \
+    "Burst of push notifications per device. Further messages are combined into the next push. Test notifications "    \
+    "have a separate burst of this size per user, above which they get 429.")                                          \
   X(push_device_refill_ms, 3000, 1, "ms per push", "Refill interval of `push_device_burst`.")                          \
   X(link_preview_user_burst, 20, 1000000, "previews",                                                                  \
     "Burst of link previews per user and node. Excess requests get 429.")                                              \
