@@ -87,10 +87,10 @@ Task<> verify_password(Call& call) {
 
 Task<> check_new_password(Call& call, const std::string& handle) {
   if (!call.input.body || !call.input.body->has_common_password(handle)) co_return;
-  co_await call.fail(shard::refused_for(client::ErrorDetails::COMMON_PASSWORD, client::INVALID_ARGUMENT,
-                                        "this password is too easy to guess, because it consists of a common password, "
-                                        "a simple pattern or the username: choose another, "
-                                        "such as a few unrelated words"));
+  co_await call.fail(
+      shard::refused_for(client::ErrorDetails::COMMON_PASSWORD, client::INVALID_ARGUMENT,
+                         "this password is too easy to guess, because it consists of a common password, "
+                         "a simple pattern or the username: choose another, such as a few unrelated words"));
 }
 
 Task<std::string> hash_new_password(Call& call) {

@@ -27,13 +27,14 @@ bool is_listed_password(std::string_view candidate) {
 bool repeats_a_guess(std::string_view password, std::string_view handle) {
   constexpr std::size_t short_unit_bytes_max = 4;  // one character of any script
   constexpr std::string_view alphabet = "abcdefghijklmnopqrstuvwxyz";
+  constexpr std::string_view keyboard = "qwertyuiopasdfghjklzxcvbnm";
   for (std::size_t period = 1; period <= password.size(); ++period) {
     if (!password.starts_with(password.substr(period))) continue;
     const std::string_view unit = password.substr(0, period);
-    if (period <= short_unit_bytes_max || unit == handle || alphabet.starts_with(unit) || is_listed_password(unit))
-      return true;
+    const bool is_pattern = period <= short_unit_bytes_max || alphabet.starts_with(unit) || keyboard.starts_with(unit);
+    if (is_pattern || unit == handle || is_listed_password(unit)) return true;
   }
-  return false;
+  return password.empty();  // it had only spaces
 }
 
 }  // namespace

@@ -7,8 +7,8 @@
 
 namespace chasqui {
 
-// Whether the password is a listed one, the (folded) handle, the start of the alphabet or at most four bytes, either
-// once or repeated. ASCII case and spaces are ignored, and the last repetition may be incomplete.
+// Whether the password is a listed one, the (folded) handle, the start of the alphabet or keyboard, or at most four
+// bytes, either once or repeated. ASCII case and spaces are ignored, and the last repetition may be incomplete.
 [[nodiscard]] bool is_common_password(const Secret& password, std::string_view handle);
 
 }  // namespace chasqui

@@ -26,8 +26,9 @@ TEST(CommonPasswords, case_spaces_and_repetition_do_not_help) {
 
 // The list lacks these, because its source recognizes them as patterns.
 TEST(CommonPasswords, the_obvious_ways_to_reach_the_minimum_length_are_refused) {
-  for (const char* password : {"aaaaaaaaaaaaaaaaa", "\u0436\u0436\u0436\u0436\u0436\u0436\u0436\u0436",
-                               "zq7zq7zq7zq7zq7z", "123456789012345", "abcdefghijklmnop"})
+  for (const char* password :
+       {"aaaaaaaaaaaaaaaaa", "\u0436\u0436\u0436\u0436\u0436\u0436\u0436\u0436", "zq7zq7zq7zq7zq7z", "123456789012345",
+        "abcdefghijklmnop", "qwertyuiopasdfghjkl", "                    ", "z              "})
     EXPECT_TRUE(is_common_password(Secret(password), "ana")) << password;
 }
 
