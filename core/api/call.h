@@ -39,6 +39,7 @@ struct Context {
   Senders senders{config.limits};
   Now now{};
   WallTime erasure_time{};  // see ClockGuard
+  std::uint32_t level = 0;  // see Service::agreed_level()
   WallTime last_id_time{};  // of the last record ID
   std::uint16_t last_id_sequence = 0;
   int listings = 0;  // the running calls of list_range()

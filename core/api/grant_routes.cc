@@ -101,6 +101,7 @@ Task<Grants> grants_of_bots_and_invitations(Call& call, const ListGrantsRequest&
 }
 
 Task<> keep_invitation(Call& call, const FoundGrant& found) {
+  if (!can_invitations_end(call)) co_await call.fail(client::UNAVAILABLE, shard::no_administration_yet);
   const std::string& id = found.grant.id.invitation;
   auto record = decode<records::Record>(found.invitation);
   shard::keep_grant(*record.mutable_invitation()->mutable_issuer(), caller_as_issuer(call));

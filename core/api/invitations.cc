@@ -11,6 +11,7 @@
 #include "core/api/users.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "core/base/levels.h"
 #include "core/shard/access.h"
 
 namespace chasqui::api {
@@ -75,6 +76,11 @@ std::string invitation_key(const Call& call, const std::string& id) {
   return shard::hashed_record_key(call.shards(), Table::Invitations, id);
 }
 
+// A node that knows only a level without invitations has not heard from its peers yet.
+bool can_invitations_end(const Call& call) {
+  return call.context.level >= levels::grants || call.context.level < levels::administration;
+}
+
 Task<> list_invitations(Call& call, const PageRequest& request, InvitationPage& response) {
   const Listing listing = co_await list_table(call, Table::Invitations, request.cursor(), request.limit());
   Authorities authorities;
@@ -105,7 +111,7 @@ Task<> create_invitation(Call& call, const CreateInvitationRequest& request, Inv
   invitation.set_secret_hash(secret_hash(secret));
   invitation.set_note(request.note());
   invitation.set_created_by(call.caller.row.handle());
-  *invitation.mutable_issuer() = caller_as_issuer(call);
+  if (can_invitations_end(call)) *invitation.mutable_issuer() = caller_as_issuer(call);
   invitation.set_created_ms(call.now().wall.ms);
   invitation.set_valid_until_ms(call.now().wall.ms + valid_s * 1'000);
   invitation.set_max_uses(request.max_uses());

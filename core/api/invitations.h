@@ -10,6 +10,9 @@ namespace chasqui::api {
 
 [[nodiscard]] std::string invitation_key(const Call& call, const std::string& id);
 
+// False during an upgrade from a version that would accept an ended invitation, and revive it with a promotion.
+[[nodiscard]] bool can_invitations_end(const Call& call);
+
 struct InvitationCheck {
   std::optional<shard::Refused> refusal;  // why the invitation admits no further user
   bool is_reserved = false;               // it is used up, but an earlier attempt has counted this handle

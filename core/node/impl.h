@@ -216,6 +216,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   [[nodiscard]] const AccountPolicy& policy() const override { return config_.accounts; }
   [[nodiscard]] const router::Router& router() const override { return router_; }
   [[nodiscard]] const ClockGuard& clock() const override { return clock_; }
+  [[nodiscard]] std::uint32_t agreed_level() const override { return feature_level_.agreed(); }
 
   meta::Placement placement_;  // as the map in force says
   NodeConfig config_;          // its members likewise

@@ -73,6 +73,7 @@ class Service {
   [[nodiscard]] virtual const AccountPolicy& policy() const = 0;
   [[nodiscard]] virtual const router::Router& router() const = 0;
   [[nodiscard]] virtual const ClockGuard& clock() const = 0;
+  [[nodiscard]] virtual std::uint32_t agreed_level() const = 0;  // the cluster's feature level, as far as it is known
 
  protected:
   ~Service() = default;

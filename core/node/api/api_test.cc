@@ -69,6 +69,22 @@ TEST(Api, changes_nothing_while_a_node_runs_an_older_version) {
   EXPECT_EQ(body<api::Accepted>(call(world, &ana, send_message, "to: 'ana' text: 'hi'")).seq(), 1U);
 }
 
+TEST(Api, an_invitation_has_an_issuer_only_when_every_node_would_end_it) {
+  Nodes world(3, {2}, Limits{}, {levels::newest, levels::newest, levels::administration});
+  const Login ana = world.provision("ana");
+  world.run_for(seconds(5));
+  ASSERT_EQ(call(world, nullptr, set_admin, "user: 'ana' is_admin: true").code, 0U);
+  const auto early = body<api::Invitation>(call(world, &ana, create_invitation, ""));
+  EXPECT_FALSE(early.has_issuer());
+  const std::string grant = "id: 'invitation." + absl::BytesToHexString(early.id()) + "'";
+  EXPECT_EQ(call(world, &ana, keep_grant, grant).code, client::UNAVAILABLE);
+  world.kill(3);
+  ASSERT_TRUE(world.restart_as(3, levels::newest));
+  world.run_for(seconds(15));
+  EXPECT_EQ(body<api::Invitation>(call(world, &ana, create_invitation, "")).issuer().handle(), "ana");
+  EXPECT_TRUE(body<api::Grant>(call(world, &ana, keep_grant, grant)).ends_with_issuer());
+}
+
 TEST(Api, the_core_serves_no_cluster_operation_even_to_an_administrator) {
   Nodes world(1, {1});
   const Login ana = world.provision("ana");
