@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "core/api/access_log.h"
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
@@ -301,7 +302,9 @@ Task<> change_password(Call& call, const ChangePasswordRequest& request, Login& 
   change.set_credential(std::move(credential));
   change.set_verified_credential(account.credential);
   change.set_keeps_device(request.keeps_device());
-  add_access_entry(call, command, shard_of(account.user, call.shards()), "password.change", handle);
+  add_access_entry(
+      call, command, shard_of(account.user, call.shards()), "password.change", handle,
+      request.keeps_device() != 0 ? absl::StrCat("logged out all but device ", request.keeps_device()) : "");
   co_await commit_account_command(call, account.user, std::move(command));
   describe_login(account.user, DeviceId(), handle, response);
 }

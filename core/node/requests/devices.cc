@@ -153,8 +153,11 @@ void renew_device(Service& node, Now now, Shard& shard, const RequestPtr& reques
   renew.set_device(static_cast<std::uint32_t>(request->device.value()));
   renew.set_secret_hash(request->frame.renew_device().secret_hash());
   const state::Device* previous = shard.machine.device(request->user, request->device);
-  const char* action = previous != nullptr && shard::is_link(*previous) ? "login.link" : "device.renew";
-  record_access(node, now, shard, *request, command, action, device_label(shard, request->user, request->device));
+  const bool is_link = previous != nullptr && shard::is_link(*previous);
+  // The new device gets its number only when the command is applied.
+  record_access(node, now, shard, *request, command, is_link ? "login.link" : "device.renew",
+                is_link ? absl::StrCat("link ", request->device.value())
+                        : "replaced " + device_label(shard, request->user, request->device));
   const auto answer = [](const shard::Reply& reply) -> Outcome {
     client::ServerFrame frame;
     frame.mutable_device_renewed()->set_device(device_of(reply));
