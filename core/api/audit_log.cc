@@ -5,10 +5,13 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/api/grants.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
@@ -19,12 +22,59 @@
 namespace chasqui::api {
 namespace {
 
+// Every action that any version records. docs/operating/moderation.md explains them.
+constexpr std::string_view audit_actions[] = {"account.delete",
+                                              "account.register",
+                                              "backup.restore",
+                                              "bot.create",
+                                              "cluster.recover",
+                                              "device.renew",
+                                              "device.revoke",
+                                              "device_link.create",
+                                              "grant.keep",
+                                              "hook.create",
+                                              "invitation.create",
+                                              "invitation.revoke",
+                                              "login.failed",
+                                              "login.failed.overflow",
+                                              "login.link",
+                                              "login.password",
+                                              "login.sso",
+                                              "logout",
+                                              "message.delete",
+                                              "password.change",
+                                              "password_reset.issue",
+                                              "password_reset.redeem",
+                                              "password_reset.revoke",
+                                              "push.revoke",
+                                              "report.file_access",
+                                              "report.resolve",
+                                              "retention.set",
+                                              "token.create",
+                                              "totp.disable",
+                                              "totp.enable",
+                                              "totp.recovery_code",
+                                              "totp.remove",
+                                              "user.create",
+                                              "user.delete",
+                                              "user.identity",
+                                              "user.name",
+                                              "user.restore",
+                                              "user.role",
+                                              "user.suspend",
+                                              "webhook.delete",
+                                              "webhook.set"};
+
+bool selects_action(const std::string& filter, std::string_view action) {
+  return action == filter || action.starts_with(filter + '.');
+}
+
 // An empty member matches every entry.
 struct AuditFilter {
   [[nodiscard]] bool is_empty() const { return actor.empty() && target.empty() && action.empty(); }
   [[nodiscard]] bool matches(const records::Audit& entry) const {
     return (actor.empty() || entry.actor() == actor) && (target.empty() || entry.target() == target) &&
-           (action.empty() || (entry.action() + '.').starts_with(action + '.'));
+           (action.empty() || selects_action(action, entry.action()));
   }
 
   std::string actor;
@@ -39,6 +89,8 @@ Task<std::string> audit_name(Call& call, const char* field, const std::string& t
     const StoredAccount account = co_await resolve_user(call, name);
     co_return account.row.handle();
   }
+  if (const auto grant = GrantId::parse(name); grant && grant->kind == Grant::INVITATION)
+    co_return absl::BytesToHexString(grant->invitation);
   // Besides a handle, a target can be a hexadecimal ID, or a conversation ID and a seq.
   const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '_' || c == '.' || c == '/'; };
   const bool is_valid = !name.empty() && std::ranges::all_of(name, is_allowed);
@@ -59,10 +111,10 @@ Task<AuditFilter> audit_filter(Call& call, const ListAuditRequest& request) {
   }
   filter.action = absl::AsciiStrToLower(std::string(gateway::without_blanks_around(request.action())));
   filter.action.erase(filter.action.find_last_not_of(".*") + 1);  // "login.*" means "login"
-  const bool is_action =
-      !filter.action.empty() && filter.action.find_first_not_of("abcdefghijklmnopqrstuvwxyz_.") == std::string::npos;
-  if (request.has_action() && !is_action)
-    co_await call.invalid("action must be one action, such as login.failed, or the part before a dot, such as login");
+  const auto is_selected = [&](std::string_view action) { return selects_action(filter.action, action); };
+  if (request.has_action() && std::ranges::none_of(audit_actions, is_selected))
+    co_await call.invalid(
+        "action must be a known action, such as login.failed, or the part before a dot, such as login");
   co_return filter;
 }
 

@@ -1,5 +1,6 @@
 // The access entries of the audit log, and its filters.
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 
 import { URI } from 'otpauth';
@@ -54,6 +55,8 @@ test('a_sign_up_names_its_invitation', async () => {
   const { handle } = await register(closed, { invitation: link?.token });
   const [entry] = await inviter.list('list_audit', { action: 'account.register' });
   assertHas(entry, { target: handle, detail: `invitation ${id}` });
+  const [created] = await inviter.list('list_audit', { target: `invitation.${id}` });
+  assertHas(created, { action: 'invitation.create' });
 });
 
 test('failed_logins_are_aggregated_and_an_unknown_name_is_not_stored', async () => {
@@ -102,8 +105,16 @@ test('filters_combine_and_pages_omit_nothing', async () => {
 
 test('a_filter_that_cannot_match_is_refused', async () => {
   const filters = [{ actor: '' }, { actor: 'Ana Ruiz' }, { target: 'ana@example.org' }, { action: 'login,logout' }];
-  for (const filter of filters) await fails(admin.call('list_audit', filter), 400);
+  for (const filter of [...filters, { action: 'login.faild' }]) await fails(admin.call('list_audit', filter), 400);
   await fails(admin.call('list_audit', { since_ms: 2, until_ms: 1 }), 400);
+});
+
+test('every_documented_or_recorded_action_is_a_valid_filter', async () => {
+  const manual = await readFile('../../docs/operating/moderation.md', 'utf8');
+  const tables = manual.slice(manual.indexOf('### Administrative entries')).match(/^\|.*/gm) ?? [];
+  const documented = tables.join('').match(/(?<=`)[a-z_]+\.[a-z_.]+(?=`)/g) ?? [];
+  assert(documented.length > 30);
+  for (const action of new Set([...documented, ...(await actions({}))])) await admin.call('list_audit', { action });
 });
 
 test('provisioning_writes_no_entry', async () => {
