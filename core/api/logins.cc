@@ -50,13 +50,15 @@ std::string totp_label(const std::string& handle, std::string_view url) {
 // A link stops working when the administrator who issued it loses access.
 Task<> check_issuer(Call& call, const state::ResetLink& link) {
   const bool is_ended = co_await has_ended(call, link.issuer());
-  if (is_ended) co_await call.fail(shard::reset_link_invalid());
+  const shard::Refused ended = shard::refused_for(client::ErrorDetails::LINK_INVALID, client::PERMISSION_DENIED,
+                                                  "this password reset link has ended, because its issuer lost the "
+                                                  "administrator role: ask an administrator for a new one");
+  if (is_ended) co_await call.fail(ended);
   if (link.has_issuer() || link.issued_by().empty()) co_return;
   const UserId user = co_await resolve_id(call, link.issued_by());  // a link from before level 11 has only a handle
   const StoredAccount issuer = co_await find_account(call, user);
   const state::Security& security = issuer.row.security();
-  if (security.is_suspended() || (!security.is_admin() && !security.is_bot()))
-    co_await call.fail(shard::reset_link_invalid());
+  if (security.is_suspended() || (!security.is_admin() && !security.is_bot())) co_await call.fail(ended);
 }
 
 AccountEdit use_code(Call& call, TotpCode::Purpose purpose, const std::string& code) {
