@@ -76,7 +76,8 @@ void add_link_actions(CLI::App& group, Options& options) {
         action(group, options, name,
                name[0] == 'j' ? "Join a group with an invite link, or accept an invitation" : "Revoke an invite link");
     sub->add_option("LINK", options.group.group,
-                    "Invite link from `chasqui group link`. To accept an invitation, pass the group ID")
+                    name[0] == 'j' ? "Invite link from `chasqui group link`. To accept an invitation, pass the group ID"
+                                   : "Invite link, or its ID from `chasqui group show`")
         ->required();
   }
 }

@@ -276,12 +276,13 @@ std::string description_words(const json::object& group) {
                                    std::pair{"invited", "invited: "}}) {
     if (const std::string users = listed(group, key); !users.empty()) absl::StrAppend(&lines, words, users, "\n");
   }
-  const json::value* invitations = group.if_contains("invitations");
-  if (invitations == nullptr || !invitations->is_array()) return lines;
-  for (const json::value& one : invitations->get_array()) {
-    if (!one.is_object()) continue;
-    absl::StrAppend(&lines, "invitation of ", printable(string_at(one.get_object(), "handle")), " sent by ",
-                    printable(string_at(one.get_object(), "by")), "\n");
+  for (const json::object& invitation : objects_at(group, "invitations")) {
+    absl::StrAppend(&lines, "invitation of ", printable(string_at(invitation, "handle")), " sent by ",
+                    printable(string_at(invitation, "by")), "\n");
+  }
+  for (const json::object& link : objects_at(group, "links")) {
+    absl::StrAppend(&lines, "link created by ", printable(string_at(link, "by")), ", ID ",
+                    string_at(group, "conversation"), ".", string_at(link, "hash"), "\n");
   }
   return lines;
 }
@@ -309,6 +310,12 @@ std::optional<Link> parse_link(std::string_view text) {
   auto secret = unhex(text.substr(dot + 1), bounds::group_link_secret_bytes);
   if (!group || !secret) return std::nullopt;
   return Link{*group, *std::move(secret)};
+}
+
+std::optional<std::string> parse_link_id(std::string_view text) {
+  const std::size_t dot = text.find('.');
+  if (dot == std::string_view::npos || !group_of(text.substr(0, dot))) return std::nullopt;
+  return unhex(text.substr(dot + 1), bounds::digest_bytes);
 }
 
 }  // namespace chasqui::cli

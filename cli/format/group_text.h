@@ -43,5 +43,7 @@ struct Link {
 };
 [[nodiscard]] std::string link_text(const Link& link);
 [[nodiscard]] std::optional<Link> parse_link(std::string_view text);
+// Returns the hash in the ID that `group show` prints for a link. That ID cannot be used to join.
+[[nodiscard]] std::optional<std::string> parse_link_id(std::string_view text);
 
 }  // namespace chasqui::cli

@@ -77,6 +77,10 @@ absl::Status about_link(const json::object& body, const std::string& action, Gro
     ask.change.mutable_join();
     return absl::OkStatus();
   }
+  if (const auto hash = parse_link_id(string_at(body, "link")); hash && action == "unlink") {
+    ask.change.mutable_revoke_link()->set_secret_hash(*hash);
+    return absl::OkStatus();
+  }
   const auto link = parse_link(string_at(body, "link"));
   if (!link) return missing("the full invite link printed by `chasqui group link`");
   if (action == "unlink") {
