@@ -158,6 +158,14 @@ absl::Status print_admin_list(const ApiClient& api, const Options& options, cons
   return notice.status();
 }
 
+// The invitation already exists, so a failure of this request is ignored.
+void warn_of_closed_registration(const ApiClient& api) {
+  const absl::StatusOr<json::object> settings = api.call("GET", "/v1/settings");
+  if (!settings.ok() || string_at(*settings, "registration") != "closed") return;
+  print_notice(
+      "chasqui: warning: registration is closed, so this link does not work until accounts.registration is \"invite\"");
+}
+
 absl::Status run_admin_action(const Options& options) {
   const AdminAction& action = *options.admin.action;
   const absl::StatusOr<AdminRequest> request = build_admin_request(options.admin);
@@ -183,6 +191,7 @@ absl::Status run_admin_action(const Options& options) {
     print_admin_view(action.view, *response, table);
     table.flush();
   }
+  if (action.view == AdminView::Invitation) warn_of_closed_registration(*api);
   if (action.reviews_grants && request->placeholders.contains("{user}")) {
     print_grant_review(*api, request->placeholders.at("{user}"));
   } else if (action.reviews_grants) {

@@ -94,7 +94,8 @@ void print_account_devices(const json::object& account) {
   for (const json::object& device : devices) {
     Table::Row row{absl::StrCat(number_at(device, "id")), time_cell(device, "created_ms")};
     if (!is_bot) {
-      row.insert(row.end(), {time_cell(device, "last_seen_ms"), string_at(device, "network")});
+      const bool is_new = number_at(device, "last_seen_ms") < number_at(device, "created_ms");  // it is rounded down
+      row.insert(row.end(), {time_cell(device, is_new ? "created_ms" : "last_seen_ms"), string_at(device, "network")});
     } else if (device.contains("hook_conversation")) {
       row.push_back("incoming webhook to " + string_at(device, "hook_conversation"));
     } else {

@@ -83,7 +83,9 @@ void print_grant_review(const ApiClient& api, const std::string& user) {
   print_grant_group(*issued, false,
                     "These grants from " + user + " stay valid. To end one, run: chasqui admin grant revoke ID");
   if (!issued->is_complete) print_notice("There may be more. To see all, run: " + list_issued);
-  if (issued->is_complete && issued->grants.empty()) print_notice("No grant names " + user + " as its issuer.");
+  if (issued->is_complete && issued->grants.empty())
+    print_notice("No token, webhook, linked identity, reset link or sign-up invitation names " + user +
+                 " as its issuer.");
 
   const std::string list_unknown = "chasqui admin grant list --all --unknown-issuer";
   const absl::StatusOr<GrantSample> unknown = sample_grants(api, {{"unknown_issuer", true}}, 1);

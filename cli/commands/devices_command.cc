@@ -25,10 +25,10 @@ void print(const json::object& device) {
                   .c_str());
     return;
   }
+  // The server rounds the time of the last use down to the hour.
+  const std::uint64_t seen_ms = std::max(number_at(device, "last_seen_ms"), number_at(device, "created_ms"));
   const std::string seen =
-      flag_at(device, "online")
-          ? "online"
-          : absl::StrCat("last seen ", date_time(static_cast<std::int64_t>(number_at(device, "last_seen_ms"))));
+      flag_at(device, "online") ? "online" : absl::StrCat("last seen ", date_time(static_cast<std::int64_t>(seen_ms)));
   const std::string network = printable(string_at(device, "network"), " ");
   std::printf("%llu  %s: logged in %s, %s%s%s%s\n", static_cast<unsigned long long>(number_at(device, "device")),
               printable(string_at(device, "name"), " ").c_str(),

@@ -88,7 +88,7 @@ def offboarding(site: Organization) -> None:
     site.as_admin("grant", "revoke", files_id, "--yes")
     assert "NOT_FOUND" in site.as_admin("grant", "revoke", files_id, "--yes", code=1).stderr
     assert files_id not in [grant["id"] for grant in site.admin_objects("grant", "list", "--issuer", "beto")]
-    assert site.as_admin("user", "suspend", "carla", "--yes").stderr == "No grant names carla as its issuer.\n"
+    assert site.as_admin("user", "suspend", "carla", "--yes").stderr.endswith(" names carla as its issuer.\n")
 
 
 @scenario

@@ -140,7 +140,7 @@ def reports(site: Organization) -> None:
     for action, code in (("dismiss", 0), ("suspend-user", 1)):
         [report] = site.objects("carla", "report", "@beto")
         review = site.as_admin("report", action, report["id"], "--yes").stderr
-        assert ("No grant names beto as its issuer" in review) == (action == "suspend-user")
+        assert ("names beto as its issuer" in review) == (action == "suspend-user")
         site.cli("beto", "inbox", code=code)
     resolved = site.as_admin("report", "list", "--resolved").stdout
     assert sorted(re.findall(r"Resolved: +(\w+) by ana", resolved)) == ["deleted", "dismissed", "suspended"]
