@@ -1,4 +1,5 @@
 // devices: where one is logged in. One of them can be renamed, or logged out at once; one more can be linked.
+#include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
 #include <string>

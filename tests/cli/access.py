@@ -105,6 +105,13 @@ def lost_group_link_can_be_revoked(site: Organization) -> None:
 
 
 @scenario
+def invitation_on_a_closed_server(site: Organization) -> None:
+    site.extra_config = '[accounts]\nregistration = "closed"\n'
+    site.start_all()
+    assert "registration is closed" in site.as_operator("invitation", "create").stderr
+
+
+@scenario
 def own_access(site: Organization) -> None:
     site.open("beto")
     site.cli("laptop", "login", "beto", *PASSWORD)
