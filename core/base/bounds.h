@@ -138,7 +138,8 @@
   X(login_address_refill_ms, 5000, 1, "ms per login", "Refill interval of `login_address_burst`.")                     \
   X(login_failure_burst, 5, 1000000, "failures",                                                                       \
     "Burst of wrong passwords per account and IP address on all routes, and per account for all requests with its "    \
-    "tokens. Further attempts fail with RESOURCE_EXHAUSTED.")                                                          \
+    "tokens. Each node counts separately, and so does each thread of a cluster with a static configuration. Further "  \
+    "attempts fail with RESOURCE_EXHAUSTED.")                                                                          \
   X(login_failure_refill_ms, 60000, 1, "ms per failure", "Refill interval of `login_failure_burst`.")                  \
   X(failed_login_entries_max, 300, 300, "entries per hour",                                                            \
     "Audit log entries that one node creates for failed logins. Further failures are counted in a single entry.")      \
