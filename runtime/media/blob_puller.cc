@@ -119,6 +119,8 @@ void BlobPuller::take_piece(const peer::BlobPiece& piece) {
   const auto it = pulls_.find(piece.hash());
   if (it == pulls_.end() || !it->second.part) return;
   Pull& pull = it->second;
+  // A peer that reads from the object store responds on several threads.
+  if (piece.offset() == pull.taken_bytes + piece_bytes) pull.early = piece;
   if (piece.offset() != pull.taken_bytes) return;  // of an ask that was given up
   const bool fits = pull.taken_bytes + piece.bytes().size() <= pull.wanted.size_bytes;
   if (piece.bytes().empty() || !fits || crc32c(piece.bytes()) != piece.crc()) return fail(pull);
@@ -134,6 +136,7 @@ void BlobPuller::take_piece(const peer::BlobPiece& piece) {
             if (!is_written) return fail(written->second);
             is_last ? finish(written->second) : ask(written->second);
           });
+  if (const auto next = std::exchange(pull.early, std::nullopt)) take_piece(*next);
 }
 
 void BlobPuller::finish(Pull& pull) {
@@ -158,6 +161,7 @@ void BlobPuller::finish(Pull& pull) {
 // The next one is asked; once all have been, after a pause in which others have their turn.
 void BlobPuller::fail(Pull& pull) {
   if (std::exchange(pull.part, nullptr)) --running_;
+  pull.early.reset();
   ++pull.asks_of;
   const std::size_t round = ++pull.failures / pull.wanted.at.size();
   if (pull.failures == rounds_before_error * pull.wanted.at.size()) {

@@ -11,6 +11,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "core/io.h"
@@ -41,8 +42,9 @@ class BlobPuller {
     std::shared_ptr<storage::PartialBlob> part;  // open: it is its turn
     std::uint64_t taken_bytes = 0;               // handed to the disk
     std::uint64_t asked_bytes = 0;
-    std::size_t asks_of = 0;  // which of `wanted.at`
-    unsigned failures = 0;    // in a row
+    std::optional<peer::BlobPiece> early;  // the window's second piece, if it has overtaken the first
+    std::size_t asks_of = 0;               // which of `wanted.at`
+    unsigned failures = 0;                 // in a row
     boost::asio::steady_timer timer;
   };
   using Pulls = std::map<std::string, Pull>;  // by hash
