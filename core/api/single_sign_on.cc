@@ -15,12 +15,12 @@
 #include "core/api/identities.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
+#include "core/api/suggested_handle.h"
 #include "core/api/users.h"
 #include "core/base/percent_encoding.h"
 #include "core/gateway/content.h"
 #include "core/shard/access.h"
 #include "core/shard/devices.h"
-#include "core/shard/search_words.h"
 
 namespace chasqui::api {
 namespace {
@@ -30,20 +30,9 @@ bool is_base64url(std::string_view text, std::size_t size_min, std::size_t size_
   return text.size() >= size_min && text.size() <= size_max && std::ranges::all_of(text, is_allowed);
 }
 
-// The part before any "@", reduced to the characters of a handle.
-std::string handle_base(const std::string& username) {
-  std::string base = absl::AsciiStrToLower(shard::without_accents(username.substr(0, username.find('@', 1))));
-  std::ranges::replace_if(base, [](char c) { return c == ' ' || c == '-'; }, '_');
-  std::erase_if(base, [](unsigned char c) { return !absl::ascii_isalnum(c) && c != '_' && c != '.'; });
-  return base.substr(std::min(base.find_first_not_of("._"), base.size()), 24);
-}
-
 // The claims only suggest a handle. An existing account with that handle is never used.
 Task<std::string> free_handle(Call& call, const ExternalResponse& claims) {
-  std::string base = handle_base(claims.username());
-  const std::string from_email = handle_base(claims.email());
-  if (std::ranges::none_of(base, absl::ascii_isalpha) && !from_email.empty()) base = from_email;
-  if (base.size() < 2) base.insert(0, "user");
+  std::string base = suggested_handle(claims.username(), claims.email());
   const std::size_t bytes_max = call.limits().handle_bytes_max;
   if (base.size() >= bytes_max) base.resize(bytes_max - 1);  // leaves room for one digit
   std::string handle = base;

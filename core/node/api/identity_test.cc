@@ -187,6 +187,9 @@ TEST_F(Identities, a_username_without_latin_letters_yields_to_the_email_address)
   EXPECT_EQ(log_in("sub=2,username=4711,email=wang@example.org"), "wang");
   EXPECT_EQ(log_in("sub=3,username=Ñusta,email=other@example.org"), "nusta");
   EXPECT_EQ(log_in("sub=4,username=4711"), "4711");
+  EXPECT_EQ(log_in("sub=5,username=Nguyễn.Đức.Ștefan,email=other@example.org"), "nguyen.duc.stefan");
+  EXPECT_EQ(log_in("sub=6,username=Иванa,email=ivan.q@example.org"), "ivan.q");
+  EXPECT_EQ(log_in("sub=7,username=王伟99"), "user99");
 }
 
 class IdentitiesBeforeTheUpgrade : public Identities {
