@@ -1,14 +1,26 @@
 #include "core/api/display_names.h"
 
+#include <cstdint>
+#include <utility>
+
 #include "core/api/handlers.h"
+#include "core/base/bounds.h"
 #include "core/base/check.h"
+#include "core/gateway/name_text.h"
 #include "core/gateway/profile_content.h"
 
 namespace chasqui::api {
 
 std::string provider_name_in(const ExternalResponse& claims) {
+  std::string name;
+  std::uint64_t points = 0;
+  for (const char byte : gateway::without_blanks_around(claims.name())) {
+    const bool begins_point = (static_cast<unsigned char>(byte) & 0xC0U) != 0x80U;
+    if (begins_point && ++points > bounds::name_points_max) break;
+    name += byte;
+  }
   client::SetProfile profile;
-  profile.set_name(claims.name());
+  profile.set_name(std::move(name));
   return gateway::tidy_profile(profile).ok() ? profile.name() : std::string();
 }
 

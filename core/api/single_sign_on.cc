@@ -80,6 +80,8 @@ Task<> advance_creation(Call& call, const IdentityLookup& lookup, const External
   edit->mutable_create()->set_name(name);
   edit->mutable_create()->mutable_security()->set_identity(lookup.identity);
   edit->mutable_actor()->set_credential(state::Issuer::IDENTITY);
+  edit->mutable_actor()->set_user(sign_on.user.value());
+  edit->mutable_actor()->set_handle(lookup.handle);
   edit->mutable_actor()->set_time_ms(call.now().wall.ms);
   add_sign_on_write(call, edit.query, sign_on);
   add_access_entry(call, edit.query, "account.register", lookup.handle, "single sign-on");

@@ -192,6 +192,13 @@ TEST_F(Identities, a_username_without_latin_letters_yields_to_the_email_address)
   EXPECT_EQ(log_in("sub=7,username=王伟99"), "user99");
 }
 
+TEST_F(Identities, a_long_name_is_cut_and_a_new_account_has_issued_its_own_identity) {
+  const std::string kept = std::string(63, 'x') + "ñ";
+  const api::Account created = account(log_in("sub=1,username=carla,name=" + kept + "ñ and more"));
+  EXPECT_EQ(created.name(), kept);
+  EXPECT_EQ(created.sso_linked_by().handle(), "carla");
+}
+
 class IdentitiesBeforeTheUpgrade : public Identities {
  protected:
   IdentitiesBeforeTheUpgrade() : Identities({levels::newest, levels::newest, levels::archive_bundles}) {}
