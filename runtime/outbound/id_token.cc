@@ -155,7 +155,7 @@ absl::Status check_claims(const json::value& claims, const ExpectedToken& expect
     return invalid_token("belongs to another login attempt (nonce): log in again");
   }
   if (const std::string subject = string_member(claims, "sub"); subject.empty() || subject.size() > kSubjectBytesMax) {
-    return invalid_token(absl::StrCat("needs a subject (sub) of 1 to ", kSubjectBytesMax, " bytes"));
+    return invalid_token(absl::StrCat("needs a subject (sub) that is a string of 1 to ", kSubjectBytesMax, " bytes"));
   }
   return check_times(claims, expected.now_s);
 }
