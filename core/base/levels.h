@@ -24,6 +24,7 @@
 //  11  grants record their issuer and end with it; device links expire and work once; suspension removes a webhook;
 //      a group invitation can be withdrawn; a removed member's group invitations and links end;
 //      a command can carry an entry of the access log
+//  12  an account can belong to an application
 #pragma once
 
 #include <cstdint>
@@ -53,6 +54,7 @@ constexpr std::uint32_t quiescence = 9;
 constexpr std::uint32_t older_results = 9;
 constexpr std::uint32_t archive_bundles = 10;
 constexpr std::uint32_t grants = 11;
-constexpr std::uint32_t newest = grants;  // that this program applies
+constexpr std::uint32_t organizations = 12;
+constexpr std::uint32_t newest = organizations;  // that this program applies
 
 }  // namespace chasqui::levels

@@ -28,6 +28,10 @@ inline constexpr std::uint32_t device_link_s_max = 600;
 // Identifies the credential that a password was checked against. Never 0.
 [[nodiscard]] std::uint64_t credential_hash(std::string_view credential);
 [[nodiscard]] bool has_password(const state::Account& account);
+// Whether an application has created the account for one of its own users.
+[[nodiscard]] inline bool is_embedded(const state::Account& account) {
+  return account.security().application() != 0;
+}
 
 // Refuses a login, password change or deletion that a suspension or a new password has overtaken.
 [[nodiscard]] std::optional<Refused> refuse_login(const state::Account& account, std::uint64_t verified_credential,
