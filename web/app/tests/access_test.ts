@@ -83,6 +83,20 @@ test('a_code_expires_is_replaced_and_its_device_is_revoked_in_the_list_of_ways_i
   assert.deepEqual(carla.faults, []);
 });
 
+test('a_connected_tab_learns_within_five_minutes_that_totp_is_required', async (t) => {
+  const eva = await Visitor.arrive(browser, server.url, { ...laptop, serviceWorkers: 'block' });
+  t.after(() => eva.page.context().close());
+  await eva.page.clock.install();
+  await eva.register('eva');
+  await eva.reads('No chats yet');
+  // As in a rolling restart, only HTTP requests meet the new rule.
+  await eva.page.route('**/v1/me', (route) => route.fulfill({ json: { must_set_up_totp: true } }));
+  const json = { code: 'PERMISSION_DENIED', reason: 'TOTP_SETUP_REQUIRED', detail: 'set it up' };
+  await eva.page.route('**/v1/me/grants', (route) => route.fulfill({ status: 403, json }));
+  await eva.page.clock.fastForward(300_000);
+  await eva.reads('This server requires an authenticator app');
+});
+
 test('the_console_tells_an_administrator_to_set_up_totp', async () => {
   await server.configure({ 'accounts.require_totp': 'administrators' });
   await page.reload();

@@ -150,7 +150,8 @@ test('a_user_links_and_unlinks_their_identity_in_the_settings', async (context) 
   await elsa.register('elsa');
   const submit = async (action: string): Promise<void> => {
     await elsa.click('Settings');
-    const section = elsa.page.locator('details', { hasText: 'Single sign-on' });
+    const section = elsa.page.locator('details', { has: elsa.page.locator('summary', { hasText: 'Single sign-on' }) });
+    await elsa.page.getByText('Ways into your account').click();
     await section.locator('summary').click();
     await section.locator('input[name=password]').fill(password);
     await section.getByRole('button', { name: action }).click();
@@ -161,9 +162,13 @@ test('a_user_links_and_unlinks_their_identity_in_the_settings', async (context) 
   assert.equal((await userOf('elsa')).has_sso, true);
   await submit('Unlink');
   await elsa.reads('The identity was unlinked');
+  const listed = elsa.page.locator('.grants li', { hasText: 'Single sign-on' });
+  for (const stale of [listed, elsa.page.getByText('Your identity is linked')])
+    await stale.waitFor({ state: 'detached' });
 
   await server.admin('PUT', '/v1/admin/users/elsa/identity', { subject: 'subject-mallory' });
-  await elsa.page.goto(server.url);
+  await elsa.page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
+  await listed.waitFor();
   await elsa.reads('the server’s operator linked a single sign-on identity');
   assert.deepEqual(elsa.faults, []);
 });

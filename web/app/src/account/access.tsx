@@ -11,7 +11,7 @@ import { fullTime } from '../times.js';
 import { IconButton } from '../views/icon.js';
 import { Section } from '../views/settings_section.js';
 import { accessTexts } from './access_texts.js';
-import { grantsVersion } from './details.js';
+import { grantsVersion, refreshAccess } from './details.js';
 
 export function Access(): JSX.Element {
   const t = accessTexts();
@@ -68,7 +68,7 @@ function GrantRow({ grant }: { grant: Grant }): JSX.Element {
     try {
       await account().api.revokeGrant(grant.id);
     } finally {
-      grantsVersion.value++; // After a refusal, the list may be out of date too.
+      void refreshAccess(); // After a refusal, the list may be out of date too.
     }
   };
   return (

@@ -8,7 +8,7 @@ import { account } from '../session.js';
 import { fullTime } from '../times.js';
 import { Field, textOf, TotpField } from '../views/fields.js';
 import { Form } from '../views/form.js';
-import { loadDetails } from './details.js';
+import { refreshAccess } from './details.js';
 import { identityTexts } from './identity_texts.js';
 import { accountTexts } from './texts.js';
 
@@ -21,7 +21,7 @@ export function Identity({ details, provider }: { details: AccountDetails; provi
   };
   const unlink = async (data: FormData): Promise<void> => {
     await api.unlinkIdentity(textOf(data, 'password'));
-    await loadDetails(account());
+    await refreshAccess();
     tell(t.unlinked);
   };
   const password = <Field name="password" isPassword autocomplete="current-password" label={t.confirmWithPassword} />;

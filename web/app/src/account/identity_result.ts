@@ -4,11 +4,11 @@ import { signal } from '@preact/signals';
 
 import { identityReturn } from '../login/identity_return.js';
 import { isRefusal, reasonOf } from '../reason.js';
-import { loadDetails } from './details.js';
+import { details, refreshAccess } from './details.js';
 import { identityTexts } from './identity_texts.js';
 
-// The outcome, which stays above the chats until the user dismisses it.
-export const identityResult = signal('');
+// The outcome, which stays above the chats until the user dismisses it or the identity is unlinked.
+export const identityResult = signal<{ text: string; isLinked: boolean } | undefined>(undefined);
 
 function failureOf(error: unknown): string {
   if (!isRefusal(error)) return reasonOf(error);
@@ -22,15 +22,21 @@ async function confirm(account: Account): Promise<void> {
   identityReturn.value = undefined;
   try {
     await account.api.confirmIdentityLink(returned);
-    identityResult.value = identityTexts().nowLinked;
+    identityResult.value = { text: identityTexts().nowLinked, isLinked: true };
   } catch (error) {
-    identityResult.value = identityTexts().notLinked(failureOf(error));
+    identityResult.value = { text: identityTexts().notLinked(failureOf(error)), isLinked: false };
   }
-  await loadDetails(account);
+  await refreshAccess();
 }
 
 // Returns the function that clears the outcome when the session ends.
 export function finishIdentityLink(account: Account): () => void {
   void confirm(account);
-  return () => (identityResult.value = '');
+  const stop = details.subscribe((loaded) => {
+    if (loaded?.hasSso === false && identityResult.peek()?.isLinked) identityResult.value = undefined;
+  });
+  return () => {
+    stop();
+    identityResult.value = undefined;
+  };
 }

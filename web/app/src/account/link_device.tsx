@@ -9,7 +9,7 @@ import { account } from '../session.js';
 import { Icon } from '../views/icon.js';
 import { QrCode } from '../views/qr_code.js';
 import { accessTexts } from './access_texts.js';
-import { grantsVersion } from './details.js';
+import { refreshAccess } from './details.js';
 
 const lifetimeS = 120;
 const checkMs = 2_000;
@@ -35,7 +35,7 @@ function follow(code: DeviceLink, report: (outcome: Outcome) => void): () => voi
     if (isRevoked) return;
     isRevoked = true;
     await code.end();
-    grantsVersion.value++;
+    void refreshAccess();
   };
   const check = async (): Promise<void> => {
     if (!isFollowed) return;
@@ -44,7 +44,7 @@ function follow(code: DeviceLink, report: (outcome: Outcome) => void): () => voi
     if (!outcome) return void setTimeout(() => void check(), checkMs);
     clearTimeout(expiry);
     report(outcome);
-    grantsVersion.value++;
+    void refreshAccess();
   };
   // This does not wait for the server, so that the code also disappears while the page is offline.
   const expiry = setTimeout(() => {
@@ -68,7 +68,10 @@ export function LinkDevice(): JSX.Element {
     attempt(
       account()
         .linkDevice({ expiresInSeconds: lifetimeS })
-        .then((created) => setShown({ code: created })),
+        .then((created) => {
+          setShown({ code: created });
+          return refreshAccess();
+        }),
     );
   return (
     <>

@@ -50,7 +50,9 @@ export function AccountNotices(): JSX.Element {
           dismiss={() => dismissed.set('identity', linked.time.getTime())}
         />
       )}
-      {identityResult.value && <Banner text={identityResult.value} dismiss={() => (identityResult.value = '')} />}
+      {identityResult.value && (
+        <Banner text={identityResult.value.text} dismiss={() => (identityResult.value = undefined)} />
+      )}
       {invitationLink.value && <Banner text={t.alreadyLoggedIn} dismiss={() => (invitationLink.value = '')} />}
     </>
   );

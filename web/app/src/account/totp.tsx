@@ -9,7 +9,7 @@ import { account } from '../session.js';
 import { Field, textOf, TotpField } from '../views/fields.js';
 import { Form } from '../views/form.js';
 import { QrCode } from '../views/qr_code.js';
-import { loadDetails } from './details.js';
+import { refreshAccess } from './details.js';
 import { accountTexts } from './texts.js';
 
 function PasswordField(): JSX.Element {
@@ -24,11 +24,11 @@ export function Totp({ details }: { details: AccountDetails }): JSX.Element {
   const [codes, setCodes] = useState<string[]>();
   const confirm = async (code: string): Promise<void> => {
     setCodes(await api.confirmTotp(code));
-    await loadDetails(account());
+    await refreshAccess();
   };
   const disable = async (data: FormData): Promise<void> => {
     await api.disableTotp(textOf(data, 'password'), textOf(data, 'totp'));
-    await loadDetails(account());
+    await refreshAccess();
     tell(t.totpIsOff);
   };
 

@@ -5,7 +5,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { Access } from '../account/access.js';
 import { accessTexts } from '../account/access_texts.js';
-import { details, grantsVersion, loadDetails } from '../account/details.js';
+import { details, grantsVersion, refreshAccess } from '../account/details.js';
 import { Identity } from '../account/identity.js';
 import { LinkDevice } from '../account/link_device.js';
 import { accountTexts } from '../account/texts.js';
@@ -26,7 +26,7 @@ const downloadMs = 60_000; // for the browser to begin with a file
 
 export function OwnAccount(): JSX.Element {
   const t = accountTexts();
-  useEffect(() => void loadDetails(account()), []);
+  useEffect(() => void refreshAccess(), []);
   const me = details.value;
   const usesPassword = me?.hasPassword !== false && serverSettings.value?.password_login !== false;
   const provider = serverSettings.value?.sso_name;
@@ -59,7 +59,7 @@ function Devices(): JSX.Element {
   const [renamed, setRenamed] = useState<number>();
   const change = (request: Promise<void>, done: string): void =>
     attempt(
-      request.then(() => grantsVersion.value++),
+      request.then(() => void refreshAccess()),
       done,
     );
   useEffect(() => attempt(account().devices().then(setDevices)), [grantsVersion.value]);
@@ -148,6 +148,7 @@ function ChangePassword(): JSX.Element {
       totp: textOf(said, 'totp'),
     });
     form.reset();
+    void refreshAccess();
   };
   return (
     <details>
