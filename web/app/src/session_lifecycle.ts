@@ -8,7 +8,7 @@ import type { Account, AccountEvents, DeviceOptions } from '@chasqui/client';
 import { loadClient } from './client.js';
 import { texts } from './i18n.js';
 import { eraseLocalData } from './local_data.js';
-import { hasSecretLink, takeLink } from './login/link.js';
+import { hasSecretLink, isDeviceLinkIgnored, takeLink } from './login/link.js';
 import { loadServerSettings } from './login/server_settings.js';
 import { isRefusal, reasonOf, refusalText } from './reason.js';
 import { account, connection, isStorageEvictable, raiseList, session, type LockCause } from './session.js';
@@ -76,7 +76,10 @@ async function enter(opened: Account): Promise<void> {
   const update = (): void => {
     const { isOnline, isSynced, isWebSocketBlocked } = opened;
     connection.value = { isOnline, isSynced, isWebSocketBlocked };
-    if (isOnline) deviceLink = undefined; // whoever is logged in stays
+    if (isOnline && deviceLink) {
+      deviceLink = undefined; // whoever is logged in stays
+      isDeviceLinkIgnored.value = true;
+    }
     const opensConsole = location.hash === '#admin'; // /admin has sent the user here to log in
     if (isOnline && opensConsole) return location.replace('/admin');
     if (session.value.state !== 'in') {
@@ -105,6 +108,7 @@ function onEnded({ cause, code, reason }: AccountEvents['ended']): void {
 function stopListening(): void {
   clearTimeout(retryTimer);
   for (const stop of current?.stops.splice(0) ?? []) stop();
+  isDeviceLinkIgnored.value = false;
   connection.value = { isOnline: false, isSynced: false, isWebSocketBlocked: false };
 }
 async function close(): Promise<void> {

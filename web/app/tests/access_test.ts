@@ -66,7 +66,14 @@ test('a_code_expires_is_replaced_and_its_device_is_revoked_in_the_list_of_ways_i
     return carla.page.evaluate(() => navigator.clipboard.readText());
   };
   await carla.click('Settings');
+  await carla.page.getByText('Ways into your account').click();
+  await carla.reads('Issued by the server’s operator');
   const first = await showCode('Link a device');
+  await carla.picture('device_link');
+  await carla.click('Revoke Unused device link');
+  await carla.confirm('Revoke');
+  await carla.reads('This QR code was revoked');
+  await showCode('Show a new code');
   await carla.page.clock.fastForward(120_000);
   await carla.reads('This QR code has expired');
   const link = await showCode('Show a new code');
@@ -74,12 +81,17 @@ test('a_code_expires_is_replaced_and_its_device_is_revoked_in_the_list_of_ways_i
   const phone = server.use(await Account.loginByLink({ link, store: server.store('phone'), deviceName: 'phone' }));
   await carla.reads('A device has logged in with this QR code');
 
-  await carla.page.getByText('Ways into your account').click();
-  await carla.reads('Issued by the server’s operator');
   await carla.isAccessible('the ways into the account');
   await carla.click('Revoke Device: phone');
   await Promise.all([phone.once('ended'), carla.confirm('Revoke')]);
   await carla.page.getByText('phone', { exact: true }).first().waitFor({ state: 'detached' });
+
+  await carla.page.goto(link);
+  await carla.reads('To use this device link, log out');
+  const late = await Visitor.arrive(browser, link, laptop);
+  t.after(() => late.page.context().close());
+  await late.reads('This QR code is no longer valid');
+  await late.page.getByRole('button', { name: 'Log in', exact: true }).waitFor();
   assert.deepEqual(carla.faults, []);
 });
 

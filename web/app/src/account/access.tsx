@@ -10,7 +10,7 @@ import { account } from '../session.js';
 import { fullTime } from '../times.js';
 import { IconButton } from '../views/icon.js';
 import { Section } from '../views/settings_section.js';
-import { accessTexts } from './access_texts.js';
+import { accessTexts, defaultLinkName } from './access_texts.js';
 import { grantsVersion, refreshAccess } from './details.js';
 
 export function Access(): JSX.Element {
@@ -62,7 +62,8 @@ function issuerText({ issuer }: Grant): string {
 function GrantRow({ grant }: { grant: Grant }): JSX.Element {
   const t = accessTexts();
   const kind = grant.isThisDevice ? t.thisDevice : (t.kinds[grant.kind] ?? grant.kind);
-  const title = grant.name ? `${kind}: ${grant.name}` : kind;
+  const name = grant.kind === 'device_link' && grant.name === defaultLinkName ? '' : grant.name;
+  const title = name ? `${kind}: ${name}` : kind;
   const canRevoke = grant.kind !== 'password' && grant.kind !== 'identity' && !grant.isThisDevice;
   const revoke = async (): Promise<void> => {
     try {
@@ -76,8 +77,8 @@ function GrantRow({ grant }: { grant: Grant }): JSX.Element {
       <span>
         <span>
           {kind}
-          {grant.name && ': '}
-          <bdi>{grant.name}</bdi>
+          {name && ': '}
+          <bdi>{name}</bdi>
         </span>
         {grant.kind !== 'password' && <small>{issuerText(grant)}</small>}
         {grant.hasEnded ? (

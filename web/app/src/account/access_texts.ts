@@ -1,11 +1,16 @@
 // The texts about device links and the ways into an account. They load with the settings.
 import { language } from '../i18n.js';
 
+// The name that clients give to a device link. The page shows its own text instead.
+export const defaultLinkName = 'by a link';
+
 const en = {
-  codeWorksOnce: 'It works once, within two minutes.',
+  codeWorksOnce: (done: string): string => `It works once, within two minutes. Choose “${done}” to revoke it sooner.`,
+  codeWasRevoked: 'This QR code was revoked.',
   codeHasExpired: 'This QR code has expired.',
   codeWasUsed: 'A device has logged in with this QR code.',
   showNewCode: 'Show a new code',
+  deviceLink: 'Device link',
   unusedLink: (time: string): string => `Unused link, expires at ${time}`,
 
   access: 'Access',
@@ -38,10 +43,12 @@ const en = {
 };
 
 const es: typeof en = {
-  codeWorksOnce: 'Sirve una sola vez, durante dos minutos.',
+  codeWorksOnce: (done) => `Sirve una sola vez, durante dos minutos. Elige «${done}» para revocarlo antes.`,
+  codeWasRevoked: 'Este código QR se ha revocado.',
   codeHasExpired: 'Este código QR ha caducado.',
   codeWasUsed: 'Un dispositivo ha iniciado sesión con este código QR.',
   showNewCode: 'Mostrar un código nuevo',
+  deviceLink: 'Enlace de dispositivo',
   unusedLink: (time) => `Enlace sin usar, caduca: ${time}`,
 
   access: 'Acceso',
@@ -74,10 +81,12 @@ const es: typeof en = {
 };
 
 const ar: typeof en = {
-  codeWorksOnce: 'يعمل مرة واحدة فقط خلال دقيقتين.',
+  codeWorksOnce: (done) => `يعمل مرة واحدة فقط خلال دقيقتين. اختر «${done}» لإبطاله قبل ذلك.`,
+  codeWasRevoked: 'تم إبطال رمز QR هذا.',
   codeHasExpired: 'انتهت صلاحية رمز QR هذا.',
   codeWasUsed: 'سجّل جهاز الدخول برمز QR هذا.',
   showNewCode: 'عرض رمز جديد',
+  deviceLink: 'رابط جهاز',
   unusedLink: (time) => `رابط غير مستخدم، تنتهي صلاحيته في ${time}`,
 
   access: 'الوصول',

@@ -1,4 +1,5 @@
-// Shows a QR code with which another device logs in. It is valid while it is shown, for at most two minutes.
+// Shows a QR code with which another device logs in. It works once, within two minutes. Hiding it revokes it,
+// but reloading or closing the tab does not.
 import type { DeviceLink } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
@@ -13,12 +14,14 @@ import { refreshAccess } from './details.js';
 
 const lifetimeS = 120;
 const checkMs = 2_000;
+const expiryMarginMs = 5_000; // The server's lifetime begins before its response arrives.
 
-type Outcome = 'used' | 'expired';
+type Outcome = 'used' | 'expired' | 'revoked';
 
 // Reports what becomes of the link, and revokes it when it expires or when the returned function is called.
 function follow(code: DeviceLink, report: (outcome: Outcome) => void): () => void {
   const owner = account();
+  const expiresMs = Date.now() + lifetimeS * 1_000;
   let isFollowed = true;
   let isExpired = false;
   let isRevoked = false;
@@ -29,7 +32,9 @@ function follow(code: DeviceLink, report: (outcome: Outcome) => void): () => voi
     const isUsed = devices.some(({ number, fromLink }) =>
       code.expires ? fromLink === code.number : !isListed && number > code.number,
     );
-    return isUsed ? 'used' : isListed && !isExpired ? undefined : 'expired';
+    if (isUsed) return 'used';
+    if (isListed && !isExpired) return undefined;
+    return isExpired || Date.now() > expiresMs - expiryMarginMs ? 'expired' : 'revoked';
   };
   const revoke = async (): Promise<void> => {
     if (isRevoked) return;
@@ -76,10 +81,12 @@ export function LinkDevice(): JSX.Element {
   return (
     <>
       <button type="button" class="button" onClick={code ? () => setShown({}) : create}>
-        <Icon name="plus" /> {code ? t.done : t.linkDevice}
+        <Icon name={code ? 'check' : 'plus'} /> {code ? t.done : t.linkDevice}
       </button>
-      {outcome && <p role="alert">{outcome === 'used' ? t.codeWasUsed : t.codeHasExpired}</p>}
-      {outcome === 'expired' && (
+      {outcome && (
+        <p role="alert">{{ used: t.codeWasUsed, expired: t.codeHasExpired, revoked: t.codeWasRevoked }[outcome]}</p>
+      )}
+      {outcome && outcome !== 'used' && (
         <button type="button" class="button" onClick={create}>
           <Icon name="link" /> {t.showNewCode}
         </button>
@@ -88,7 +95,7 @@ export function LinkDevice(): JSX.Element {
         <figure class="code">
           <QrCode text={code.link} label={t.linkDevice} />
           <figcaption>
-            {t.photographCode} {code.expires && t.codeWorksOnce}
+            {t.photographCode} {code.expires && t.codeWorksOnce(t.done)}
           </figcaption>
           <button
             type="button"

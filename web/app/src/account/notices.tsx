@@ -1,12 +1,12 @@
-// Notices about the account above the chats: a password reset, a linked identity, required TOTP, and an invitation that
-// was opened while logged in.
+// Notices about the account above the chats: a password reset, a linked identity, required TOTP, and an invitation or
+// device link that was opened while logged in.
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 
 import { Records } from '../composer/records.js';
 import { texts } from '../i18n.js';
 import { dismissedPrefix } from '../local_data.js';
-import { invitationLink } from '../login/link.js';
+import { invitationLink, isDeviceLinkIgnored } from '../login/link.js';
 import { fullTime } from '../times.js';
 import { IconButton } from '../views/icon.js';
 import { details } from './details.js';
@@ -54,6 +54,9 @@ export function AccountNotices(): JSX.Element {
         <Banner text={identityResult.value.text} dismiss={() => (identityResult.value = undefined)} />
       )}
       {invitationLink.value && <Banner text={t.alreadyLoggedIn} dismiss={() => (invitationLink.value = '')} />}
+      {isDeviceLinkIgnored.value && (
+        <Banner text={t.deviceLinkIgnored} dismiss={() => (isDeviceLinkIgnored.value = false)} />
+      )}
     </>
   );
 }

@@ -12,6 +12,7 @@ const en = {
   passwordWasReset: (time: string, by?: string): string =>
     `Your password was reset on ${time} with a link from ${by ? `@${by}` : 'the server’s operator'}. ` +
     'If you didn’t do this, change your password and check your devices.',
+  deviceLinkIgnored: 'You are already logged in. To use this device link, log out and then open it again.',
   alreadyLoggedIn: 'You are already logged in. To create another account with this invitation, log out first.',
   managedBySso:
     'You log in with single sign-on, so your identity provider manages your password. To delete your account, ' +
@@ -61,6 +62,8 @@ const es: typeof en = {
   passwordWasReset: (time, by) =>
     `Tu contraseña se restableció el ${time} con un enlace ${by ? `de @${by}` : 'del operador del servidor'}. ` +
     'Si no fuiste tú, cambia la contraseña y revisa tus dispositivos.',
+  deviceLinkIgnored:
+    'Ya has iniciado sesión. Para usar este enlace de dispositivo, cierra la sesión y vuelve a abrirlo.',
   alreadyLoggedIn: 'Ya has iniciado sesión. Para crear otra cuenta con esta invitación, primero cierra la sesión.',
   managedBySso:
     'Usas el inicio de sesión único, así que tu proveedor de identidad gestiona tu contraseña. ' +
@@ -113,6 +116,7 @@ const ar: typeof en = {
   passwordWasReset: (time, by) =>
     `أُعيد تعيين كلمة مرورك في ${time} برابط من ${by ? `\u2066@${by}\u2069` : 'مشغّل الخادم'}. ` +
     'إن لم تفعل ذلك، فغيّر كلمة المرور وراجع أجهزتك.',
+  deviceLinkIgnored: 'أنت مسجّل الدخول بالفعل. لاستخدام رابط الجهاز هذا، سجّل الخروج ثم افتحه مرة أخرى.',
   alreadyLoggedIn: 'أنت مسجّل الدخول بالفعل. لإنشاء حساب آخر بهذه الدعوة، سجّل الخروج أولًا.',
   managedBySso: 'تستخدم تسجيل الدخول الموحّد، لذا يدير موفّر الهوية كلمة مرورك. لحذف حسابك، اطلب ذلك من أحد المسؤولين.',
   adminConsole: 'لوحة الإدارة',

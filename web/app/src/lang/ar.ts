@@ -221,7 +221,7 @@ export const ar: Texts = {
   endNamedDevice: (name) => `تسجيل خروج \u2068${name}\u2069`,
   deviceEnded: 'تم تسجيل الخروج من الجهاز',
   linkDevice: 'ربط جهاز',
-  photographCode: 'امسح رمز QR بجهازك الآخر. يبقى الرمز صالحًا ما دام معروضًا هنا. لا تشاركه مع أحد.',
+  photographCode: 'امسح رمز QR بجهازك الآخر. لا تشاركه مع أحد.',
   done: 'تم',
   changePassword: 'تغيير كلمة المرور',
   presentPassword: 'كلمة المرور الحالية',

@@ -212,7 +212,7 @@ export const en = {
   endNamedDevice: (name: string): string => `Log out ${name}`,
   deviceEnded: 'Device logged out',
   linkDevice: 'Link a device',
-  photographCode: 'Scan this QR code with your other device. It is valid while shown here. Don’t share it with anyone.',
+  photographCode: 'Scan this QR code with your other device. Don’t share it with anyone.',
   done: 'Done',
   changePassword: 'Change password',
   presentPassword: 'Current password',

@@ -221,8 +221,7 @@ export const es: Texts = {
   endNamedDevice: (name) => `Cerrar la sesión de ${name}`,
   deviceEnded: 'Sesión cerrada en el dispositivo',
   linkDevice: 'Vincular un dispositivo',
-  photographCode:
-    'Escanea este código QR con tu otro dispositivo. Es válido mientras se muestre aquí. No lo compartas con nadie.',
+  photographCode: 'Escanea este código QR con tu otro dispositivo. No lo compartas con nadie.',
   done: 'Listo',
   changePassword: 'Cambiar contraseña',
   presentPassword: 'Contraseña actual',

@@ -21,6 +21,11 @@ function pendingLink(kind: 'invite' | 'reset'): Signal<string> {
   return link;
 }
 
+// The user has an account, so the first screen offers to log in, even if the link fails.
+export const cameByDeviceLink = location.hash.startsWith('#device=');
+// True if a device link was not used, because somebody is already logged in.
+export const isDeviceLinkIgnored = signal(false);
+
 export const invitationLink = pendingLink('invite');
 export const resetLink = pendingLink('reset');
 // The username whose password was just set with a link. The login form starts with it.

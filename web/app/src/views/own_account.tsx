@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { Access } from '../account/access.js';
-import { accessTexts } from '../account/access_texts.js';
+import { accessTexts, defaultLinkName } from '../account/access_texts.js';
 import { details, grantsVersion, refreshAccess } from '../account/details.js';
 import { Identity } from '../account/identity.js';
 import { LinkDevice } from '../account/link_device.js';
@@ -63,6 +63,8 @@ function Devices(): JSX.Element {
       done,
     );
   useEffect(() => attempt(account().devices().then(setDevices)), [grantsVersion.value]);
+  const nameOf = ({ name, linkExpires }: OwnDevice): string =>
+    linkExpires && name === defaultLinkName ? accessTexts().deviceLink : name;
   const status = (device: OwnDevice): string => {
     if (device.linkExpires) return accessTexts().unusedLink(clock(device.linkExpires));
     return device.isThis ? t.thisDevice : device.isOnline ? t.isOnline : t.lastSeen(shortTime(device.lastSeen));
@@ -82,7 +84,7 @@ function Devices(): JSX.Element {
               />
             ) : (
               <span title={fullTime(device.since)}>
-                <bdi>{device.name}</bdi>
+                <bdi>{nameOf(device)}</bdi>
                 <small>{status(device)}</small>
                 {device.network && (
                   <small>
@@ -94,7 +96,7 @@ function Devices(): JSX.Element {
             <span>
               <IconButton
                 icon="edit"
-                label={t.renameDevice(device.name)}
+                label={t.renameDevice(nameOf(device))}
                 onClick={() => {
                   setRenamed(device.number);
                 }}
@@ -102,9 +104,9 @@ function Devices(): JSX.Element {
               {!device.isThis && (
                 <IconButton
                   icon="logout"
-                  label={t.endNamedDevice(device.name)}
+                  label={t.endNamedDevice(nameOf(device))}
                   onClick={() => {
-                    ifConfirmed(t.endDevice, t.confirm.endDevice(device.name), () =>
+                    ifConfirmed(t.endDevice, t.confirm.endDevice(nameOf(device)), () =>
                       change(account().endDevice(device.number), t.deviceEnded),
                     );
                   }}

@@ -4,7 +4,7 @@ import { useState } from 'preact/hooks';
 
 import { language, languages, speak, texts } from '../i18n.js';
 import { progress } from '../login/attempt.js';
-import { invitationLink, resetHandle } from '../login/link.js';
+import { cameByDeviceLink, invitationLink, resetHandle } from '../login/link.js';
 import { LoginForm } from '../login/login_form.js';
 import type { Settings } from '../login/server_settings.js';
 import { wasHere } from '../session_lifecycle.js';
@@ -12,7 +12,7 @@ import { wasHere } from '../session_lifecycle.js';
 export function Welcome({ settings, reason }: { settings: Settings; reason: string }): JSX.Element {
   const t = texts.value;
   const { registration, password_login: hasPasswords } = settings;
-  const [isReturning] = useState(wasHere() || location.hash === '#admin');
+  const [isReturning] = useState(wasHere() || cameByDeviceLink || location.hash === '#admin');
   const [choseNew, setChoseNew] = useState(resetHandle.peek() ? false : invitationLink.peek() ? true : undefined);
   const canSignUp = hasPasswords && registration !== 'closed';
   const isNew = canSignUp && (choseNew ?? (registration === 'open' && !isReturning));
