@@ -156,6 +156,11 @@ test('a_user_links_and_unlinks_their_identity_in_the_settings', async (context) 
     await section.locator('input[name=password]').fill(password);
     await section.getByRole('button', { name: action }).click();
   };
+  await configure({ 'oidc.required_claim': 'preferred_username=elsa.real' });
+  context.after(() => configure());
+  await submit('Link with Acme');
+  await authorize('elsa.other', elsa.page);
+  await elsa.reads('Ask an administrator for access');
   await submit('Link with Acme');
   await authorize('elsa.real', elsa.page);
   await elsa.reads('Your identity is linked');

@@ -3,7 +3,7 @@ import type { Account } from '@chasqui/client';
 import { signal } from '@preact/signals';
 
 import { identityReturn } from '../login/identity_return.js';
-import { isRefusal, reasonOf } from '../reason.js';
+import { isRefusal, reasonOf, refusalText } from '../reason.js';
 import { details, refreshAccess } from './details.js';
 import { identityTexts } from './identity_texts.js';
 
@@ -13,7 +13,10 @@ export const identityResult = signal<{ text: string; isLinked: boolean } | undef
 function failureOf(error: unknown): string {
   if (!isRefusal(error)) return reasonOf(error);
   if (error.code === 'ALREADY_EXISTS') return identityTexts().taken;
-  return error.code === 'FAILED_PRECONDITION' ? identityTexts().expired : reasonOf(error.during('sso'));
+  if (error.code === 'FAILED_PRECONDITION') return identityTexts().expired;
+  if (error.reason || error.act === 'ssoCallback') return reasonOf(error);
+  // The other refusals are those of a login by single sign-on.
+  return refusalText({ act: 'sso', code: error.code, message: error.message });
 }
 
 async function confirm(account: Account): Promise<void> {

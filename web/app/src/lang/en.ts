@@ -327,8 +327,9 @@ export const en = {
     },
     sso: {
       UNAUTHENTICATED: 'Single sign-on failed. Try again, or contact an administrator.',
-      PERMISSION_DENIED: 'Your account has no access to this server. Contact an administrator.',
-      UNAVAILABLE: 'Single sign-on is unavailable. Try again in a moment.',
+      PERMISSION_DENIED: 'Your identity has no access to this server. Ask an administrator for access, and try again.',
+      UNAVAILABLE:
+        'Single sign-on is unavailable. Try again. If it still fails, ask an administrator to check its setup.',
     },
     reauthenticate: {
       FAILED_PRECONDITION: 'This browser holds the data of another account. Log in with that account.',
@@ -392,7 +393,7 @@ export const en = {
     TOTP_SETUP_REQUIRED: 'This server requires two-factor authentication for your account.',
     TOTP_INVALID: 'This code is incorrect or already used. Try the next one.',
     WRONG_PASSWORD: 'Incorrect password.',
-    COMMON_PASSWORD: 'This password is too easy to guess. Avoid common passwords and your username, even repeated.',
+    COMMON_PASSWORD: 'This password is too easy to guess. Avoid common passwords, simple patterns and your username.',
     SUSPENDED: 'This account is suspended. Contact an administrator.',
     REGISTRATION_CLOSED: 'Sign-up is closed. Ask an administrator for an account.',
     INVITATION_REQUIRED: 'You need an invitation from an administrator to sign up.',

@@ -338,8 +338,10 @@ export const es: Texts = {
     },
     sso: {
       UNAUTHENTICATED: 'El inicio de sesión único falló. Inténtalo de nuevo o contacta con un administrador.',
-      PERMISSION_DENIED: 'Tu cuenta no tiene acceso a este servidor. Contacta con un administrador.',
-      UNAVAILABLE: 'El inicio de sesión único no está disponible. Inténtalo de nuevo en un momento.',
+      PERMISSION_DENIED:
+        'Tu identidad no tiene acceso a este servidor. Pide acceso a un administrador y vuelve a intentarlo.',
+      UNAVAILABLE:
+        'El inicio de sesión único no está disponible. Si sigue fallando, pide a un administrador que lo revise.',
     },
     reauthenticate: {
       FAILED_PRECONDITION: 'Este navegador guarda los datos de otra cuenta. Inicia sesión con esa cuenta.',
@@ -406,7 +408,7 @@ export const es: Texts = {
     TOTP_INVALID: 'El código es incorrecto o ya se usó. Prueba con el siguiente.',
     WRONG_PASSWORD: 'Contraseña incorrecta.',
     COMMON_PASSWORD:
-      'Esta contraseña es demasiado fácil de adivinar. Evita las comunes y tu nombre de usuario, incluso repetidos.',
+      'Esta contraseña es demasiado fácil de adivinar. Evita las comunes, los patrones simples y tu nombre de usuario.',
     SUSPENDED: 'Esta cuenta está suspendida. Contacta con un administrador.',
     REGISTRATION_CLOSED: 'El registro está cerrado. Pide una cuenta a un administrador.',
     INVITATION_REQUIRED: 'Necesitas una invitación de un administrador para registrarte.',
