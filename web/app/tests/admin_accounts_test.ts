@@ -204,6 +204,10 @@ test('the_audit_log_is_filtered_and_exported_and_a_formula_stays_text', async ()
   assert.match(await exported('JSON Lines'), /^\{.*"detail":"=1\+1".*\}\n/);
 
   await page.getByLabel('Last day').fill('2020-01-01');
-  await ana.click('Apply filters');
+  assert.equal(await exported('JSON Lines'), ''); // The export applies the typed filter.
   await admin.shows('No entries match.');
+  await page.getByLabel('First day').fill('2020-01-02');
+  await ana.click('Apply filters');
+  await admin.shows('The last day is before the first day.');
+  await ana.picture('audit_reversed');
 });

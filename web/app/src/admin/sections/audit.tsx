@@ -1,6 +1,6 @@
 // The audit log, newest entry first, with its filters and exports.
-import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import type { JSX, RefObject } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { get } from '../api.js';
 import { type ExportFormat, exportFormats } from '../audit_export.js';
@@ -25,16 +25,26 @@ function currentQuery(): Query {
   return { actor, target, action, category: filter, since_ms: dayMs(since, 0), until_ms: dayMs(until, 1) };
 }
 
-function FilterForm(): JSX.Element {
+function isPeriodReversed(): boolean {
+  const { since, until } = route.value.params;
+  return Number(dayMs(since, 0)) >= Number(dayMs(until, 1));
+}
+
+function applyFilters(form: HTMLFormElement | null): void {
+  if (!form) return;
+  const data = new FormData(form);
+  updateRoute(Object.fromEntries(Object.keys(fields).map((name) => [name, (data.get(name) as string).trim()])));
+}
+
+function FilterForm({ form }: { form: RefObject<HTMLFormElement | null> }): JSX.Element {
   const { params } = route.value;
   const apply = (event: SubmitEvent): void => {
     event.preventDefault();
-    const data = new FormData(event.currentTarget as HTMLFormElement);
-    updateRoute(Object.fromEntries(Object.keys(fields).map((name) => [name, (data.get(name) as string).trim()])));
+    applyFilters(form.current);
     refresh();
   };
   return (
-    <form class="audit-filters" onSubmit={apply}>
+    <form ref={form} class="audit-filters" onSubmit={apply}>
       {Object.entries(fields).map(([name, label]) => (
         <label key={name}>
           {label}
@@ -61,13 +71,26 @@ function save(parts: string[], { extension, type }: ExportFormat): void {
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000); // The browser may still be reading it.
 }
 
-// Saves a file only when it has all matching entries. Leaving the view or changing the filters cancels the export.
-function Export({ query }: { query: Query }): JSX.Element {
+// Applies the typed filters, and saves a file only when it has all matching entries. Leaving the view or changing the
+// filters cancels the export.
+function Export({ form }: { form: RefObject<HTMLFormElement | null> }): JSX.Element {
   const [{ status, error, isBusy }, setState] = useState<{ status?: string; error?: string; isBusy?: boolean }>({});
-  const [cancel] = useState(() => new AbortController());
-  useEffect(() => () => cancel.abort(), []);
+  const latest = useRef<{ filters: string } | undefined>(undefined); // The export that may continue.
+  const filters = JSON.stringify(currentQuery());
+  useEffect(() => () => (latest.current = undefined), []);
+  useLayoutEffect(() => {
+    if (latest.current?.filters === filters) return;
+    latest.current = undefined;
+    setState({});
+  }, [filters]);
 
   const run = async (format: ExportFormat): Promise<void> => {
+    if (!form.current?.reportValidity()) return;
+    applyFilters(form.current);
+    if (isPeriodReversed()) return;
+    const query = currentQuery();
+    const started = { filters: JSON.stringify(query) };
+    latest.current = started;
     const parts = [format.header];
     let entries = 0;
     let cursor: string | undefined;
@@ -75,7 +98,7 @@ function Export({ query }: { query: Query }): JSX.Element {
       do {
         setState({ status: `Exporting… ${count(entries, 'row')} so far.`, isBusy: true });
         const page = await get<Page<AuditEntry>>(path, { ...query, cursor, limit: 200 });
-        if (cancel.signal.aborted) return;
+        if (latest.current !== started) return;
         parts.push(page.items.map(format.line).join(''));
         entries += page.items.length;
         cursor = page.next_cursor;
@@ -83,7 +106,7 @@ function Export({ query }: { query: Query }): JSX.Element {
       save(parts, format);
       setState({ status: `Exported ${count(entries, 'row')}.` });
     } catch (thrown) {
-      setState({ error: errorText(thrown) });
+      if (latest.current === started) setState({ error: errorText(thrown) });
     }
   };
   return (
@@ -126,6 +149,7 @@ function Entries({ entries }: { entries: AuditEntry[] }): JSX.Element {
 
 export function AuditLog(): JSX.Element {
   const query = currentQuery();
+  const form = useRef<HTMLFormElement>(null);
   const isFiltered = Object.values(query).some(Boolean);
   return (
     <>
@@ -138,14 +162,20 @@ export function AuditLog(): JSX.Element {
           </button>
         }
       />
-      <FilterForm />
+      <FilterForm form={form} />
       <div class="toolbar">
         <Filter options={{ '': 'All', administration: 'Administration', access: 'Access' }} />
-        <Export key={JSON.stringify(query)} query={query} />
+        <Export form={form} />
       </div>
-      <Paged<AuditEntry> path={path} query={query} empty={isFiltered ? 'No entries match.' : 'No entries.'}>
-        {(entries) => <Entries entries={entries} />}
-      </Paged>
+      {isPeriodReversed() ? (
+        <p class="trouble" role="alert">
+          The last day is before the first day. Change one of them.
+        </p>
+      ) : (
+        <Paged<AuditEntry> path={path} query={query} empty={isFiltered ? 'No entries match.' : 'No entries.'}>
+          {(entries) => <Entries entries={entries} />}
+        </Paged>
+      )}
     </>
   );
 }
