@@ -150,20 +150,30 @@ test('a_user_links_and_unlinks_their_identity_in_the_settings', async (context) 
   await elsa.register('elsa');
   const submit = async (action: string): Promise<void> => {
     await elsa.click('Settings');
-    const section = elsa.page.locator('details', { hasText: 'Single sign-on' });
+    const section = elsa.page.locator('details', { has: elsa.page.locator('summary', { hasText: 'Single sign-on' }) });
+    await elsa.page.getByText('Ways into your account').click();
     await section.locator('summary').click();
     await section.locator('input[name=password]').fill(password);
     await section.getByRole('button', { name: action }).click();
   };
+  await configure({ 'oidc.required_claim': 'preferred_username=elsa.real' });
+  context.after(() => configure());
+  await submit('Link with Acme');
+  await authorize('elsa.other', elsa.page);
+  await elsa.reads('Ask an administrator for access');
   await submit('Link with Acme');
   await authorize('elsa.real', elsa.page);
   await elsa.reads('Your identity is linked');
   assert.equal((await userOf('elsa')).has_sso, true);
   await submit('Unlink');
   await elsa.reads('The identity was unlinked');
+  const listed = elsa.page.locator('.grants li', { hasText: 'Single sign-on' });
+  for (const stale of [listed, elsa.page.getByText('Your identity is linked')])
+    await stale.waitFor({ state: 'detached' });
 
   await server.admin('PUT', '/v1/admin/users/elsa/identity', { subject: 'subject-mallory' });
-  await elsa.page.goto(server.url);
+  await elsa.page.evaluate(() => document.dispatchEvent(new Event('visibilitychange')));
+  await listed.waitFor();
   await elsa.reads('the server’s operator linked a single sign-on identity');
   assert.deepEqual(elsa.faults, []);
 });
