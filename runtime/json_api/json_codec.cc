@@ -131,9 +131,13 @@ absl::Status set_from_json(const json::object& object, Message& message) {
     if (value.is_null()) continue;
     if (field->is_repeated() && (!value.is_array() || value.get_array().size() > items_max))
       return must_be(*field, "an array of at most 1024 items");
-    for (const json::value& item :
-         field->is_repeated() ? std::span<const json::value>(value.get_array()) : std::span(&value, 1)) {
-      if (absl::Status status = set_value(*field, item, message); !status.ok()) return status;
+    const auto items = field->is_repeated() ? std::span<const json::value>(value.get_array()) : std::span(&value, 1);
+    for (std::size_t i = 0; i < items.size(); ++i) {
+      absl::Status status = set_value(*field, items[i], message);
+      if (status.ok()) continue;
+      if (!field->is_repeated() && (field->message_type() == nullptr || !value.is_object())) return status;
+      const std::string place = field->is_repeated() ? absl::StrCat(name, "[", i, "]") : name;
+      return absl::InvalidArgumentError(absl::StrCat("in ", place, ": ", status.message()));
     }
   }
   return absl::OkStatus();
