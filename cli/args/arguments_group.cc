@@ -109,6 +109,10 @@ void add_group_command(CLI::App& grammar, Options& options) {
   add_people_actions(*group, options);
   CLI::App* permissions = of_group(*group, options, "permissions", "Change a group's permissions");
   add_permissions(*permissions, options);
+  permissions
+      ->add_option("--mention-everyone", options.group.mention_everyone, "Minimum role required to mention @everyone")
+      ->check(CLI::IsMember(roles))
+      ->type_name("ROLE");
   add_link_actions(*group, options);
   of_group(*group, options, "leave", "Leave a group");
   of_group(*group, options, "delete", "Permanently delete a group and remove all its members");

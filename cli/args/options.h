@@ -100,6 +100,7 @@ struct GroupOptions {
   std::string send;  // roles
   std::string edit;
   std::string add;
+  std::string mention_everyone;
   std::optional<bool> history;
   bool ban = false;
   bool asks_approval = false;

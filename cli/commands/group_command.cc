@@ -23,6 +23,7 @@ json::object permissions(const GroupOptions& group) {
   if (!group.send.empty()) may["send"] = group.send;
   if (!group.edit.empty()) may["edit"] = group.edit;
   if (!group.add.empty()) may["add"] = group.add;
+  if (!group.mention_everyone.empty()) may["mention_everyone"] = group.mention_everyone;
   if (group.history) may["history"] = *group.history;
   return may;
 }
@@ -43,6 +44,8 @@ json::object request_of(const GroupOptions& group) {
   if (group.action == "unmute") body["action"] = "mute";
   if (group.action == "create") body["description"] = group.description;
   if (group.action == "create" || group.action == "permissions") body["permissions"] = permissions(group);
+  // An older process that serves this home would ignore the new permission, but it refuses an unknown action.
+  if (!group.mention_everyone.empty()) body["action"] = "permissions_with_everyone";
   body["ban"] = group.ban;
   body["approval"] = group.asks_approval;
   if (group.expires_s != 0) body["expires_ms"] = in_ms(group.expires_s);

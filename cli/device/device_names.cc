@@ -326,8 +326,17 @@ void Device::name_next(const std::shared_ptr<Naming>& naming) {
       name_next(naming);
     });
   }
+  const auto is_named = [&](const std::string& handle) {
+    const auto user = known(handle);
+    return user && std::ranges::count(naming->users, *user) > 0;
+  };
+  const auto means_group = [&](const client::PossibleHandles& place) {
+    return client::may_mean_everyone(place) && std::ranges::none_of(place, is_named);
+  };
+  const bool everyone_is_member =
+      std::ranges::any_of(asked.handles, client::may_mean_everyone) && std::ranges::none_of(asked.handles, means_group);
   transport_->call([&](client::Client& client, Now now, client::Outputs& out) {
-    client.name(now, asked.conversation, asked.outbox_seq, naming->users, out);
+    client.name(now, asked.conversation, asked.outbox_seq, naming->users, out, everyone_is_member);
     return 0;
   });
 }

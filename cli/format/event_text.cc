@@ -80,6 +80,7 @@ json::object event_object(const ConversationId& conversation, const client::Even
     object["about_seq"] = event.about().seq();
   }
   if (event.by_moderator()) object["by_moderator"] = true;
+  if (event.mentions_everyone()) object["mentions_everyone"] = true;
   if (event.edited_by() != 0) object["edited_by"] = event.edited_by();
   if (event.expires_ms() != 0) object["expires_ms"] = event.expires_ms();
   client::Payload payload;
@@ -112,8 +113,8 @@ json::object event_object(const ConversationId& conversation, const client::Even
 void add_now(const client::Event& now, const NamesOfUsers& names, json::object& object) {
   json::object content = event_object({}, now, "", names);
   bool differs = false;
-  for (const char* envelope :
-       {"conversation", "from", "seq", "time_ms", "about", "about_seq", "edited_by", "expires_ms"}) {
+  for (const char* envelope : {"conversation", "from", "seq", "time_ms", "about", "about_seq", "edited_by",
+                               "expires_ms", "mentions_everyone"}) {
     content.erase(envelope);
   }
   for (const auto& [key, value] : content) {

@@ -219,6 +219,8 @@ json::object description_object(const client::GroupDescription& group, const Nam
                       {"head", group.head()},
                       {"permissions", permissions_object(group.permissions())},
                       {"members", std::move(members)}};
+  if (group.has_everyone_role())
+    object["permissions"].as_object()["mention_everyone"] = role_name(group.everyone_role());
   const auto list = [&](const char* key, const auto& users) {
     json::array all;
     for (const std::uint64_t user : users) all.emplace_back(name_of(UserId(user), names));

@@ -110,6 +110,7 @@ client::Payload payload_of(const GroupAsk& ask) {
   client::Payload payload;
   *payload.mutable_change() = ask.change;
   payload.set_lasts_ms(ask.lasts_ms);
+  if (ask.everyone_role) payload.set_everyone_role(*ask.everyone_role);
   return payload;
 }
 

@@ -1,12 +1,13 @@
 // A request of the channel, {"group": {...}}, as the change of a group that it asks for.
 //
 //   {"action", "group": 32 hex digits, "who": [handles], "text", "role", "permissions": {"send", "edit", "add",
-//    "history"}, "ban", "until_ms", "approval", "expires_ms", "uses", "link"}
+//    "history", "mention_everyone"}, "ban", "until_ms", "approval", "expires_ms", "uses", "link"}
 // The actions are those of `chasqui group`; which of the rest belongs to it, group_command.cc says.
 #pragma once
 
 #include <boost/json.hpp>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,7 @@ struct GroupAsk {
   client::GroupChange change;
   std::uint64_t lasts_ms = 0;  // a mute or a link, as Payload.lasts_ms says
   std::string secret;          // of a link that it makes, drawn here
+  std::optional<client::GroupRole> everyone_role = std::nullopt;
 };
 [[nodiscard]] client::Payload payload_of(const GroupAsk& ask);
 

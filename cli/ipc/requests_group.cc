@@ -36,8 +36,8 @@ void Requests::group_named(std::uint64_t id, const json::object& body, std::opti
   device_.when_online([weak = weak_from_this(), id, body, action, conversation, handles] {
     const auto self = weak.lock();
     if (!self) return;
-    if (action == "show" || action == "permissions") {
-      return self->describe_group(id, *conversation, action == "permissions", body);
+    if (action == "show" || action == "permissions" || action == "permissions_with_everyone") {
+      return self->describe_group(id, *conversation, action != "show", body);
     }
     self->with_users(handles, {}, [weak, id, body, conversation](absl::StatusOr<Users> users) {
       const auto still = weak.lock();
@@ -85,6 +85,12 @@ void Requests::describe_group(std::uint64_t id, const ConversationId& conversati
       if (!may.ok()) return self->reply_(error_reply(id, may.status()));
       GroupAsk ask;
       *ask.change.mutable_set_permissions() = *std::move(may);
+      if (asked != nullptr) ask.everyone_role = role_of(string_at(*asked, "mention_everyone"));
+      if (ask.everyone_role && !done.description.has_everyone_role()) {
+        return self->reply_(
+            error_reply(id, absl::UnimplementedError(
+                                "this server does not support @everyone yet: ask its operator to upgrade all nodes")));
+      }
       return self->change_group(id, conversation, ask);
     }
     Users users;

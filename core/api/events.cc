@@ -162,6 +162,7 @@ void describe_event(const ConversationId& conversation, const client::Event& eve
   out.set_is_edited(event.edits() > 0);
   out.set_is_erased(event.erased_by() != 0 || event.expired());
   if (event.by_moderator()) out.set_by_moderator(true);
+  if (event.mentions_everyone()) out.set_mentions_everyone(true);
   if (event.about().kind() == client::About::REPLY) out.set_reply_to(event.about().seq());
   if (Event::Type type{}; Event::Type_Parse(client::About::Kind_Name(event.about().kind()), &type)) {
     out.set_type(type);

@@ -48,14 +48,18 @@ Task<> add_mentions(Call& call, const ConversationId& conversation, const std::s
     group = described.frame.group();
   }
   for (const auto& handles : places) {
+    bool is_member = false;
     for (const std::string& handle : handles) {
       const std::uint64_t user = decode<state::Handle>(rows[handle_key(call, handle)]).user();
       if (!conversation.has_direct_member(UserId(user)) &&
           std::ranges::count(group.members(), user, &client::GroupMember::user) == 0)
         continue;
       if (std::ranges::count(payload.mentions(), user) == 0) payload.add_mentions(user);
+      is_member = true;
       break;
     }
+    if (!is_member && conversation.is_group() && client::may_mean_everyone(handles))
+      payload.set_mentions_everyone(true);
   }
 }
 
@@ -106,7 +110,11 @@ Task<> post_hook(Call& call, const HookRequest& request, Empty&) {
   CHASQUI_ASSERT(!call.token.hook_conversation().empty(), "only the token of an incoming webhook reaches this route");
   const ConversationId conversation = ConversationId::parse(call.token.hook_conversation()).value_or(ConversationId());
   Accepted accepted;
-  co_await send_text(call, conversation, request.text(), client::Payload(), accepted);
+  client::Payload payload;
+  if (request.mentions_everyone() && conversation.is_group()) payload.set_mentions_everyone(true);
+  if (request.mentions_everyone() && conversation.has_direct_member(call.caller.id))
+    payload.add_mentions(conversation.other_than(call.caller.id).value());
+  co_await send_text(call, conversation, request.text(), std::move(payload), accepted);
 }
 
 Task<> edit_message(Call& call, const TextRequest& request, Accepted& response) {

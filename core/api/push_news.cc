@@ -35,8 +35,9 @@ bool is_news(const NewsSearch& search, const client::Event& event, UserId self) 
   if (UserId(event.sender()) == self) return false;
   if (search.hidden.contains(Seq(event.seq()))) return false;
   if (event.seq() > search.after) return true;
+  if (event.seq() <= search.mentions_after) return false;
   const auto payload = decode<client::Payload>(event.payload());
-  return event.seq() > search.mentions_after && std::ranges::count(payload.mentions(), self.value()) != 0;
+  return event.mentions_everyone() || std::ranges::count(payload.mentions(), self.value()) != 0;
 }
 
 Task<bool> is_blocked(Call& call, UserId sender) {

@@ -315,7 +315,10 @@ constexpr std::int64_t edit_window_ms = 15 * 60 * 1'000;  // of log time, after 
 constexpr std::uint64_t scrub_deleted_groups_max = 256;   // scheduled for erasure by one scrub
 constexpr std::uint64_t reaction_bytes_max = 64;          // the longest emoji of keyboards has 35
 constexpr std::uint64_t sealed_reaction_bytes_max = 256;
-constexpr std::uint64_t mentions_max = 50;   // in one message
+constexpr std::uint64_t mentions_max = 50;  // in one message
+// Members that @everyone mentions in one group. Beyond that, a message is delivered without the mention.
+constexpr std::uint64_t everyone_members_burst = 10'240;
+constexpr std::uint64_t everyone_members_per_s = 1'024;
 constexpr std::uint64_t forwards_viral = 5;  // from here on a message goes on to one conversation at a time
 constexpr std::uint64_t pins_max = 3;        // of a conversation
 constexpr std::uint64_t poll_question_bytes_max = 256;

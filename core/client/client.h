@@ -279,8 +279,9 @@ class Client {
   // All that messages wait for, in the order of each conversation.
   [[nodiscard]] virtual std::vector<FileWanted> files_to_bring() const = 0;
   // The answer to NamesAsked; what does not wait for one (any more) stays as it is. At most bounds::mentions_max users.
+  // `everyone_is_member`: the text's "@everyone" has named one of `users`, so it does not mention the whole group.
   virtual void name(Now now, const ConversationId& conversation, OutboxSeq outbox_seq, const std::vector<UserId>& users,
-                    Outputs& out) = 0;
+                    Outputs& out, bool everyone_is_member = false) = 0;
   // Not shown to this user any more, on any device: "delete for me". OutOfRange: not all of it is here yet.
   // ResourceExhausted: too many separate stretches.
   virtual absl::Status hide(Now now, const ConversationId& conversation, Seq first, Seq last, Outputs& out) = 0;

@@ -66,7 +66,7 @@ class ClientImpl final : public Client {
   bool give_up(Now now, const ConversationId& conversation, OutboxSeq outbox_seq, Outputs& out) override;
   [[nodiscard]] std::vector<FileWanted> files_to_bring() const override;
   void name(Now now, const ConversationId& conversation, OutboxSeq outbox_seq, const std::vector<UserId>& users,
-            Outputs& out) override;
+            Outputs& out, bool everyone_is_member) override;
   absl::Status hide(Now now, const ConversationId& conversation, Seq first, Seq last, Outputs& out) override;
   absl::Status change_chat(Now now, const ChangeChat& change, Outputs& out) override;
   [[nodiscard]] ChatSettings chat_settings(const ConversationId& conversation) const override {

@@ -55,6 +55,15 @@ TEST_F(ClientNamesTest, who_is_named_is_meant_and_nothing_overtakes) {
   EXPECT_EQ(server.sends, 2U);
 }
 
+TEST_F(ClientNamesTest, everyone_is_an_ordinary_handle_outside_groups) {
+  ana.settle();
+  ASSERT_TRUE(ana.send(chat, "hi @everyone").ok());
+  ana.settle_for(2'100);
+  Payload payload;
+  ASSERT_TRUE(payload.ParseFromString(server.logs.at(chat.str()).at(0).payload()));
+  EXPECT_FALSE(payload.mentions_everyone());
+}
+
 TEST_F(ClientNamesTest, nobody_waits_long_for_a_name) {
   ana.settle();
   ASSERT_TRUE(ana.send(chat, "hi @beto").ok());

@@ -52,6 +52,9 @@ absl::StatusOr<OutboxSeq> ClientImpl::send_files(Now now, const ConversationId& 
     payload.set_text(*std::move(reaction));
   }
   payload.set_nonce(random_.bytes(bounds::nonce_bytes));
+  const std::vector<PossibleHandles> places = config_.asks_names ? named_in(payload) : std::vector<PossibleHandles>();
+  // It is set now and withdrawn by name(), so that the mention survives an answer that comes too late.
+  if (conversation.is_group() && std::ranges::any_of(places, may_mean_everyone)) payload.set_mentions_everyone(true);
   std::string bytes = payload.SerializeAsString();
   if (!std::ranges::all_of(references, is_text) || (!references.empty() && !Payload().ParseFromString(bytes))) {
     return absl::InvalidArgumentError("file metadata must be UTF-8 without NUL");
@@ -61,7 +64,7 @@ absl::StatusOr<OutboxSeq> ClientImpl::send_files(Now now, const ConversationId& 
     return absl::InvalidArgumentError(absl::StrCat("the message is too long (", bytes.size(), " bytes, at most ",
                                                    text_bytes_max, " allowed): split it into shorter messages"));
   }
-  const bool is_unnamed = config_.asks_names && !named_in(payload).empty();
+  const bool is_unnamed = !places.empty();
   absl::StatusOr<OutboxSeq> ticket =
       outbox_.send(conversation, std::move(bytes), inbox_.taken(conversation), is_unnamed, std::move(references));
   if (!ticket.ok()) return ticket;
@@ -84,10 +87,10 @@ void ClientImpl::ask_all_names(Outputs& out) {
 }
 
 void ClientImpl::name(Now now, const ConversationId& conversation, OutboxSeq outbox_seq,
-                      const std::vector<UserId>& users, Outputs& out) {
+                      const std::vector<UserId>& users, Outputs& out, bool everyone_is_member) {
   CHASQUI_ASSERT(users.size() <= bounds::mentions_max, "no more are meant than a server takes");
   naming_.clear({conversation, outbox_seq});
-  outbox_.name(conversation, outbox_seq, users);
+  outbox_.name(conversation, outbox_seq, users, everyone_is_member);
   pump(now, out);
 }
 

@@ -141,6 +141,10 @@ std::vector<PossibleHandles> named_in(const Payload& payload) {
   return named_in(words);
 }
 
+bool may_mean_everyone(const PossibleHandles& place) {
+  return std::ranges::find(place, "everyone") != place.end();
+}
+
 bool may_be_handle(std::string_view folded) {
   return folded.size() >= handle_bytes_min && folded.size() <= handle_bytes_max && folded.front() != '.' &&
          folded.back() != '.' && std::all_of(folded.begin(), folded.end(), [](char c) {

@@ -23,6 +23,9 @@ using PossibleHandles = std::vector<std::string>;  // of one place: 1 to 4
 // for.
 [[nodiscard]] std::vector<PossibleHandles> named_in(const Payload& payload);
 
+// In a group, such a place mentions all members, unless one of its handles belongs to a member.
+[[nodiscard]] bool may_mean_everyone(const PossibleHandles& place);
+
 // "@Ana" -> "ana", as the server folds it; "＠ａｎａ", too, which it does not know.
 [[nodiscard]] std::string fold_handle(std::string_view typed);
 // Whether somebody may be called so: of a folded one.

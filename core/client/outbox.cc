@@ -60,7 +60,8 @@ std::uint64_t Outbox::record_sent(const ConversationId& conversation, const Entr
   return journal_.write(record);
 }
 
-void Outbox::name(const ConversationId& conversation, OutboxSeq ticket, const std::vector<UserId>& users) {
+void Outbox::name(const ConversationId& conversation, OutboxSeq ticket, const std::vector<UserId>& users,
+                  bool everyone_is_member) {
   Entry* entry = find(conversation, ticket);
   if (entry == nullptr || !entry->is_unnamed) return;
   CHASQUI_ASSERT(!entry->in_flight, "what is unnamed has not left");
@@ -68,6 +69,7 @@ void Outbox::name(const ConversationId& conversation, OutboxSeq ticket, const st
   Payload payload;
   if (!users.empty() && payload.ParseFromString(entry->payload)) {
     for (const UserId user : users) payload.add_mentions(user.value());
+    if (everyone_is_member) payload.clear_mentions_everyone();
     entry->payload = payload.SerializeAsString();
     entry->digest = blake2b_256(entry->payload);
   }

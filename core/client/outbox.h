@@ -97,7 +97,8 @@ class Outbox {
   [[nodiscard]] std::optional<Outgoing> next(MonoTime now);
   [[nodiscard]] std::string payload(const ConversationId& conversation, OutboxSeq ticket) const;  // "": it is answered
   // The people whom an unnamed message means: it may leave from now on.
-  void name(const ConversationId& conversation, OutboxSeq ticket, const std::vector<UserId>& users);
+  void name(const ConversationId& conversation, OutboxSeq ticket, const std::vector<UserId>& users,
+            bool everyone_is_member = false);
   struct Unnamed {
     ConversationId conversation;
     OutboxSeq ticket;

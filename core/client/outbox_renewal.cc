@@ -4,6 +4,7 @@
 
 #include "core/base/bounds.h"
 #include "core/base/check.h"
+#include "core/client/mentions.h"
 #include "core/client/outbox.h"
 
 namespace chasqui::client {
@@ -11,11 +12,13 @@ namespace {
 
 constexpr std::size_t nonce_field_bytes = 2 + bounds::nonce_bytes;  // a payload begins with it
 
-// The payload without its mentions; empty: it names nobody.
-std::string but_for_mentions(const std::string& payload) {
+// The payload as it was before Outbox::name(); empty: it names nobody.
+std::string but_for_mentions(const ConversationId& conversation, const std::string& payload) {
   Payload parsed;
   if (payload.find('@') == std::string::npos || !parsed.ParseFromString(payload)) return {};
   parsed.clear_mentions();
+  if (conversation.is_group() && std::ranges::any_of(named_in(parsed), may_mean_everyone))
+    parsed.set_mentions_everyone(true);
   return parsed.SerializeAsString();
 }
 
@@ -59,7 +62,7 @@ Seq Outbox::search_after(const ConversationId& conversation) const {
 std::optional<OutboxSeq> Outbox::found(const ConversationId& conversation, const Event& event, Seq seq) {
   const auto it = lanes_.find(conversation);
   if (it == lanes_.end()) return std::nullopt;
-  const std::string said = but_for_mentions(event.payload());
+  const std::string said = but_for_mentions(conversation, event.payload());
   const std::string_view nonce = std::string_view(event.payload()).substr(0, nonce_field_bytes);
   const auto is_it = [&](const Entry& entry) {
     if (view(entry.digest) == event.digest()) return true;
@@ -67,10 +70,10 @@ std::optional<OutboxSeq> Outbox::found(const ConversationId& conversation, const
     if (!entry.files.empty() && nonce.size() == nonce_field_bytes && entry.payload.starts_with(nonce)) return true;
     // Of what is erased only the digest is left. It may have left before anybody said whom it names.
     if (event.payload().empty()) {
-      const std::string unnamed = but_for_mentions(entry.payload);
+      const std::string unnamed = but_for_mentions(conversation, entry.payload);
       return !unnamed.empty() && view(blake2b_256(unnamed)) == event.digest();
     }
-    return !said.empty() && entry.payload.starts_with(nonce) && but_for_mentions(entry.payload) == said;
+    return !said.empty() && entry.payload.starts_with(nonce) && but_for_mentions(conversation, entry.payload) == said;
   };
   for (const Entry& entry : it->second.entries) {
     if (!is_it(entry)) continue;

@@ -183,6 +183,10 @@ absl::Status check_typed(const Payload& payload, log::Send& facts) {
   if (payload.mentions_size() > 0) {
     if (absl::Status status = check_mentions(payload); !status.ok()) return status;
   }
+  if (payload.has_everyone_role() &&
+      (!payload.change().has_set_permissions() || !client::GroupRole_IsValid(payload.everyone_role()))) {
+    return refused("everyone_role must be MEMBER, ADMIN or OWNER, and requires a set_permissions change");
+  }
   if (payload.sealed_blobs_size() > 0) {
     if (absl::Status status = check_sealed_blobs(payload); !status.ok()) return status;
   }
@@ -199,6 +203,9 @@ absl::Status check_typed(const Payload& payload, log::Send& facts) {
     facts.set_vote_highest(*payload.votes().rbegin());
   }
   for (const std::uint64_t user : payload.mentions()) facts.add_mentions(user);
+  // Released clients copy this field when they forward a message.
+  facts.set_mentions_everyone(payload.mentions_everyone() && payload.forwards() == 0);
+  if (payload.has_everyone_role()) facts.set_everyone_role(static_cast<std::uint32_t>(payload.everyone_role()));
   for (const client::Attachment& file : payload.files().attachments()) facts.add_blobs(file.hash());
   for (const std::string& hash : payload.sealed_blobs()) facts.add_blobs(hash);
   if (payload.has_timer()) facts.set_timer_s(payload.timer().seconds());

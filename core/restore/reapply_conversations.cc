@@ -50,6 +50,7 @@ class GroupRestrictions {
     set_role(owner_of(latest_), client::OWNER);
     restrict_entry();
     restrict_permissions();
+    restrict_everyone();
     const state::Group before = group();
     for (const state::Member& member : before.members()) restrict_member(member);
     for (const std::uint64_t user : latest_.banned()) remove(UserId(user), true);
@@ -167,6 +168,14 @@ class GroupRestrictions {
       strictest.set_add(static_cast<client::GroupRole>(std::max(before.add(), later.add())));
       strictest.set_history_to_newcomers(before.history_to_newcomers() && !hides_history);
     });
+  }
+
+  void restrict_everyone() {
+    state::Group restored = group();
+    const std::uint32_t role = latest_.permissions().mention_everyone();
+    if (role <= restored.permissions().mention_everyone()) return;
+    restored.mutable_permissions()->set_mention_everyone(role);
+    editor_.put(keys::group(shard_, id_), std::move(restored));
   }
 
   Editor& editor_;

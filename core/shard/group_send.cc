@@ -20,6 +20,7 @@
 #include "core/shard/commands/commands.h"
 #include "core/shard/counts.h"
 #include "core/shard/direct.h"
+#include "core/shard/everyone.h"
 #include "core/shard/group.h"
 #include "core/shard/group_change.h"
 #include "core/shard/group_grants.h"
@@ -82,7 +83,7 @@ Audience audience_of(const state::Group& group, const std::vector<UserId>& gone)
 
 // What of the message at the head is unread for whom: whoever has none to leave out, and is not named, is told with all
 // others.
-void count(const Changer& by, const log::Send& command, const state::Header& header, Effects& effects) {
+void count(const Changer& by, const log::Send& command, bool names_all, const state::Header& header, Effects& effects) {
   if (!is_message(command)) return;
   const auto tell = [&](UserId user, state::MemberCounts counts) {
     effects.owe(user, by.conversation, {0, 0, told_counts(counts, header.messages())});
@@ -97,13 +98,20 @@ void count(const Changer& by, const log::Send& command, const state::Header& hea
   state::MemberCounts own = counts_of_member(by.user);
   count_own(standing_of(by.view, by.conversation, header), &by.member->intervals(), read, own);
   tell(by.user, std::move(own));
-  for (const std::uint64_t named : command.mentions()) {
-    const UserId user(named);
-    if (user == by.user || find_member(*by.group, user) == nullptr) continue;
+  const auto mention = [&](UserId user) {
+    if (user == by.user) return;
     CHASQUI_MARK("member_named");
     state::MemberCounts counts = counts_of_member(user);
     count_mention(Seq(header.head()), counts);
     tell(user, std::move(counts));
+  };
+  if (names_all) {
+    for (const state::Member& member : by.group->members()) mention(UserId(member.user()));
+    return;
+  }
+  for (const std::uint64_t named : command.mentions()) {
+    const UserId user(named);
+    if (find_member(*by.group, user) != nullptr) mention(user);
   }
 }
 
@@ -112,7 +120,8 @@ void store_message(const Changer& by, const log::Send& command, std::optional<cl
   client::Event event = next_event(by.view, command, header);
   CHASQUI_ASSERT(by.group != nullptr && (by.member != nullptr || event.by_moderator()),
                  "only a member writes into a group");
-  count(by, command, header, effects);
+  event.set_mentions_everyone(mentions_everyone(by.view.level(), *by.group, command));
+  count(by, command, event.mentions_everyone(), header, effects);
   carry_out(by.view, by.conversation, command, std::move(target), event, header, effects);
   store_event(by.view, by.conversation, event, audience_of(*by.group, {}), effects);
 }
@@ -123,6 +132,7 @@ void store_change(const Changer& by, const log::Send& command, client::GroupChan
   event.set_withdraws_invitation(withdraws_invitation(by, change));
   std::vector<UserId> gone;
   state::Group group = carry_out_change(by, change, header, gone, effects);
+  if (change.has_set_permissions()) set_everyone_role(by.view.level(), command, group);
   if (change.has_delete_group() && by.view.level() >= levels::group_erasure) {
     schedule_erasure(by.view, by.conversation, group, effects);
   }

@@ -14,6 +14,8 @@ std::string refusal_words(std::uint32_t code, const client::GroupChange* change)
            "or it changes another user's message";
   }
   if (change == nullptr) return {};
+  if (code == client::UNIMPLEMENTED && change->has_set_permissions())
+    return "restricting @everyone needs feature level 12: ask the operator to finish the upgrade of all nodes";
   if (code == client::NOT_FOUND)
     return "that user or invite link was not found in this group: check the group's details";
   if (code == client::FAILED_PRECONDITION) {

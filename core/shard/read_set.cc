@@ -1,8 +1,11 @@
 #include "core/shard/read_set.h"
 #include "core/base/bounds.h"
 #include "core/base/keys.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
 #include "core/shard/direct.h"
+#include "core/shard/everyone.h"
+#include "core/shard/group.h"
 #include "core/shard/overlay.h"
 #include "core/shard/push_queue.h"
 #include "core/shard/sender_row.h"
@@ -26,6 +29,7 @@ class ReadSet {
     const state::MemberCounts* counts = nullptr;
     if (conversation->is_group()) {
       counts = add_group(*conversation, user);
+      if (send.mentions_everyone()) add_all_counts(*conversation, send);
       load(keys::sender(shard_, *conversation, user, device));
     } else if (const state::DirectMember* own = member(header, *conversation, user)) {
       counts = &own->counts();
@@ -79,6 +83,12 @@ class ReadSet {
     load(keys::group(shard_, group));
     load(keys::group_marks(shard_, group));
     return find<state::MemberCounts>(keys::member_counts(shard_, group, user));
+  }
+
+  void add_all_counts(const ConversationId& id, const log::Send& send) {
+    const auto* group = find<state::Group>(keys::group(shard_, id));
+    if (group == nullptr || !mentions_everyone(levels::newest, *group, send)) return;
+    for (const UserId user : member_users(*group)) load(keys::member_counts(shard_, id, user));
   }
 
   // The unread count after `seq` comes from that event, unless the header determines it (counts.cc).

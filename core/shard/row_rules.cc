@@ -111,6 +111,7 @@ void check(const state::Group& group) {
   CHASQUI_ASSERT(users.size() <= bounds::group_members_max, "one more is not taken");
   CHASQUI_ASSERT(owners == (users.empty() ? 0 : 1), "a group has one owner; one that is deleted has nobody");
   CHASQUI_ASSERT(is_ascending(group.banned()), "banned users are ascending");
+  CHASQUI_ASSERT(group.permissions().mention_everyone() <= client::OWNER, "the owner may mention everyone");
   const auto is_member = [&](std::uint64_t user) { return std::ranges::binary_search(users, user); };
   CHASQUI_ASSERT(std::ranges::none_of(group.banned(), is_member), "who is banned is no member");
   CHASQUI_ASSERT(std::ranges::none_of(group.requests(), is_member), "who is a member does not wait to be let in");

@@ -51,6 +51,8 @@ constexpr auto fixed_limits = std::to_array<FixedLimit>({
     {"Edits per message", bounds::edits_per_message_max, "edits"},
     {"Pinned messages per conversation", bounds::pins_max, "messages"},
     {"Mentions per message", bounds::mentions_max, "users"},
+    {"Members of one group mentioned by @everyone in a burst", bounds::everyone_members_burst, "members"},
+    {"Members of one group mentioned by @everyone per second", bounds::everyone_members_per_s, "members"},
     {"Unread mentions counted per member", bounds::mentions_unread_kept, "mentions"},
     {"Reaction", bounds::reaction_bytes_max, "bytes"},
     {"Sealed reaction", bounds::sealed_reaction_bytes_max, "bytes"},

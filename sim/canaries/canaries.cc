@@ -456,6 +456,7 @@ constexpr Canary all_canaries[] = {
     {251, "withdrawn_invitation_works", "a user can join a group by an invitation that was withdrawn", {}, ""},
     {252, "removal_leaves_grants", "the invitations and links of a removed member still admit users", {}, ""},
     {253, "ended_invitation_shown", "devices still show an invitation that has ended", {32}, ""},
+    {254, "everyone_uncounted", "a mention of everyone counts for no member", {17, 35}, ""},
     {270, "best_shard_counts", "the recovery point is that of the most advanced shard", {54}, "archive", true},
     {271, "holes_unnoticed", "the recovery point passes over a hole in the archive", {54}, "archive", true},
     {272, "snapshot_moves_tail", "the archive skips the entries just before a new snapshot", {54}, "archive"},

@@ -134,6 +134,7 @@ void Restores::check_group(const Key& key) {
   const state::GroupPermissions& now = restored.permissions();
   const state::GroupPermissions& later = latest.permissions();
   expect(now.send() >= later.send() && now.edit() >= later.edit() && now.add() >= later.add() &&
+             now.mention_everyone() >= later.mention_everyone() &&
              (!now.history_to_newcomers() || later.history_to_newcomers()),
          key.bytes, "a restriction of a group's permissions is undone");
 }

@@ -108,6 +108,7 @@ class Comparison {
     same("device", std::uint64_t{told_.device()}, known.device.value());
     same("number", told_.outbox_seq(), known.number.value());
     same("moderator flag", told_.by_moderator(), known.by_moderator);
+    same("mention of everyone", told_.mentions_everyone(), known.mentions_everyone);
     same("log time", told_.time_ms(), known.time.ms);
     same("end", told_.expires_ms(), known.expires_ms);
     same("kind", static_cast<std::uint32_t>(told_.about().kind()), known.about_kind);

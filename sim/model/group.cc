@@ -254,7 +254,12 @@ void GroupModel::apply(std::uint32_t level, const LoggedSend& send, LogTime now,
       if (change.set_role().role() == client::OWNER) members_.at(user).role = client::ADMIN;
       members_.at(UserId(change.set_role().user())).role = change.set_role().role();
       break;
-    case GroupChange::kSetPermissions: may_ = change.set_permissions(); break;
+    case GroupChange::kSetPermissions:
+      may_ = change.set_permissions();
+      if (level >= 12 && send.everyone_role && *send.everyone_role <= client::OWNER) {
+        everyone_role_ = static_cast<client::GroupRole>(*send.everyone_role);
+      }
+      break;
     case GroupChange::kMute: members_.at(UserId(change.mute().user())).muted_until_ms = change.mute().until_ms(); break;
     case GroupChange::kLiftBan: banned_.erase(UserId(change.lift_ban().user())); break;
     case GroupChange::kCreateLink: grants_.create_link(change.create_link(), issuer); break;
@@ -278,6 +283,7 @@ void GroupModel::apply(std::uint32_t level, const LoggedSend& send, LogTime now,
   requests_.clear();
   grants_.end_all();
   may_.Clear();
+  everyone_role_ = client::MEMBER;
 }
 
 bool GroupModel::sees(UserId user, Seq seq) const {
@@ -373,6 +379,8 @@ std::string GroupModel::difference(const state::Group& row) const {
            one.second.muted_until_ms == other.second.muted_until_ms;
   };
   if (!std::equal(members.begin(), members.end(), members_.begin(), members_.end(), is_alike)) return "its members";
+  if (row.permissions().mention_everyone() != static_cast<std::uint32_t>(everyone_role_))
+    return "who may mention everyone";
   if (!are(row.banned(), banned_)) return "who is banned";
   if (!are(row.requests(), requests_)) return "who asks to be let in";
   return grants_.difference(row);

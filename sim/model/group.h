@@ -31,6 +31,9 @@ class GroupModel {
                                       const client::GroupChange& change) const;
   [[nodiscard]] std::uint32_t refuses_message(UserId user, LogTime now, const LoggedSend& send) const;
   [[nodiscard]] bool is_admin(UserId user) const;
+  [[nodiscard]] bool may_mention_everyone(UserId user) const {
+    return is_member(user) && members_.at(user).role >= everyone_role_;
+  }
   // By a link that asks for approval: the request stands.
   [[nodiscard]] bool must_be_let_in(UserId user, LogTime now, const client::GroupChange& change) const;
   void ask(UserId user);
@@ -88,6 +91,7 @@ class GroupModel {
   GroupGrantsModel grants_;
   std::set<Seq> withdrawals_;
   client::GroupPermissions may_;
+  client::GroupRole everyone_role_ = client::MEMBER;
 };
 
 }  // namespace chasqui::sim

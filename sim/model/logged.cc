@@ -33,6 +33,8 @@ LoggedSend decode_send(const ConversationId& conversation, const log::Send& send
   logged.known = Seq(send.known_seq());
   logged.lasts_ms = send.change_lasts_ms();
   for (const std::uint64_t user : send.mentions()) logged.mentions.emplace_back(user);
+  logged.mentions_everyone = send.mentions_everyone();
+  if (send.has_everyone_role()) logged.everyone_role = send.everyone_role();
   logged.blobs.assign(send.blobs().begin(), send.blobs().end());
   if (send.has_recipient()) logged.recipient = {send.recipient().stance(), send.recipient().version()};
   for (const std::uint64_t user : send.not_added()) logged.not_added.insert(UserId(user));

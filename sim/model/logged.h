@@ -44,6 +44,8 @@ struct LoggedSend {
   std::vector<std::string> blobs = {};                   // hashes of those that it names
   std::optional<log::SendKey> key = std::nullopt;        // instead of device and number
   std::string text = {};                                 // only of a send with a key
+  bool mentions_everyone = false;
+  std::optional<std::uint32_t> everyone_role = std::nullopt;
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;

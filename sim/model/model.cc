@@ -69,6 +69,12 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
   event.mentions = send.mentions;
   if (const GroupModel* named_in = group(send.conversation)) {
     std::erase_if(event.mentions, [named_in](UserId user) { return !named_in->is_member(user); });
+    event.mentions_everyone =
+        level_ >= 12 && send.mentions_everyone && is_message(event) && named_in->may_mention_everyone(send.sender);
+    if (event.mentions_everyone) {
+      event.mentions = named_in->who_knew();
+      std::erase_if(event.mentions, [named_in](UserId user) { return !named_in->is_member(user); });
+    }
   }
   if (level_ >= 3) event.blobs = send.blobs;
   if (!send.conversation.is_group()) event.withheld = is_withheld(conversation, send);

@@ -59,6 +59,7 @@ class Model {
     std::string text = {};       // only of an event that was sent with a key
     bool by_moderator = false;
     bool sets_timer = false;
+    bool mentions_everyone = false;  // `mentions` then has all members
   };
   struct Answer {
     client::Code code{};  // OK: it is the event `seq`

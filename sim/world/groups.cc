@@ -231,6 +231,8 @@ void Groups::send_change(Device& device, const ConversationId& group, client::Gr
   if (change.mute().until_ms() != 0) {
     payload.set_lasts_ms(static_cast<std::uint64_t>(change.mute().until_ms() - device.now(now()).wall.ms));
   }
+  // The drawn role for `edit` serves as a second random role.
+  if (change.has_set_permissions()) payload.set_everyone_role(change.set_permissions().edit());
   *payload.mutable_change() = std::move(change);
   const auto number = device.client->send_payload(device.now(now()), group, std::move(payload), outputs);
   if (number.ok()) {

@@ -108,6 +108,7 @@ void Talk::name_somebody(const Device& device, const ConversationId& conversatio
   if (plan_.knobs.names != 0 && is_said && chance_ppm(another(bits, 10), 100'000)) {
     absl::StrAppend(payload.mutable_text(), " @Person.", below(another(bits, 11), world_.people.size() + 1), ".");
   }
+  payload.set_mentions_everyone(conversation.is_group() && chance_ppm(another(bits, 13), 50'000));
   std::set<std::uint64_t> named(payload.mentions().begin(), payload.mentions().end());
   const auto heard = device.heard.find(conversation);
   const bool answers_it = payload.about().kind() == About::REPLY && heard != device.heard.end() &&

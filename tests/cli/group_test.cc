@@ -85,6 +85,20 @@ TEST_F(Group, a_stranger_learns_nothing) {
   }
 }
 
+TEST_F(Group, a_member_mentions_everyone_until_an_admin_restricts_it) {
+  for (const char* who : {"ana", "beto"}) register_user(who);
+  const std::string id = id_of(group("ana", {"create", "Club", "beto"}));
+  const auto mentions_everyone = [&] {
+    EXPECT_EQ(chasqui("beto", {"send", id, "@everyone lunch"}).exit_code, 0);
+    const auto events = objects(chasqui("ana", {"history", id, "--json"}).out);
+    return !events.empty() && events.back().contains("mentions_everyone");
+  };
+  EXPECT_TRUE(mentions_everyone());
+  group("ana", {"permissions", id, "--mention-everyone", "admin"});
+  EXPECT_EQ(group("beto", {"show", id}).at("permissions").at("mention_everyone").as_string(), "admin");
+  EXPECT_FALSE(mentions_everyone());
+}
+
 TEST_F(Group, admins_links_bans_and_the_owner_s_succession) {
   for (const char* who : {"ana", "beto", "carla", "dora"}) register_user(who);
   const std::string id = id_of(group("ana", {"create", "Club", "beto"}));

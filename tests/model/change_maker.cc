@@ -127,6 +127,7 @@ void put_change(const GroupChange& change, const Numbers& draw, log::Send& body)
   body.clear_payload();
   body.set_change(draw[5] % 32 == 31 ? "\xff" : change.SerializeAsString());
   if (draw[4] % 4 == 3) body.set_change_lasts_ms(draw[3] * 100'000);
+  if (draw[4] % 2 == 0) body.set_everyone_role(draw[3] % 4);
   for (std::uint64_t user = 1; user <= people + 1; ++user) {
     const bool exists = user <= people;
     const bool may_be_added = draw[5] % 4 != 3 || (draw[3] >> user & 1) == 0;

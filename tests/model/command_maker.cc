@@ -196,6 +196,7 @@ void CommandMaker::say_something(const ConversationId& conversation, const Numbe
   for (std::uint64_t named = 1; named <= people; ++named) {
     if (draw[6] / 4 % 4 == 3 && (draw[7] >> named & 1) == 1) body.add_mentions(named);
   }
+  body.set_mentions_everyone(draw[6] / 16 % 4 == 3);
   for (std::uint32_t i = 0; draw[5] / 4 % 4 == 3 && i < 1 + draw[2] % 2; ++i)
     body.add_blobs(any_blob(draw[3] + i * draw[4]));
   if (body.key().by_moderator()) body.clear_blobs();  // the server writes that payload itself

@@ -135,7 +135,8 @@ class Run {
     for (const std::uint64_t user : call_.name().users()) {
       if (users.size() < bounds::mentions_max) users.emplace_back(user);
     }
-    client_.name(now_, id, OutboxSeq(call_.name().message().outbox_seq()), users, out_);
+    client_.name(now_, id, OutboxSeq(call_.name().message().outbox_seq()), users, out_,
+                 call_.name().everyone_is_member());
     return absl::OkStatus();
   }
   absl::Status hide(const ConversationId& id) {

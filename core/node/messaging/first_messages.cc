@@ -266,6 +266,7 @@ void Sends::fail_gated(Now now, Shard& shard, const Gated::Key& key, const Outco
 void Sends::check_invariants(const Shard& shard) const {
   const Leading& leading = *shard.leading;
   sends_.check_invariants();
+  everyone_.check_invariants();
   std::size_t waiting = 0;
   for (const auto& [key, gated] : leading.gated) {
     waiting += gated.sends.size();

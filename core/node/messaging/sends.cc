@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/levels.h"
@@ -16,6 +17,7 @@
 #include "core/node/service.h"
 #include "core/shard/blobs.h"
 #include "core/shard/direct.h"
+#include "core/shard/everyone.h"
 #include "core/shard/group.h"
 #include "core/shard/sender_row.h"
 
@@ -47,6 +49,9 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   if (content.ok() && entry.blobs_size() > 0 && shard.machine.level() < levels::blobs) {
     content = absl::FailedPreconditionError(shard::no_files_yet);
   }
+  if (content.ok() && entry.has_everyone_role() && shard.machine.level() < levels::organizations) {
+    content = absl::UnimplementedError("the feature level is too low");  // refusal_words() explains it to the sender
+  }
   if (entry.change().empty() && content.ok()) entry.set_payload(send.payload());
   if (!content.ok()) {
     // Its number is taken all the same, so that those behind it go on; a retry hears the same.
@@ -57,6 +62,7 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   auto proceed = [this, &shard, request, sent = std::move(sent)](Now then, log::Command& ready, Outputs& more) mutable {
     if (!shard.led()) return node_.respond(then, sent.asker, moved_from(router_, shard.id), more);
     if (!takes_turn(then, shard, sent.conversation, *request, more)) return;
+    if (ready.send().mentions_everyone()) limit_everyone(then, shard, sent.conversation, *ready.mutable_send());
     send_gated(then, shard, std::move(ready), std::move(sent), request->deadline, more);
   };
   node_.prefetcher().when_cached(now, shard, std::move(command), std::move(proceed), out);
@@ -94,6 +100,15 @@ bool Sends::takes_turn(Now now, Shard& shard, const ConversationId& conversation
       absl::StrCat("too many messages in this conversation: the limit is ", second_ns / rate.token_ns, " per second"),
       out, bucket.wait_ms(now.mono, rate));
   return false;
+}
+
+void Sends::limit_everyone(Now now, Shard& shard, const ConversationId& conversation, log::Send& send) {
+  const state::Group* group = conversation.is_group() ? shard.machine.group(conversation) : nullptr;
+  // A sender who may not mention everyone must not use up the mentions of those who may.
+  const bool is_allowed = group != nullptr && shard::mentions_everyone(shard.machine.level(), *group, send);
+  const auto rate = gateway::Rate::per_second(bounds::everyone_members_burst, bounds::everyone_members_per_s);
+  send.set_mentions_everyone(
+      is_allowed && everyone_.at(conversation).take(now.mono, rate, static_cast<std::uint64_t>(group->members_size())));
 }
 
 bool Sends::propose(Now now, Shard& shard, const log::Command& command, Sent sent, MonoTime deadline, Outputs& out) {

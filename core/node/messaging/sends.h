@@ -25,7 +25,7 @@ class Shards;
 class Sends {
  public:
   Sends(Shards& shards, const router::Router& router, Service& node, std::size_t rate_entries_max)
-      : shards_(shards), router_(router), node_(node), sends_(rate_entries_max) {}
+      : shards_(shards), router_(router), node_(node), sends_(rate_entries_max), everyone_(rate_entries_max) {}
 
   void send(Now now, Shard& shard, const RequestPtr& request, Outputs& out);
   // It is led here no more: whoever waits is sent elsewhere.
@@ -40,6 +40,8 @@ class Sends {
   // all of its members. False: it has had too many, and that was answered. Counted in memory: a new leader begins with
   // full buckets.
   bool takes_turn(Now now, Shard& shard, const ConversationId& conversation, const ShardRequest& request, Outputs& out);
+  // @everyone writes a row for each member. Over its rate, the mention is removed and the message proceeds.
+  void limit_everyone(Now now, Shard& shard, const ConversationId& conversation, log::Send& send);
   bool propose(Now now, Shard& shard, const log::Command& command, Sent sent, MonoTime deadline, Outputs& out);
   Proposer sender_of(Shard& shard, Sent sent);
 
@@ -63,7 +65,8 @@ class Sends {
   Shards& shards_;
   const router::Router& router_;
   Service& node_;
-  gateway::BucketTable<ConversationId> sends_;  // into conversations of shards led here
+  gateway::BucketTable<ConversationId> sends_;     // into conversations of shards led here
+  gateway::BucketTable<ConversationId> everyone_;  // one token for each mentioned member
   CountedSends counted_;
   std::uint64_t last_gate_round_ = 0;
 };

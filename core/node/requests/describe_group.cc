@@ -1,5 +1,6 @@
 // How a group stands, for its members; who may come, who may not and who was there, for its admins.
 #include "core/base/keys.h"
+#include "core/base/levels.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/group.h"
 #include "core/shard/receipts.h"
@@ -35,7 +36,7 @@ void describe_group(Service& node, Now now, Shard& shard, const RequestPtr& requ
       now, shard, request->asker,
       {RangeRead::row(keys::header(shard.id, *conversation)), RangeRead::row(keys::group(shard.id, *conversation)),
        RangeRead::row(keys::group_marks(shard.id, *conversation)), formers},
-      [&node, request, id = *conversation](Now then, ReadDone& done, Outputs& outputs) {
+      [&node, request, id = *conversation, level = shard.machine.level()](Now then, ReadDone& done, Outputs& outputs) {
         const auto header = parsed<state::Header>(done, 0);
         const auto group = parsed<state::Group>(done, 1);
         const state::GroupMarks marks = parsed<state::GroupMarks>(done, 2).value_or(state::GroupMarks());
@@ -57,6 +58,8 @@ void describe_group(Service& node, Now now, Shard& shard, const RequestPtr& requ
         told.mutable_permissions()->set_edit(static_cast<client::GroupRole>(may.edit()));
         told.mutable_permissions()->set_add(static_cast<client::GroupRole>(may.add()));
         told.mutable_permissions()->set_history_to_newcomers(may.history_to_newcomers());
+        if (level >= levels::organizations)
+          told.set_everyone_role(static_cast<client::GroupRole>(may.mention_everyone()));
         for (const state::Member& member : group->members()) {
           client::GroupMember& line = *told.add_members();
           const UserId user(member.user());

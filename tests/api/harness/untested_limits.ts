@@ -7,6 +7,7 @@ export const untestedLimits = [
   page_device_burst page_device_refill_ms ephemeral_device_burst ephemeral_device_refill_ms watchers_user_max
   watchers_shard_max ping_interval_ms idle_timeout_ms message_complete_ms control_frame_burst
   control_frame_refill_ms outbox_window sealed_reaction_bytes_max mentions_max forwards_viral pins_max
+  everyone_members_burst everyone_members_per_s
   poll_question_bytes_max poll_options_min poll_options_max poll_option_bytes_max place_name_bytes_max
   contact_name_bytes_max contact_phone_bytes_max preview_bytes_max timer_s_max watched_max watch_ms typing_ms
   marks_asked_max former_listed_max group_picture_bytes group_links_max group_requests_max group_link_secret_bytes

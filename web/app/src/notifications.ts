@@ -56,9 +56,10 @@ async function show(message: Message, alerts: boolean, visible: Notification[]):
     await display(await navigator.serviceWorker.ready, { ...describe(message), tag, seq, timeMs, alerts }, previous);
 }
 
-function isSilenced({ conversation, from, mentions }: Message): boolean {
+function isSilenced({ conversation, from, mentions, mentionsEveryone }: Message): boolean {
   const { account, settings } = conversation;
-  if (settings.isMuted && !(settings.allowsMentions && mentions.includes(account.me.id))) return true;
+  const isMentioned = mentionsEveryone || mentions.includes(account.me.id);
+  if (settings.isMuted && !(settings.allowsMentions && isMentioned)) return true;
   return conversation.isRequest || account.conversations.some((one) => one.isBlocked && one.other?.id === from.id);
 }
 

@@ -158,6 +158,13 @@ void describe('push', { concurrency: 6 }, () => {
     assert.deepEqual(await ana.allPushed(), [mention]);
   });
 
+  test('a_mention_of_everyone_passes_a_mute_that_allows_mentions', async () => {
+    const ana = await Recipient.create();
+    await ana.changeChat(ana.group, { mute_for_s: 3_600, allows_mentions: true });
+    for (const text of ['before', '@everyone on stage', 'after']) await ana.group.send(text).until('accepted');
+    assert.deepEqual(await ana.allPushed(), ['@everyone on stage']);
+  });
+
   test('a_blocked_user_notifies_neither_directly_nor_in_a_group', async () => {
     const ana = await Recipient.create();
     await (await ana.account.conversation('beto')).block();

@@ -237,7 +237,8 @@ export class Device implements Operations, Holder {
       : undefined;
     const users = await this.#names.named(places, members, mentionsMax);
     this.#outgoing.addMentions({ conversation, outboxSeq: Number(message.outboxSeq) }, users);
-    this.#transport.tell({ case: 'name', value: { message, users } });
+    const everyoneIsMember = this.#names.isEveryoneAmong(places, users);
+    this.#transport.tell({ case: 'name', value: { message, users, everyoneIsMember } });
   }
 
   // ------------------------------------------------------------------------------------------------------- operations

@@ -40,6 +40,7 @@ export interface GroupInfo {
   description: string;
   members: { person: Person; role: Role; mutedUntil?: Date }[];
   permissions: Permissions;
+  everyoneRole?: Role; // the least role that may mention @everyone; missing if the server does not support it
   // For admins alone; empty to others.
   requests: Person[]; // who wait to be let in
   invited: Person[];
@@ -152,6 +153,7 @@ export class Group extends Conversation {
         ...(Number(mutedUntilMs) > Date.now() ? { mutedUntil: new Date(Number(mutedUntilMs)) } : {}),
       })),
       permissions: permissionsOf(group.permissions),
+      ...(group.everyoneRole === undefined ? {} : { everyoneRole: roleName(group.everyoneRole) }),
       requests: group.requests.map((user) => this.person(user)),
       invited: group.invited.map((user) => this.person(user)),
       invitations: group.invited.map((user) => {
@@ -195,6 +197,16 @@ export class Group extends Conversation {
   async setPermissions(what: Partial<Permissions>): Promise<void> {
     const now = permissionsOf((await this.describe()).permissions);
     await this.change({ case: 'setPermissions', value: permissionsMessage(now, what) });
+  }
+  // Sets the least role that may mention @everyone. The messages of other members arrive without that mention.
+  async setEveryoneRole(role: Role): Promise<void> {
+    this.forget();
+    const { permissions, everyoneRole } = await this.describe();
+    if (everyoneRole === undefined)
+      throw new ChasquiError('UNIMPLEMENTED', 'this server does not support @everyone yet: upgrade all of its nodes');
+    const value = create(GroupChangeSchema, { what: { case: 'setPermissions', value: permissions ?? {} } });
+    await this.say(create(PayloadSchema, { content: { case: 'change', value }, everyoneRole: roles[role] }));
+    this.forget();
   }
   // 0: they may write again.
   async mute(handle: string, seconds: number): Promise<void> {

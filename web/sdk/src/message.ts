@@ -72,6 +72,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   #isErased = false;
   #hasExpired = false;
   #withdrawsInvitation = false;
+  #mentionsEveryone = false;
   #expires: Date | undefined;
   outboxSeq: number | undefined; // internal
   storing: Promise<void> | undefined; // internal: settles when a message from this run has been written to the store
@@ -143,6 +144,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     message.#isErased = event.erasedBy !== 0n;
     message.#hasExpired = event.expired;
     message.#withdrawsInvitation = event.withdrawsInvitation;
+    message.#mentionsEveryone = event.mentionsEveryone;
     if (event.expiresMs !== 0n) message.#expires = new Date(Number(event.expiresMs));
     return message;
   }
@@ -151,12 +153,16 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     this.#payload = fromBinary(PayloadSchema, payload);
   }
   // Takes what a later copy of the message's event adds: its time, its erasure, or the hashes of its files.
-  complete({ body, erasedBy, expired, timeMs, withdrawsInvitation }: Event): void {
+  complete({ body, erasedBy, expired, timeMs, withdrawsInvitation, mentionsEveryone }: Event): void {
     if (!this.#hasServerTime) this.#setTime(Number(timeMs));
     this.#isErased ||= erasedBy !== 0n;
     this.#hasExpired ||= expired;
     if (withdrawsInvitation && !this.#withdrawsInvitation) {
       this.#withdrawsInvitation = true;
+      this.changed();
+    }
+    if (mentionsEveryone && !this.#mentionsEveryone) {
+      this.#mentionsEveryone = true;
       this.changed();
     }
     if (this.#payload.content.case !== 'files' || body.case !== 'payload') return;
@@ -286,6 +292,10 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   // Whom it names: their ids.
   get mentions(): string[] {
     return this.payloadNow.mentions.map(String);
+  }
+  // True if the server has counted it as a mention of all members of the group.
+  get mentionsEveryone(): boolean {
+    return this.#mentionsEveryone;
   }
   get reactions(): { from: Person; text: string }[] {
     return this.#remarks.reactions.map(([user, text]) => ({ from: this.#host.person(user), text }));

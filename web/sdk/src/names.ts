@@ -183,6 +183,12 @@ export class Names {
     }
     return [...found];
   }
+  // True if the text has "@everyone", but only as the handle of one of `users`.
+  isEveryoneAmong(places: { handles: string[] }[], users: bigint[]): boolean {
+    const isNamed = (handle: string): boolean => users.includes(this.#users.get(handle) ?? 0n);
+    const candidates = places.filter(({ handles }) => handles.includes('everyone'));
+    return candidates.length > 0 && candidates.every(({ handles }) => handles.some(isNamed));
+  }
   #mayLookUp(handle: string): boolean {
     const now = Date.now();
     if (now - (this.#nobodies.get(handle) ?? 0) < nobodyFreshMs) return false;

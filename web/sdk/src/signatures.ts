@@ -224,6 +224,7 @@ export const groupMethods = {
     edit: { changes: object({}, { title: string, description: string, picture: blob }) },
     setRole: { handle: string, role },
     setPermissions: { permissions },
+    setEveryoneRole: { role },
     mute: { handle: string, seconds: measure },
     answer: { handle: string, isAdmitted: boolean },
     createLink: { options: optional(settings({ asksApproval: boolean, lastsSeconds: measure, usesMax: uint32 })) },

@@ -173,6 +173,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         edit: [{ title: 'x', description: 'x', picture: new Blob(['x']) }],
         setRole: ['bot', 'admin'],
         setPermissions: [permissions],
+        setEveryoneRole: ['admin'],
         mute: ['bot', 1],
         answer: ['bot', true],
         createLink: [{ asksApproval: true, lastsSeconds: 1, usesMax: 1 }],

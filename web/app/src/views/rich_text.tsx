@@ -26,6 +26,7 @@ class Renderer {
     private charactersLeft: number,
     private readonly words: string,
     private readonly hasMentions: boolean,
+    private readonly mentionsEveryone: boolean,
   ) {}
 
   blocks(blocks: Block[]): ComponentChild[] {
@@ -56,15 +57,21 @@ class Renderer {
   }
   // Links are found before truncation, so that a link that is cut off still leads to its full address.
   #linked(text: string): ComponentChild[] {
-    const spans = findSpans(text, this.hasMentions).slice(0, linksMax - this.#links);
+    const spans = findSpans(text, this.hasMentions || this.mentionsEveryone)
+      .filter((span) => 'href' in span || this.hasMentions || span.handle === 'everyone')
+      .slice(0, linksMax - this.#links);
     this.#links += spans.length;
     let end = 0;
     const pieces = this.#each(spans, (span) => {
       const before = this.#text(text.slice(end, span.start));
       end = span.end;
-      return [...before, this.#hasRoom() && link(span, this.#text(text.slice(span.start, end)))];
+      return [...before, this.#hasRoom() && this.#link(span, this.#text(text.slice(span.start, end)))];
     });
     return [...pieces, ...this.#text(text.slice(end))];
+  }
+  #link(span: Span, label: ComponentChild[]): JSX.Element {
+    const isEveryone = this.mentionsEveryone && 'handle' in span && span.handle === 'everyone';
+    return isEveryone ? <strong>{label}</strong> : link(span, label);
   }
   #text(text: string): ComponentChild[] {
     if (text === '' || !this.#hasRoom()) return [];
@@ -94,14 +101,15 @@ export function RichText({ text, message }: { text: string; message: Message }):
   const [isExpanded, setExpanded] = useState(text.length <= shownAtOnce * 1.2);
   watch(message); // An own message gets its mentions when it is accepted.
   const hasMentions = message.mentions.length > 0;
+  const { mentionsEveryone } = message;
   const { content, isParagraph, isTruncated } = useMemo(() => {
     const isWhole = isExpanded || (words !== '' && (matchRanges(text, words)[0]?.end ?? 0) > shownAtOnce);
-    const renderer = new Renderer(isWhole ? Infinity : shownAtOnce, words, hasMentions);
+    const renderer = new Renderer(isWhole ? Infinity : shownAtOnce, words, hasMentions, mentionsEveryone);
     const blocks = parseBlocks(text);
     const isParagraph = blocks.every(({ tag }) => tag === 'p');
     const content = isParagraph ? renderer.inline(blocks.flatMap(nodesOf)) : renderer.blocks(blocks);
     return { content, isParagraph, isTruncated: renderer.isTruncated };
-  }, [text, words, isExpanded, hasMentions]);
+  }, [text, words, isExpanded, hasMentions, mentionsEveryone]);
   const more = isTruncated && (
     <button type="button" class="more-text" onClick={() => setExpanded(true)}>
       {texts.value.readOn}
