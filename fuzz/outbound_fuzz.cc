@@ -1,5 +1,6 @@
-// Reads the input as a Slack webhook body, and as four lines: a JWKS document, and an ID token's header, claims and
-// signature. The first two lines also serve as the keys of a push subscription.
+// Reads the input as gzip data, as JSON to repair, as Slack's markup, as a Slack webhook body, and as four lines: a
+// JWKS document, and an ID token's header, claims and signature. The first two lines also serve as the keys of a push
+// subscription.
 #include <boost/json/serialize.hpp>
 #include <cstddef>
 #include <cstdint>
@@ -12,16 +13,32 @@
 #include "core/base/check.h"
 #include "core/base/percent_encoding.h"
 #include "runtime/outbound/encoding.h"
+#include "runtime/outbound/hook_body.h"
 #include "runtime/outbound/id_token.h"
+#include "runtime/outbound/json_syntax.h"
 #include "runtime/outbound/push_encryption.h"
+#include "runtime/outbound/slack_markup.h"
 #include "runtime/outbound/slack_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   namespace outbound = chasqui::outbound;
   const std::string bytes(data, data + size);
   CHASQUI_ASSERT(outbound::form_unescape(chasqui::percent_encode(bytes)) == bytes, "form encoding is reversible");
+  if (const auto plain = outbound::gunzip(bytes, 20'000); plain.ok()) {
+    CHASQUI_ASSERT(plain->size() <= 20'000, "decompression is bounded");
+  }
+  const auto repaired = outbound::repair_json(bytes);
+  CHASQUI_ASSERT(!repaired.ok() || outbound::check_json_syntax(*repaired).ok(), "a repair leaves no mistake");
+  if (outbound::check_json_syntax(bytes).ok()) {
+    CHASQUI_ASSERT(repaired.ok() && outbound::parse_object(*repaired) == outbound::parse_object(bytes),
+                   "a repair does not change the meaning of valid JSON");
+  }
+  outbound::SlackLine line;
+  line.add_markup(bytes);
+  line.add_text(outbound::colour_emoji(bytes));
+  CHASQUI_ASSERT(line.str().size() <= 8 * size, "markup is not inflated");
   if (const auto plain = outbound::slack_text(bytes); plain.ok()) {
-    CHASQUI_ASSERT(!plain->empty() && plain->size() <= 2 * size, "the text is neither empty nor inflated");
+    CHASQUI_ASSERT(!plain->empty() && plain->size() <= 24 * size, "the text is neither empty nor inflated");
     const boost::json::object wrapped{{"text", *plain}};
     CHASQUI_ASSERT(outbound::parse_object(boost::json::serialize(wrapped)), "the text is valid UTF-8");
   }

@@ -8,6 +8,7 @@
 #include "proto/api.pb.h"
 #include "runtime/auth/common_passwords.h"
 #include "runtime/auth/password_forms.h"
+#include "runtime/outbound/hook_body.h"
 
 namespace chasqui {
 namespace {
@@ -39,6 +40,11 @@ void RequestBody::wipe() {
 }
 
 absl::StatusOr<std::shared_ptr<const google::protobuf::Message>> RequestBody::parse() {
+  if (route_.access == api::Access::Hook && outbound::is_gzip(body_)) {
+    absl::StatusOr<std::string> plain = outbound::gunzip(body_, limits_.api_body_bytes_max);
+    if (!plain.ok()) return plain.status();
+    body_ = *std::move(plain);
+  }
   auto message = api::parse_request(route_, target_, body_, &passwords_);
   wipe();
   if (!message.ok()) return message.status();

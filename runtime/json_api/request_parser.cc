@@ -11,9 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "core/base/text.h"
-#include "core/gateway/content.h"
+#include "proto/api.pb.h"
 #include "runtime/json_api/json_codec.h"
 #include "runtime/outbound/encoding.h"
+#include "runtime/outbound/json_syntax.h"
 #include "runtime/outbound/slack_message.h"
 
 namespace chasqui::api {
@@ -112,10 +113,11 @@ absl::Status read_json(const Route& route, std::string_view body, Message& messa
   parser.reset(is_secret ? boost::json::storage_ptr(&wiped) : boost::json::storage_ptr(&plain));
   boost::json::error_code error;
   parser.write(body.data(), body.size(), error);
-  if (error && !gateway::is_utf8(body)) return absl::InvalidArgumentError("the body is not UTF-8: save it as UTF-8");
-  if (error)
-    return absl::InvalidArgumentError(
-        absl::StrCat("the body is not JSON (", error.message(), "): check its quotes, and write line breaks as \\n"));
+  if (error) {
+    const absl::Status syntax = outbound::check_json_syntax(body);
+    if (!syntax.ok()) return absl::InvalidArgumentError(absl::StrCat("the body is not JSON at ", syntax.message()));
+    return absl::InvalidArgumentError(absl::StrCat("the body's JSON cannot be read: ", error.message()));
+  }
   boost::json::value value = parser.release();
   if (!value.is_object()) return absl::InvalidArgumentError("the body must be a JSON object");
   boost::json::object& object = value.get_object();
@@ -127,8 +129,11 @@ absl::Status read_json(const Route& route, std::string_view body, Message& messa
 }
 
 absl::Status read_slack_body(std::string_view body, Message& message) {
-  const absl::StatusOr<std::string> converted = outbound::slack_text(body);
-  return converted.ok() ? set_from_text("text", *converted, message) : converted.status();
+  bool mentions_everyone = false;
+  const absl::StatusOr<std::string> converted = outbound::slack_text(body, &mentions_everyone);
+  if (!converted.ok()) return converted.status();
+  if (mentions_everyone) dynamic_cast<HookRequest&>(message).set_mentions_everyone(true);
+  return set_from_text("text", *converted, message);
 }
 
 }  // namespace

@@ -5,18 +5,18 @@
 #include <charconv>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "core/base/text.h"
+#include "runtime/outbound/emoji_codes.h"
 #include "runtime/outbound/encoding.h"
+#include "runtime/outbound/hook_body.h"
+#include "runtime/outbound/slack_markup.h"
 
 namespace chasqui::outbound {
 namespace {
 
-// Bounds the work that a request causes before its token is checked.
+// Bounds the work that one request causes.
 constexpr std::size_t kJsonValuesMax = 10'000;
 
 std::size_t count_values(const json::value& value) {
@@ -30,54 +30,9 @@ std::size_t count_values(const json::value& value) {
 }
 
 std::string link_text(const std::string& label, const std::string& url) {
-  if (label.empty() || label == url) return url;
-  return url.empty() ? label : absl::StrCat(label, " (", url, ")");
-}
-
-// Renders the inside of <...>. Returns nullopt for ordinary text, because many senders do not escape "a < b".
-std::optional<std::string> reference_text(std::string_view inside) {
-  const std::size_t bar = inside.find('|');
-  const std::string target(inside.substr(0, bar));
-  std::string label(bar == std::string_view::npos ? "" : inside.substr(bar + 1));
-  if (target == "!here" || target == "!channel" || target == "!everyone") return absl::StrCat("@", target.substr(1));
-  if (target.starts_with('!') && !label.empty()) return label;  // A date or a user group.
-  if (target.starts_with('@') || target.starts_with('#')) return label.empty() ? target : target.front() + label;
-  const std::string first_word = target.substr(0, target.find(' '));
-  if (absl::StrContains(first_word, "://") || target.starts_with("mailto:")) return link_text(label, target);
-  return std::nullopt;
-}
-
-std::string markup_text(std::string_view markup) {
-  std::string plain;
-  while (!markup.empty()) {
-    // A run ends at the next bracket, so no byte is scanned repeatedly.
-    const std::string_view run = markup.substr(0, markup.find_first_of("<>", 1));
-    markup.remove_prefix(run.size());
-    const bool is_bracketed = run.starts_with('<') && markup.starts_with('>');
-    if (const auto reference = is_bracketed ? reference_text(run.substr(1)) : std::nullopt) {
-      plain += *reference;
-      markup.remove_prefix(1);
-    } else {
-      plain += run;
-    }
-  }
-  return absl::StrReplaceAll(plain, {{"&lt;", "<"}, {"&gt;", ">"}, {"&amp;", "&"}});
-}
-
-// Renders a string, a text object of a block, a number or a boolean.
-std::string value_text(const json::value& value) {
-  if (value.is_string()) return markup_text(value.get_string());
-  if (value.is_double()) {  // Boost.JSON would write 0.5 as 5E-1.
-    std::array<char, 32> digits{};
-    return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), value.get_double()).ptr};
-  }
-  if (value.is_number() || value.is_bool()) return json::serialize(value);
-  const std::string content = string_member(value, "text");
-  return string_member(value, "type") == "plain_text" ? content : markup_text(content);
-}
-
-std::string member_text(const json::value& object, std::string_view name) {
-  return value_text(member(object, name));
+  SlackLine line;
+  line.add_link(label, url);
+  return line.str();
 }
 
 void append_line(std::string& output, const std::string& line) {
@@ -85,100 +40,155 @@ void append_line(std::string& output, const std::string& line) {
   if (!trimmed.empty()) absl::StrAppend(&output, output.empty() ? "" : "\n", trimmed);
 }
 
-std::string rich_text_paragraph(const json::value& paragraph) {
-  std::string line;
-  for (const json::value& part : array_member(paragraph, "elements")) {
-    const std::string type = string_member(part, "type");
-    if (type == "emoji") {
-      absl::StrAppend(&line, ":", string_member(part, "name"), ":");
-    } else if (type == "user" || type == "broadcast") {
-      absl::StrAppend(&line, "@", string_member(part, type == "user" ? "user_id" : "range"));
+// Renders the parts of one message, and notes whether any of them mentions everyone.
+class SlackRenderer {
+ public:
+  std::string message_text(const json::value& message) {
+    std::string output;
+    for (const json::value& block : array_member(message, "blocks")) append_block(output, block);
+    // As in Slack, the text is not shown if there are blocks. Its mention counts all the same.
+    const std::string fallback = member_text(message, "text");
+    if (output.empty()) append_line(output, fallback);
+    for (const json::value& attachment : array_member(message, "attachments")) {
+      append_line(output, attachment_text(attachment));
+    }
+    return output;
+  }
+
+  [[nodiscard]] bool mentions_everyone() const { return mentions_everyone_; }
+
+ private:
+  std::string finish(const SlackLine& line) {
+    mentions_everyone_ = mentions_everyone_ || line.mentions_everyone();
+    return line.str();
+  }
+
+  // Renders a string, a text object of a block, a number or a boolean.
+  std::string value_text(const json::value& value) {
+    if (value.is_double()) {  // Boost.JSON would write 0.5 as 5E-1.
+      std::array<char, 32> digits{};
+      return {digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), value.get_double()).ptr};
+    }
+    if (value.is_number() || value.is_bool()) return json::serialize(value);
+    std::string content = value.is_string() ? std::string(value.get_string()) : string_member(value, "text");
+    const std::string type = string_member(value, "type");
+    if (type == "raw_text") return content;
+    if (type == "plain_text")
+      return member(value, "emoji") == json::value(false) ? content : replace_emoji_codes(content);
+    SlackLine line;
+    line.add_markup(content);
+    return finish(line);
+  }
+
+  std::string member_text(const json::value& object, std::string_view name) { return value_text(member(object, name)); }
+
+  std::string rich_text_paragraph(const json::value& paragraph) {
+    SlackLine line;
+    for (const json::value& part : array_member(paragraph, "elements")) {
+      const std::string type = string_member(part, "type");
+      if (type == "emoji") {
+        line.add_text(replace_emoji_codes(absl::StrCat(":", string_member(part, "name"), ":")));
+      } else if (type == "broadcast") {
+        line.add_everyone();
+      } else if (type == "user") {
+        line.add_text(absl::StrCat("@", string_member(part, "user_id")));
+      } else {
+        line.add_link(string_member(part, "text"), string_member(part, "url"));
+      }
+    }
+    return finish(line);
+  }
+
+  // Cells are not aligned in a code block, because their links would stop working there.
+  void append_table(std::string& output, const json::value& table) {
+    for (const json::value& row : array_member(table, "rows")) {
+      if (!row.is_array()) continue;
+      std::string line;
+      const char* separator = "";
+      for (const json::value& cell : row.get_array()) {
+        std::string content;
+        append_block(content, cell);
+        if (content.empty()) content = cell.is_object() ? member_text(cell, "value") : value_text(cell);
+        absl::StrAppend(&line, separator, absl::StrReplaceAll(content, {{"\n", " "}}));
+        separator = " | ";
+      }
+      append_line(output, line);
+    }
+  }
+
+  // Renders a block or one of its elements. parse_hook_body() bounds the recursion.
+  void append_block(std::string& output, const json::value& block) {
+    const std::string type = string_member(block, "type");
+    if (type == "mrkdwn" || type == "plain_text" || type == "raw_text") {
+      append_line(output, value_text(block));
+    } else if (type == "table") {
+      append_table(output, block);
+    } else if (type == "image") {
+      append_line(output, link_text(string_member(block, "alt_text"), string_member(block, "image_url")));
+    } else if (type == "button") {
+      const std::string url = string_member(block, "url");  // A button without a URL works only in Slack.
+      if (!url.empty()) append_line(output, link_text(member_text(block, "text"), url));
+    } else if (type == "rich_text_list") {
+      for (const json::value& item : array_member(block, "elements")) {
+        append_line(output, absl::StrCat("- ", rich_text_paragraph(item)));
+      }
+    } else if (type.starts_with("rich_text_")) {
+      append_line(output, rich_text_paragraph(block));
     } else {
-      line += link_text(string_member(part, "text"), string_member(part, "url"));
+      append_line(output, member_text(block, "text"));
+      for (const json::value& field : array_member(block, "fields")) append_line(output, value_text(field));
+      for (const json::value& element : array_member(block, "elements")) append_block(output, element);
+      if (const json::value& accessory = member(block, "accessory"); accessory.is_object())
+        append_block(output, accessory);
     }
   }
-  return line;
-}
 
-// Renders a block or one of its elements. parse_object() bounds the recursion.
-void append_block(std::string& output, const json::value& block) {
-  const std::string type = string_member(block, "type");
-  if (type == "mrkdwn" || type == "plain_text") {
-    append_line(output, value_text(block));
-  } else if (type == "image") {
-    append_line(output, link_text(string_member(block, "alt_text"), string_member(block, "image_url")));
-  } else if (type == "button") {
-    const std::string url = string_member(block, "url");  // A button without a URL works only in Slack.
-    if (!url.empty()) append_line(output, link_text(member_text(block, "text"), url));
-  } else if (type == "rich_text_list") {
-    for (const json::value& item : array_member(block, "elements")) {
-      append_line(output, absl::StrCat("- ", rich_text_paragraph(item)));
+  std::string attachment_text(const json::value& attachment) {
+    std::string content;
+    append_line(content, link_text(member_text(attachment, "title"), string_member(attachment, "title_link")));
+    append_line(content, member_text(attachment, "text"));
+    for (const json::value& field : array_member(attachment, "fields")) {
+      const std::string title = member_text(field, "title");
+      const std::string value = member_text(field, "value");
+      append_line(content, absl::StrCat(title, title.empty() || value.empty() ? "" : ": ", value));
     }
-  } else if (type.starts_with("rich_text_")) {
-    append_line(output, rich_text_paragraph(block));
-  } else {
-    append_line(output, member_text(block, "text"));
-    for (const json::value& field : array_member(block, "fields")) append_line(output, value_text(field));
-    for (const json::value& element : array_member(block, "elements")) append_block(output, element);
-    if (const json::value& accessory = member(block, "accessory"); accessory.is_object())
-      append_block(output, accessory);
-  }
-}
+    for (const json::value& block : array_member(attachment, "blocks")) append_block(content, block);
 
-std::string attachment_text(const json::value& attachment) {
-  std::string content;
-  append_line(content, link_text(member_text(attachment, "title"), string_member(attachment, "title_link")));
-  append_line(content, member_text(attachment, "text"));
-  for (const json::value& field : array_member(attachment, "fields")) {
-    const std::string title = member_text(field, "title");
-    const std::string value = member_text(field, "value");
-    append_line(content, absl::StrCat(title, title.empty() || value.empty() ? "" : ": ", value));
+    std::string output;
+    append_line(output, member_text(attachment, "pretext"));
+    if (output.empty() && content.empty()) content = member_text(attachment, "fallback");
+    std::string body;
+    append_line(body, member_text(attachment, "author_name"));
+    append_line(body, content);
+    append_line(body, string_member(attachment, "image_url"));
+    for (const json::value& action : array_member(attachment, "actions")) append_block(body, action);
+    append_line(body, member_text(attachment, "footer"));
+    // The marker of a code block, a quote or a list must stay at the start of its line.
+    const bool starts_block = body.starts_with("```") || body.starts_with('>') || body.starts_with("- ");
+    const std::string_view colour = colour_emoji(string_member(attachment, "color"));
+    append_line(output, absl::StrCat(text(colour), starts_block ? "\n" : " ", body));
+    return output;
   }
-  for (const json::value& block : array_member(attachment, "blocks")) append_block(content, block);
 
-  std::string output;
-  append_line(output, member_text(attachment, "pretext"));
-  if (output.empty() && content.empty()) content = member_text(attachment, "fallback");
-  append_line(output, member_text(attachment, "author_name"));
-  append_line(output, content);
-  append_line(output, string_member(attachment, "image_url"));
-  for (const json::value& action : array_member(attachment, "actions")) append_block(output, action);
-  append_line(output, member_text(attachment, "footer"));
-  return output;
-}
-
-std::optional<json::value> parse_payload(absl::string_view body) {
-  body = absl::StripAsciiWhitespace(absl::StripPrefix(body, "\xEF\xBB\xBF"));
-  // `curl -d 'payload={...}'` does not encode the JSON, so "+" and "&" in it are literal.
-  if (auto unencoded = parse_object(std_view(absl::StripPrefix(body, "payload=")))) return unencoded;
-  for (absl::string_view field : absl::StrSplit(body, '&')) {
-    if (absl::ConsumePrefix(&field, "payload=")) return parse_object(form_unescape(std_view(field)));
-  }
-  return std::nullopt;
-}
+  bool mentions_everyone_ = false;
+};
 
 }  // namespace
 
-absl::StatusOr<std::string> slack_text(std::string_view body) {
-  const auto message = parse_payload(text(body));
-  if (!message) {
-    return absl::InvalidArgumentError(
-        R"(the body is not a JSON object in UTF-8: send {"text": "Hello"}, directly or in the form field "payload")");
-  }
+absl::StatusOr<std::string> slack_text(std::string_view body, bool* mentions_everyone) {
+  const absl::StatusOr<json::value> message = parse_hook_body(body);
+  if (!message.ok()) return message.status();
   if (const std::size_t count = count_values(*message); count > kJsonValuesMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("the message has ", count, " JSON values, but the limit is ", kJsonValuesMax, ": split it"));
   }
-  std::string output;
-  for (const json::value& block : array_member(*message, "blocks")) append_block(output, block);
-  // As in Slack, the text is only a fallback if there are blocks.
-  if (output.empty()) append_line(output, member_text(*message, "text"));
-  for (const json::value& attachment : array_member(*message, "attachments")) {
-    append_line(output, attachment_text(attachment));
-  }
+  SlackRenderer renderer;
+  std::string output = renderer.message_text(*message);
   std::erase(output, '\0');  // A quoted log line can contain one, and the alert must not be refused for it.
   if (output.empty())
     return absl::InvalidArgumentError(R"(the message has no text: set "text", "blocks" or "attachments")");
+  if (mentions_everyone != nullptr)
+    *mentions_everyone = renderer.mentions_everyone() || member(*message, "mentions_everyone") == json::value(true);
   return output;
 }
 

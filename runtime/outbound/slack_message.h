@@ -8,11 +8,12 @@
 
 namespace chasqui::outbound {
 
-// `body` is a JSON object, or a form whose `payload` field holds one. The result has a line for each part of its text,
-// blocks and attachments, with links written as "label (URL)". Other members, such as `channel`, are ignored.
+// hook_body.h lists the formats of `body`. The result has a line for each part of its text, blocks and attachments, and
+// for each row of a table. Other members, such as `channel`, are ignored. `mentions_everyone` is set to whether the
+// message has <!channel>, <!here> or <!everyone>, or a true member of that name.
 //
 // The result is non-empty UTF-8, and can exceed the size limit of a message. Returns INVALID_ARGUMENT if the body is
 // malformed, contains no text or has more than 10,000 JSON values.
-[[nodiscard]] absl::StatusOr<std::string> slack_text(std::string_view body);
+[[nodiscard]] absl::StatusOr<std::string> slack_text(std::string_view body, bool* mentions_everyone = nullptr);
 
 }  // namespace chasqui::outbound

@@ -1,0 +1,113 @@
+#include "runtime/outbound/hook_body.h"
+
+#include <zlib.h>
+#include <array>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
+#include "core/base/text.h"
+#include "runtime/outbound/encoding.h"
+#include "runtime/outbound/json_syntax.h"
+
+namespace chasqui::outbound {
+namespace {
+
+absl::Status no_hook_object() {
+  return absl::InvalidArgumentError(
+      R"(the body has no JSON object: send {"text": "Hello"}, directly or in the form field "payload")");
+}
+
+// `subject` names the text that the position in an error refers to.
+absl::StatusOr<json::value> parse_repaired(absl::string_view source, absl::string_view subject) {
+  source = absl::StripTrailingAsciiWhitespace(absl::StripPrefix(source, "\xEF\xBB\xBF"));
+  if (auto object = parse_object(std_view(source))) return *std::move(object);
+  const absl::StatusOr<std::string> repaired = repair_json(std_view(source));
+  if (!repaired.ok())
+    return absl::InvalidArgumentError(absl::StrCat(subject, " is not JSON at ", repaired.status().message()));
+  if (auto object = parse_object(*repaired)) return *std::move(object);
+  return no_hook_object();
+}
+
+bool names_payload(absl::string_view headers) {
+  for (absl::string_view parameter : absl::StrSplit(headers, absl::ByAnyChar(";\n"))) {
+    parameter = absl::StripAsciiWhitespace(parameter);
+    if (parameter == R"(name="payload")" || parameter == "name=payload") return true;
+  }
+  return false;
+}
+
+// The first line of a multipart body is its boundary (RFC 2046).
+std::optional<absl::string_view> multipart_payload(absl::string_view body) {
+  constexpr std::size_t boundary_line_bytes_max = 72;
+  const absl::string_view boundary = absl::StripTrailingAsciiWhitespace(body.substr(0, body.find('\n')));
+  if (boundary.size() > boundary_line_bytes_max) return std::nullopt;
+  for (const absl::string_view part : absl::StrSplit(body, absl::StrCat("\r\n", boundary))) {
+    const std::size_t headers_end = part.find("\r\n\r\n");
+    if (headers_end != absl::string_view::npos && names_payload(part.substr(0, headers_end)))
+      return part.substr(headers_end + 4);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool is_gzip(std::string_view body) {
+  return body.starts_with("\x1f\x8b");
+}
+
+absl::StatusOr<std::string> gunzip(std::string_view body, std::size_t bytes_max) {
+  constexpr int gzip_window_bits = MAX_WBITS + 16;
+  z_stream stream{};
+  if (inflateInit2_(&stream, gzip_window_bits, ZLIB_VERSION, sizeof stream) != Z_OK)
+    return absl::InvalidArgumentError("the server cannot decompress the body: send it uncompressed");
+  const std::unique_ptr<z_stream, int (*)(z_stream*)> release(&stream, inflateEnd);
+  std::string input(body);  // zlib does not take a pointer to const
+  stream.next_in = writable_bytes(input);
+  stream.avail_in = static_cast<uInt>(input.size());
+  std::string output;
+  std::array<unsigned char, 16'384> chunk{};
+  for (;;) {
+    stream.next_out = chunk.data();
+    stream.avail_out = static_cast<uInt>(chunk.size());
+    int result = inflate(&stream, Z_NO_FLUSH);
+    output.append(chunk.data(), stream.next_out);
+    if (output.size() > bytes_max) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the body exceeds ", bytes_max, " bytes after decompression: send a shorter message"));
+    }
+    if (result == Z_STREAM_END && stream.avail_in == 0) return output;
+    if (result == Z_STREAM_END) result = inflateReset(&stream);  // Another gzip member follows.
+    if (result != Z_OK)
+      return absl::InvalidArgumentError("the gzip body is damaged or incomplete: with curl, pass it by --data-binary");
+  }
+}
+
+absl::StatusOr<json::value> parse_hook_body(std::string_view body) {
+  constexpr char form_field[] = R"(the form field "payload")";
+  const absl::string_view content = absl::StripAsciiWhitespace(absl::StripPrefix(text(body), "\xEF\xBB\xBF"));
+  if (absl::StartsWith(content, "{")) return parse_repaired(text(body), "the body");
+  if (absl::StartsWith(content, "--")) {
+    const std::optional<absl::string_view> payload = multipart_payload(content);
+    if (payload) return parse_repaired(*payload, form_field);
+  }
+  // `curl -d 'payload={...}'` does not encode the JSON, so "+" and "&" in it are literal.
+  absl::StatusOr<json::value> unencoded = no_hook_object();
+  if (absl::string_view rest = content; absl::ConsumePrefix(&rest, "payload="))
+    unencoded = parse_repaired(rest, form_field);
+  if (unencoded.ok()) return unencoded;
+  for (absl::string_view field : absl::StrSplit(content, '&')) {
+    if (!absl::ConsumePrefix(&field, "payload=")) continue;
+    absl::StatusOr<json::value> decoded = parse_repaired(form_unescape(std_view(field)), form_field);
+    if (decoded.ok() || !absl::StartsWith(content, R"(payload={")")) return decoded;
+    break;
+  }
+  return unencoded;
+}
+
+}  // namespace chasqui::outbound
