@@ -38,6 +38,7 @@ std::string user_cell(const json::object& object, const char* name) {
 }
 
 std::string role_cell(const json::object& account) {
+  if (account.contains("application")) return "embedded";
   return flag_at(account, "is_bot") ? "bot" : flag_at(account, "is_admin") ? "admin" : "user";
 }
 
@@ -50,6 +51,7 @@ std::string login_cell(const json::object& account) {
   if (flag_at(account, "has_password")) methods.emplace_back("password");
   if (flag_at(account, "has_totp")) methods.emplace_back("totp");
   if (flag_at(account, "has_sso")) methods.emplace_back("sso");
+  if (account.contains("application")) methods.emplace_back("application");
   if (flag_at(account, "has_admin_token")) methods.emplace_back("admin-token");
   return methods.empty() ? "-" : absl::StrJoin(methods, ",");
 }
@@ -112,6 +114,7 @@ void print_account(const json::object& account, Table& table) {
   add_field(table, "Name:", string_at(account, "name"));
   add_field(table, "ID:", string_at(account, "id"));
   add_field(table, "Role:", role_cell(account));
+  if (account.contains("application")) add_field(table, "Application:", user_cell(account, "application"));
   add_field(table, "Status:", status_cell(account));
   if (!flag_at(account, "is_bot")) add_field(table, "Login:", login_cell(account));
   if (flag_at(account, "has_admin_token")) add_field(table, "Admin token:", "yes");

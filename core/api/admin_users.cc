@@ -9,6 +9,7 @@
 #include "core/client/mentions.h"
 #include "core/gateway/name_text.h"
 #include "core/shard/access.h"
+#include "core/shard/embedded.h"
 
 namespace chasqui::api {
 namespace {
@@ -75,6 +76,7 @@ Task<> describe_devices(Call& call, const StoredAccount& account, Account& out) 
   if (account.row.security().is_bot()) out.set_has_admin_token(false);
   for (const auto& [id, row] : devices) {
     if (shard::is_dead_link(row, account.row, call.now().wall.ms)) continue;
+    if (shard::is_embedded_login(row) && row.expires_ms() <= call.now().wall.ms) continue;
     Device& device = *out.add_devices();
     device.set_id(id);
     device.set_name(row.name());
@@ -86,7 +88,8 @@ Task<> describe_devices(Call& call, const StoredAccount& account, Account& out) 
     if (row.has_issuer()) describe_device_issuer(account, row, *device.mutable_issuer());
     if (shard::is_link(row)) device.set_link_expires_ms(row.link_expires_ms());
     if (!shard::ends_with_issuer(row)) continue;
-    authorities.have_ended(row.issuer()) ? device.set_has_ended(true) : out.set_has_admin_token(true);
+    if (authorities.have_ended(row.issuer())) device.set_has_ended(true);
+    if (!device.has_ended() && shard::has_scope(row, shard::admin_scope)) out.set_has_admin_token(true);
   }
 }
 
@@ -121,7 +124,9 @@ Task<> list_users(Call& call, const ListUsersRequest& request, AccountPage& resp
     co_return;
   }
   const std::string prefix = user_list_prefix(request);
-  const bool by_name = call.policy().directory && !request.has_filter();
+  // The index of names omits embedded accounts.
+  const bool by_name = call.policy().directory && !request.has_filter() &&
+                       !handle_start(request).starts_with(shard::embedded_handle_prefix);
   Task<AccountListing> listing = by_name ? search_accounts(call, request.q(), request.cursor(), request.limit())
                                          : list_accounts(call, prefix, request.cursor(), request.limit());
   const AccountListing page = co_await listing;

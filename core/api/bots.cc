@@ -12,8 +12,10 @@
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
+#include "core/base/levels.h"
 #include "core/gateway/content.h"
 #include "core/shard/access.h"
+#include "core/shard/embedded.h"
 
 namespace chasqui::api {
 namespace {
@@ -57,11 +59,14 @@ Task<> create_token(Call& call, const CreateTokenRequest& request, Token& respon
   const std::set<std::string> scopes(request.scopes().begin(), request.scopes().end());
   if (scopes.empty() || !std::ranges::all_of(scopes, is_scope)) {
     co_await call.invalid(
-        "scopes must list one or more of messages:read, messages:write, groups, files, profiles and admin");
+        "scopes must list one or more of messages:read, messages:write, groups, files, profiles, embed and admin");
   }
   const StoredAccount bot = co_await resolve_user(call, request.user());
   AccountEdit edit(call, bot, "token.create", absl::StrJoin(scopes, " "));
   edit->mutable_add_token()->mutable_scopes()->Add(scopes.begin(), scopes.end());
+  // An older node would not end this token with its issuer.
+  if (shard::has_scope(edit->add_token(), shard::embed_scope) && call.context.level < levels::organizations)
+    co_await call.fail(client::UNAVAILABLE, shard::no_embedding_yet);
   if (shard::ends_with_issuer(edit->add_token()) && bot.id != call.caller.id &&
       edit->actor().authorities_size() >= authorities_max) {
     co_await call.fail(client::FAILED_PRECONDITION,

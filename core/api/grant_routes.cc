@@ -130,6 +130,12 @@ Task<> unsubscribe_device(Call& call, const GrantId& id) {
   co_await call.ask(std::move(query));
 }
 
+// The grant existed a moment ago, so NOT_FOUND means that a repeated query has found it revoked.
+Task<> revoke_own(Call& call, const Query& revocation) {
+  const Result result = co_await call.try_ask(revocation);
+  if (!result.ok() && result.code() != client::NOT_FOUND) co_await call.fail(result.frame.error());
+}
+
 }  // namespace
 
 Task<> list_grants(Call& call, const ListGrantsRequest& request, GrantPage& response) {
@@ -156,11 +162,14 @@ Task<> keep_grant(Call& call, const GrantRequest& request, Grant& response) {
     co_await call.fail(client::PERMISSION_DENIED, "a bot cannot keep a grant: ask a person who is an administrator");
   const GrantId id = co_await parse_grant_id(call, request.id());
   const FoundGrant found = co_await find_grant(call, id);
-  const bool is_admin_token = std::ranges::count(found.grant.description.scopes(), shard::admin_scope) > 0;
+  state::Device token;
+  *token.mutable_scopes() = found.grant.description.scopes();
   if (id.kind == Grant::INVITATION) {
     co_await keep_invitation(call, found);
-  } else if (id.kind == Grant::RESET_LINK || is_admin_token) {
+  } else if (id.kind == Grant::RESET_LINK || shard::ends_with_issuer(token)) {
     co_await keep_account_grant(call, found);
+  } else if (found.grant.description.ends_with_issuer()) {
+    co_await call.fail(client::FAILED_PRECONDITION, "an embedded login cannot be kept: keep its application's token");
   } else {
     co_await call.fail(client::FAILED_PRECONDITION,
                        "this grant does not end with its issuer: it stays valid until you revoke it");
@@ -228,9 +237,15 @@ Task<> revoke_own_grant(Call& call, const GrantRequest& request, Empty&) {
   id.kind == Grant::RESET_LINK ? edit->set_revoke_reset(true) : edit->set_revoke_device(id.device);
   add_access_entry(call, edit.query, id.kind == Grant::RESET_LINK ? "password_reset.revoke" : "device.revoke",
                    call.caller.row.handle(), id.kind == Grant::RESET_LINK ? "" : absl::StrCat("device ", id.device));
-  const Result result = co_await call.try_ask(edit.query);
-  // The device existed a moment ago, so NOT_FOUND means that a repeated query has found it revoked.
-  if (!result.ok() && result.code() != client::NOT_FOUND) co_await call.fail(result.frame.error());
+  co_await revoke_own(call, edit.query);
+}
+
+Task<> log_out(Call& call, const Empty&, Empty&) {
+  const std::uint64_t device = call.requester().device.value();
+  AccountEdit edit(call, call.caller.id);
+  edit->set_revoke_device(static_cast<std::uint32_t>(device));
+  add_access_entry(call, edit.query, "logout", call.caller.row.handle(), absl::StrCat("device ", device));
+  co_await revoke_own(call, edit.query);
 }
 
 }  // namespace chasqui::api

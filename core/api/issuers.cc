@@ -89,7 +89,7 @@ void describe_issuer(const state::Issuer& issuer, Issuer& out) {
 
 void describe_device_issuer(const StoredAccount& account, const state::Device& device, Issuer& out) {
   describe_issuer(device.issuer(), out);
-  if (!device.scopes().empty()) return;
+  if (!device.scopes().empty() || shard::is_embedded_login(device)) return;
   if (out.credential() != Issuer::ADMIN_SOCKET) out.set_handle(account.row.handle());
   out.set_time_ms(device.created_ms());
 }

@@ -7,6 +7,7 @@
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/shard/access.h"
+#include "core/shard/embedded.h"
 #include "core/shard/gates.h"
 #include "core/shard/profile.h"
 #include "core/shard/search_words.h"
@@ -48,6 +49,9 @@ Task<> get_profile(Call& call, const UserRequest& request, Profile& response) {
 }
 
 Task<> search_directory(Call& call, const SearchRequest& request, ProfilePage& response) {
+  if (shard::is_embedded(call.caller.row))
+    co_await call.fail(client::PERMISSION_DENIED,
+                       "an embedded account cannot use the directory: name a user by handle");
   const bool is_enabled = call.policy().directory;
   if (!is_enabled)
     co_await call.fail(client::PERMISSION_DENIED,
@@ -62,7 +66,7 @@ Task<> search_directory(Call& call, const SearchRequest& request, ProfilePage& r
   RowMap rows = co_await get_rows(call, gates);
   for (std::size_t i = 0; i < gates.size(); ++i) {
     const auto& [id, account] = page.accounts[i];
-    if (account.security().is_suspended()) continue;
+    if (account.security().is_suspended() || shard::is_embedded(account)) continue;
     const ConversationId conversation = ConversationId::direct(id, call.caller.id);
     const client::Gate gate = shard::gate_of(decode<state::Index>(rows[gates[i]]), conversation);
     const bool shows_name = id == call.caller.id || shard::shows_profile(account, gate);
@@ -75,7 +79,12 @@ Task<> search_directory(Call& call, const SearchRequest& request, ProfilePage& r
     profile.set_conversation(conversation.str());
     if (shows_name && !account.name().empty()) profile.set_name(account.name());
   }
-  if (!page.next_cursor.empty()) response.set_next_cursor(page.next_cursor);
+  if (page.next_cursor.empty()) co_return;
+  // Embedded accounts may outnumber all others, and a cursor among them would reveal a handle.
+  const std::string position = co_await decode_cursor(call, page.next_cursor);
+  const std::string embedded(shard::embedded_handle_prefix);
+  response.set_next_cursor(position.starts_with(embedded) ? encode_cursor(keys::prefix_end(embedded))
+                                                          : page.next_cursor);
 }
 
 // Once the setting exists, every change to an account updates the index. This job adds the older accounts.

@@ -42,6 +42,7 @@ std::string_view scope_of(Access access) {
     case Access::MessagesWrite: return "messages:write";
     case Access::Groups: return "groups";
     case Access::Profiles: return "profiles";
+    case Access::Embed: return "embed";
     case Access::Hook: return "hook";
     case Access::Admin: return "admin";
     case Access::Anonymous:

@@ -22,6 +22,7 @@ enum class Access : std::uint8_t {
   MessagesWrite,
   Groups,
   Profiles,
+  Embed,    // only a bot token with that scope
   Hook,     // the token of an incoming webhook, which is valid for no other route
   Admin,    // an administrator, a bot token with the admin scope, or the local admin socket
   Operator  // only the local admin socket
@@ -75,6 +76,9 @@ enum class Access : std::uint8_t {
   X(remove_member, "DELETE", "/v1/groups/{conversation}/members/{user}", Groups, RemoveMemberRequest, Accepted, 200,   \
     "Remove a member, withdraw an invitation, or leave the group")                                                     \
   X(get_me, "GET", "/v1/me", AnyToken, Empty, Account, 200, "Get your account")                                        \
+  X(log_out, "POST", "/v1/logout", AnyToken, Empty, Empty, 204, "Revoke the token of this request")                    \
+  X(log_in_embedded, "POST", "/v1/embedded/logins", Embed, EmbeddedLoginRequest, EmbeddedLogin, 201,                   \
+    "Create or find a user by your application's ID, and get a short-lived login")                                     \
   X(edit_profile, "PATCH", "/v1/me", Profiles, EditProfileRequest, Empty, 204, "Change your display name or picture")  \
   X(search_directory, "GET", "/v1/users", Profiles, SearchRequest, ProfilePage, 200, "Search the user directory")      \
   X(get_profile, "GET", "/v1/users/{user}", Profiles, UserRequest, Profile, 200, "Get a user's profile")               \

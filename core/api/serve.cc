@@ -66,7 +66,7 @@ Task<> authenticate(Call& call, const Route& route) {
       if (call.input.part != ApiCall::Part::Body) co_await charge_token(call);
       if (shard::ends_with_issuer(call.token)) {
         const bool is_ended = co_await has_ended(call, call.token.issuer());
-        if (is_ended) co_await call.fail(shard::token_ended());
+        if (is_ended) co_await call.fail(shard::token_ended(call.token));
       }
       if (call.now().wall.ms - call.token.last_seen_ms() > 3'660'000) co_await touch_token(call, proof);
       co_return;
@@ -87,6 +87,8 @@ std::optional<shard::Refused> refuse_access(const Call& call, Access access) {
     return refused;
   if (access == Access::Hook && !is_hook)
     return denied("this token does not belong to an incoming webhook: create one for a bot");
+  if (access == Access::Embed && !call.is_bot())
+    return denied("only an application can log in its users: use a bot token with the embed scope");
   if (access == Access::Operator)
     return denied("this route is available only through the admin socket: run the command on a server");
   if (access == Access::Admin && !call.is_bot() && !call.caller.row.security().is_admin()) {

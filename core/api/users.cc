@@ -204,6 +204,7 @@ void describe_account(const StoredAccount& account, Account& out) {
   out.set_is_admin(security.is_admin());
   out.set_is_bot(security.is_bot());
   out.set_is_suspended(security.is_suspended());
+  if (shard::is_embedded(account.row)) out.mutable_application()->set_id(security.application());
   out.set_has_password(shard::has_password(account.row));
   out.set_has_sso(!security.identity().empty());
   if (security.has_identity_issuer()) describe_issuer(security.identity_issuer(), *out.mutable_sso_linked_by());

@@ -71,7 +71,7 @@
   X(devices_max, 10, 10, "devices",                                                                                    \
     "Devices per user, or tokens and incoming webhooks per bot. At the limit, a login fails with RESOURCE_EXHAUSTED "  \
     "until a device is logged out, and creating a token fails with FAILED_PRECONDITION. The replicated state always "  \
-    "allows 10, whatever value you set.")                                                                              \
+    "allows 10, whatever value you set. An embedded login replaces an older one instead.")                             \
   X(handle_bytes_min, 3, 3, "bytes",                                                                                   \
     "Minimum length of a username (handle). A shorter one fails with INVALID_ARGUMENT. A value below 3 acts as 3.")    \
   X(handle_bytes_max, 32, 32, "bytes",                                                                                 \

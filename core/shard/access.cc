@@ -37,7 +37,11 @@ Refused device_link_invalid() {
                      "this device link is no longer valid: create a new one on your other device");
 }
 
-Refused token_ended() {
+Refused token_ended(const state::Device& device) {
+  if (is_embedded_login(device)) {  // with this reason, clients keep their data and log in again
+    return refused_for(client::ErrorDetails::LOGIN_EXPIRED, client::UNAUTHENTICATED,
+                       "this login ended with the application's token: get a new login from the application");
+  }
   return {client::UNAUTHENTICATED,
           "this token ended when its issuer lost administrative access: ask an administrator to keep or replace it",
           {}};
@@ -65,8 +69,9 @@ std::int64_t login_time_ms(const state::Device& device) {
 
 std::int64_t login_expiry_ms(const state::Device& device, std::uint64_t max_age_s) {
   if (is_link(device)) return device.link_expires_ms();
-  if (max_age_s == 0 || !device.scopes().empty()) return 0;
-  return login_time_ms(device) + static_cast<std::int64_t>(max_age_s) * 1'000;
+  if (max_age_s == 0 || !device.scopes().empty()) return device.expires_ms();
+  const std::int64_t too_old_ms = login_time_ms(device) + static_cast<std::int64_t>(max_age_s) * 1'000;
+  return is_embedded_login(device) ? std::min(device.expires_ms(), too_old_ms) : too_old_ms;
 }
 
 bool is_link(const state::Device& device) {
@@ -112,8 +117,12 @@ std::optional<Refused> refuse_token(const state::Device& device, const state::Ac
                          : absl::StrCat("this token lacks the scope ", text(scope), ": create a token that has it"));
 }
 
+bool has_scope(const state::Device& device, std::string_view scope) {
+  return std::ranges::count(device.scopes(), scope) > 0;
+}
+
 bool ends_with_issuer(const state::Device& device) {
-  return std::ranges::count(device.scopes(), admin_scope) > 0;
+  return has_scope(device, admin_scope) || has_scope(device, embed_scope) || is_embedded_login(device);
 }
 
 bool is_acting_admin(const state::Security& security) {

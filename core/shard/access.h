@@ -16,6 +16,7 @@ namespace chasqui::shard {
 
 inline constexpr std::string_view files_scope = "files";
 inline constexpr std::string_view admin_scope = "admin";
+inline constexpr std::string_view embed_scope = "embed";
 inline constexpr std::uint32_t device_link_s_max = 600;
 
 [[nodiscard]] Refused refused_for(client::ErrorDetails::Reason reason, client::Code code, std::string message);
@@ -23,7 +24,7 @@ inline constexpr std::uint32_t device_link_s_max = 600;
 [[nodiscard]] Refused passwords_disabled();
 [[nodiscard]] Refused reset_link_invalid();
 [[nodiscard]] Refused device_link_invalid();
-[[nodiscard]] Refused token_ended();
+[[nodiscard]] Refused token_ended(const state::Device& device);
 
 // Identifies the credential that a password was checked against. Never 0.
 [[nodiscard]] std::uint64_t credential_hash(std::string_view credential);
@@ -31,6 +32,9 @@ inline constexpr std::uint32_t device_link_s_max = 600;
 // Whether an application has created the account for one of its own users.
 [[nodiscard]] inline bool is_embedded(const state::Account& account) {
   return account.security().application() != 0;
+}
+[[nodiscard]] inline bool is_embedded_login(const state::Device& device) {
+  return device.expires_ms() != 0;
 }
 
 // Refuses a login, password change or deletion that a suspension or a new password has overtaken.
@@ -59,6 +63,7 @@ struct TokenUse {
 [[nodiscard]] std::optional<Refused> refuse_token(const state::Device& device, const state::Account& account,
                                                   const TokenUse& use, const AccountPolicy& policy, WallTime now);
 
+[[nodiscard]] bool has_scope(const state::Device& device, std::string_view scope);
 [[nodiscard]] bool ends_with_issuer(const state::Device& device);
 [[nodiscard]] bool is_acting_admin(const state::Security& security);
 // `account` is the row of the authority's user, and is empty if that account has been deleted.

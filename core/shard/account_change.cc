@@ -9,6 +9,7 @@
 #include "core/shard/access.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
+#include "core/shard/embedded.h"
 #include "core/shard/records.h"
 #include "core/shard/totp.h"
 
@@ -24,6 +25,7 @@ class AccountEditor {
     const bool was_admin = is_acting_admin(account_.security());
     if (has_grants() && change.has_actor()) actor_ = &change.actor();
     effects_.reply = edit(change);
+    if (exceeds_embedding(account_.security())) return Effects::only(only_application_logs_in());
     // A restore may set a counter back, but it never reuses a log index.
     const bool begins_term = has_grants() && !was_admin && is_acting_admin(account_.security());
     if (begins_term) security().set_admin_term(view_.index().value());
@@ -306,6 +308,9 @@ Effects change_account(const ShardView& view, const log::AccountChange& change) 
   const UserId user(change.user());
   if (change.has_create()) {
     log::AccountChange::Create create = change.create();
+    if (create.security().application() != 0 && view.level() < levels::organizations)
+      return Effects::refused(client::UNAVAILABLE, no_embedding_yet);
+    if (exceeds_embedding(create.security())) return Effects::only(only_application_logs_in());
     if (view.level() >= levels::grants && change.has_actor()) {
       state::Security& security = *create.mutable_security();
       if (security.has_reset_link()) *security.mutable_reset_link()->mutable_issuer() = change.actor();

@@ -21,6 +21,7 @@ struct Effects;
 enum class Table : char {
   Audit = 'a',        // a time-ordered ID; the shard that the action changed. Append-only.
   Deleted = 'd',      // user; the user's shard
+  Embedded = 'e',     // the hash of an application and its ID of a user; by hash, which is also that user's shard
   Flags = 'f',        // Flag, handle; the user's shard. Derived from accounts.
   FileGrants = 'g',   // conversation, seq, user; the conversation's shard
   Invitations = 'i',  // a time-ordered ID; by hash

@@ -7,6 +7,8 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/owed.h"
+#include "core/shard/access.h"
+#include "core/shard/embedded.h"
 #include "core/shard/group.h"
 #include "core/shard/sender_row.h"
 
@@ -160,6 +162,8 @@ void check(const state::Account& account) {
                  "no device is newer than the last one");
   CHASQUI_ASSERT(account.picture_hash().empty() || account.picture_hash().size() == bounds::digest_bytes,
                  "a picture is known by its hash");
+  CHASQUI_ASSERT(!exceeds_embedding(account.security()) && !(is_embedded(account) && has_password(account)),
+                 "an embedded account has no role, and no way in but its application");
 }
 
 void check(const state::Device& device) {
@@ -170,6 +174,8 @@ void check(const state::Device& device) {
                  "a link is neither a token nor the device that has used a link");
   CHASQUI_ASSERT(device.from_link() != 0 || device.link_digest() == 0, "only a used link leaves its digest");
   CHASQUI_ASSERT(device.rotated_from() == 0 || !device.scopes().empty(), "only a token is rotated");
+  CHASQUI_ASSERT(!is_embedded_login(device) || (device.issuer().user() != 0 && !is_link && device.scopes().empty()),
+                 "an embedded login names its application, and is neither a link nor a token");
 }
 
 void check(const state::Index& entry) {

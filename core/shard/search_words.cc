@@ -7,6 +7,7 @@
 
 #include "absl/strings/ascii.h"
 #include "core/base/check.h"
+#include "core/shard/access.h"
 #include "proto/client.pb.h"
 
 namespace chasqui::shard {
@@ -69,6 +70,7 @@ std::string without_accents(std::string_view text) {
 }
 
 std::set<std::string> indexed_words(const state::Account& account) {
+  if (is_embedded(account)) return {};
   std::set<std::string> words = search_words(account.handle());
   if (account.profile() == client::EVERYONE) words.merge(search_words(account.name()));
   return words;

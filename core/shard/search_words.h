@@ -19,7 +19,7 @@ namespace chasqui::shard {
 // Folds the non-ASCII characters in the same way, and keeps the ASCII ones.
 [[nodiscard]] std::string without_accents(std::string_view text);
 
-// The words of the handle, and of the display name if everyone may see it.
+// The words of the handle, and of the display name if everyone may see it. An embedded account has none.
 [[nodiscard]] std::set<std::string> indexed_words(const state::Account& account);
 
 }  // namespace chasqui::shard

@@ -33,26 +33,40 @@ const char* epoch_conflict(const client::Hello& hello, HistoryEpoch epoch) {
 
 }  // namespace
 
-void Sessions::hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
-  const auto again = [this, &shard, request](Now then, Outputs& more) { hello(then, shard, request, more); };
+void Sessions::hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out, bool is_issuer_checked) {
+  const auto again = [this, &shard, request, is_issuer_checked](Now then, Outputs& more) {
+    hello(then, shard, request, more, is_issuer_checked);
+  };
   if (!node_.fresh(now, shard, request->asker, again, out)) return;
   const RaftTerm term = shard.replica.term();
   const bool asked = node_.read(
       {RangeRead::row(keys::device(shard.id, request->user, request->device)),
        RangeRead::row(keys::account(shard.id, request->user))},
-      [this, &shard, request, term](Now then, ReadDone& done, Outputs& more) {
+      [this, &shard, request, term, is_issuer_checked](Now then, ReadDone& done, Outputs& more) {
         if (!shard.led() || shard.replica.term() != term) {
           return node_.respond(then, request->asker, moved_from(router_, shard.id), more);
         }
-        hello_checked(then, shard, request, done, more);
+        hello_checked(then, shard, request, done, is_issuer_checked, more);
       },
       out);
   if (!asked) return node_.refuse(now, request->asker, client::UNAVAILABLE, too_many_reads, out, 500);
   shard.leading->registry.check_begin(request->user, request->device, request->asker.node, request->asker.ask);
 }
 
+// Hello then starts over, because the device may be revoked while the other shards respond.
+void Sessions::check_issuer(Now now, Shard& shard, const RequestPtr& request, const state::Device& device,
+                            Outputs& out) {
+  const auto again = [this, &shard, request](Now then, Outputs& more) {
+    if (!shard.led()) return node_.respond(then, request->asker, moved_from(router_, shard.id), more);
+    hello(then, shard, request, more, true);
+  };
+  requests::with_authorities(node_, now, request->asker, device.issuer().authorities(), shard::token_ended(device),
+                             again, out);
+}
+
 // `rows` has the device and the account.
-void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, const ReadDone& rows, Outputs& out) {
+void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, const ReadDone& rows,
+                             bool is_issuer_checked, Outputs& out) {
   const auto row = parsed_or_empty<state::Device>(rows, 0);
   gateway::Registry& registry = shard.leading->registry;
   const client::Hello& hello = request->frame.hello();
@@ -70,6 +84,7 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
     refused->code = client::UNAUTHENTICATED;  // the code at which clients stop reconnecting
     return node_.respond(now, request->asker, as_refusal(*refused), out);
   }
+  if (shard::ends_with_issuer(row) && !is_issuer_checked) return check_issuer(now, shard, request, row, out);
   if (const char* conflict = epoch_conflict(hello, shard.machine.history_epoch())) {
     return node_.refuse(now, request->asker, client::UNAUTHENTICATED, conflict, out);
   }

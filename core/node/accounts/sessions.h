@@ -43,7 +43,7 @@ class Sessions {
   // --- At the leader of a user's shard.
 
   // A Hello (hello.cc): is it that device? Then its session is registered, and told what has changed.
-  void hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out);
+  void hello(Now now, Shard& shard, const RequestPtr& request, Outputs& out, bool is_issuer_checked = false);
 
   void tell_push(Now now, Shard& shard, const peer::NotifyItem& item, Outputs& out);
   // One event for all users of a group who are led here: once for each node at which some of them are.
@@ -96,7 +96,9 @@ class Sessions {
     ConversationId conversation;
   };
 
-  void hello_checked(Now now, Shard& shard, const RequestPtr& request, const ReadDone& rows, Outputs& out);
+  void hello_checked(Now now, Shard& shard, const RequestPtr& request, const ReadDone& rows, bool is_issuer_checked,
+                     Outputs& out);
+  void check_issuer(Now now, Shard& shard, const RequestPtr& request, const state::Device& device, Outputs& out);
   void refuse_hello(Now now, const Shard& shard, const RequestPtr& request, Outputs& out);
   void tell_replaced(Shard& shard, const std::vector<gateway::Registered>& replaced, Outputs& out);
   void tell_privacy(Shard& shard, NodeId node, const shard::PrivacyMoved& moved);

@@ -34,30 +34,6 @@ std::optional<bool> sees_in_group(const ReadDone& done, std::size_t first, UserI
                              [seq](const shard::SeqRange& range) { return range.from <= seq && seq <= range.to; });
 }
 
-using AuthorityList = google::protobuf::RepeatedPtrField<state::Authority>;
-
-// Responds with `granted` once all of `unchecked` have been found to hold, each at the leader of its user's shard.
-void check_authorities(Service& node, Now now, const Asker& asker, AuthorityList unchecked, Outcome granted,
-                       const shard::Refused& ended, Outputs& out) {
-  if (unchecked.empty()) return node.respond(now, asker, std::move(granted), out);
-  const state::Authority authority = *unchecked.rbegin();
-  unchecked.RemoveLast();
-  const UserId user(authority.user());
-  const ShardId shard = node.router().of_user(user).shard;
-  peer::ApiQuery query;
-  query.mutable_get()->add_keys(keys::account(shard, user));
-  const auto then = [&node, asker, authority, unchecked, granted, ended](Now later, Outcome& outcome, Outputs& more) {
-    const auto* found = std::get_if<peer::ApiRows>(&outcome);
-    if (found == nullptr)
-      return node.refuse(later, asker, client::UNAVAILABLE, "the grant's issuer cannot be checked: try again", more);
-    state::Account account;
-    if (found->rows().empty() || !account.ParseFromString(found->rows(0).value()) || !shard::holds(authority, account))
-      return node.respond(later, asker, as_refusal(ended), more);
-    check_authorities(node, later, asker, unchecked, granted, ended, more);
-  };
-  node.ask_shard(now, shard, now.mono + limit_ms(node.limits().deadline_ms_max), {std::move(query), then}, out);
-}
-
 }  // namespace
 
 void prove_device(Service& node, Now now, Shard& shard, const Asker& asker, const DeviceProof& proof, Outputs& out) {
@@ -79,8 +55,10 @@ void prove_device(Service& node, Now now, Shard& shard, const Asker& asker, cons
           return node.respond(then, asker, as_refusal(*refused), more);
         }
         if (!shard::ends_with_issuer(*device)) return node.respond(then, asker, DeviceProven{}, more);
-        check_authorities(node, then, asker, device->issuer().authorities(), DeviceProven{}, shard::token_ended(),
-                          more);
+        const auto proven = [&node, asker](Now later, Outputs& last) {
+          node.respond(later, asker, DeviceProven{}, last);
+        };
+        with_authorities(node, then, asker, device->issuer().authorities(), shard::token_ended(*device), proven, more);
       },
       out);
 }
@@ -134,8 +112,9 @@ void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const F
         if (!blob || !is_there) return node.refuse(then, asker, client::NOT_FOUND, no_such_file, more);
         const FileGranted file{blob->size_bytes()};
         if (!uses_grant) return node.respond(then, asker, file, more);
-        check_authorities(node, then, asker, grant.authorities(), file, {client::PERMISSION_DENIED, not_a_member, {}},
-                          more);
+        const auto granted = [&node, asker, file](Now later, Outputs& last) { node.respond(later, asker, file, last); };
+        with_authorities(node, then, asker, grant.authorities(), {client::PERMISSION_DENIED, not_a_member, {}}, granted,
+                         more);
       },
       out);
 }

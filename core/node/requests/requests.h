@@ -21,6 +21,12 @@ CHASQUI_REQUESTS(CHASQUI_REQUEST)
 void sync_since(Service& node, Now now, Shard& shard, const RequestPtr& request, Version since, Version below,
                 std::optional<client::HelloAnswer> hello, Outputs& out);
 
+// Calls `then` once all of `unchecked` have been found to hold, each at the leader of its user's shard. Otherwise the
+// asker gets `ended`, or UNAVAILABLE.
+using AuthorityList = google::protobuf::RepeatedPtrField<state::Authority>;
+void with_authorities(Service& node, Now now, const Asker& asker, AuthorityList unchecked, const shard::Refused& ended,
+                      const std::function<void(Now, Outputs&)>& then, Outputs& out);
+
 // Of HTTP calls.
 void owner_of(Service& node, Now now, Shard& shard, const Asker& asker, const std::string& handle, Outputs& out);
 void credential_of(Service& node, Now now, Shard& shard, const Asker& asker, UserId user, Outputs& out);

@@ -13,6 +13,7 @@
 #include "core/shard/access.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
+#include "core/shard/embedded.h"
 
 namespace chasqui::shard {
 namespace {
@@ -63,7 +64,10 @@ std::optional<Refused> refuse_grant(const ShardView& view, const state::Account&
 }
 
 void record_origin(const ShardView& view, const log::AddDevice& command, state::Device& device) {
-  if (command.linked_by() != 0) {
+  if (command.has_embedded()) {
+    *device.mutable_issuer() = command.embedded().issuer();
+    device.set_expires_ms(view.time().ms + std::int64_t{command.embedded().lasts_s()} * 1'000);
+  } else if (command.linked_by() != 0) {
     device.mutable_issuer()->set_credential(state::Issuer::DEVICE);
     device.mutable_issuer()->set_device(command.linked_by());
     device.set_login(view.device(UserId(command.user()), DeviceId(command.linked_by()))->login());
@@ -97,6 +101,7 @@ Effects add_device(const ShardView& view, const log::AddDevice& command) {
   if (const auto known = device_by_secret(view, user, *stored, command.secret_hash())) {
     return Effects::only(AccountCreated{user, *known, is_link(*view.device(user, *known))});
   }
+  if (auto refused = refuse_embedded_login(*stored, command)) return Effects::only(*std::move(refused));
   const bool has_grants = view.level() >= levels::grants;
   if (auto refused = has_grants ? refuse_grant(view, *stored, command) : std::nullopt)
     return Effects::only(*std::move(refused));
@@ -114,6 +119,8 @@ Effects add_device(const ShardView& view, const log::AddDevice& command) {
   if (ended && stands(account, ended)) revoke_device(view, user, account, ended, effects);
   drop_dead_links(view, user, account, effects);
   const int devices_max = static_cast<int>(CHASQUI_FEW(Limits{}.devices_max));
+  if (account.devices_size() >= devices_max && command.has_embedded())
+    evict_embedded_login(view, user, account, effects);
   if (account.devices_size() >= devices_max && view.level() >= levels::administration &&
       command.expired_before_ms() != 0) {
     const auto login_ms = [&](std::uint32_t id) { return login_time_ms(*view.device(user, DeviceId(id))); };

@@ -40,6 +40,7 @@ Effects renew_device(const ShardView& view, const log::RenewDevice& command) {
   if (view.level() >= levels::administration) inherited.set_login_ms(login_time_ms(previous));
   if (previous.has_issuer()) *inherited.mutable_issuer() = previous.issuer();
   inherited.set_login(previous.login());
+  inherited.set_expires_ms(previous.expires_ms());
   inherited.set_from_link(is_link(previous) ? command.device() : previous.from_link());
   inherited.set_link_digest(is_link(previous) ? first_8(previous.secret_hash()) : previous.link_digest());
   drop_device(view, user, account, old, effects);

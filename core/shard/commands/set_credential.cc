@@ -6,6 +6,7 @@
 #include "core/shard/access.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
+#include "core/shard/embedded.h"
 
 namespace chasqui::shard {
 
@@ -17,6 +18,7 @@ Effects set_credential(const ShardView& view, const log::SetCredential& command)
   const UserId user(command.user());
   const state::Account* stored = view.account(user);
   if (stored == nullptr) return no_such_user(user);
+  if (is_embedded(*stored)) return Effects::only(only_application_logs_in());
   const bool is_retry = stored->credential() == command.credential();
   if (auto refused = refuse_login(*stored, is_retry ? 0 : command.verified_credential(), view.level()))
     return Effects::only(*std::move(refused));
