@@ -9,6 +9,8 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_split.h"
 #include "core/api/routes.h"
 #include "core/base/digest.h"
 #include "core/io.h"
@@ -73,6 +75,14 @@ struct ApiExchange {
   const std::string secret =
       absl::HexStringToBytes(token.substr(token.size() - std::min<std::size_t>(token.size(), 32)));
   return std::string(view(blake2b_256(secret)));
+}
+
+// The token is USER.DEVICE.SECRET.
+[[nodiscard]] inline DeviceProof proof_of_embedded_login(const api::EmbeddedLogin& login) {
+  const std::vector<std::string> parts = absl::StrSplit(login.token(), '.');
+  std::uint64_t device = 0;
+  if (parts.size() != 3 || !absl::SimpleAtoi(parts[1], &device)) return {};
+  return {UserId(login.user()), DeviceId(device), std::string(view(blake2b_256(absl::HexStringToBytes(parts[2]))))};
 }
 
 // A step of a WebSocket session that the grant workload has opened.

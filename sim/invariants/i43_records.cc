@@ -21,6 +21,7 @@ void Restores::check_record(const Key& key) {
     case Reports:
     case ResolvedReports:
       return expect_as_in(newest(key.shard), key, "an audit entry, invitation, identity or report is lost or outdated");
+    case Embedded: return expect_as_in(newest(key.shard), key, "an application's ID names an outdated account");
     case Issued: return expect_as_in(newest(key.shard), key, "the list of an issuer's grants is outdated");
     case Requests: return expect_as_in(fact_.captured, key, "an Idempotency-Key is forgotten, or names a lost event");
     case Settings: {

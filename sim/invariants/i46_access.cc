@@ -8,6 +8,7 @@ namespace {
 // Derived from the path and the method, so that a wrong access column in the route table is detected.
 std::string scope_by_path(const api::Route& route) {
   if (route.path.starts_with("/v1/admin/")) return "admin";
+  if (route.path.starts_with("/v1/embedded/")) return "embed";
   if (route.path.starts_with("/v1/hooks/")) return "hook";
   if (route.path.starts_with("/v1/groups")) return "groups";
   if (route.path.find("/messages") != std::string_view::npos)
@@ -43,14 +44,16 @@ bool ApiAccess::is_allowed(const ApiExchange& exchange) const {
   const AccountsModel::Device& device = account.devices.at(token.device);
   if (device.link_expires_ms != 0) return false;
   const std::string scope = scope_by_path(api::route_of(*exchange.operation));
-  if (!account.security.is_bot()) return scope == "admin" ? account.security.is_admin() : scope != "hook";
+  if (!account.security.is_bot())
+    return scope == "admin" ? account.security.is_admin() : scope != "hook" && scope != "embed";
   return exchange.operation == Operation::get_me ? device.hook_conversation.empty()
                                                  : std::ranges::count(device.scopes, scope) > 0;
 }
 
-bool ApiAccess::is_admin_token(const DeviceProof& token) const {
-  return accounts_.stands(token.user, token.device) &&
-         std::ranges::count(accounts_.find(token.user)->devices.at(token.device).scopes, "admin") > 0;
+bool ApiAccess::ends_with_issuer(const DeviceProof& token) const {
+  if (!accounts_.stands(token.user, token.device)) return false;
+  const AccountsModel::Device& device = accounts_.find(token.user)->devices.at(token.device);
+  return std::ranges::count(device.scopes, "admin") > 0 || device.expires_ms != 0;
 }
 
 void ApiAccess::requested(const ApiExchange& exchange) {
@@ -73,8 +76,8 @@ void ApiAccess::committed(const LoggedCommand& command, const EntryCommitted&) {
 void ApiAccess::responded(const ApiExchange& exchange) {
   const auto found = open_.extract(exchange.number);
   const Open& open = found.mapped();
-  // An admin token also ends with its issuer, which I56 checks.
-  if (exchange.token && ((exchange.code == client::UNAUTHENTICATED && !is_admin_token(*exchange.token)) ||
+  // An admin token and an embedded login also end with their issuers, which I56 and I62 check.
+  if (exchange.token && ((exchange.code == client::UNAUTHENTICATED && !ends_with_issuer(*exchange.token)) ||
                          exchange.reason == client::ErrorDetails::MISSING_SCOPE)) {
     require(open.was_denied, exchange, "was refused although its token was valid");
   }

@@ -24,7 +24,7 @@ class ApiAccess : public ApiInvariant {
   void responded(const ApiExchange& exchange) override;
   void committed(const LoggedCommand& command, const EntryCommitted& entry) override;
   [[nodiscard]] bool is_allowed(const ApiExchange& exchange) const;
-  [[nodiscard]] bool is_admin_token(const DeviceProof& token) const;
+  [[nodiscard]] bool ends_with_issuer(const DeviceProof& token) const;
   void check_effect(const Open& open, const ApiExchange& exchange);
 
   std::map<std::uint64_t, Open> open_;

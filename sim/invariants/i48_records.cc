@@ -103,7 +103,8 @@ void AdminRecords::check_logins(UserId user) {
        ++login) {
     records::Record record;
     const bool is_login = record.ParseFromString(login->second) &&
-                          (record.audit().action() == "login.password" || record.audit().action() == "login.sso");
+                          (record.audit().action() == "login.password" || record.audit().action() == "login.sso" ||
+                           record.audit().action() == "login.embedded");
     require(is_login && (handle.empty() || record.audit().target() == handle),
             absl::StrCat("device ", login->first.second.value(), " of user ", user.value()),
             "has logged in without an access entry");
@@ -145,8 +146,8 @@ void AdminRecords::found_shard(const ShardRowsFound& rows) {
   const std::string replica = absl::StrCat("shard ", rows.shard.value(), " at node ", rows.node);
   check_access_log(rows, replica);
   if (model_.records().empty()) return;
-  for (const Table table : {Table::Audit, Table::Invitations, Table::Issued, Table::Identities, Table::Requests,
-                            Table::Reports, Table::ResolvedReports, Table::Settings}) {
+  for (const Table table : {Table::Audit, Table::Embedded, Table::Invitations, Table::Issued, Table::Identities,
+                            Table::Requests, Table::Reports, Table::ResolvedReports, Table::Settings}) {
     const std::string prefix = shard::record_key(rows.shard, table, "");
     require(rows_under(rows.store->all(), prefix) == rows_under(model_.records(), prefix),
             absl::StrCat("table ", prefix.substr(3), " of ", replica), "differs from the log");
@@ -173,6 +174,7 @@ void AdminRecords::check_indexes(const ShardRowsFound& rows, const std::string& 
     const std::string value = record.SerializeAsString();
     std::set<std::string> words = shard::search_words(account.handle);
     if (account.settings.profile == client::EVERYONE) words.merge(shard::search_words(account.profile.name));
+    if (account.security.application() != 0) words.clear();
     for (const std::string& word : words)
       names[key(Table::Names, word + '\0' + shard::big_endian_64(user.value()))] = value;
     if (account.security.is_admin()) flags[key(Table::Flags, 'a' + account.handle)] = value;

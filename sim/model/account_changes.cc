@@ -8,6 +8,8 @@ namespace {
 
 bool suits(const log::AccountChange& change, const AccountsModel::Account& account) {
   const state::Security& security = account.security;
+  if (security.application() != 0 && (change.set_admin() || !change.set_identity().empty() || change.has_issue_reset()))
+    return false;
   if (change.has_set_webhook()) return security.is_bot();
   if (change.has_add_token()) {
     return security.is_bot() && !security.is_suspended() && account.logged_in().size() < AccountsModel::devices_max;
@@ -50,6 +52,11 @@ client::Code AccountsModel::apply(const log::AccountChange& change, const Logged
   const UserId user(change.user());
   if (change.has_create()) {
     const log::AccountChange::Create& create = change.create();
+    if (const state::Security& wanted = create.security(); wanted.application() != 0) {
+      if (level < levels::organizations) return client::UNAVAILABLE;
+      if (wanted.is_admin() || wanted.is_bot() || !wanted.identity().empty() || wanted.has_reset_link())
+        return client::FAILED_PRECONDITION;
+    }
     if (accounts_.contains(user) || !handles_.emplace(create.handle(), user).second) return client::ALREADY_EXISTS;
     accounts_[user] = {create.handle(), "!", entry.time, {}, {}, {create.name(), {}}, create.security()};
     if (level < 11 || !change.has_actor()) return client::OK;

@@ -29,6 +29,15 @@ client::Code refusal_of_grant(const AccountsModel::Account& account, const Logge
   return std::ranges::any_of(account.logged_in(), has_used_it) ? client::FAILED_PRECONDITION : client::OK;
 }
 
+// log.proto, AddDevice.embedded: "The only way into an embedded account."
+client::Code refusal_of_embedding(const AccountsModel::Account& account, const LoggedAccount& command) {
+  const std::uint64_t application = account.security.application();
+  if (!command.embedded) return application == 0 ? client::OK : client::FAILED_PRECONDITION;
+  if (application == 0 || application != command.embedded->issuer().user()) return client::PERMISSION_DENIED;
+  const bool is_valid = command.embedded->lasts_s() >= 1 && command.embedded->lasts_s() <= 3'600 && !command.linked_by;
+  return is_valid ? client::OK : client::INVALID_ARGUMENT;
+}
+
 void set_origin(AccountsModel::Device& device, state::Issuer::Credential credential) {
   device.issuer.emplace().set_credential(credential);
   if (credential == state::Issuer::PASSWORD || credential == state::Issuer::IDENTITY) device.login = credential;
@@ -111,6 +120,7 @@ void AccountsModel::renew_device(const LoggedAccount& command, LogTime now, std:
   added.inherited_login_ms = level >= 9 ? old.login_ms() : 0;
   added.issuer = old.issuer;
   added.login = old.login;
+  added.expires_ms = old.expires_ms;
   added.from_link = old.link_expires_ms != 0 ? command.device : old.from_link;
 }
 
@@ -128,6 +138,11 @@ void AccountsModel::add_device(const LoggedAccount& command, LogTime now, std::u
   if (level >= 3 && stands(command.user, command.device))
     revoke(command.user, account.devices.at(command.device), level);
   for (const DeviceId id : account.logged_in()) account.devices.at(id).is_out = is_dead_link(command.user, id, now);
+  if (const std::vector<DeviceId> logins = account.logged_in(); command.embedded && logins.size() >= device_limit) {
+    const auto expired =
+        std::ranges::find_if(logins, [&](DeviceId id) { return account.devices.at(id).expires_ms <= now.ms; });
+    account.devices.at(expired != logins.end() ? *expired : logins.front()).is_out = true;
+  }
   if (level >= 9 && command.expired_before_ms != 0 && account.logged_in().size() >= device_limit) {
     const DeviceId oldest = std::ranges::min(account.logged_in(), {}, login_ms);
     account.devices.at(oldest).is_out = login_ms(oldest) < command.expired_before_ms;
@@ -136,7 +151,10 @@ void AccountsModel::add_device(const LoggedAccount& command, LogTime now, std::u
   Device& added = add(account, command.name, command.secret_hash, now);
   if (level >= 9 && command.linked_by) added.inherited_login_ms = login_ms(command.linked_by);
   if (level < 11) return;
-  if (command.linked_by) {
+  if (command.embedded) {
+    added.issuer = command.embedded->issuer();
+    added.expires_ms = now.ms + std::int64_t{1'000} * command.embedded->lasts_s();
+  } else if (command.linked_by) {
     set_origin(added, state::Issuer::DEVICE);
     added.issuer->set_device(static_cast<std::uint32_t>(command.linked_by.value()));
     added.login = account.devices.at(command.linked_by).login;
@@ -153,6 +171,7 @@ client::Code AccountsModel::overtaken(const LoggedAccount& command, std::uint32_
   if (level < 9 || (command.what != AddDevice && command.what != SetCredential && command.what != Delete))
     return client::OK;
   const Account& account = accounts_.at(command.user);
+  if (command.what == SetCredential && account.security.application() != 0) return client::FAILED_PRECONDITION;
   if (account.security.is_suspended()) return client::PERMISSION_DENIED;
   const bool is_retry = command.what == SetCredential && command.credential == account.credential;
   if (!is_retry && command.verified_credential != 0 &&
@@ -160,6 +179,7 @@ client::Code AccountsModel::overtaken(const LoggedAccount& command, std::uint32_
     return client::UNAUTHENTICATED;
   }
   if (command.what != AddDevice || has_secret(account, command.secret_hash)) return client::OK;
+  if (const client::Code code = refusal_of_embedding(account, command); code != client::OK) return code;
   if (const client::Code code = refusal_of_grant(account, command); level >= 11 && code != client::OK) return code;
   const bool may_add = !command.linked_by || (stands(command.user, command.linked_by) &&
                                               account.devices.at(command.linked_by).link_expires_ms == 0);

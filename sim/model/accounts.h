@@ -49,6 +49,7 @@ class AccountsModel {
     std::int64_t link_expires_ms = 0;
     DeviceId from_link = {};
     DeviceId rotated_from = {};
+    std::int64_t expires_ms = 0;  // of an embedded login
 
     [[nodiscard]] std::int64_t login_ms() const { return inherited_login_ms != 0 ? inherited_login_ms : created.ms; }
   };

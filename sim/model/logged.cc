@@ -69,7 +69,8 @@ std::optional<LoggedAccount> decode_account(const log::Command& command) {
                          .linked_by = DeviceId(added.linked_by()),
                          .expired_before_ms = added.expired_before_ms(),
                          .verified_identity = added.verified_identity(),
-                         .link_s = added.link_s()};
+                         .link_s = added.link_s(),
+                         .embedded = added.has_embedded() ? std::optional(added.embedded()) : std::nullopt};
   }
   if (command.has_remove_device()) {
     return LoggedAccount{RemoveDevice, UserId(command.remove_device().user()),

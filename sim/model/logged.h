@@ -169,6 +169,7 @@ struct LoggedAccount {   // it comes to be, changes or goes; or gets, loses, ren
   bool leaves_groups = false;
   std::string verified_identity = {};  // this and the next: see log.AddDevice
   std::uint32_t link_s = 0;
+  std::optional<log::EmbeddedLogin> embedded = {};
 };
 struct LoggedPrivacy {  // what is absent stays
   UserId user;

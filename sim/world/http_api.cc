@@ -1,6 +1,7 @@
 #include "sim/world/http_api.h"
 
 #include "sim/api/chat_workload.h"
+#include "sim/api/embedded_workload.h"
 #include "sim/api/external_servers.h"
 #include "sim/api/grant_workload.h"
 #include "sim/api/push_service.h"
@@ -16,6 +17,7 @@ struct HttpApi::Actors {
         workload(course, world, clients),
         sessions(course, world),
         grants(course, world, clients, sessions),
+        embedded(course, world, clients),
         chats(course, world, clients),
         pushes(course, world, clients),
         push_service(course, world, pushes),
@@ -25,6 +27,7 @@ struct HttpApi::Actors {
   ApiWorkload workload;
   BareSessions sessions;
   GrantWorkload grants;
+  EmbeddedWorkload embedded;
   ChatWorkload chats;
   PushWorkload pushes;
   PushService push_service;
@@ -52,6 +55,7 @@ AccountPolicy HttpApi::configure(const VirtualNode& node) {
 void HttpApi::start(const Item& item) {
   if (item.kind == ItemKind::Push) return actors_->pushes.start(item);
   if (item.kind == ItemKind::Chat) return actors_->chats.start(item);
+  if (item.kind == ItemKind::Grants) actors_->embedded.start(item);
   if (item.kind == ItemKind::Grants) return actors_->grants.start(item);
   actors_->workload.start(item);
 }

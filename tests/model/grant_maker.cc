@@ -142,4 +142,39 @@ log::Command any_grant_command(const RightShard& shard, const Numbers& draw) {
   return command;
 }
 
+log::Command any_embedded_command(const RightShard& shard, const Numbers& draw) {
+  constexpr std::uint64_t guest = 6;
+  constexpr std::uint32_t lifetimes_s[] = {3'600, 3'600, 3'600, 3'600, 2, 5, 0, 3'601};
+  log::Command command;
+  const std::uint32_t what = draw[0] % 32;
+  if (what < 3) {
+    log::AccountChange& change = *command.mutable_transaction()->mutable_account();
+    change.set_user(guest);
+    change.mutable_create()->set_handle("guest");
+    change.mutable_create()->mutable_security()->set_application(grant_maker::robot);
+    change.mutable_create()->mutable_security()->set_is_admin(draw[1] % 8 == 7);
+  } else if (what < 6) {
+    grant_maker::put_change_of_person(shard, draw, *command.mutable_transaction()->mutable_account());
+    command.mutable_transaction()->mutable_account()->set_user(guest);
+  } else if (what == 6) {
+    command.mutable_set_credential()->set_user(guest);
+    command.mutable_set_credential()->set_credential("credential 0");
+  } else if (what == 7) {
+    command.mutable_raise_level()->set_level(levels::organizations);
+  } else if (what < 10) {
+    command.mutable_renew_device()->set_user(guest);
+    command.mutable_renew_device()->set_device(grant_maker::recent_device(shard, guest, draw[2]));
+    command.mutable_renew_device()->set_secret_hash(grant_maker::secret_hash(draw[3]));
+  } else {
+    log::AddDevice& login = *command.mutable_add_device();
+    login.set_user(what == 10 ? 1 : guest);
+    login.set_secret_hash(std::string(32, static_cast<char>(draw[2])));  // enough secrets to reach the device limit
+    if (what < 13) login.set_linked_by(grant_maker::recent_device(shard, login.user(), draw[4]));
+    if (what == 11) return command;
+    login.mutable_embedded()->mutable_issuer()->set_user(what == 13 ? 1 : grant_maker::robot);
+    login.mutable_embedded()->set_lasts_s(lifetimes_s[draw[3] % 8]);
+  }
+  return command;
+}
+
 }  // namespace chasqui::model

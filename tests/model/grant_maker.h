@@ -12,5 +12,7 @@ namespace chasqui::model {
 // Creates a person with a password, a person without one, and the bot.
 [[nodiscard]] std::vector<log::Command> make_grant_holders();
 [[nodiscard]] log::Command any_grant_command(const RightShard& shard, const Numbers& draw);
+// The same for an embedded account of the bot, which one of these commands creates.
+[[nodiscard]] log::Command any_embedded_command(const RightShard& shard, const Numbers& draw);
 
 }  // namespace chasqui::model

@@ -205,7 +205,7 @@ RC_GTEST_PROP(ShardModelLaw, push_queues_and_chat_settings_follow_the_model, ())
 }
 
 // Grants come and go too. Half of the logs begin one level too low for them, and usually rise later.
-RC_GTEST_PROP(ShardModelLaw, grants_follow_the_model, ()) {
+void expect_grants_as_in_model(std::uint32_t level, log::Command (*any_command)(const RightShard&, const Numbers&)) {
   const std::vector<Draw> draws = *any_draws();
   RightShard right;
   Replica replica;
@@ -217,17 +217,25 @@ RC_GTEST_PROP(ShardModelLaw, grants_follow_the_model, ()) {
     RC_ASSERT(first_difference(right_rows(right), known_part(replica.store().rows())) == "");
     entry.Clear();
   };
-  entry.add_commands()->mutable_raise_level()->set_level(*rc::gen::element(levels::grants, levels::grants - 1));
+  entry.add_commands()->mutable_raise_level()->set_level(*rc::gen::element(level, level - 1));
   end_entry();
   for (log::Command& command : make_grant_holders()) *entry.add_commands() = std::move(command);
   end_entry();
   for (const Draw& draw : draws) {
     Numbers numbers;
     std::ranges::copy(draw, numbers.begin());
-    *entry.add_commands() = any_grant_command(right, numbers);
+    *entry.add_commands() = any_command(right, numbers);
     if (draw[7] < 192) end_entry();
   }
   end_entry();
+}
+
+RC_GTEST_PROP(ShardModelLaw, grants_follow_the_model, ()) {
+  expect_grants_as_in_model(levels::grants, any_grant_command);
+}
+
+RC_GTEST_PROP(ShardModelLaw, embedded_logins_follow_the_model, ()) {
+  expect_grants_as_in_model(levels::organizations, any_embedded_command);
 }
 
 RC_GTEST_PROP(ReplicaLaw, two_replicas_fed_the_same_log_are_equal_byte_for_byte, ()) {

@@ -72,6 +72,7 @@ class Writer {
       if (known.issuer) *device.mutable_issuer() = *known.issuer;
       device.set_login(known.login);
       device.set_link_expires_ms(known.link_expires_ms);
+      device.set_expires_ms(known.expires_ms);
       device.set_from_link(static_cast<std::uint32_t>(known.from_link.value()));
       if (known.from_link) device.set_link_digest(first_8(account.devices.at(known.from_link).secret_hash));
       device.set_rotated_from(static_cast<std::uint32_t>(known.rotated_from.value()));
