@@ -19,6 +19,7 @@ import { Conversation } from './conversation.js';
 import type { Draft } from './conversation_host.js';
 import { Core } from './core.js';
 import { Device } from './device.js';
+import { EmbeddedLogin, type EmbeddedLoginOptions } from './embedded.js';
 import { Emitter } from './emitter.js';
 import { asError, ChasquiError, closedError, listenerError, totpSetupError } from './error.js';
 import { exportLines, type ExportOptions } from './export.js';
@@ -153,6 +154,18 @@ export class Account extends Emitter<AccountEvents> {
       ).during('loginByLink');
     }
   }
+  // Logs in with a token from your application's backend. If another tab has the store open, it shares that login.
+  static async loginEmbedded(options: EmbeddedLoginOptions): Promise<Account> {
+    const login = new EmbeddedLogin(options);
+    const account = await Account.#open(options.store, (store) => login.saveTo(store), { mayJoin: true });
+    try {
+      login.yieldTo(await account.ask('overview'));
+      return account;
+    } catch (error) {
+      await account.close({ timeoutMs: 0 });
+      throw error;
+    }
+  }
   // As it was left, also offline. NOT_FOUND: nobody is logged in there.
   static open({ store }: { store: string }): Promise<Account> {
     return Account.#open(store);
@@ -168,7 +181,11 @@ export class Account extends Emitter<AccountEvents> {
     await platform.module();
   }
 
-  static async #open(name: string, prepare?: (store: Store) => Promise<void>): Promise<Account> {
+  static async #open(
+    name: string,
+    prepare?: (store: Store) => Promise<void>,
+    { mayJoin = false } = {},
+  ): Promise<Account> {
     const module = platform.module();
     module.catch(() => undefined); // whoever waits for it hears of it
     const hold = async (store: Store): Promise<Holder> => {
@@ -182,7 +199,8 @@ export class Account extends Emitter<AccountEvents> {
         );
       return Device.open(await Core.load(await module), platform, store, login);
     };
-    const holder = await platform.join(name, hold, prepare !== undefined);
+    const holder = await platform.join(name, hold, prepare !== undefined && !mayJoin);
+    prepare = undefined; // Nor must a tab that has joined another.
     try {
       return await Account.#start(name, await Core.load(await module), holder);
     } catch (error) {

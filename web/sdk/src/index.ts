@@ -7,6 +7,7 @@ export type { ChatSettings, MuteOptions } from './chat_controls.js';
 export type { Contact, Content, Place, Poll } from './contents.js';
 export { Conversation } from './conversation.js';
 export { useCore } from './core_module.js';
+export type { EmbeddedLoginOptions } from './embedded.js';
 export { ChasquiError, type ErrorCode, type ErrorReason, type ListedDevice } from './error.js';
 export type { ExportOptions } from './export.js';
 export { folded, matchRanges, type MatchRange } from './folded.js';

@@ -101,6 +101,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         serverSettings: [{ server: server.url }],
         resetPassword: [{ server: server.url, link: 'x', password }],
         loginByLink: [{ link: 'x', store }],
+        loginEmbedded: [{ server: server.url, token: 'x', store, skipHistory: true }],
         open: [{ store }],
         forget: [{ store }],
       },

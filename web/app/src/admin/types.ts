@@ -63,6 +63,7 @@ export interface Account {
   has_totp: boolean;
   must_set_up_totp?: boolean;
   has_admin_token?: boolean;
+  application?: User;
   sso_linked_by?: Issuer;
   password_reset_ms?: number;
   password_reset_by?: string;

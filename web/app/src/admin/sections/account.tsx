@@ -18,12 +18,14 @@ export function AccountBadges({ account }: { account: Account }): JSX.Element {
       {account.is_suspended ? <Badge tone="bad">Suspended</Badge> : <Badge tone="good">Active</Badge>}
       {account.is_admin && <Badge>Administrator</Badge>}
       {account.is_bot && <Badge>Bot</Badge>}
+      {account.application && <Badge>Embedded</Badge>}
       {account.has_admin_token && <Badge tone="warning">Admin token</Badge>}
     </span>
   );
 }
 
-export function loginMethods({ is_bot, has_password, has_sso, has_totp }: Account): string {
+export function loginMethods({ is_bot, has_password, has_sso, has_totp, application }: Account): string {
+  if (application) return `Through ${application.handle ? `@${application.handle}` : `application ${application.id}`}`;
   const methods = [is_bot && 'Tokens', has_password && 'Password', has_totp && 'TOTP', has_sso && 'Single sign-on'];
   return methods.filter(Boolean).join(', ') || 'Not set up yet';
 }

@@ -79,7 +79,8 @@ const deleteAccount = (account: Account): Action => ({
   title: 'Delete account',
   text:
     `@${account.handle} will be deleted and removed from all groups. This cannot be undone.` +
-    (account.has_sso ? ' Single sign-on may give this person a new account. To lock them out, suspend them.' : ''),
+    (account.has_sso ? ' Single sign-on may give this person a new account. To lock them out, suspend them.' : '') +
+    (account.application ? ' The application may give this person a new account. To lock them out, suspend them.' : ''),
   fields: <Input name="handle" label={`Type “${account.handle}” to confirm`} required />,
   isDestructive: true,
   async run({ handle }) {
@@ -106,7 +107,7 @@ const changeName = (account: Account): Action => ({
 const changeRole = (account: Account): Action => ({
   title: account.is_admin ? 'Remove administrator role' : 'Make administrator',
   text: account.is_admin
-    ? `@${account.handle} will lose access to this console. The invitations, reset links and admin tokens that they have issued will end.`
+    ? `@${account.handle} will lose access to this console. The invitations, reset links, and admin and embed tokens that they have issued will end.`
     : `@${account.handle} will be able to do everything in this console, including resetting your password.`,
   async run() {
     await send('PUT', `${userPath(account)}/role`, { is_admin: !account.is_admin });
@@ -155,12 +156,13 @@ const unlinkIdentity = (account: Account): Action => ({
 // Returns the actions that apply to this account.
 export function actionsFor(account: Account, { me, settings }: Session): Action[] {
   const actions = [changeName(account)];
-  if (!account.is_bot && !account.is_suspended) {
+  const isOrdinary = !account.is_bot && !account.application;
+  if (isOrdinary && !account.is_suspended) {
     if (settings.password_login && (account.has_password || !account.has_sso)) actions.push(resetPassword(account));
     if (settings.sso_name) actions.push(linkIdentity(account, settings.sso_name));
   }
   if (account.has_sso) actions.push(unlinkIdentity(account));
   if (account.id === me.id) return actions;
-  if (!account.is_bot) actions.push(changeRole(account));
+  if (isOrdinary) actions.push(changeRole(account));
   return [...actions, account.is_suspended ? restore(account) : suspend(account), deleteAccount(account)];
 }

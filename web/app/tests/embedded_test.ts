@@ -1,0 +1,68 @@
+// Runs the support chat of web/sdk/examples/ unchanged, on another origin than the server.
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+
+import type { Page } from 'playwright-core';
+
+import { freePort } from '../../../tests/harness/node/free_port.mjs';
+import { end, start } from '../../../tests/harness/node/processes.mjs';
+import { Server } from '../../sdk/tests/server.js';
+import { openBrowser, until } from './people.js';
+
+const port = String(await freePort());
+const shopUrl = `http://127.0.0.1:${port}`;
+const server = await Server.start({ 'http.origins': [shopUrl] });
+const agent = await server.register('agent');
+await server.admin('POST', '/v1/admin/bots', { handle: 'shop' });
+const { token } = await until(() =>
+  server
+    .admin<{ token: string }>('POST', '/v1/admin/bots/shop/tokens', { scopes: ['embed', 'groups'] })
+    .catch(() => undefined),
+);
+const env = { CHASQUI_SERVER: server.url, CHASQUI_TOKEN: token, SUPPORT_AGENT: 'agent', PORT: port };
+const backend = start('support_backend', process.execPath, ['../sdk/examples/support_backend.js'], env);
+await until(() => fetch(shopUrl).catch(() => undefined));
+const browser = await openBrowser();
+const context = await browser.newContext();
+after(async () => {
+  await browser.close();
+  await end(backend, 'SIGKILL');
+  await server.stop();
+});
+
+const shows = (page: Page, text: string): Promise<void> => page.getByRole('listitem').getByText(text).waitFor();
+
+async function chat(page: Page, question: string): Promise<void> {
+  const received = agent.once('message', ({ text }) => text === question);
+  await page.getByLabel('Message').fill(question);
+  await page.keyboard.press('Enter');
+  (await received).conversation.send(`About ${question}`);
+  await shows(page, `You: ${question}`);
+  await shows(page, `agent: About ${question}`);
+}
+
+test('a_customer_chats_with_support_in_two_tabs_and_after_a_reload', async () => {
+  const [first, second] = [await context.newPage(), await context.newPage()];
+  await first.goto(shopUrl);
+  await chat(first, 'my order');
+  await second.goto(shopUrl);
+  await chat(second, 'my invoice');
+  await shows(first, 'agent: About my invoice');
+  await second.close();
+  await first.reload();
+  await shows(first, 'agent: About my order');
+  await chat(first, 'my refund');
+  assert.equal(agent.conversations.length, 1);
+  await first.close();
+});
+
+test('the_page_gets_a_new_login_when_its_login_expires', async () => {
+  await agent.close();
+  await server.configure({ 'accounts.max_login_age_s': 3 });
+  const page = await context.newPage();
+  const login = () => page.waitForResponse(`${shopUrl}/chat-login`);
+  await Promise.all([login(), page.goto(shopUrl)]);
+  await login();
+  await until(() => page.getByLabel('Message').isEnabled());
+  await shows(page, 'agent: About my refund');
+});

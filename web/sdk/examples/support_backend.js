@@ -1,0 +1,49 @@
+// A shop with a support chat. Only this backend knows the application's token, which has the scopes embed and groups.
+import { randomUUID } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createRequire } from 'node:module';
+
+import { buildSync } from 'esbuild';
+
+const { CHASQUI_SERVER: server, CHASQUI_TOKEN: token, SUPPORT_AGENT: agent, PORT: port = 3000 } = process.env;
+const { resolve } = createRequire(import.meta.url);
+const script = buildSync({ entryPoints: [resolve('./support_page.js')], bundle: true, format: 'esm', write: false });
+const html = `<!doctype html><html lang="en"><meta charset="utf-8"><title>Support</title><ul aria-live="polite"></ul>
+  <form><input aria-label="Message" required disabled></form><script type="module" src="/page.js"></script>`;
+const files = new Map([
+  ['/', ['text/html', html]],
+  ['/page.js', ['text/javascript', script.outputFiles[0].text]],
+  ['/chasqui.wasm', ['application/wasm', readFileSync(resolve('@chasqui/client/chasqui.wasm'))]],
+]);
+const customers = new Map(); // by session cookie; use your own login and database instead
+
+async function post(path, body, headers = {}) {
+  headers.Authorization = `Bearer ${token}`;
+  const response = await fetch(server + path, { method: 'POST', headers, body: JSON.stringify(body) });
+  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
+  return response.json();
+}
+
+async function logIn(request, response) {
+  const cookie = /\bshop_session=([\w-]+)/.exec(request.headers.cookie ?? '')?.[1];
+  const session = customers.has(cookie) ? cookie : randomUUID();
+  const customer = customers.get(session) ?? { id: randomUUID() };
+  const login = await post('/v1/embedded/logins', { external_id: customer.id, name: 'Customer' });
+  const group = { title: 'Support', members: [login.handle, agent] };
+  customer.conversation ??= (await post('/v1/groups', group, { 'Idempotency-Key': customer.id })).conversation;
+  customers.set(session, customer);
+  response.setHeader('Set-Cookie', `shop_session=${session}; HttpOnly; SameSite=Strict`);
+  response.end(JSON.stringify({ server, user: login.user, token: login.token, conversation: customer.conversation }));
+}
+
+createServer(async (request, response) => {
+  try {
+    if (request.method === 'POST' && request.url === '/chat-login') return await logIn(request, response);
+    const [type, body] = files.get(request.url) ?? ['text/plain'];
+    response.writeHead(body ? 200 : 404, { 'Content-Type': type }).end(body);
+  } catch (error) {
+    console.error(error);
+    response.writeHead(502).end();
+  }
+}).listen(port, '127.0.0.1', () => console.log(`Open http://127.0.0.1:${port}`));

@@ -1,0 +1,35 @@
+// The page of support_backend.js. It gets a new login whenever the previous one has expired.
+import { Account } from '@chasqui/client';
+
+const [list, form, input] = ['ul', 'form', 'input'].map((tag) => document.querySelector(tag));
+const item = (textContent) => Object.assign(document.createElement('li'), { textContent });
+
+async function chat() {
+  const response = await fetch('/chat-login', { method: 'POST' });
+  if (!response.ok) throw new Error(`the login failed with status ${response.status}`);
+  const { server, user, token, conversation } = await response.json();
+  const account = await Account.loginEmbedded({ server, token, store: `support-${user}` });
+  const support = await account.conversation(conversation);
+  async function render() {
+    const messages = (await support.history({ limit: 100 })).filter(({ text }) => text);
+    const nameOf = ({ isMine, from }) => (isMine ? 'You' : from.name || from.handle);
+    list.replaceChildren(...messages.map((message) => item(`${nameOf(message)}: ${message.text}`)));
+  }
+  for (const event of ['connection', 'message', 'receipt', 'update']) account.on(event, render);
+  form.onsubmit = (event) => {
+    event.preventDefault();
+    support.send(input.value);
+    form.reset();
+  };
+  input.disabled = false;
+  const { cause, reason } = account.ended ?? (await Promise.all([account.once('ended'), render()]))[0];
+  input.disabled = true;
+  await account.close({ timeoutMs: 0 });
+  if (cause !== 'expired') throw new Error(reason);
+}
+
+try {
+  for (;;) await chat();
+} catch (error) {
+  list.append(item(`The chat has stopped: ${error.message}`));
+}
