@@ -121,6 +121,7 @@ const useLimits: Record<string, number> = { Any: Infinity, '1': 1, 'As stated': 
 const lifetimesS: Record<string, number> = {
   '`max_login_age_s`': loginAgeS,
   'Its stated time, at most 10 minutes': 10 * minuteS,
+  'Its stated time, at most an hour': hourS,
   'Its device, or 90 days without renewal': 90 * dayS,
   '10 minutes': 10 * minuteS,
   '24 hours, or 7 days for a new account': 24 * hourS,

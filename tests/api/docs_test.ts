@@ -1,4 +1,4 @@
-// Runs the examples of docs/using/http_api.md and docs/using/bots.md, with only their addresses changed.
+// Runs the examples of http_api.md, bots.md and embedded_chat.md in docs/using/, with only their addresses changed.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -41,6 +41,10 @@ test('the_curl_examples_work', async () => {
   assert.deepEqual(await beto.texts('ana'), ['Build 1842 passed', 'Are you there?', 'Nightly report']);
   assert.equal((await carla.call('get_message', { conversation: 'ana', seq: 1 })).link_preview?.title, 'Example');
   assert(readFileSync(`${folder}/copy.pdf`).equals(report));
+});
+
+test('the_embedded_login_example_works', async () => {
+  assert.match(await shell(...examples('embedded_chat.md', 'sh')), /"handle":"guest__[0-9a-f]{16}","token":/);
 });
 
 test('the_bot_examples_work', async (t) => {

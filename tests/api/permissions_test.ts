@@ -15,6 +15,7 @@ import { Site } from './harness/site.ts';
 import {
   allScopes,
   hashOf,
+  logIn,
   newAdmin,
   newBot,
   newHandle,
@@ -125,6 +126,14 @@ async function confirmTotp(caller: Client): Promise<Response | { code: string }>
   return response;
 }
 
+// A caller that may log out does so with a spare token, because the later operations need its own.
+async function logOutSpare(caller: Client): Promise<Response> {
+  const person = [owner, member, nonMember, admin].find((one) => one === caller);
+  if (person) return (await logIn(person)).attempt('log_out');
+  const isBot = caller === bot || caller === otherBot;
+  return (isBot ? await newBot(operator, ['files']) : caller).attempt('log_out');
+}
+
 const rules: { [Id in OperationId]?: Rule<Id> } = {
   send_message: { ...writing(groupMembers, 201), input: () => ({ to: conversation, text: 'hi' }) },
   list_conversations: reading(accounts, 200),
@@ -172,6 +181,8 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   create_file_link: { ...files(groupMembers, 201), input: (caller) => caller.raw('POST', file.url) },
 
   get_me: unscoped([...accounts, 'botWithoutScope'], 200),
+  log_out: { ...unscoped([...accounts, 'botWithoutScope'], 204), input: logOutSpare },
+  log_in_embedded: { ...access('embed')(['botWithScope'], 201), input: () => ({ external_id: 'customer-1' }) },
   edit_profile: { ...profiles(accounts, 204), input: () => ({ name: 'Ana' }) },
   search_directory: profiles(accounts, 200),
   get_profile: { ...profiles(accounts, 200), input: () => ({ user: bystander.handle }) },
@@ -334,7 +345,7 @@ async function operationsNotRefused(caller: Client, status: number, reason?: str
 
 test('a_device_link_and_an_ended_token_are_refused_like_a_revoked_token', async () => {
   const issuer = await newAdmin(server);
-  const [link, ended] = [await newLink(member), await newToken(issuer, bot.handle, allScopes)];
+  const [link, ended] = [await newLink(member), await newBot(issuer, allScopes)];
   await operator.call('set_admin', { user: issuer.handle, is_admin: false });
   for (const caller of [link, ended]) assert.deepEqual(await operationsNotRefused(caller, 401), []);
 });
@@ -344,5 +355,5 @@ test('a_person_who_must_set_up_totp_can_do_nothing_else', async () => {
   // These people prepare the inputs.
   for (const person of [owner, member, bystander]) await confirmTotp(person);
   const allowed = await operationsNotRefused(admin, 403, 'TOTP_SETUP_REQUIRED');
-  assert.deepEqual(allowed.sort(), ['begin_totp', 'confirm_totp', 'get_me']);
+  assert.deepEqual(allowed.sort(), ['begin_totp', 'confirm_totp', 'get_me', 'log_out']);
 });

@@ -12,7 +12,7 @@ import { Client, fails } from './harness/client.ts';
 import { Endpoint } from './harness/endpoint.ts';
 import { newLink, redeemLink } from './harness/frames.ts';
 import { Server } from './harness/server.ts';
-import { logIn, newAdmin, newBot, newToken, password, register } from './harness/users.ts';
+import { logIn, logInEmbedded, newAdmin, newBot, newToken, password, register } from './harness/users.ts';
 
 const [endpoint, backups] = [await Endpoint.start(), temporaryFolder()];
 const server = await Server.start({
@@ -35,6 +35,8 @@ const [validInvitation, revokedInvitation, usedInvitation] = [await invite(), aw
 const [deleted, redeemed, orphaned] = [await newAdmin(server), await newLink(admin), await newLink(forgetful)];
 const [demotedsToken, heir] = [await newBot(demoted, ['admin']), await newBot(admin)];
 const demotedsInvitation = await demoted.call('create_invitation');
+const shop = await newBot(admin, ['embed']);
+const [customer, loggedOut] = [await logInEmbedded(shop, 'kept'), await logInEmbedded(shop, 'kept')];
 await admin.call('set_admin', { user: deleted.handle, is_admin: false });
 await server.restart({ 'accounts.registration': 'invite' });
 await backup('create', '--data-dir', server.data);
@@ -64,6 +66,9 @@ assert(await redeemLink(redeemed));
 await admin.call('set_admin', { user: deleted.handle, is_admin: true });
 const deletedsToken = await newToken(deleted, heir.handle, ['admin']);
 await admin.call('delete_user', { user: deleted.handle });
+await loggedOut.call('log_out');
+const lostCustomer = await logInEmbedded(shop, 'lost');
+await admin.call('suspend_user', { user: (await logInEmbedded(shop, 'abusive')).handle });
 const auditLog = await admin.list('list_audit');
 const lastChangeMs = Date.now();
 await until('the changes are archived', async () => {
@@ -99,7 +104,8 @@ test('bots_invitations_reports_and_the_retention_period_are_kept', async () => {
 test('a_suspension_and_a_demotion_stay', async () => {
   await fails(suspended.call('get_me'), 401);
   await fails(logIn(suspended), 403, 'SUSPENDED');
-  assert.deepEqual(pluck(await admin.list('list_users', { filter: 'suspended' }), 'id'), [suspended.id]);
+  const people = (await admin.list('list_users', { filter: 'suspended' })).filter(({ application }) => !application);
+  assert.deepEqual(pluck(people, 'id'), [suspended.id]);
   await fails(demoted.call('list_users'), 403);
 });
 
@@ -115,6 +121,13 @@ test('revoked_tokens_and_webhooks_stay_revoked', async () => {
   await fails(revokedToken.call('get_me'), 401);
   await fails(new Client(server).call('post_hook', { token: hook.token, text: 'hi' }), 401);
   assertHas(await admin.call('get_user', { user: unhookedBot.handle }), { webhook: undefined });
+});
+
+test('an_application_finds_its_users_again_and_a_suspended_one_gets_no_new_account', async () => {
+  assert.equal((await logInEmbedded(shop, 'kept')).id, (await customer.call('get_me')).id);
+  await fails(loggedOut.call('get_me'), 401);
+  assert.notEqual((await logInEmbedded(shop, 'lost')).id, lostCustomer.id);
+  await fails(logInEmbedded(shop, 'abusive'), 403, 'SUSPENDED');
 });
 
 test('revoked_and_used_invitations_stay_invalid', async () => {

@@ -9,7 +9,17 @@ import { download, sendFile, signLink } from './files.ts';
 import { addDevice, ask, Audience, changeGroup, hashBytes, newLink, redeemLink } from './frames.ts';
 import { signOn } from './provider.ts';
 import type { Server } from './server.ts';
-import { newAdmin, newBot, newHandle, newToken, newUser, password, register, type User } from './users.ts';
+import {
+  logInEmbedded,
+  newAdmin,
+  newBot,
+  newHandle,
+  newToken,
+  newUser,
+  password,
+  register,
+  type User,
+} from './users.ts';
 
 // The server must require invitations, must not create accounts at single sign-on, and must allow the endpoint.
 export interface Place {
@@ -75,12 +85,11 @@ async function newGroupIssuer(server: Server): Promise<Required<Pick<Grant, 'iss
   return { issuer, group: { conversation, owner } };
 }
 
-function botToken(scopes: string[]) {
+function botToken(scopes: string[], use: (token: User) => Promise<unknown>) {
   return async (place: Place, options: Options): Promise<Grant> => {
     const issuer = await newIssuer(place, options);
     const token = await newToken(issuer, await newBotAccount(place.server), scopes);
-    const works = () =>
-      isAccepted(scopes.includes('admin') ? token.call('get_retention') : token.call('list_conversations'));
+    const works = () => isAccepted(use(token));
     return { issuer, account: token.handle, works, revoke: () => revokeDevice(token) };
   };
 }
@@ -162,8 +171,27 @@ export const issuers: Record<string, (place: Place, options: Options) => Promise
     return { issuer, works, revoke: () => new Operator(place.server).call('revoke_invitation', { id }) };
   },
 
-  'Bot token with `admin`': botToken(['admin']),
-  'Other bot token': botToken(['messages:read']),
+  'Bot token with `admin`': botToken(['admin'], (token) => token.call('get_retention')),
+  'Bot token with `embed`': botToken(['embed'], logInEmbedded),
+  'Other bot token': botToken(['messages:read'], (token) => token.call('list_conversations')),
+
+  // The issuer is the administrator behind the application's token, except where the event is about that token.
+  async 'Embedded login'({ server }, { isIssuedByToken }) {
+    const admin = await newAdmin(server);
+    const application = await newBot(admin, ['embed']);
+    const login = await logInEmbedded(application);
+    const works = async () => {
+      const isConnected = (await ask(login, { case: 'askDevices', value: {} })).case === 'devices';
+      assert.equal(await isAccepted(login.call('get_me')), isConnected, 'HTTP and the WebSocket must agree');
+      return isConnected;
+    };
+    return {
+      issuer: isIssuedByToken ? application : admin,
+      account: login.handle,
+      works,
+      revoke: () => revokeDevice(login),
+    };
+  },
 
   async 'Incoming webhook'(place, options) {
     const { server } = place;

@@ -11,7 +11,7 @@ import { bodyOf, Client, Operator, type Schemas } from './client.ts';
 import type { Server } from './server.ts';
 
 export const password = 'a long password';
-export const allScopes = ['messages:read', 'messages:write', 'groups', 'files', 'profiles', 'admin'];
+export const allScopes = ['messages:read', 'messages:write', 'groups', 'files', 'profiles', 'embed', 'admin'];
 
 let handleCount = 0;
 export const newHandle = (prefix = 'user'): string => `${prefix}_${++handleCount}`;
@@ -76,6 +76,16 @@ export async function newToken(admin: Client, handle: string, scopes: string[]):
 
 export async function newBot(admin: Client, scopes = ['messages:read', 'messages:write']): Promise<User> {
   return newToken(admin, (await admin.call('create_bot', { handle: newHandle('bot') })).handle, scopes);
+}
+
+// Logs in a user of an application, whose token has the embed scope.
+export async function logInEmbedded(
+  application: Client,
+  id: string = randomUUID(),
+  members: object = {},
+): Promise<User> {
+  const { token, handle } = await application.call('log_in_embedded', { external_id: id, ...members });
+  return new User(application.server, token, handle);
 }
 
 // Posts to one of the four account routes, with the usual password unless `members` has another.
