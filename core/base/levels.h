@@ -26,6 +26,7 @@
 //      a command can carry an entry of the access log
 //  12  an account can belong to an application;
 //      a message can mention everyone, and a group can restrict that
+//  12  an account can belong to an application, which alone issues its short-lived logins
 #pragma once
 
 #include <cstdint>
