@@ -50,6 +50,7 @@ std::vector<Member> members_of(const Plan& plan) {
 ClusterShape shape_of(const Plan& plan) {
   ClusterShape shape;
   shape.rare_branches = plan.knobs.maybe_ppm != 0;
+  shape.is_organization = plan.knobs.organization != 0;
   if (!plan.is_cluster()) return shape;
   for (std::uint32_t node = 0; node < plan.nodes; ++node) {
     shape.process_of.push_back(plan.process_of(node));

@@ -21,6 +21,7 @@ struct ClusterShape {
     std::vector<std::uint32_t> wanted;
   };
   std::map<std::uint32_t, Moved> moved = {};
+  bool is_organization = false;  // the nodes' accounts.trust
 
   [[nodiscard]] bool is_cluster() const { return !process_of.empty(); }
   void see(const Fact& fact);  // shards move

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/shard/access.h"
 
 namespace chasqui::api {
 
@@ -99,11 +100,15 @@ gateway::Bucket& Call::bucket(LimitId limit, const std::string& key) {
 
 gateway::Requester Call::requester() const {
   CHASQUI_ASSERT(caller.id && input.token, "only a request with a valid token is counted against a device");
-  return {caller.id, input.token.value_or(DeviceProof()).device, is_bot() || caller.row.security().is_admin()};
+  return {caller.id, input.token.value_or(DeviceProof()).device, shard::account_kind(caller.row)};
 }
 
 Task<> Call::enforce(std::optional<gateway::RateRefusal> refusal) {
-  if (refusal) co_await fail_at_limit(refusal->limit, refusal->message, refusal->retry_after_ms);
+  if (!refusal) co_return;
+  context.limits_reached.push_back(refusal->limit);
+  shard::Refused refused{refusal->code(), refusal->message, {}};
+  refused.retry_after_ms = refusal->retry_after_ms;
+  co_await fail(refused);
 }
 
 Task<> Call::charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what) {

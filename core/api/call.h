@@ -130,7 +130,7 @@ class Call {
   Suspension sleep(std::int64_t ms);
   Suspension sleep_until_woken(MonoTime at_most);
 
-  // Fails the call with RESOURCE_EXHAUSTED if there is a refusal.
+  // Fails the call if there is a refusal.
   Task<> enforce(std::optional<gateway::RateRefusal> refusal);
   // Takes a token from the bucket `key` of a limit, or fails the call with RESOURCE_EXHAUSTED.
   Task<> charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what);

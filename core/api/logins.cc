@@ -76,6 +76,7 @@ Task<> get_settings(Call& call, const Empty&, ServerSettings& response) {
   response.set_registration(static_cast<ServerSettings::Registration>(policy.registration));
   response.set_password_login(policy.password_login);
   response.set_directory(policy.directory);
+  if (policy.trust == AccountPolicy::Trust::Organization) response.set_trust("organization");
   response.set_push(policy.push);
   response.set_link_previews(policy.link_previews);
   if (policy.require_totp != AccountPolicy::RequireTotp::Nobody)

@@ -7,7 +7,6 @@
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/shard/access.h"
-#include "core/shard/gates.h"
 #include "core/shard/profile.h"
 #include "core/shard/search_words.h"
 
@@ -64,8 +63,7 @@ Task<> search_directory(Call& call, const SearchRequest& request, ProfilePage& r
     const auto& [id, account] = page.accounts[i];
     if (account.security().is_suspended()) continue;
     const ConversationId conversation = ConversationId::direct(id, call.caller.id);
-    const client::Gate gate = shard::gate_of(decode<state::Index>(rows[gates[i]]), conversation);
-    const bool shows_name = id == call.caller.id || shard::shows_profile(account, gate);
+    const bool shows_name = id == call.caller.id || shard::shows_profile(account, decode<state::Index>(rows[gates[i]]));
     // A match would confirm a hidden name, and tell a block apart from the privacy setting.
     if (!shows_name && !matches_query(shard::search_words(account.handle()), request.q())) continue;
     Profile& profile = *response.add_items();

@@ -20,7 +20,7 @@ namespace {
 
 // Keeps people from enumerating handles. Only unknown ones count, since a script names its recipient in every request.
 Task<> charge_lookup(Call& call, bool is_known) {
-  if (!call.caller.id || call.policy().directory) co_return;
+  if (!call.caller.id) co_return;
   gateway::RequestRates& rates = call.context.request_rates;
   const gateway::Requester requester = call.requester();
   co_await call.enforce(rates.take_lookup(call.now().mono, requester));

@@ -11,10 +11,12 @@ namespace chasqui {
 struct AccountPolicy {
   enum class Registration : std::uint8_t { Open, Invite, Closed };
   enum class RequireTotp : std::uint8_t { Nobody, Administrators, Everyone };
+  enum class Trust : std::uint8_t { Public, Organization };  // see trust.h
 
   Registration registration = Registration::Open;
   bool password_login = true;
   bool directory = false;
+  Trust trust = Trust::Public;
   std::uint64_t access_log_days = 90;  // 0: entries never expire
   std::uint64_t max_login_age_s = 0;   // 0: no limit
   std::string sso_issuer;              // empty: no single sign-on

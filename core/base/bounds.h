@@ -113,21 +113,29 @@
     "name). Excess requests fail with RESOURCE_EXHAUSTED. Over HTTP, `api_token_burst` applies instead.")              \
   X(page_device_refill_ms, 50, 1, "ms per request", "Refill interval of `page_device_burst`.")                         \
   X(lookup_user_burst, 50, 1000000, "lookups",                                                                         \
-    "Burst of username lookups per user and node, over WebSocket and HTTP together. HTTP counts only unknown "         \
-    "usernames, and exempts bots, administrators and servers with a directory. Excess requests fail with "             \
+    "Burst of username lookups per stranger and node, over WebSocket and HTTP together. HTTP counts only unknown "     \
+    "usernames. On a server with a directory, it applies only to embedded accounts. Excess requests fail with "        \
     "RESOURCE_EXHAUSTED.")                                                                                             \
   X(lookup_user_refill_ms, 300000, 1, "ms per lookup", "Refill interval of `lookup_user_burst`.")                      \
+  X(trusted_lookup_user_burst, 2048, 1000000, "lookups",                                                               \
+    "Replaces `lookup_user_burst` for all other users, if it is larger.")                                              \
+  X(trusted_lookup_user_refill_ms, 20, 1, "ms per lookup",                                                             \
+    "Refill interval of `trusted_lookup_user_burst`, at most `lookup_user_refill_ms`.")                                \
   X(group_create_user_burst, 10, 1000000, "groups",                                                                    \
-    "Burst of groups created per user and node, over WebSocket and HTTP together. HTTP exempts bots and "              \
-    "administrators. Excess requests fail with RESOURCE_EXHAUSTED.")                                                   \
+    "Burst of groups created per stranger and node, over WebSocket and HTTP together. Only `send_device_burst` "       \
+    "limits other users. Excess requests fail with RESOURCE_EXHAUSTED.")                                               \
   X(group_create_user_refill_ms, 360000, 1, "ms per group", "Refill interval of `group_create_user_burst`.")           \
   X(first_message_user_burst, 20, 1000000, "messages",                                                                 \
-    "Burst of messages from one user to people who have neither written to nor accepted that user. Bots are exempt. "  \
-    "Excess requests fail with RESOURCE_EXHAUSTED.")                                                                   \
+    "Burst of messages from one stranger to people who have neither written to nor accepted that stranger. Only "      \
+    "`send_device_burst` limits other users. Excess requests fail with RESOURCE_EXHAUSTED.")                           \
   X(first_message_user_refill_ms, 180000, 1, "ms per message", "Refill interval of `first_message_user_burst`.")       \
   X(add_user_burst, 100, 1000000, "people",                                                                            \
-    "Burst of people that one user adds or invites to groups. Excess requests fail with RESOURCE_EXHAUSTED.")          \
+    "Burst of people that one stranger adds or invites to groups. Excess requests fail with RESOURCE_EXHAUSTED.")      \
   X(add_user_refill_ms, 10000, 1, "ms per person", "Refill interval of `add_user_burst`.")                             \
+  X(trusted_add_user_burst, 4096, 1000000, "people",                                                                   \
+    "Replaces `add_user_burst` for users who are not strangers, if it is larger.")                                     \
+  X(trusted_add_user_refill_ms, 50, 1, "ms per person",                                                                \
+    "Refill interval of `trusted_add_user_burst`, at most `add_user_refill_ms`.")                                      \
   X(registration_address_burst, 600, 1000000, "accounts",                                                              \
     "Burst of sign-ups with a password per IP address, except loopback. Accounts that single sign-on, an "             \
     "administrator or the admin socket creates do not count. Excess requests fail with RESOURCE_EXHAUSTED.")           \

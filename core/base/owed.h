@@ -18,6 +18,7 @@ struct Owed {
   std::uint64_t read = 0;              // likewise
   Counts counts = {};                  // of what is unread, likewise
   bool opened = false;                 // the user has written there
+  bool trusted = false;                // the other member is not a stranger to the user
   std::uint64_t invited = 0;           // the seq at which the user was invited there; 0: says nothing
   std::uint64_t invitation_ended = 0;  // the seq at which that invitation ended, or 0
   std::uint32_t stance = 0;            // what the user says of the other member, a state::Stance
@@ -25,8 +26,9 @@ struct Owed {
 
   template <class Row>
   [[nodiscard]] static Owed of(const Row& row) {
-    return {row.head(),   row.read(),          counts_of(row), row.opened(), row.invited(), row.invitation_ended(),
-            row.stance(), row.stance_version()};
+    return {row.head(),          row.read(),    counts_of(row),         row.opened(),
+            row.trusted(),       row.invited(), row.invitation_ended(), row.stance(),
+            row.stance_version()};
   }
   template <class Row>
   void put(Row& row) const {
@@ -36,6 +38,7 @@ struct Owed {
     row.set_invitation_ended(invitation_ended);
     row.set_stance(stance);
     row.set_stance_version(stance_version);
+    row.set_trusted(trusted);
   }
 
   // Of these alone.
@@ -46,6 +49,7 @@ struct Owed {
     read = std::max(read, other.read);
     counts.merge(other.counts);
     opened = opened || other.opened;
+    trusted = trusted || other.trusted;
     invited = std::max(invited, other.invited);
     invitation_ended = std::max(invitation_ended, other.invitation_ended);
     if (other.stance_version > stance_version) {
@@ -56,7 +60,8 @@ struct Owed {
   // Merging `other` would change nothing.
   [[nodiscard]] bool covers(const Owed& other) const {
     return marks().covers(other.marks()) && (opened || !other.opened) && invited >= other.invited &&
-           invitation_ended >= other.invitation_ended && stance_version >= other.stance_version;
+           invitation_ended >= other.invitation_ended && stance_version >= other.stance_version &&
+           (trusted || !other.trusted);
   }
   [[nodiscard]] bool says_nothing() const { return Owed{}.covers(*this); }
   [[nodiscard]] bool is_stance() const { return stance_version > 0; }

@@ -57,6 +57,7 @@ void Feed::add(RaftIndex index, const state::Feed& row, const std::vector<FreshE
       earlier.set_head(event.seq.value());
       earlier.set_messages(event.messages);
       earlier.set_opened(item.opened());
+      earlier.set_trusted(item.trusted());
       add_item(index, earlier, &event.bytes);
     }
     add_item(index, item, last_event);

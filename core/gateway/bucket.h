@@ -3,6 +3,7 @@
 // GCRA (ITU-T I.371): a bucket is one number, the time at which it will be full again. It costs nothing while idle.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -19,6 +20,10 @@ struct Rate {
   [[nodiscard]] static Rate per_token_ms(std::uint64_t burst, std::uint64_t ms) { return {burst, ms * 1'000'000}; }
   [[nodiscard]] static Rate per_second(std::uint64_t burst, std::uint64_t tokens) {
     return {burst, 1'000'000'000 / (tokens == 0 ? 1 : tokens)};
+  }
+  // The larger burst and the faster refill of the two.
+  [[nodiscard]] Rate at_least(Rate other) const {
+    return {std::max(burst, other.burst), std::min(token_ns, other.token_ns)};
   }
 };
 

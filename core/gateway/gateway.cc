@@ -53,8 +53,8 @@ bool is_of_watched(const Session& session, const client::ServerFrame& frame) {
 
 }  // namespace
 
-Gateway::Gateway(const Limits& limits, ShardCount shards)
-    : limits_(limits), shards_(shards), connections_(limits.rate_entries_max), rates_(limits) {}
+Gateway::Gateway(const Limits& limits, const AccountPolicy& policy, ShardCount shards)
+    : limits_(limits), shards_(shards), connections_(limits.rate_entries_max), rates_(limits, policy) {}
 
 Session* Gateway::find(SessionId session) {
   std::unique_ptr<Session>* found = sessions_.find(session);
@@ -253,7 +253,7 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     CHASQUI_MARK("rate_refused");
     out.push_back(limit_reached(refusal->limit));
     refuse(now, session.id, frame.request_id(),
-           {client::RESOURCE_EXHAUSTED, std::move(refusal->message), refusal->retry_after_ms, OutboxSeq()}, out);
+           {refusal->code(), std::move(refusal->message), refusal->retry_after_ms, OutboxSeq()}, out);
     return false;
   };
   const auto take_page = [&] {
@@ -261,7 +261,7 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     return take_tokens(now.mono, session.pages, LimitId::page_device_burst, rate, "pages requested");
   };
   const Rate ephemerals = Rate::per_token_ms(limits_.ephemeral_device_burst, limits_.ephemeral_device_refill_ms);
-  const Requester requester{session.user, session.device};
+  const Requester requester{session.user, session.device, session.kind};
   switch (static_cast<int>(frame.body_case())) {
     case client::ClientFrame::kHello: {
       if (hellos_.take(now.mono, hello_rate())) return true;
@@ -340,6 +340,8 @@ std::optional<Gateway::OfShard> Gateway::greet(Now now, SessionId id, std::uint6
   if (session == nullptr || session->state != Session::State::Greeting) return std::nullopt;
   session->state = answer_frame.hello().is_link() ? Session::State::Linking : Session::State::Live;
   session->version = std::max(session->version, Version(answer_frame.hello().sync().top_version()));
+  session->kind = account_kind_from(answer_frame.hello().account_kind());
+  if (answer_frame.has_hello()) answer_frame.mutable_hello()->clear_account_kind();
   const client::HelloAnswer& hello = answer_frame.hello();
   if (hello.login_expires_in_ms() != 0) {
     session->login_expires_at = now.mono + limit_ms(hello.login_expires_in_ms());

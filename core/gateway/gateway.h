@@ -55,7 +55,7 @@ struct Refusal {
 
 class Gateway {
  public:
-  Gateway(const Limits& limits, ShardCount shards);
+  Gateway(const Limits& limits, const AccountPolicy& policy, ShardCount shards);
 
   // From the sockets. frame() appends what is to be worked on to `requests`, and answers the rest itself.
   void opened(Now now, const SessionOpened& input, Outputs& out);

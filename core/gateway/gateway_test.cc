@@ -10,7 +10,8 @@ namespace {
 
 struct GatewayTest : ::testing::Test {
   Limits limits;
-  Gateway gateway{limits, ShardCount{4}};
+  AccountPolicy policy;
+  Gateway gateway{limits, policy, ShardCount{4}};
   Now now{MonoTime{1'000'000'000}, WallTime{}};
   Outputs out;
   std::vector<Request> requests;

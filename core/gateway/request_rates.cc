@@ -1,16 +1,33 @@
 #include "core/gateway/request_rates.h"
 
 #include <algorithm>
+#include <array>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/text.h"
 #include "core/gateway/typed_content.h"
 
 namespace chasqui::gateway {
+namespace {
+
+#define CHASQUI_LIMIT_NAME(name, normal, bench, unit, reason) #name,
+constexpr auto limit_names = std::to_array<const char*>({CHASQUI_LIMITS(CHASQUI_LIMIT_NAME)});
+#undef CHASQUI_LIMIT_NAME
+
+}  // namespace
+
+std::optional<RateRefusal> refuse_above_burst(LimitId limit, std::uint64_t burst, std::string_view what,
+                                              std::uint64_t tokens) {
+  if (tokens <= burst) return std::nullopt;
+  return RateRefusal{limit, absl::StrCat("too many ", text(what), " in one request: it has ", tokens, ", but at most ",
+                                         burst, " fit, so split it or ask the operator to raise limits.",
+                                         limit_names.at(static_cast<std::size_t>(limit)))};
+}
 
 std::optional<RateRefusal> take_tokens(MonoTime now, Bucket& bucket, LimitId limit, Rate rate, std::string_view what,
                                        std::uint64_t tokens) {
   if (bucket.take(now, rate, tokens)) return std::nullopt;
+  if (auto refusal = refuse_above_burst(limit, rate.burst, what, tokens)) return refusal;
   const std::uint32_t wait_ms = bucket.wait_ms(now, rate, tokens);
   return RateRefusal{limit,
                      absl::StrCat("too many ", text(what), ": the limit is a burst of ", rate.burst,
@@ -18,10 +35,12 @@ std::optional<RateRefusal> take_tokens(MonoTime now, Bucket& bucket, LimitId lim
                      wait_ms};
 }
 
-RequestRates::RequestRates(const Limits& limits)
+RequestRates::RequestRates(const Limits& limits, const AccountPolicy& policy)
     : limits_(limits),
+      policy_(policy),
       devices_(limits.rate_entries_max),
       lookups_(limits.rate_entries_max),
+      trusted_lookups_(limits.rate_entries_max),
       group_creations_(limits.rate_entries_max),
       counted_groups_(limits.rate_entries_max) {}
 
@@ -30,8 +49,8 @@ std::optional<RateRefusal> RequestRates::take_send(MonoTime now, const Requester
   if (auto refusal = take_forward(now, device, send)) return refusal;
   const Rate rate = Rate::per_token_ms(limits_.send_device_burst, limits_.send_device_refill_ms);
   if (auto refusal = take_tokens(now, device.sends, LimitId::send_device_burst, rate, "messages")) return refusal;
-  if (auto refusal = take_bytes(now, device, send.payload().size())) return refusal;
-  if (by.is_trusted) return std::nullopt;
+  if (auto refusal = take_bytes(now, device, send.payload().size()); refusal && !refusal->is_final()) return refusal;
+  if (!is_stranger_to(policy_, by.kind, AccountKind::Person)) return std::nullopt;
   return take_group_creation(now, by.user, send);  // last, because it may parse the payload
 }
 
@@ -44,16 +63,28 @@ std::optional<RateRefusal> RequestRates::take_setting(MonoTime now, const Reques
 }
 
 std::optional<RateRefusal> RequestRates::take_lookup(MonoTime now, const Requester& by) {
-  if (by.is_trusted) return std::nullopt;
-  return take_tokens(now, lookups_.at(by.user), LimitId::lookup_user_burst, lookup_rate(), "username lookups");
+  const bool is_rationed = are_lookups_rationed(by);
+  return take_tokens(now, (is_rationed ? lookups_ : trusted_lookups_).at(by.user),
+                     is_rationed ? LimitId::lookup_user_burst : LimitId::trusted_lookup_user_burst,
+                     lookup_rate(is_rationed), "username lookups");
 }
 
 void RequestRates::refund_lookup(const Requester& by) {
-  if (!by.is_trusted) lookups_.at(by.user).give_back(lookup_rate());
+  const bool is_rationed = are_lookups_rationed(by);
+  (is_rationed ? lookups_ : trusted_lookups_).at(by.user).give_back(lookup_rate(is_rationed));
 }
 
-Rate RequestRates::lookup_rate() const {
-  return Rate::per_token_ms(limits_.lookup_user_burst, limits_.lookup_user_refill_ms);
+// The ration keeps strangers from guessing handles, which is pointless if the directory lists them to the requester.
+bool RequestRates::are_lookups_rationed(const Requester& by) const {
+  const bool sees_directory = policy_.directory && by.kind != AccountKind::Embedded;
+  return !sees_directory && is_stranger_to(policy_, by.kind, AccountKind::Person);
+}
+
+Rate RequestRates::lookup_rate(bool is_rationed) const {
+  const Rate rationed = Rate::per_token_ms(limits_.lookup_user_burst, limits_.lookup_user_refill_ms);
+  if (is_rationed) return rationed;
+  return Rate::per_token_ms(limits_.trusted_lookup_user_burst, limits_.trusted_lookup_user_refill_ms)
+      .at_least(rationed);
 }
 
 // A message that has already been forwarded many times reaches only one further conversation at a time.
@@ -95,17 +126,19 @@ std::optional<RateRefusal> RequestRates::take_group_creation(MonoTime now, UserI
 }
 
 std::uint64_t RequestRates::entries_most() const {
-  return std::max({devices_.size(), lookups_.size(), group_creations_.size(), counted_groups_.size()});
+  return std::max(
+      {devices_.size(), lookups_.size(), trusted_lookups_.size(), group_creations_.size(), counted_groups_.size()});
 }
 
 std::uint64_t RequestRates::memory_bytes() const {
   return devices_.size() * (sizeof(DeviceBuckets) + 96) +
-         (lookups_.size() + group_creations_.size() + counted_groups_.size()) * 112;
+         (lookups_.size() + trusted_lookups_.size() + group_creations_.size() + counted_groups_.size()) * 112;
 }
 
 void RequestRates::check_invariants() const {
   devices_.check_invariants();
   lookups_.check_invariants();
+  trusted_lookups_.check_invariants();
   group_creations_.check_invariants();
   counted_groups_.check_invariants();
 }

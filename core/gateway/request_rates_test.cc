@@ -19,7 +19,8 @@ client::Send forward_of(std::uint32_t forwards, std::uint64_t outbox_seq) {
 
 TEST(RequestRates, the_retry_of_a_viral_forward_is_not_counted_again) {
   const Limits limits;
-  RequestRates rates(limits);
+  const AccountPolicy policy;
+  RequestRates rates(limits, policy);
   const Requester phone{UserId(7), DeviceId(1)};
   EXPECT_FALSE(rates.take_send(MonoTime(), phone, forward_of(6, 1)));
   EXPECT_FALSE(rates.take_send(MonoTime(), phone, forward_of(6, 1)));
@@ -30,7 +31,8 @@ TEST(RequestRates, each_device_has_its_own_sends_but_a_user_has_one_allowance_of
   Limits limits;
   limits.send_device_burst = 1;
   limits.lookup_user_burst = 1;
-  RequestRates rates(limits);
+  const AccountPolicy policy;
+  RequestRates rates(limits, policy);
   const Requester phone{UserId(7), DeviceId(1)};
   const Requester laptop{UserId(7), DeviceId(2)};
   EXPECT_FALSE(rates.take_send(MonoTime(), phone, client::Send()));
@@ -38,6 +40,22 @@ TEST(RequestRates, each_device_has_its_own_sends_but_a_user_has_one_allowance_of
   EXPECT_FALSE(rates.take_send(MonoTime(), laptop, client::Send()));
   EXPECT_FALSE(rates.take_lookup(MonoTime(), phone));
   EXPECT_TRUE(rates.take_lookup(MonoTime(), laptop));
+}
+
+TEST(RequestRates, only_embedded_accounts_have_rationed_lookups_with_a_directory_or_in_an_organization) {
+  Limits limits;
+  limits.lookup_user_burst = 1;
+  for (const bool has_directory : {true, false}) {
+    AccountPolicy policy;
+    policy.directory = has_directory;
+    if (!has_directory) policy.trust = AccountPolicy::Trust::Organization;
+    RequestRates rates(limits, policy);
+    const Requester person{UserId(7), DeviceId(1)};
+    const Requester embedded{UserId(8), DeviceId(1), AccountKind::Embedded};
+    for (const Requester& requester : {person, embedded}) EXPECT_FALSE(rates.take_lookup(MonoTime(), requester));
+    EXPECT_FALSE(rates.take_lookup(MonoTime(), person));
+    EXPECT_TRUE(rates.take_lookup(MonoTime(), embedded));
+  }
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "core/base/ids.h"
 #include "core/base/index_marks.h"
 #include "core/base/now.h"
+#include "core/base/trust.h"
 #include "core/gateway/bucket.h"
 #include "proto/client.pb.h"
 
@@ -112,6 +113,7 @@ struct Session {
 
   SessionId id;
   State state = State::Opened;
+  AccountKind kind = AccountKind::Person;  // as of its Hello
   Address address{};
   MonoTime opened_at;
   MonoTime login_expires_at = MonoTime::never();

@@ -78,7 +78,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       config_(with_members(config, placement_)),
       neighbours_(config_, placement_, log.empty()),
       random_(seed),
-      gateway_(config_.limits, config.shards),
+      gateway_(config_.limits, config_.accounts, config.shards),
       router_(config.node, config.shards),
       shards_(config.shards),
       stores_(map_of(config), placement_, config.shards, peers_),

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/trust.h"
 #include "core/fanout/due_rows.h"
 #include "core/fanout/feed.h"
 #include "core/fanout/marks.h"
@@ -36,7 +37,8 @@ struct Sent {
   OutboxSeq outbox_seq;
   std::string content_fault;  // why its content may not be stored, in words; empty: it may
   UserId sender;
-  bool is_first = false;  // it tells the header what was asked: see Gated
+  bool is_first = false;       // it tells the header what was asked: see Gated
+  bool is_over_limit = false;  // `content_fault` names a rate limit that it can never fit
 };
 
 struct InFlight {
@@ -54,10 +56,12 @@ struct Gated {
     Sent sent;
     MonoTime deadline;
   };
-  std::deque<Send> sends;   // not yet proposed: of the first one it is being asked, if round > 0
-  std::uint64_t round = 0;  // of questions
-  std::size_t asked = 0;    // shards that have not answered
-  bool is_charged = false;  // its sender's rate has been asked
+  std::deque<Send> sends;                         // not yet proposed: of the first one it is being asked, if round > 0
+  std::uint64_t round = 0;                        // of questions
+  std::size_t asked = 0;                          // shards that have not answered
+  bool is_charged = false;                        // its sender's rate has been asked
+  bool is_counted = false;                        // that question counts it, so that a retry need not be counted
+  AccountKind sender_kind = AccountKind::Person;  // until its sender's shard has answered
   std::map<UserId, peer::GateAnswer> answers;
   std::optional<log::KnownGate> known;  // of the other member: what is proposed with it
   std::size_t in_flight = 0;            // and not yet applied

@@ -106,6 +106,7 @@ class Rebuild {
       const state::DirectMember& member = *shard::member(&row, id, user);
       state::Index entry;
       entry.set_opened(member.opened());
+      entry.set_trusted(member.trusted());
       entry.set_stance(stance(user, id.other_than(user)));
       if (entry.stance() != member.stance()) sync_gate(user, id);
       std::uint64_t head = row.head();  // withheld events are never announced

@@ -78,6 +78,12 @@ bool is_dead_link(const state::Device& device, const state::Account& account, st
          (device.link_expires_ms() <= now_ms || !stands(account, DeviceId(device.issuer().device())));
 }
 
+AccountKind account_kind(const state::Account& account) {
+  if (account.security().is_bot()) return AccountKind::Bot;
+  if (is_embedded(account)) return AccountKind::Embedded;
+  return is_acting_admin(account.security()) ? AccountKind::Administrator : AccountKind::Person;
+}
+
 bool lacks_totp(const state::Device& device, const state::Account& account, const AccountPolicy& policy,
                 bool to_administer) {
   using enum AccountPolicy::RequireTotp;

@@ -8,6 +8,7 @@
 
 #include "core/base/account_policy.h"
 #include "core/base/now.h"
+#include "core/base/trust.h"
 #include "core/shard/apply.h"
 #include "proto/client.pb.h"
 #include "proto/state.pb.h"
@@ -32,6 +33,7 @@ inline constexpr std::uint32_t device_link_s_max = 600;
 [[nodiscard]] inline bool is_embedded(const state::Account& account) {
   return account.security().application() != 0;
 }
+[[nodiscard]] AccountKind account_kind(const state::Account& account);
 
 // Refuses a login, password change or deletion that a suspension or a new password has overtaken.
 [[nodiscard]] std::optional<Refused> refuse_login(const state::Account& account, std::uint64_t verified_credential,

@@ -11,9 +11,9 @@
 namespace chasqui::shard {
 namespace {
 
-client::Gate gate_of(std::uint32_t stance, bool has_written) {
+client::Gate gate_of(std::uint32_t stance, bool needs_no_acceptance) {
   if (stance == state::BLOCKED) return client::BLOCKED;
-  return stance == state::ACCEPTED || has_written ? client::OPEN : client::REQUEST;
+  return stance == state::ACCEPTED || needs_no_acceptance ? client::OPEN : client::REQUEST;
 }
 
 ToldMarks told_to_other(const state::Header& header, const ConversationId& conversation, UserId user) {
@@ -59,12 +59,12 @@ void tell_kept(state::Header& header, const ConversationId& conversation, UserId
 }  // namespace
 
 client::Gate gate_of(const state::DirectMember& member) {
-  return gate_of(member.stance(), member.opened());
+  return gate_of(member.stance(), member.opened() || member.trusted());
 }
 
 client::Gate gate_of(const state::Index& entry, const ConversationId& conversation) {
   if (conversation.is_group() || conversation.is_with_oneself()) return client::OPEN;
-  return gate_of(entry.stance(), entry.opened());
+  return gate_of(entry.stance(), entry.opened() || entry.trusted());
 }
 
 bool is_invitation(const state::Index& entry) {
@@ -111,7 +111,7 @@ void learn_stance(const ShardView& view, state::Header& header, const Conversati
     hold(header, conversation, conversation.other_than(user));
   }
   state::DirectMember& own = member(header, conversation, user);
-  const bool takes_back = before == client::OPEN && gate_of(stance, own.opened()) == client::REQUEST;
+  const bool takes_back = before == client::OPEN && gate_of(stance, own.opened() || own.trusted()) == client::REQUEST;
   if (takes_back && view.level() >= levels::told_stands) keep_told(header, conversation, user);
   own.set_stance(stance);
   own.set_stance_version(version);
@@ -125,6 +125,16 @@ bool learn_written(state::Header& header, const ConversationId& conversation, Us
   if (own.opened() || conversation.is_with_oneself()) return false;
   const client::Gate before = gate_of(own);
   own.set_opened(true);
+  if (before == client::REQUEST) tell_kept(header, conversation, user, time, effects);
+  return true;
+}
+
+bool learn_trusted(state::Header& header, const ConversationId& conversation, UserId user, LogTime time,
+                   Effects& effects) {
+  state::DirectMember& own = member(header, conversation, user);
+  if (own.trusted() || conversation.is_with_oneself()) return false;
+  const client::Gate before = gate_of(own);
+  own.set_trusted(true);
   if (before == client::REQUEST) tell_kept(header, conversation, user, time, effects);
   return true;
 }

@@ -4,6 +4,8 @@
 // A member's gate is made of two facts: whether they have written here, which this shard knows, and what they have said
 // of the other (their stance), which their own shard tells, by its feed and when it is asked; the higher version wins.
 //   stance BLOCKED: the gate is blocked. ACCEPTED, or they have written: it is open. Else all that comes is a request.
+// A message from someone who is not a stranger (core/base/trust.h) opens the gate as writing does, but does not make
+// its sender a contact.
 //
 // Invariants: (1) an event that was taken while its reader's gate was blocked is withheld from him for ever; so is an
 // edit, a reaction, a vote or a pin on such an event. (2) Its sender cannot tell: what he is answered and served is
@@ -44,6 +46,9 @@ void learn_stance(const ShardView& view, state::Header& header, const Conversati
                   std::uint32_t stance, std::uint64_t version, Effects& effects);
 // `user` has written here. True: for the first time.
 bool learn_written(state::Header& header, const ConversationId& conversation, UserId user, LogTime time,
+                   Effects& effects);
+// The other member has written here, and is not a stranger to `user`. Returns true the first time.
+bool learn_trusted(state::Header& header, const ConversationId& conversation, UserId user, LogTime time,
                    Effects& effects);
 
 // The event at the head is withheld, or it is not; `as_message`: it counts as one. Up to each event it is known how

@@ -10,7 +10,7 @@ inline constexpr char no_profiles_yet[] =
     "display names and pictures cannot be set until all nodes of the cluster run this version: try again after the "
     "upgrade";
 
-// `gate`: the user's, towards who asks. Whom the user has blocked sees the handle alone.
-[[nodiscard]] bool shows_profile(const state::Account& account, client::Gate gate);
+// `entry`: the user's index entry of the direct conversation with the reader. A blocked reader sees only the handle.
+[[nodiscard]] bool shows_profile(const state::Account& account, const state::Index& entry);
 
 }  // namespace chasqui::shard

@@ -91,6 +91,8 @@ void check(const state::Header& header) {
     CHASQUI_ASSERT(member.told_read() <= member.read(), "and an earlier read mark");
     CHASQUI_ASSERT(member.stance() == state::NOTHING_SAID || member.stance_version() > 0,
                    "a stance comes with its version");
+    CHASQUI_ASSERT(!member.trusted() || (header.members_size() == 2 && header.head() > 0),
+                   "only another user's message makes that user trusted");
     check(member.counts());
     check(member.steps().delivered());
     check(member.steps().read());

@@ -82,6 +82,7 @@ struct Config {
   std::string registration = "open";
   bool password_login = true;
   bool directory = false;
+  std::string trust = "public";
   std::uint64_t access_log_days = 90;
   std::uint64_t max_login_age_s = 0;
   std::string require_totp = "nobody";

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 #include <algorithm>
+#include <array>
 #include <set>
 #include <utility>
 
@@ -55,10 +56,15 @@ toml::table typed_value(const std::string& value, std::string_view example) {
   }
 }
 
+// The variables that change only a default, each with the key whose default it changes.
+constexpr std::array<std::pair<const char*, std::string_view>, 2> default_variables{
+    {{"default_registration", "accounts.registration"}, {"default_trust", "accounts.trust"}}};
+
 }  // namespace
 
 absl::StatusOr<ConfigEnvironment> ConfigEnvironment::read(const char* const* entries) {
-  std::set<std::string> known{variable_for(limits_profile_row().path), variable_for("default_registration")};
+  std::set<std::string> known{variable_for(limits_profile_row().path)};
+  for (const auto& variable : default_variables) known.insert(variable_for(variable.first));
   for (const KeyRow& row : config_key_rows()) known.insert(variable_for(row.path));
   for (const LimitRow& row : limit_rows()) known.insert(variable_for(key_of_limit(row)));
 
@@ -98,11 +104,13 @@ std::optional<std::string> ConfigEnvironment::limits_profile() const {
 
 absl::StatusOr<Config> ConfigEnvironment::defaults() const {
   Config config;
-  const std::string* value = find("default_registration");
-  if (value == nullptr) return config;
-  const KeyRow& row = *std::ranges::find(config_key_rows(), std::string_view("accounts.registration"), &KeyRow::path);
-  const absl::Status status = row.set(config, typed_value(*value, row.show(config)).at("value"));
-  if (!status.ok()) return invalid_variable("default_registration", *value, status);
+  for (const auto& [variable, key] : default_variables) {
+    const std::string* value = find(variable);
+    if (value == nullptr) continue;
+    const KeyRow& row = *std::ranges::find(config_key_rows(), key, &KeyRow::path);
+    const absl::Status status = row.set(config, typed_value(*value, row.show(config)).at("value"));
+    if (!status.ok()) return invalid_variable(variable, *value, status);
+  }
   return config;
 }
 

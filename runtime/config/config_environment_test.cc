@@ -43,6 +43,15 @@ TEST(ConfigEnvironment, values_are_read_as_people_write_them) {
   EXPECT_THAT(config.peers, ::testing::ElementsAre(PeerEntry{2, "b:1"}));
 }
 
+TEST(ConfigEnvironment, a_package_can_change_the_defaults_of_registration_and_trust) {
+  const std::vector<const char*> entries{"CHASQUID_DEFAULT_REGISTRATION=invite", "CHASQUID_DEFAULT_TRUST=organization",
+                                         nullptr};
+  const Config config = ConfigEnvironment::read(entries.data())->defaults().value();
+  EXPECT_EQ(config.registration, "invite");
+  EXPECT_EQ(config.trust, "organization");
+  EXPECT_EQ(Config().trust, "public");
+}
+
 TEST(ConfigEnvironment, errors_name_the_variable) {
   for (const std::string entry :
        {"CHASQUID_NODE_ID=two", "CHASQUID_NODE_ID=", "CHASQUID_INSECURE=maybe", "CHASQUID_HTTP_PUBLIC=[\"a",

@@ -301,6 +301,11 @@ const std::vector<KeyRow>& config_key_rows() {
           .same_value(),
       bool_row("accounts.directory", "Let every user list all users and search them by name.", &Config::directory)
           .same_value(),
+      string_row("accounts.trust",
+                 "Whether people are strangers to each other: \"public\" (message requests and strict limits) or "
+                 "\"organization\" (neither). Administrators and bots are never strangers.",
+                 &Config::trust, {"public", "organization"})
+          .same_value(),
       number_row("accounts.access_log_days",
                  "Days for which the audit log keeps logins, sign-ups and other access entries. 0 keeps them forever. "
                  "Administrative entries are always kept.",

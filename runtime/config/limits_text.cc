@@ -105,6 +105,8 @@ std::string limits_markdown() {
       "Rate limits are token buckets: a `burst` key sets the size of the bucket, and the matching `refill_ms` key\n"
       "sets the time to regain one token. If a process runs several core nodes (`cluster.nodes_per_process`),\n"
       "per-node limits apply to each core node, with [these exceptions](../operating/threads.md#limits).\n"
+      "A request that needs more than a whole burst fails with INVALID_ARGUMENT, or an upload with HTTP 413.\n"
+      "[Trust](../operating/accounts.md#choose-who-is-a-stranger) defines who is a stranger.\n"
       "The [glossary](glossary.md) defines the terms.\n\n"
       "| Key | Default | Bench | Unit | Description |\n"
       "|---|---:|---:|---|---|\n";

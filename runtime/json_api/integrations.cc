@@ -73,6 +73,7 @@ AccountPolicy account_policy(const Config& config) {
   return {.registration = registration,
           .password_login = config.password_login,
           .directory = config.directory,
+          .trust = config.trust == "organization" ? AccountPolicy::Trust::Organization : AccountPolicy::Trust::Public,
           .access_log_days = config.access_log_days,
           .max_login_age_s = config.max_login_age_s,
           .sso_issuer = config.oidc_issuer,

@@ -126,7 +126,8 @@ void Arrived::gate(Time at, const GateListed& fact) {
   const auto own = known->gates.find(fact.user);
   const bool has_written = own != known->gates.end() && own->second.has_written;
   const std::uint32_t stance = model_.accounts().stance(fact.user, fact.other);
-  const bool is_open = has_written || stance == state::ACCEPTED;
+  const bool trusts = own != known->gates.end() && own->second.trusts;
+  const bool is_open = has_written || trusts || stance == state::ACCEPTED;
   const client::Gate right = stance == state::BLOCKED ? client::BLOCKED : is_open ? client::OPEN : client::REQUEST;
   check(fact.gate == right, at, [&] {
     return absl::StrCat("device ", fact.device, " of user ", fact.user.value(), " shows the gate towards user ",

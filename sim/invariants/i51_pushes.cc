@@ -113,7 +113,9 @@ void Pushes::follow_messages(const ConversationId& conversation) {
     });
     for (const UserId user : model_.audience(conversation, seq)) {
       if (user == event.sender || !subscribers_.contains(user)) continue;
-      const bool is_request = !conversation.is_group() && !model_.index_entry(user, conversation).opened &&
+      const auto& gates = model_.conversation(conversation)->gates;
+      const bool trusts = gates.contains(user) && gates.at(user).trusts;
+      const bool is_request = !conversation.is_group() && !trusts && !model_.index_entry(user, conversation).opened &&
                               accounts_.stance(user, event.sender) != state::ACCEPTED;
       if (!is_request || seq == model_.next_for(conversation, user, Seq())) add_due(user, conversation, seq);
     }

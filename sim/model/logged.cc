@@ -35,6 +35,7 @@ LoggedSend decode_send(const ConversationId& conversation, const log::Send& send
   for (const std::uint64_t user : send.mentions()) logged.mentions.emplace_back(user);
   logged.blobs.assign(send.blobs().begin(), send.blobs().end());
   if (send.has_recipient()) logged.recipient = {send.recipient().stance(), send.recipient().version()};
+  logged.is_trusted = send.recipient().trusted();
   for (const std::uint64_t user : send.not_added()) logged.not_added.insert(UserId(user));
   if (send.has_timer_s()) logged.timer_s = send.timer_s();
   client::Payload payload;
@@ -174,6 +175,7 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
         if (is_newest) notice.stance = {mark.stance(), mark.stance_version()};
         notice.counts = {mark.messages(), mark.messages_read(), mark.mentions(), mark.mentions_read()};
         notice.invitation_ended = Seq(mark.invitation_ended());
+        notice.trusted = mark.trusted();
         entry.commands.emplace_back(notice);
       }
     } else if (command.has_park()) {

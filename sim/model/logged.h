@@ -44,6 +44,7 @@ struct LoggedSend {
   std::vector<std::string> blobs = {};                   // hashes of those that it names
   std::optional<log::SendKey> key = std::nullopt;        // instead of device and number
   std::string text = {};                                 // only of a send with a key
+  bool is_trusted = false;                               // its sender is not a stranger to its recipient
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;
@@ -91,6 +92,7 @@ struct LoggedNotice {  // another shard tells a user's index
   std::optional<LoggedStance> stance = std::nullopt;  // for the conversation, not the index
   LoggedCounts counts = {};
   Seq invitation_ended = {};
+  bool trusted = false;
 };
 struct LoggedGate {  // a user says something of another
   UserId user;

@@ -80,6 +80,11 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
   if (!send.conversation.is_group() && !std::exchange(conversation.gates[send.sender].has_written, true)) {
     tell_marks(conversation, send.conversation, send.sender);
   }
+  if (send.is_trusted && level_ >= 12 && !send.conversation.is_group() && !send.conversation.is_with_oneself()) {
+    const UserId recipient = send.conversation.other_than(send.sender);
+    conversation.gates[recipient].trusts = true;
+    tell_marks(conversation, send.conversation, recipient);
+  }
   owed_[entry.shard].emplace_back(entry.index, Owed{send.conversation, seq});
   return seq;
 }

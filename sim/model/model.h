@@ -80,6 +80,7 @@ class Model {
     LoggedCounts counts = {};
     std::uint64_t hides = 0;  // counts the changes to the hidden events and the chat settings
     Seq invitation_ended = {};
+    bool trusted = false;  // see Gate::trusts
     [[nodiscard]] bool is_invitation() const { return invited > head && invited > invitation_ended; }
     friend bool operator==(const IndexEntry&, const IndexEntry&) = default;
   };
@@ -88,6 +89,7 @@ class Model {
     bool has_written = false;
     bool is_held = false;  // the other is told `told`, although the marks may stand higher
     Marks told;            // as the other has been told the member's marks
+    bool trusts = false;   // the other has written, and was not a stranger
     [[nodiscard]] bool is_blocked() const;
     [[nodiscard]] bool is_open() const;
   };

@@ -17,7 +17,7 @@ bool Model::Gate::is_blocked() const {
 }
 
 bool Model::Gate::is_open() const {
-  return !is_blocked() && (said.stance == state::ACCEPTED || has_written);
+  return !is_blocked() && (said.stance == state::ACCEPTED || has_written || trusts);
 }
 
 Model::Conversation& Model::conversation_at(const ConversationId& id) {

@@ -20,6 +20,7 @@ void Model::apply(const LoggedEntry& entry, const LoggedNotice& notice) {
   after.head = std::max(before.head, notice.head);
   after.read = std::max(before.read, notice.read);
   after.opened = before.opened || notice.opened;
+  after.trusted = before.trusted || notice.trusted;
   after.invited = std::max(before.invited, notice.invited);
   after.invitation_ended = std::max(before.invitation_ended, notice.invitation_ended);
   for (const auto count :

@@ -198,6 +198,7 @@ struct Item {
   X(busy_s, 0, "from the start, in which most logins and some connections are told to come again")                     \
   X(late_scan_ms, 0, "maximum extra delay of a scan for expired messages or unreferenced files")                       \
   X(api, 0, "1: nodes have single sign-on, and turn on the directory and invitations (sim/world/http_api.h)")          \
+  X(organization, 0, "1: accounts.trust is organization, so that people are not strangers to each other")              \
   X(unread_ppm, 150000, "share of the users who read nothing in the second half of the run")                           \
   X(archive_ms, 0, "between two rounds of the continuous backup; 0: there is none")                                    \
   X(unarchived, 0, "from 1: the process that has no backup destination; 0: all have one")                              \

@@ -25,6 +25,7 @@ void draw_api(Plan& plan) {
   const bool measures_scale = plan.nodes > 48 || plan.owners.size() > 1'000;
   if (measures_scale || plan.clusters() > 1 || plan.plan_class == PlanClass::Beyond || !dice.chance(450'000)) return;
   plan.knobs.api = 1;
+  plan.knobs.organization = plan.seed % 3 == 0 ? 1 : 0;
   const auto any_time = [&] {
     return static_cast<Time>(dice.roll(500, std::uint64_t{plan.seconds} * 1'000 - 1)) * millisecond;
   };

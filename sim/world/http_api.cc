@@ -38,6 +38,7 @@ HttpApi::~HttpApi() = default;
 
 AccountPolicy HttpApi::configure(const VirtualNode& node) {
   AccountPolicy policy;
+  if (plan_.knobs.organization != 0) policy.trust = AccountPolicy::Trust::Organization;
   if (plan_.knobs.api == 0) return policy;
   policy.sso_issuer = "https://sso.example";
   policy.directory = node.incarnation > 1 || chance_ppm(noise(Concern::ApiPlan, 1, 0), 500'000);

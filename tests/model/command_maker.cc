@@ -230,6 +230,7 @@ void CommandMaker::add_marks(const Numbers& draw, Body& body) const {
 void CommandMaker::add_news(const Numbers& draw, log::Notify& body) {
   log::IndexMark& mark = *body.mutable_marks()->rbegin();
   mark.set_opened(draw[6] % 4 == 1);
+  mark.set_trusted(draw[6] % 16 == 6);
   mark.set_invited(draw[6] % 4 == 2 ? draw[7] % 16 : 0);
   mark.set_invitation_ended(draw[6] % 8 == 4 ? draw[7] % 16 : 0);
   mark.set_messages(draw[6] % 4 == 3 ? draw[7] % 16 : 0);

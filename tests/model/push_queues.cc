@@ -13,7 +13,7 @@ bool needs_queue_item(const sim::Model& model, UserId user, const ConversationId
   if (after.is_invitation()) return !before.is_invitation();
   if (!id.is_group() && !id.is_with_oneself()) {
     const std::uint32_t stance = model.accounts().stance(user, id.other_than(user));
-    const bool is_request = stance == state::NOTHING_SAID && !after.opened;
+    const bool is_request = stance == state::NOTHING_SAID && !after.opened && !after.trusted;
     if (stance == state::BLOCKED || (is_request && before.head >= Seq(4))) return false;
   }
   if (after.head <= after.read || after.counts.messages <= after.counts.messages_read) return false;

@@ -105,6 +105,7 @@ class Writer {
       row.set_version(entry.changed.value());
       row.set_hides(entry.hides);
       row.set_opened(entry.opened);
+      row.set_trusted(entry.trusted);
       row.set_invited(entry.invited.value());
       row.set_invitation_ended(entry.invitation_ended.value());
       row.set_messages(entry.counts.messages);

@@ -252,7 +252,8 @@ shard::Reply RightShard::set_gate(const log::Command& command) {
   const ConversationId conversation = ConversationId::direct(user, other);
   if (model_.accounts().stance(user, other) != said.stance()) owed_.owe_stance(user, conversation, said.stance());
   go_on(command);
-  const bool is_open = said.stance() == state::ACCEPTED || model_.index_entry(user, conversation).opened;
+  const sim::Model::IndexEntry indexed = model_.index_entry(user, conversation);
+  const bool is_open = said.stance() == state::ACCEPTED || indexed.opened || indexed.trusted;
   return shard::GateNow{said.stance(),
                         {},
                         said.stance() == state::BLOCKED ? client::BLOCKED

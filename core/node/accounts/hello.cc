@@ -65,8 +65,8 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   if (!there || !good || revoked || hello.secret().size() != bounds::secret_bytes) {
     return refuse_hello(now, shard, request, out);
   }
-  if (auto refused = shard::refuse_token(row, parsed_or_empty<state::Account>(rows, 1), {.accepts_link = true},
-                                         config_.accounts, now.wall)) {
+  const auto account = parsed_or_empty<state::Account>(rows, 1);
+  if (auto refused = shard::refuse_token(row, account, {.accepts_link = true}, config_.accounts, now.wall)) {
     refused->code = client::UNAUTHENTICATED;  // the code at which clients stop reconnecting
     return node_.respond(now, request->asker, as_refusal(*refused), out);
   }
@@ -99,6 +99,7 @@ void Sessions::hello_checked(Now now, Shard& shard, const RequestPtr& request, c
   client::HelloAnswer answer;
   answer.set_server(config_.version);
   answer.set_is_link(shard::is_link(row));
+  answer.set_account_kind(static_cast<std::uint32_t>(shard::account_kind(account)));
   const std::int64_t expiry_ms = shard::login_expiry_ms(row, config_.accounts.max_login_age_s);
   if (expiry_ms != 0) answer.set_login_expires_in_ms(static_cast<std::uint64_t>(expiry_ms - now.wall.ms));
   requests::sync_since(node_, now, shard, request, since, Version(), std::move(answer), out);

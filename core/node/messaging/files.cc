@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
+#include "core/gateway/request_rates.h"
 #include "core/node.h"
 #include "core/node/answers.h"
 #include "core/node/peer_outbox.h"
@@ -44,6 +45,11 @@ peer::FileQuery query_of(const FileCall& call) {
     query.set_seq(download.seq.value());
   }
   return query;
+}
+
+// A file that can never fit is too large, like one above blob_bytes_max.
+client::Code upload_code(const gateway::RateRefusal& refusal) {
+  return refusal.is_final() ? client::OUT_OF_RANGE : client::RESOURCE_EXHAUSTED;
 }
 
 }  // namespace
@@ -140,12 +146,10 @@ void Files::ask_conversation(Now now, CallId id, Outputs& out) {
     const gateway::Rate rate =
         gateway::Rate::per_token_ms(config_.limits.upload_user_burst_mib, config_.limits.upload_user_refill_ms);
     const std::uint64_t tokens = upload->size_bytes / mib + 1;
-    gateway::Bucket& bucket = uploads_.at(call.proof.user);
-    if (!bucket.take(now.mono, rate, tokens)) {
-      out.push_back(limit_reached(LimitId::upload_user_burst_mib));
-
-      return refuse(id, client::RESOURCE_EXHAUSTED, "you have reached your upload rate limit: try again later", out,
-                    bucket.wait_ms(now.mono, rate, tokens));
+    if (const auto refusal = gateway::take_tokens(now.mono, uploads_.at(call.proof.user),
+                                                  LimitId::upload_user_burst_mib, rate, "MiB uploaded", tokens)) {
+      out.push_back(limit_reached(refusal->limit));
+      return refuse(id, upload_code(*refusal), refusal->message, out, refusal->retry_after_ms);
     }
   }
   const ShardId shard = node_.router().of_conversation(conversation_of(call)).shard;
@@ -195,12 +199,11 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
                                                            config_.limits.upload_conversation_refill_ms);
     const std::uint64_t tokens = ask.query.size_bytes() / mib + 1;
     gateway::Bucket& bucket = conversations_.at(*ConversationId::parse(ask.query.conversation()));
-    if (ask.query.size_bytes() > 0 && !bucket.take(later.mono, rate, tokens)) {
-      more.push_back(limit_reached(LimitId::upload_conversation_burst_mib));
-
-      return node_.refuse(later, asker, client::RESOURCE_EXHAUSTED,
-                          "this conversation has reached its upload rate limit: try again later", more,
-                          bucket.wait_ms(later.mono, rate, tokens));
+    if (ask.query.size_bytes() == 0) return node_.respond(later, asker, FileGranted{}, more);
+    if (const auto refusal = gateway::take_tokens(later.mono, bucket, LimitId::upload_conversation_burst_mib, rate,
+                                                  "MiB uploaded to this conversation", tokens)) {
+      more.push_back(limit_reached(refusal->limit));
+      return node_.refuse(later, asker, upload_code(*refusal), refusal->message, more, refusal->retry_after_ms);
     }
     node_.respond(later, asker, FileGranted{}, more);
   };

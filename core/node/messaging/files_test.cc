@@ -109,6 +109,9 @@ TEST(Files, who_has_brought_much_waits_and_so_does_a_conversation) {
   };
   const auto larger = t.world.call(t.ana, UploadCall{t.both, limits.blob_bytes_max + 1});
   EXPECT_EQ(code_name(larger.code), "OUT_OF_RANGE");
+  const FileAnswer never = bring(t.ana, 101);
+  EXPECT_EQ(code_name(never.code), "OUT_OF_RANGE") << "waiting would not help";
+  EXPECT_EQ(never.retry_after_ms, 0U);
   EXPECT_EQ(bring(t.ana, 90).code, 0U);
   const FileAnswer refused = bring(t.ana, 30);
   EXPECT_EQ(code_name(refused.code), "RESOURCE_EXHAUSTED");

@@ -4,7 +4,9 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
+#include "core/base/trust.h"
 #include "core/node/messaging/sends.h"
 #include "core/node/replication/proposals.h"
 #include "core/node/service.h"
@@ -36,9 +38,22 @@ std::vector<UserId> added_by(const log::Send& send) {
   return users.size() < bounds::group_members_max ? users : std::vector<UserId>();  // else it is refused anyway
 }
 
+// This must not depend on a block, or a sender could detect one by the questions that delay a message.
+bool can_gain_trust(const Shard& shard, const state::DirectMember* recipient) {
+  return shard.machine.level() >= levels::organizations &&
+         (recipient == nullptr || (!recipient->opened() && !recipient->trusted()));
+}
+
 }  // namespace
 
-bool Sends::needs_gates(Shard& shard, const log::Send& send) {
+// This turns a request from before an upgrade or a change of the policy into an ordinary chat. Other messages to an
+// unanswered request need no second shard.
+bool Sends::awaits_trust(const Shard& shard, const log::Send& send, const state::DirectMember* recipient) const {
+  const AccountKind assumed = send.key().by_bot() ? AccountKind::Bot : AccountKind::Person;
+  return can_gain_trust(shard, recipient) && !is_stranger_to(node_.policy(), assumed, AccountKind::Person);
+}
+
+bool Sends::needs_gates(Shard& shard, const log::Send& send) const {
   const auto conversation = ConversationId::parse(send.conversation());
   const UserId sender(send.sender());
   const DeviceId device(send.device());
@@ -55,7 +70,8 @@ bool Sends::needs_gates(Shard& shard, const log::Send& send) {
   const state::DirectMember& own = *shard::member(header, *conversation, sender);
   const state::DirectMember& recipient = *shard::member(header, *conversation, other);
   const bool is_known = recipient.stance_version() > 0;
-  return !is_known || (!own.opened() && shard::gate_of(recipient) != client::OPEN);
+  return !is_known || (!own.opened() && shard::gate_of(recipient) != client::OPEN) ||
+         awaits_trust(shard, send, &recipient);
 }
 
 void Sends::send_gated(Now now, Shard& shard, log::Command command, Sent sent, MonoTime deadline, Outputs& out) {
@@ -135,6 +151,7 @@ void Sends::ask_gates(Now now, Shard& shard, const Gated::Key& key, Outputs& out
   CHASQUI_ASSERT(gated.round == 0 && !gated.sends.empty(), "one round at a time, about a message that waits");
   gated.round = ++last_gate_round_;
   gated.is_charged = false;
+  gated.sender_kind = gated.sends.front().command.send().key().by_bot() ? AccountKind::Bot : AccountKind::Person;
   const auto& [conversation, sender] = key;
   if (conversation.is_group()) {
     const log::Send& send = gated.sends.front().command.send();
@@ -149,8 +166,9 @@ void Sends::ask_gates(Now now, Shard& shard, const Gated::Key& key, Outputs& out
 
 void Sends::charge(Now now, Shard& shard, const Gated::Key& key, peer::GateQuery query, Outputs& out) {
   Gated& gated = shard.leading->gated[key];
-  CHASQUI_ASSERT(!gated.is_charged, "a message counts once against its sender's rate");
+  CHASQUI_ASSERT(!gated.is_charged, "the sender's shard is asked once before the others, or once after them");
   gated.is_charged = true;
+  gated.is_counted = query.first_messages() > 0 || (query.adds() > 0 && gated.answers.empty());
   gated.asked = 1;
   query.set_who(key.second.value());
   ask_shard(now, shard, key, router_.of_user(key.second).shard, std::move(query), out);
@@ -194,11 +212,16 @@ void Sends::gates_answered(Now now, Shard& shard, const Gated::Key& key, std::ui
   if (told == nullptr || static_cast<std::size_t>(told->answers_size()) != users.size()) {
     gateway::Refusal refusal{client::UNAVAILABLE, not_asked, 200, OutboxSeq()};
     const auto* refused = std::get_if<gateway::Refusal>(&what);
+    if (refused != nullptr && refused->code == client::INVALID_ARGUMENT && users.empty())
+      return reject_first(now, shard, key, refused->message, out);
     if (refused != nullptr && refused->code == client::RESOURCE_EXHAUSTED) refusal = *refused;
     CHASQUI_MARK("gate_unanswered");
     return fail_gated(now, shard, key, refusal, out);
   }
-  if (users.empty()) counted_.add(gated.sends.front().command.send());  // that was the question
+  if (users.empty()) {  // the sender's shard has answered
+    if (gated.is_counted) counted_.add(gated.sends.front().command.send());
+    gated.sender_kind = account_kind_from(told->who_kind());
+  }
   for (std::size_t i = 0; i < users.size(); ++i) gated.answers[users[i]] = told->answers(static_cast<int>(i));
   CHASQUI_ASSERT(gated.asked > 0, "each shard answers a round once");
   if (--gated.asked > 0) return;
@@ -217,16 +240,19 @@ void Sends::direct_answered(Now now, Shard& shard, const Gated::Key& key, Output
   // Whether the other has blocked the sender makes no difference: nor must it be seen by how often he may try.
   const bool is_let_in = answer.stance() == state::ACCEPTED || (recipient != nullptr && recipient->opened());
   const bool has_written = own != nullptr && own->opened();
-  const bool counts = !gated.is_charged && !has_written && (!is_let_in || answer.stance() == state::BLOCKED);
+  const bool counts = !has_written && (!is_let_in || answer.stance() == state::BLOCKED);
   const log::Send& send = gated.sends.front().command.send();
-  if (counts && !send.key().by_bot() && !counted_.take_repeat(send)) {
-    peer::GateQuery query;
-    query.set_first_messages(1);
+  if (!gated.is_charged && !send.key().by_bot() && (counts || awaits_trust(shard, send, recipient))) {
+    peer::GateQuery query;  // even if it counts nothing, the answer says whether the sender is a stranger
+    query.set_first_messages(counts && !counted_.take_repeat(send) ? 1 : 0);
+    query.set_target_kind(answer.kind());
     return charge(now, shard, key, std::move(query), out);
   }
   log::KnownGate known;
   known.set_stance(answer.stance());
   known.set_version(answer.version());
+  const bool is_stranger = is_stranger_to(node_.policy(), gated.sender_kind, account_kind_from(answer.kind()));
+  known.set_trusted(!is_stranger && can_gain_trust(shard, recipient));
   propose_first(now, shard, key, known, out);
   next_gated(now, shard, key, out);
 }
@@ -235,7 +261,17 @@ void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs
   Gated& gated = shard.leading->gated[key];
   if (gated.answers.empty()) {  // he may add so many
     const std::vector<UserId> users = added_by(gated.sends.front().command.send());
+    gated.is_charged = false;
     return ask_users(now, shard, key, users, out);
+  }
+  // Only now is it known which of them are embedded accounts, to whom even a colleague is a stranger.
+  const auto embedded = std::ranges::count_if(
+      gated.answers, [](const auto& one) { return account_kind_from(one.second.kind()) == AccountKind::Embedded; });
+  if (embedded > 0 && !gated.is_charged) {
+    peer::GateQuery query;
+    query.set_adds(static_cast<std::uint32_t>(embedded));
+    query.set_target_kind(static_cast<std::uint32_t>(AccountKind::Embedded));
+    return charge(now, shard, key, std::move(query), out);
   }
   log::Send& send = *gated.sends.front().command.mutable_send();
   for (const auto& [user, answer] : gated.answers) {
@@ -244,6 +280,13 @@ void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs
     if (answer.may_invite()) send.add_invitations(user.value());
   }
   Gated::Send first = take_first(*shard.leading, gated);
+  (void)propose(now, shard, first.command, std::move(first.sent), first.deadline, out);
+  next_gated(now, shard, key, out);
+}
+
+void Sends::reject_first(Now now, Shard& shard, const Gated::Key& key, const std::string& fault, Outputs& out) {
+  Gated::Send first = take_first(*shard.leading, shard.leading->gated[key]);
+  mark_over_limit(fault, *first.command.mutable_send(), first.sent);
   (void)propose(now, shard, first.command, std::move(first.sent), first.deadline, out);
   next_gated(now, shard, key, out);
 }

@@ -2,11 +2,11 @@
 
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "core/base/keys.h"
 #include "core/base/points.h"
 #include "core/node/answers.h"
 #include "core/node/service.h"
+#include "core/shard/access.h"
 
 namespace chasqui {
 namespace {
@@ -25,6 +25,7 @@ peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_
   const bool by_setting = account && (account->adds() == static_cast<std::uint32_t>(client::EVERYONE) ||
                                       (account->adds() == static_cast<std::uint32_t>(client::CONTACTS) && is_contact));
   answer.set_may_add(answer.may_invite() && by_setting);
+  if (account) answer.set_kind(static_cast<std::uint32_t>(shard::account_kind(*account)));
   return answer;
 }
 
@@ -37,7 +38,7 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
   const auto lives_here = [&](std::uint64_t user) { return router_.of_user(UserId(user)).shard == shard.id; };
   const std::uint64_t asked_about =
       static_cast<std::uint64_t>(query.users_size()) + static_cast<std::uint64_t>(query.others_size());
-  const bool is_charge = query.first_messages() > 0 || query.adds() > 0;
+  const bool is_charge = asked_about == 0;
   if (!is_valid(who) || asked_about >= bounds::group_members_max || (!is_here && (is_about_who || is_charge)) ||
       !std::all_of(query.users().begin(), query.users().end(), lives_here)) {
     return node_.refuse(now, asker, client::INVALID_ARGUMENT,
@@ -45,7 +46,7 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
   }
   const auto again = [this, &shard, asker, query](Now then, Outputs& more) { serve(then, shard, asker, query, more); };
   if (!node_.fresh(now, shard, asker, again, out)) return;
-  if (!takes_turn(now, asker, query, out)) return;
+  if (is_charge) return charge(now, shard, asker, query, out);
   std::vector<RangeRead> rows;
   const auto ask_rows = [&](UserId user, UserId other) {
     rows.push_back(RangeRead::row(keys::account(shard.id, user)));
@@ -54,7 +55,6 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
   };
   for (const std::uint64_t user : query.users()) ask_rows(UserId(user), who);
   for (const std::uint64_t other : query.others()) ask_rows(who, UserId(other));
-  if (rows.empty()) return node_.respond(now, asker, peer::GateAnswers(), out);
   node_.read_for(
       now, asker, std::move(rows),
       [this, asker, as_of = shard.machine.applied_index()](Now then, ReadDone& done, Outputs& outputs) {
@@ -67,34 +67,51 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
       out);
 }
 
-bool Gates::takes_turn(Now now, const Asker& asker, const peer::GateQuery& query, Outputs& out) {
-  const Limits& limits = node_.limits();
-  const auto take = [&](gateway::BucketTable<UserId>& table, LimitId limit, gateway::Rate rate, std::uint64_t tokens) {
-    gateway::Bucket& bucket = table.at(UserId(query.who()));
-    if (tokens == 0 || bucket.take(now.mono, rate, tokens)) return true;
-    CHASQUI_MARK("stranger_rate_refused");
-    out.push_back(limit_reached(limit));
-
-    node_.refuse(
-        now, asker, client::RESOURCE_EXHAUSTED,
-        absl::StrCat("too many ", query.adds() > 0 ? "people added" : "messages to people who have not replied",
-                     ": try again later"),
-        out, bucket.wait_ms(now.mono, rate, tokens));
-    return false;
+void Gates::charge(Now now, const Shard& shard, const Asker& asker, const peer::GateQuery& query, Outputs& out) {
+  const auto respond = [this, asker, query](Now then, ReadDone& done, Outputs& more) {
+    const AccountKind kind = shard::account_kind(parsed_or_empty<state::Account>(done, 0));
+    if (const auto refusal = take_tokens(then.mono, query, kind)) {
+      CHASQUI_MARK("stranger_rate_refused");
+      more.push_back(limit_reached(refusal->limit));
+      return node_.refuse(then, asker, refusal->code(), refusal->message, more, refusal->retry_after_ms);
+    }
+    peer::GateAnswers answers;
+    answers.set_who_kind(static_cast<std::uint32_t>(kind));
+    node_.respond(then, asker, std::move(answers), more);
   };
-  return take(first_messages_, LimitId::first_message_user_burst,
-              gateway::Rate::per_token_ms(limits.first_message_user_burst, limits.first_message_user_refill_ms),
-              query.first_messages()) &&
-         take(adds_, LimitId::add_user_burst,
-              gateway::Rate::per_token_ms(limits.add_user_burst, limits.add_user_refill_ms), query.adds());
+  node_.read_for(now, asker, {RangeRead::row(keys::account(shard.id, UserId(query.who())))}, respond, out);
+}
+
+std::optional<gateway::RateRefusal> Gates::take_tokens(MonoTime now, const peer::GateQuery& query, AccountKind kind) {
+  using gateway::Rate;
+  const Limits& limits = node_.limits();
+  const UserId who(query.who());
+  const AccountKind target = account_kind_from(query.target_kind());
+  const bool is_stranger = is_stranger_to(node_.policy(), kind, target);
+  if (query.first_messages() > 0 && is_stranger) {
+    return gateway::take_tokens(
+        now, first_messages_.at(who), LimitId::first_message_user_burst,
+        Rate::per_token_ms(limits.first_message_user_burst, limits.first_message_user_refill_ms),
+        "messages to people who have not replied", query.first_messages());
+  }
+  if (query.adds() == 0) return std::nullopt;
+  // The second count of embedded accounts matters only if the first one has taken the wrong bucket for them.
+  const bool is_stranger_to_people = is_stranger_to(node_.policy(), kind, AccountKind::Person);
+  if (target != AccountKind::Person && is_stranger == is_stranger_to_people) return std::nullopt;
+  const Rate strict = Rate::per_token_ms(limits.add_user_burst, limits.add_user_refill_ms);
+  if (is_stranger)
+    return gateway::take_tokens(now, adds_.at(who), LimitId::add_user_burst, strict, "people added", query.adds());
+  const Rate trusted = Rate::per_token_ms(limits.trusted_add_user_burst, limits.trusted_add_user_refill_ms);
+  return gateway::take_tokens(now, trusted_adds_.at(who), LimitId::trusted_add_user_burst, trusted.at_least(strict),
+                              "people added", query.adds());
 }
 
 bool Gates::is_stance(const log::Command& command, ShardId shard, NodeId from) const {
   if (!command.has_notify() || command.notify().marks_size() != 1) return false;
   const log::IndexMark& mark = command.notify().marks(0);
   const auto conversation = ConversationId::parse(mark.conversation());
-  const bool is_alone =
-      mark.head() == 0 && mark.read() == 0 && !mark.opened() && mark.invited() == 0 && mark.invitation_ended() == 0;
+  const bool is_alone = mark.head() == 0 && mark.read() == 0 && !mark.opened() && !mark.trusted() &&
+                        mark.invited() == 0 && mark.invitation_ended() == 0;
   if (!conversation || !is_alone || mark.stance_version() == 0) return false;
   // It counts only from the leader of the user's shard (R8).
   return router_.of_conversation(*conversation).shard == shard && router_.of_user(UserId(mark.user())).leader == from;

@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 #include "core/gateway/content.h"
 #include "core/gateway/group_content.h"
+#include "core/gateway/request_rates.h"
 #include "core/node/answers.h"
 #include "core/node/replication/prefetcher.h"
 #include "core/node/replication/proposals.h"
@@ -54,6 +55,12 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   }
   Sent sent{request->asker, *conversation, OutboxSeq(send.outbox_seq()), std::string(std_view(content.message())),
             request->user,  false};
+  const auto too_large = gateway::refuse_above_burst(
+      LimitId::send_bytes_user_burst, node_.limits().send_bytes_user_burst, "bytes sent", send.payload().size());
+  if (too_large && content.ok()) {
+    out.push_back(limit_reached(too_large->limit));
+    mark_over_limit(too_large->message, entry, sent);
+  }
   auto proceed = [this, &shard, request, sent = std::move(sent)](Now then, log::Command& ready, Outputs& more) mutable {
     if (!shard.led()) return node_.respond(then, sent.asker, moved_from(router_, shard.id), more);
     if (!takes_turn(then, shard, sent.conversation, *request, more)) return;
@@ -96,6 +103,13 @@ bool Sends::takes_turn(Now now, Shard& shard, const ConversationId& conversation
   return false;
 }
 
+void Sends::mark_over_limit(const std::string& fault, log::Send& send, Sent& sent) {
+  send.set_refused(static_cast<std::uint32_t>(client::INVALID_ARGUMENT));
+  send.clear_payload();
+  sent.content_fault = fault;
+  sent.is_over_limit = true;
+}
+
 bool Sends::propose(Now now, Shard& shard, const log::Command& command, Sent sent, MonoTime deadline, Outputs& out) {
   const Asker asker = sent.asker;
   auto refused = node_.enqueue(shard, command, sender_of(shard, std::move(sent)), now, deadline, true);
@@ -115,6 +129,7 @@ Proposer Sends::sender_of(Shard& shard, Sent sent) {
         // The log keeps the code of a refused content; only who sent it now can still be told which limit it broke.
         if (refusal->code == client::INVALID_ARGUMENT && !sent.content_fault.empty()) {
           refusal->message = sent.content_fault;
+          if (sent.is_over_limit) refusal->details.clear();  // SEND_REJECTED would make clients hide the message
         }
         out.push_back(Note{NoteKind::CommandRefused, shard.id, {}, static_cast<std::uint64_t>(refusal->code), 0});
       }

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <vector>
 
 #include "core/gateway/bucket.h"
@@ -40,11 +41,17 @@ class Sends {
   // all of its members. False: it has had too many, and that was answered. Counted in memory: a new leader begins with
   // full buckets.
   bool takes_turn(Now now, Shard& shard, const ConversationId& conversation, const ShardRequest& request, Outputs& out);
+  // Makes the log refuse a send that can never fit a rate limit. A refusal outside the log would leave a gap in its
+  // device's numbers.
+  static void mark_over_limit(const std::string& fault, log::Send& send, Sent& sent);
   bool propose(Now now, Shard& shard, const log::Command& command, Sent sent, MonoTime deadline, Outputs& out);
   Proposer sender_of(Shard& shard, Sent sent);
 
   // first_messages.cc
-  [[nodiscard]] static bool needs_gates(Shard& shard, const log::Send& send);
+  [[nodiscard]] bool needs_gates(Shard& shard, const log::Send& send) const;
+  // Whether this direct message may open its recipient's gate although its sender has written before.
+  [[nodiscard]] bool awaits_trust(const Shard& shard, const log::Send& send,
+                                  const state::DirectMember* recipient) const;
   void send_gated(Now now, Shard& shard, log::Command command, Sent sent, MonoTime deadline, Outputs& out);
   static Gated::Send take_first(Leading& leading, Gated& gated);
   void next_gated(Now now, Shard& shard, const Gated::Key& key, Outputs& out);
@@ -58,6 +65,7 @@ class Sends {
                       const std::vector<UserId>& users, Outcome& what, Outputs& out);
   void direct_answered(Now now, Shard& shard, const Gated::Key& key, Outputs& out);
   void group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs& out);
+  void reject_first(Now now, Shard& shard, const Gated::Key& key, const std::string& fault, Outputs& out);
   void fail_gated(Now now, Shard& shard, const Gated::Key& key, const Outcome& what, Outputs& out);
 
   Shards& shards_;

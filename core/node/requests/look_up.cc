@@ -4,7 +4,6 @@
 
 #include "core/base/keys.h"
 #include "core/node/requests/requests.h"
-#include "core/shard/gates.h"
 #include "core/shard/profile.h"
 
 namespace chasqui::requests {
@@ -20,7 +19,7 @@ void tell_profile(Service& node, Now now, Shard& shard, const RequestPtr& reques
   if (request->frame.lookup().picture()) rows.push_back(RangeRead::row(keys::picture(shard.id, user)));
   node.read_fresh(
       now, shard, request->asker, std::move(rows),
-      [&node, request, user, both](Now then, ReadDone& done, Outputs& outputs) {
+      [&node, request, user](Now then, ReadDone& done, Outputs& outputs) {
         const auto account = parsed<state::Account>(done, 0);
         if (!account) return node.refuse(then, request->asker, client::NOT_FOUND, nobody, outputs);
         client::ServerFrame frame;
@@ -28,8 +27,7 @@ void tell_profile(Service& node, Now now, Shard& shard, const RequestPtr& reques
         profile.set_user(user.value());
         profile.set_handle(account->handle());
         profile.set_is_bot(account->security().is_bot());
-        const client::Gate gate = shard::gate_of(parsed_or_empty<state::Index>(done, 1), both);
-        if (user == request->user || shard::shows_profile(*account, gate)) {
+        if (user == request->user || shard::shows_profile(*account, parsed_or_empty<state::Index>(done, 1))) {
           profile.set_name(account->name());
           profile.set_picture_hash(account->picture_hash());
           const bool has_picture = done.results.size() > 2 && !done.results[2].rows.empty();

@@ -61,7 +61,8 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
     const state::Index before = stored == nullptr ? state::Index() : *stored;
     IndexMarks now_known = index_marks_of(before);
     const bool is_news = !now_known.covers(owed.marks()) || (owed.opened && !before.opened()) ||
-                         owed.invited > before.invited() || owed.invitation_ended > before.invitation_ended();
+                         owed.invited > before.invited() || owed.invitation_ended > before.invitation_ended() ||
+                         (owed.trusted && !before.trusted());
     if (!is_news) continue;
     IndexMarks of_events = now_known;
     now_known.merge(owed.marks());
@@ -72,6 +73,7 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
       if (gate != nullptr) after.set_stance(gate->stance());
     }
     after.set_opened(before.opened() || owed.opened);
+    after.set_trusted(before.trusted() || owed.trusted);  // only a shard at level 12 sends it
     after.set_invited(std::max(before.invited(), owed.invited));
     // This does not wait for this shard's level. Only a group's shard at level 11 sends it, so no older node is left.
     after.set_invitation_ended(std::max(before.invitation_ended(), owed.invitation_ended));

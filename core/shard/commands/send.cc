@@ -16,6 +16,7 @@
 
 #include "core/base/bounds.h"
 #include "core/base/check.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
 #include "core/shard/about.h"
 #include "core/shard/blobs.h"
@@ -89,12 +90,19 @@ void store(const ShardView& view, const ConversationId& conversation, const log:
   store_event(view, conversation, event, nullptr, effects);
   count(view, conversation, command, event.withheld(), header);
   const bool is_first = learn_written(header, conversation, sender, view.time(), effects);
+  const bool gains_trust = command.recipient().trusted() && view.level() >= levels::organizations &&
+                           learn_trusted(header, conversation, other, view.time(), effects);
   const auto counts_of_user = [&](UserId user) {
     return told_counts(member(header, conversation, user).counts(), header.messages());
   };
   effects.owe(sender, conversation, Owed{.head = seq.value(), .counts = counts_of_user(sender), .opened = is_first});
   if (other != sender && !event.withheld()) {
-    effects.owe(other, conversation, Owed{.head = seq.value(), .counts = counts_of_user(other)});
+    // Each head carries the flag, because it may overtake the first one and must not look like a request.
+    const state::DirectMember& recipient = member(header, conversation, other);
+    const bool trusted = gains_trust || (recipient.trusted() && !recipient.opened());
+    effects.owe(other, conversation, Owed{.head = seq.value(), .counts = counts_of_user(other), .trusted = trusted});
+  } else if (gains_trust) {
+    effects.owe(other, conversation, Owed{.trusted = true});  // the index must agree with the header after an unblock
   }
   effects.reply = Accepted{seq, view.time(), false};
 }
