@@ -40,6 +40,8 @@ accounts:
   passwordLogin: true
   # Whether users can search for each other by name.
   directory: false
+  # public: people are strangers to each other, with message requests and strict limits. organization: they are not.
+  trust: public
   # Users must log in again after this time. 0 means never.
   maxLoginAgeSeconds: 0
 

@@ -218,6 +218,9 @@ def helm_values(_):
 def helm_accounts(_: str) -> None:
     assert Release().environment()["CHASQUID_ACCOUNTS_REGISTRATION"] == "invite"
     assert Release(env={"CHASQUID_ACCOUNTS_REGISTRATION": "open"}).environment()["CHASQUID_ACCOUNTS_REGISTRATION"] == "open"
+    # `helm upgrade --reuse-values` from an older chart has no value for the key.
+    for trust, expected in [({}, "public"), ({"trust": None}, "public"), ({"trust": "organization"}, "organization")]:
+        assert Release(accounts=trust).environment()["CHASQUID_ACCOUNTS_TRUST"] == expected
     oidc = {"issuer": "https://id.example.org", "clientId": "0123", "clientSecret": {"name": "sso"}, "name": 'Ana\'s: "ID" #1',
             "requiredClaim": "groups=staff", "createAccounts": False}
     for values, error in [({"accounts": {"registration": "invited"}}, "registration"), ({"oidc": oidc}, "set host"),

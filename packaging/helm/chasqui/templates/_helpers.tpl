@@ -41,6 +41,7 @@ app.kubernetes.io/instance: {{ .Release.Name | quote }}
 CHASQUID_ACCOUNTS_REGISTRATION: {{ toJson .registration }}
 CHASQUID_ACCOUNTS_PASSWORD_LOGIN: {{ toJson .passwordLogin }}
 CHASQUID_ACCOUNTS_DIRECTORY: {{ toJson .directory }}
+CHASQUID_ACCOUNTS_TRUST: {{ default "public" .trust | toJson }}
 CHASQUID_ACCOUNTS_MAX_LOGIN_AGE_S: {{ toJson .maxLoginAgeSeconds }}
 {{- end }}
 {{- if .Values.oidc.issuer }}
