@@ -297,7 +297,12 @@ const rates: { limit: string; burst?: number; routes: Routes<[]>; exempt?: Route
   {
     limit: 'group_create_user_burst',
     routes: { WebSocket: ({ user }) => createGroupFrame(user, 'Team'), HTTP: ({ user }) => user.createGroup() },
-    exempt: { bot: ({ bot }) => bot.createGroup(), administrator: () => admin.createGroup(), ...sends },
+    exempt: {
+      bot: ({ bot }) => bot.createGroup(),
+      administrator: () => admin.createGroup(),
+      'administrator on a WebSocket': () => createGroupFrame(admin, 'Team'),
+      ...sends,
+    },
   },
   {
     limit: 'lookup_user_burst',
@@ -309,12 +314,16 @@ const rates: { limit: string; burst?: number; routes: Routes<[]>; exempt?: Route
     exempt: {
       bot: ({ bot }) => unknown(bot.send('nobody', 'x')),
       administrator: () => unknown(admin.send('nobody', 'x')),
+      'administrator on a WebSocket': () => unknown(frame(admin, { case: 'lookup', value: { handle: 'nobody' } })),
     },
   },
   {
     limit: 'first_message_user_burst',
     routes: { WebSocket: direct, HTTP: async ({ user }) => user.send((await stranger()).handle, 'x') },
-    exempt: { bot: async ({ bot }) => bot.send((await stranger()).handle, 'x') },
+    exempt: {
+      bot: async ({ bot }) => bot.send((await stranger()).handle, 'x'),
+      administrator: (a) => direct({ ...a, user: admin }),
+    },
   },
   {
     limit: 'add_user_burst',
@@ -323,6 +332,10 @@ const rates: { limit: string; burst?: number; routes: Routes<[]>; exempt?: Route
       creation: async ({ user }) => user.createGroup(await stranger()),
       addition: async ({ user, conversation }) =>
         user.call('add_members', { conversation, users: [(await stranger()).handle] }),
+    },
+    exempt: {
+      bot: async ({ bot }) => bot.createGroup(await stranger()),
+      administrator: async () => createGroupFrame(admin, 'Team', [(await stranger()).id]),
     },
   },
   { limit: 'upload_conversation_burst_mib', routes: { HTTP: (a) => upload(a.user, a), bot: (a) => upload(a.bot, a) } },
