@@ -27,6 +27,7 @@
 //  12  an account can belong to an application;
 //      a message can mention everyone, and a group can restrict that
 //  12  an account can belong to an application, which alone issues its short-lived logins
+//  12  an account can belong to an application; a message from someone who is not a stranger opens its recipient's gate
 #pragma once
 
 #include <cstdint>

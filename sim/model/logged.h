@@ -46,6 +46,7 @@ struct LoggedSend {
   std::string text = {};                                 // only of a send with a key
   bool mentions_everyone = false;
   std::optional<std::uint32_t> everyone_role = std::nullopt;
+  bool is_trusted = false;                               // its sender is not a stranger to its recipient
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;
@@ -93,6 +94,7 @@ struct LoggedNotice {  // another shard tells a user's index
   std::optional<LoggedStance> stance = std::nullopt;  // for the conversation, not the index
   LoggedCounts counts = {};
   Seq invitation_ended = {};
+  bool trusted = false;
 };
 struct LoggedGate {  // a user says something of another
   UserId user;
