@@ -150,6 +150,7 @@ Task<> get_user(Call& call, const UserRequest& request, Account& response) {
   Webhook& webhook = *response.mutable_webhook();
   webhook.set_url(stored.url());
   if (stored.has_issuer()) describe_issuer(stored.issuer(), *webhook.mutable_issuer());
+  if (stored.is_disabled()) webhook.set_is_disabled(true);
   if (stored.last_success_ms() != 0) webhook.set_last_success_ms(stored.last_success_ms());
   if (stored.last_error().empty()) co_return;
   webhook.set_last_error(stored.last_error());

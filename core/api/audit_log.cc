@@ -27,6 +27,7 @@ constexpr std::string_view audit_actions[] = {"account.delete",
                                               "account.register",
                                               "backup.restore",
                                               "bot.create",
+                                              "bot.skip_events",
                                               "cluster.recover",
                                               "device.renew",
                                               "device.revoke",
@@ -63,6 +64,7 @@ constexpr std::string_view audit_actions[] = {"account.delete",
                                               "user.role",
                                               "user.suspend",
                                               "webhook.delete",
+                                              "webhook.retry",
                                               "webhook.set"};
 
 bool selects_action(const std::string& filter, std::string_view action) {

@@ -84,6 +84,14 @@ Task<Result> Call::ask(Query query) {
   co_return std::move(result);
 }
 
+Task<Result> Call::ask_until(Query query, MonoTime until) {
+  Queries one{{}, until - now().mono, true};
+  one.list.push_back(std::move(query));
+  co_await suspend(std::move(one));
+  CHASQUI_ASSERT(results.size() == 1, "one query has one result");
+  co_return std::move(results.front());
+}
+
 Call::Suspension Call::sleep(std::int64_t ms) {
   CHASQUI_ASSERT(ms >= 0, "a sleep does not end in the past");
   return suspend(Sleep{now().mono + milliseconds(ms), false});

@@ -29,6 +29,9 @@
 
 namespace chasqui::api {
 
+class Call;
+using CallBody = std::function<Task<>(Call&)>;
+
 // What all calls on a node share.
 struct Context {
   const NodeConfig& config;
@@ -50,6 +53,11 @@ struct Context {
   std::function<bool(UserId, DeviceId)> retry_push = {};
   // Starts or wakes the job that looks for push queues that are due.
   std::function<void(ShardId)> rescan_pushes = {};
+  // Runs a task concurrently with the call. When it ends, `done` learns whether it has succeeded, and the call is
+  // woken. It is cancelled when the call ends, so it may refer to the variables of the call's outermost task.
+  std::function<void(Call&, const CallBody&, std::function<void(bool)> done)> start_child = {};
+  // Counts a request against polls_max instead of calls_max from now on. Returns false if that limit is reached.
+  std::function<bool(Call&)> admit_poll = {};
   MonoTime next_push{};  // the earliest time at which another push attempt may begin
   ActiveDevices attention = {};
   FailedLogins failed_logins{config.limits.failed_login_entries_max};
@@ -84,6 +92,7 @@ class Call {
   struct Queries {
     std::vector<Query> list;
     Duration timeout;
+    bool ends_if_abandoned = false;
   };
   struct Sleep {
     MonoTime until;
@@ -126,6 +135,8 @@ class Call {
   Task<std::vector<Result>> ask_all(std::vector<Query> queries);
   Task<Result> try_ask(Query query);
   Task<Result> ask(Query query);
+  // For a query that may get no response. It fails at `until`, and as soon as the request is abandoned.
+  Task<Result> ask_until(Query query, MonoTime until);
 
   Suspension sleep(std::int64_t ms);
   Suspension sleep_until_woken(MonoTime at_most);
@@ -153,6 +164,7 @@ class Call {
   bool is_stranger = false;  // see ApiAnswer::is_to_stranger
 
   // Between the handler and the scheduler.
+  std::uint64_t task_id = 0;
   Wait wait;
   std::coroutine_handle<> resume_at;
   bool is_abandoned = false;

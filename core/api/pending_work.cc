@@ -1,36 +1,25 @@
 // Works through a user's pending records: it delivers a bot's events to its webhook, or removes a deleted user from
 // groups.
 //
-// Progress is committed after the work, so a new leader may repeat some but skips none. A user has one job with one
-// request in flight, which keeps the order. Each conversation backs off separately, so one that fails does not block
-// the others.
+// Progress is committed after the work, so a new leader may repeat some but skips none. A user has one job, which runs
+// a task for each conversation (work_queue.h). That task has one request in flight, which keeps the order.
 #include <algorithm>
+#include <optional>
 #include <tuple>
 
-#include "absl/strings/escaping.h"
-#include "absl/strings/str_cat.h"
+#include "core/api/bot_events.h"
 #include "core/api/entry_points.h"
 #include "core/api/events.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
+#include "core/api/work_queue.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/shard/access.h"
 
 namespace chasqui::api {
 namespace {
-
-struct Progress {
-  log::FinishWork command;
-  bool has_failed = false;
-  std::int64_t retry_after_ms = 0;
-};
-
-struct Backoff {
-  MonoTime until;
-  std::int64_t delay_ms = 0;
-};
 
 // Turns the groups in a deleted user's index into pending records.
 Task<> list_groups_to_leave(Call& call, UserId user) {
@@ -82,64 +71,87 @@ Task<> leave_group(Call& call, const ConversationId& group, Progress& progress) 
   progress.has_failed = !result.ok() && result.code() != client::PERMISSION_DENIED;  // not a member
 }
 
-// A group may show its history to new members, but a bot should not react to it.
-Task<> skip_to_joining(Call& call, const ConversationId& group, Progress& progress) {
-  const Result result = co_await call.try_ask(group_query(call, group));
-  progress.has_failed = !result.ok() && result.code() != client::PERMISSION_DENIED;
-  for (const client::GroupMember& member : result.frame.group().members()) {
-    if (UserId(member.user()) == call.caller.id && !member.intervals().empty())
-      progress.command.set_done(member.intervals(0).joined() - 1);
+struct StoredWork {
+  StoredAccount account;
+  std::optional<records::Pending> pending;
+};
+
+// Reads the caller's account and one of its pending records as of the same moment.
+Task<StoredWork> read_work(Call& call, const std::string& name) {
+  const UserId user = call.caller.id;
+  const std::vector<std::string> wanted{account_key(call, user),
+                                        shard::pending_key(shard_of(user, call.shards()), user, name)};
+  RowMap rows = co_await get_rows(call, wanted);
+  StoredWork work;
+  if (rows.contains(wanted[0])) work.account = {user, decode<state::Account>(rows[wanted[0]])};
+  if (rows.contains(wanted[1])) work.pending = decode<records::Record>(rows[wanted[1]]).pending();
+  co_return work;
+}
+
+// Returns the seq of the last event that the endpoint has accepted, or 0.
+Task<std::uint64_t> post_events(Call& call, const EventBatch& batch, Progress& progress) {
+  log::FinishWork& command = progress.command;
+  std::uint64_t delivered = 0;
+  for (const client::Event& event : batch.events) {
+    command.set_done(event.seq() - 1);
+    ExternalRequest work;
+    ExternalRequest::Delivery& delivery = *work.mutable_delivery();
+    describe_event(batch.conversation, event, {}, *delivery.mutable_event());
+    co_await fill_handles(call, delivery);
+    // This read also proves that the node still leads the shard.
+    const StoredWork current = co_await read_work(call, command.conversation());
+    const state::Webhook& webhook = current.account.row.security().webhook();
+    if (!shard::has_active_webhook(current.account.row) || webhook.is_disabled()) co_return delivered;
+    if (!current.pending || current.pending->done() >= event.seq()) co_return delivered;  // it has been skipped
+    CHASQUI_ASSERT(current.account.id == call.caller.id,
+                   "an event goes only to the webhook of the bot that has read it");
+    delivery.set_url(webhook.url());
+    delivery.set_secret(webhook.secret());
+    delivery.set_id(event_id(call.caller.id, batch.conversation, event));
+    const ExternalResponse response = co_await try_external(call, work);
+    if (response.code() != 0) {
+      progress.has_failed = true;
+      progress.retry_after_ms = response.retry_after_ms();
+      command.set_error(response.error());
+      if (response.is_gone()) command.set_gone_secret(webhook.secret());
+      co_return delivered;
+    }
+    command.set_has_delivered(true);
+    delivered = event.seq();
   }
+  command.set_done(batch.end);
+  co_return delivered;
 }
 
 Task<> deliver_events(Call& call, const ConversationId& conversation, std::uint64_t head, Progress& progress) {
-  log::FinishWork& command = progress.command;
-  if (conversation.is_group() && command.done() == 0) co_await skip_to_joining(call, conversation, progress);
+  std::vector<EventBatch> batches;
+  batches.emplace_back(conversation, progress.command.done(), head);
+  co_await read_batches(call, batches, 32, 0);
+  progress.has_failed = !batches.front().is_read;
   if (progress.has_failed) co_return;
-  const Result page = co_await call.try_ask(history_query(call, conversation, Seq(command.done()), 32));
-  progress.has_failed = !page.ok() && page.code() != client::PERMISSION_DENIED;
-  if (!progress.has_failed && page.frame.history().events().empty()) command.set_done(head);
-  for (const client::Event& event : page.frame.history().events()) {
-    if (event.seq() > head) {  // the index will announce it
-      command.set_done(head);
-      break;
-    }
-    if (!event.withheld() && UserId(event.sender()) != call.caller.id) {
-      ExternalRequest work;
-      ExternalRequest::Delivery& delivery = *work.mutable_delivery();
-      describe_event(conversation, event, {}, *delivery.mutable_event());
-      co_await fill_handles(call, delivery);
-      // This read also proves that the node still leads the shard.
-      const StoredAccount bot = co_await find_account(call, call.caller.id);
-      if (!shard::has_active_webhook(bot.row)) break;
-      CHASQUI_ASSERT(bot.id == call.caller.id, "an event goes only to the webhook of the bot that has read it");
-      delivery.set_url(bot.row.security().webhook().url());
-      delivery.set_secret(bot.row.security().webhook().secret());
-      // The digest distinguishes an event that has reused a seq after a restore.
-      delivery.set_id("evt_" + absl::BytesToHexString(secret_hash(absl::StrCat(bot.id.value(), conversation.str(),
-                                                                               event.seq(), event.digest()))
-                                                          .substr(0, 16)));
-      const ExternalResponse response = co_await try_external(call, work);
-      if (response.code() != 0) {
-        progress.has_failed = true;
-        progress.retry_after_ms = response.retry_after_ms();
-        command.set_error(response.error());
-        break;
-      }
-      command.set_has_delivered(true);
-    }
-    command.set_done(event.seq());
-  }
+  const std::uint64_t delivered = co_await post_events(call, batches.front(), progress);
+  // A mark that is lost is made up for by the next one.
+  if (delivered != 0) co_await call.try_ask(delivered_mark(call, conversation, delivered, 0));
 }
 
-Task<Progress> advance(Call& call, const StoredAccount& account, const std::string& name,
-                       const records::Pending& pending) {
+// Whether a record waits for a poll, or for an administrator to replace a disabled webhook.
+bool is_dormant(const StoredAccount& account, const records::Pending& pending) {
+  if (pending.is_for_polling()) return shard::polls_for_events(account.row);
+  return account.row.security().webhook().is_disabled();
+}
+
+// A record that no case claims has lost its consumer, and is discarded.
+Task<> advance(Call& call, std::string name, Progress& progress) {
+  const StoredWork work = co_await read_work(call, name);
+  if (!work.pending) co_return;
+  const records::Pending pending = *work.pending;
+  const StoredAccount& account = work.account;
+  if (is_dormant(account, pending)) co_return;
   const auto conversation = ConversationId::parse(name);
-  Progress progress;
   progress.command.set_user(call.caller.id.value());
   progress.command.set_conversation(name);
   progress.command.set_done(pending.head());
-  if (conversation && shard::has_active_webhook(account.row)) {
+  if (conversation && shard::has_active_webhook(account.row) && !pending.is_for_polling()) {
     progress.command.set_done(pending.done());
     co_await deliver_events(call, *conversation, pending.head(), progress);
   } else if (!account.id && !conversation) {
@@ -147,23 +159,10 @@ Task<Progress> advance(Call& call, const StoredAccount& account, const std::stri
   } else if (!account.id && conversation && conversation->is_group()) {
     co_await leave_group(call, *conversation, progress);
   }
-  if (progress.has_failed && progress.command.error().empty()) co_return progress;
+  if (progress.has_failed && progress.command.error().empty()) co_return;
   Query query(shard_of(call.caller.id, call.shards()));
   *query.body.mutable_command()->mutable_finish_work() = progress.command;
   co_await call.ask(std::move(query));
-  co_return progress;
-}
-
-void back_off(Call& call, const Progress& progress, Backoff& backoff) {
-  CHASQUI_ASSERT(progress.has_failed, "only failed work backs off");
-  // An unavailable shard comes back sooner than a broken endpoint.
-  const std::int64_t delay_ms_max = progress.command.error().empty() ? 4'000 : 900'000;
-  backoff.delay_ms =
-      std::clamp<std::int64_t>(progress.command.has_delivered() ? 0 : 2 * backoff.delay_ms, 1'000, delay_ms_max);
-  const auto jitter_ms =
-      static_cast<std::int64_t>(call.random().below(static_cast<std::uint64_t>(backoff.delay_ms / 8)));
-  backoff.until = call.now().mono +
-                  milliseconds(std::max(backoff.delay_ms + jitter_ms, std::min(progress.retry_after_ms, delay_ms_max)));
 }
 
 }  // namespace
@@ -180,38 +179,31 @@ Task<> find_pending_work(Call& call, ShardId shard) {
 }
 
 Task<> do_pending_work(Call& call, UserId user) {
-  constexpr std::size_t failing_max = 4'096;  // further conversations wait until one of these succeeds
   call.caller.id = user;
   const std::string prefix = shard::pending_key(shard_of(user, call.shards()), user, "");
-  std::map<std::string, Backoff> failing;
+  WorkQueue queue(call, advance);
   std::string endpoint;
   for (;;) {
-    MonoTime next = MonoTime::never();
+    const std::uint64_t finished = queue.finished();
+    std::int64_t rows = 0;
     for (Scan scan(prefix, 64); !scan.is_done();) {
       const peer::ApiRows page = co_await scan.next(call);
       // After the records, so that it is at least as new as the change that caused them.
       const StoredAccount account = co_await find_account(call, user);
-      const std::string current =
-          shard::has_active_webhook(account.row) ? account.row.security().webhook().secret() : "";
-      if (std::exchange(endpoint, current) != current) failing.clear();
+      const state::Webhook& webhook = account.row.security().webhook();
+      if (webhook.is_disabled()) break;
+      const std::string current = shard::has_active_webhook(account.row) ? webhook.secret() : "";
+      if (std::exchange(endpoint, current) != current) queue.forget_failures();
+      rows += page.rows_size();
       for (const peer::StateRow& row : page.rows()) {
-        const std::string name = row.key().substr(prefix.size());
-        if (failing.contains(name) ? failing[name].until <= call.now().mono : failing.size() < failing_max) {
-          const auto record = decode<records::Record>(row.value());
-          const Progress progress = co_await advance(call, account, name, record.pending());
-          if (progress.has_failed) {
-            back_off(call, progress, failing[name]);
-          } else {
-            failing.erase(name);
-            next = call.now().mono;
-          }
-        }
-        if (failing.contains(name)) next = earlier(next, failing[name].until);
+        const auto record = decode<records::Record>(row.value());
+        if (!is_dormant(account, record.pending())) queue.offer(row.key().substr(prefix.size()), record.pending());
       }
     }
-    CHASQUI_ASSERT(failing.size() <= failing_max, "further conversations wait without an entry");
-    if (next == MonoTime::never()) co_return;
-    co_await call.sleep(static_cast<std::int64_t>(failing.size()));  // a long backlog is not rescanned for every event
+    const MonoTime next = queue.retry_due();
+    // A task that has finished during the scan may have left work in a record that the scan had passed.
+    if (queue.empty() && queue.finished() == finished) co_return;
+    co_await call.sleep(rows / 16);  // a long backlog is not rescanned for every event
     co_await call.sleep_until_woken(next);
   }
 }

@@ -46,6 +46,8 @@ enum class Access : std::uint8_t {
     MessageRequest, Accepted, 200, "Remove your reaction")                                                             \
   X(mark_read, "POST", "/v1/conversations/{conversation}/read", MessagesRead, MessageRequest, Empty, 204,              \
     "Mark a conversation as read up to a message")                                                                     \
+  X(poll_events, "GET", "/v1/events", MessagesRead, PollEventsRequest, PolledEvents, 200,                              \
+    "Wait for a bot's events, and confirm the earlier ones")                                                           \
   X(get_chat, "GET", "/v1/conversations/{conversation}/settings", MessagesRead, ConversationRequest, ChatSettings,     \
     200, "Get your settings of a chat")                                                                                \
   X(edit_chat, "PATCH", "/v1/conversations/{conversation}/settings", MessagesWrite, EditChatRequest, ChatSettings,     \
@@ -144,6 +146,12 @@ enum class Access : std::uint8_t {
     "Set a bot's outgoing webhook")                                                                                    \
   X(delete_webhook, "DELETE", "/v1/admin/bots/{user}/webhook", Admin, UserRequest, Empty, 204,                         \
     "Remove a bot's outgoing webhook")                                                                                 \
+  X(list_backlog, "GET", "/v1/admin/bots/{user}/backlog", Admin, BacklogRequest, BacklogPage, 200,                     \
+    "List the conversations whose events a bot has yet to receive")                                                    \
+  X(retry_event, "POST", "/v1/admin/bots/{user}/backlog/{conversation}/retry", Admin, RetryEventRequest, Empty, 204,   \
+    "Try now to deliver a conversation's first waiting event")                                                         \
+  X(skip_events, "POST", "/v1/admin/bots/{user}/backlog/{conversation}/skip", Admin, SkipEventsRequest, Empty, 204,    \
+    "Discard a conversation's waiting events up to one of them")                                                       \
   X(list_reports, "GET", "/v1/admin/reports", Admin, ListReportsRequest, ReportPage, 200,                              \
     "List reports, newest first")                                                                                      \
   X(open_report_files, "POST", "/v1/admin/reports/{id}/file-access", Admin, IdRequest, Empty, 204,                     \

@@ -86,6 +86,11 @@
   X(calls_max, 1024, 4096, "calls",                                                                                    \
     "In-flight HTTP calls per node, for each of: account routes, files, tokens that were valid at their last use, "    \
     "and all other requests. Excess requests fail with RESOURCE_EXHAUSTED.")                                           \
+  X(polls_max, 4096, 16384, "polls",                                                                                   \
+    "Long polls of `GET /v1/events` that wait at one node. They count neither against `calls_max` nor against "        \
+    "`sockets_before_hello_max`. Excess requests get 429.")                                                            \
+  X(polls_bot_max, 16, 4096, "polls",                                                                                  \
+    "Long polls that wait for the events of one bot, at all nodes together. A further poll ends the oldest with 429.") \
   X(passwords_running_max, 2, 2, "hashes", "Password hashes computed concurrently on worker threads.")                 \
   X(passwords_waiting_max, 64, 4096, "hashes",                                                                         \
     "Password hashes queued for a worker thread. Excess requests fail with RESOURCE_EXHAUSTED.")                       \
@@ -238,7 +243,8 @@
     "Time to receive a request body other than a file, at any rate. The server then returns 408 and closes the "       \
     "connection.")                                                                                                     \
   X(http_answer_ms, 15000, 15000, "ms",                                                                                \
-    "Time that an HTTP request waits for its response. The server then returns 504 and abandons the call.")            \
+    "Time that an HTTP request waits for its response. The server then returns 504 and abandons the call. "            \
+    "A long poll gets 60 s more.")                                                                                     \
   X(exchange_idle_ms, 60000, 60000, "ms",                                                                              \
     "Time that a file transfer may wait for one chunk or for the response before the connection is closed.")           \
   X(exchange_read_bytes_per_s, 209715200, 1073741824, "bytes per s", "Upload rate per connection.")                    \
@@ -339,7 +345,9 @@ constexpr std::uint64_t watch_ms = 60'000;               // that a Watch holds
 constexpr std::uint64_t watch_again_ms = 30'000;         // that a client says it again after
 constexpr std::uint64_t typing_ms = 6'000;               // that a Typing holds
 constexpr std::uint64_t typing_again_ms = 3'000;         // that a client says it again after
-constexpr std::uint64_t chain_checkpoint_events = 64;    // each such event carries the chain
+constexpr std::uint64_t poll_wait_s_max = 60;         // of GET /v1/events; with http_answer_ms, below the proxies' 90 s
+constexpr std::uint64_t poll_conversations_max = 16;  // in one response of that route, and so in its cursor
+constexpr std::uint64_t chain_checkpoint_events = 64;  // each such event carries the chain
 constexpr std::uint64_t secret_bytes = 32;
 constexpr std::uint64_t digest_bytes = 32;
 constexpr std::uint64_t nonce_bytes = 16;

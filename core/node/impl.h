@@ -29,6 +29,7 @@
 #include "core/meta/placement.h"
 #include "core/node.h"
 #include "core/node/accounts/sessions.h"
+#include "core/node/api/event_polls.h"
 #include "core/node/api/scheduler.h"
 #include "core/node/api/shard_jobs.h"
 #include "core/node/asks.h"
@@ -267,6 +268,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Ephemeral ephemeral_;
   Gates gates_;
   Sends sends_;
+  EventPolls polls_{*this};
   FeedExchange feed_;
   Expiry expiry_;
   TaskScheduler tasks_{config_, random_, gateway_.rates(), *this};

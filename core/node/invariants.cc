@@ -67,6 +67,7 @@ void Node::Impl::check_invariants(std::span<const ShardId> concerned) const {
   log_trim_.check_invariants();
   tasks_.check_invariants();
   jobs_.check_invariants();
+  polls_.check_invariants();
   scrub_.check_invariants();
   verifications_.check_invariants();
   CHASQUI_ASSERT(verifications_.size() == repair_.tickets() + (operator_ticket_ != 0 ? 1U : 0U),

@@ -120,7 +120,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       ephemeral_(config_, shards_, router_, gateway_, asks_, peers_, *this),
       gates_(router_, *this, config.limits.rate_entries_max),
       sends_(shards_, router_, *this, config.limits.rate_entries_max),
-      feed_(config_, shards_, router_, sessions_, peers_, *this),
+      feed_(config_, shards_, router_, sessions_, polls_, peers_, *this),
       expiry_(shards_, *this),
       files_(config_, placement_, shards_, peers_, tasks_.context().senders, *this),
       scrub_(config_, leadership_, feature_level_, shards_, rows_, state_transfer_, peers_, *this,
@@ -247,7 +247,8 @@ MonoTime Node::Impl::next_deadline() const {
 
 std::uint64_t Node::Impl::memory_bytes() const {
   std::uint64_t bytes = gateway_.memory_bytes() + proposals_.bytes_in_flight() + files_.memory_bytes() +
-                        asks_.size() * 400 + rows_.memory_bytes() + tasks_.memory_bytes() + prefetcher_.memory_bytes();
+                        asks_.size() * 400 + rows_.memory_bytes() + tasks_.memory_bytes() + polls_.memory_bytes() +
+                        prefetcher_.memory_bytes();
   for (const Shard* shard : shards_.held()) {
     bytes += shard->replica.memory_bytes() + shard->machine.memory_bytes();
     if (!shard->led()) continue;
@@ -348,6 +349,7 @@ void Node::Impl::input(Now, Pressure& in, Outputs& out) {
 
 void Node::Impl::input(Now now, Drain&, Outputs& out) {
   gateway_.drain(now, random_.next_64() >> 1, placement_.domains() > 1, out);
+  tasks_.drain();
   leadership_.drains();
   leadership_.tell_clock(now);  // or two that stop together would give each other what they lead
   leadership_.balance(now, out);

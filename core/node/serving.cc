@@ -62,10 +62,12 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
   if (api != nullptr && !shard::accepts_from(shard::CommandSource::Api, api->command())) {
     if (api->has_get()) return requests::get_rows(*this, now, shard, asker, api->get(), out);
     if (api->has_scan()) return requests::scan_rows(*this, now, shard, asker, api->scan(), out);
+    if (api->has_poll()) return polls_.serve(now, shard, asker, UserId(api->user()), api->poll(), out);
     if (const RequestPtr request = request_of(*api, asker, deadline)) return serve(now, shard, request, out);
     return refuse(now, asker, client::UNIMPLEMENTED, "this node does not support this request type", out);
   }
   const auto& command = api != nullptr ? api->command() : std::get<log::Command>(what);
+  if (command.finish_work().poll_epoch() != 0) polls_.before_confirming(now, shard, command.finish_work());
   const bool gives_device = command.has_create_account() || command.has_add_device();
   const auto answer = [gives_device](const shard::Reply& reply) -> Outcome {
     if (!gives_device) return CommandTaken{};

@@ -135,6 +135,7 @@ void Node::Impl::follows(Shard& shard, Now now, Outputs& out) {
   shard.last_feed_batch = former->feed.last_batch();
   if (router_.of(shard.id).here) router_.leads(shard.id, NodeId(), router_.term(shard.id));
   jobs_.stop(shard.id);
+  polls_.follows(now, shard.id, out);
   // Whoever waits is sent elsewhere.
   files_.follows(now, shard.id, out);
   map_changes_.follows(now, out);
@@ -220,10 +221,12 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       leading.watchers.forget(presence->user);
     } else if (auto* gone = std::get_if<shard::DeviceGone>(&consequence)) {
       sessions_.tell_device_gone(shard, gone->user, gone->device, out);
+      polls_.review(now, shard, gone->user, out);
     } else if (auto* privacy = std::get_if<shard::PrivacyMoved>(&consequence)) {
       sessions_.tell_privacy(shard, *privacy);
     } else if (auto* work = std::get_if<shard::WorkPending>(&consequence)) {
       jobs_.work_pending(work->user);
+      polls_.review(now, shard, work->user, out);
     } else if (auto* push = std::get_if<shard::PushQueued>(&consequence)) {
       jobs_.push_queued(push->user, push->device);
     } else if (std::holds_alternative<shard::RetentionChanged>(consequence)) {

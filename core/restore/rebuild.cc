@@ -86,7 +86,7 @@ class Rebuild {
       if (view.account(user) == nullptr) return;
       const state::Index* old = view.index_entry(user, id);
       const Seq known(old == nullptr ? 0 : old->head());
-      if (shard::has_active_webhook(*view.account(user)) && known < Seq(marks.head)) {
+      if (shard::queues_events(*view.account(user), view.level()) && known < Seq(marks.head)) {
         shard::add_pending_work(view, user, id.bytes(), known, Seq(marks.head), effects);
       }
       if (old != nullptr && old->version() >= editor_.first_index()) {  // a former member who is invited again

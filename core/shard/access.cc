@@ -135,4 +135,13 @@ bool has_active_webhook(const state::Account& account) {
   return account.security().has_webhook() && !account.security().is_suspended();
 }
 
+bool polls_for_events(const state::Account& account) {
+  const state::Security& security = account.security();
+  return security.is_bot() && !security.has_webhook() && !security.is_suspended();
+}
+
+bool queues_events(const state::Account& account, std::uint32_t level) {
+  return has_active_webhook(account) || (level >= levels::organizations && polls_for_events(account));
+}
+
 }  // namespace chasqui::shard

@@ -67,5 +67,8 @@ struct TokenUse {
 void keep_grant(state::Issuer& issuer, const state::Issuer& keeper);
 
 [[nodiscard]] bool has_active_webhook(const state::Account& account);
+// Whether the account is a bot whose events wait for GET /v1/events, provided that its shard has reached level 12.
+[[nodiscard]] bool polls_for_events(const state::Account& account);
+[[nodiscard]] bool queues_events(const state::Account& account, std::uint32_t level);  // for a webhook or for polls
 
 }  // namespace chasqui::shard

@@ -151,9 +151,10 @@ class AccountEditor {
   }
 
   void set_suspended(bool is_suspended) {
+    const bool has_queue = security().has_webhook() || queues_events(account_, view_.level());
     security().set_is_suspended(is_suspended);
     if (is_suspended) revoke_all_access();
-    if (security().has_webhook()) effects_.consequences.emplace_back(WorkPending{user_});
+    if (has_queue) effects_.consequences.emplace_back(WorkPending{user_});
     if (is_suspended && has_grants()) security().clear_webhook();
   }
 

@@ -527,6 +527,7 @@ class World {
       command.mutable_finish_work()->set_user(user_of(line.word(1)).value());
       command.mutable_finish_work()->set_conversation(conversation_bytes(line.word(2)));
       command.mutable_finish_work()->set_done(line.number("done"));
+      command.mutable_finish_work()->set_poll_epoch(static_cast<std::uint32_t>(line.number("epoch")));
     } else if (what == "chat") {
       client::ChangeChat change;
       EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, &change));
@@ -1014,7 +1015,8 @@ class World {
       case keys::Kind::Record: {
         const auto record = parsed<records::Record>(bytes);
         if (record.has_pending())
-          return absl::StrCat("pending ", record.pending().done(), " to ", record.pending().head());
+          return absl::StrCat("pending ", record.pending().done(), " to ", record.pending().head(),
+                              record.pending().is_for_polling() ? " for polls" : "");
         if (record.has_push_queue()) {
           const auto& newest = *record.push_queue().items().rbegin();
           return absl::StrCat("push queue ", newest.after(), " to ", newest.head(),

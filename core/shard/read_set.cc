@@ -5,6 +5,7 @@
 #include "core/shard/direct.h"
 #include "core/shard/overlay.h"
 #include "core/shard/push_queue.h"
+#include "core/shard/records.h"
 #include "core/shard/sender_row.h"
 
 namespace chasqui::shard {
@@ -50,6 +51,7 @@ class ReadSet {
     const auto* account = find<state::Account>(keys::account(shard_, user));
     if (account != nullptr) {
       for (const std::uint32_t device : account->push_devices()) load(push_queue_key(shard_, user, DeviceId(device)));
+      if (account->security().is_bot()) load(pending_key(shard_, user, conversation->bytes()));
     }
     const std::string key = keys::index(shard_, user, *conversation);
     if (!load(key)) return;

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/keys.h"
+#include "core/shard/access.h"
 #include "core/shard/effects.h"
 #include "core/shard/search_words.h"
 #include "core/shard/view.h"
@@ -93,10 +94,17 @@ void add_pending_work(const ShardView& view, UserId user, std::string_view conve
                       Effects& effects) {
   std::string key = pending_key(view.shard(), user, conversation);
   records::Record record = find_record(view, key).value_or(records::Record());
-  if (!record.has_pending()) record.mutable_pending()->set_done(done.value());
+  const state::Account* account = view.account(user);
+  const bool is_for_polling = view.level() >= levels::organizations && !conversation.empty() && account != nullptr &&
+                              polls_for_events(*account);
+  if (!record.has_pending() || record.pending().is_for_polling() != is_for_polling) {
+    record.clear_pending();
+    record.mutable_pending()->set_done(done.value());
+    record.mutable_pending()->set_is_for_polling(is_for_polling);
+  }
   record.mutable_pending()->set_head(std::max(record.pending().head(), head.value()));
   effects.put(std::move(key), serialize(record));
-  effects.consequences.emplace_back(WorkPending{user});
+  if (!is_for_polling) effects.consequences.emplace_back(WorkPending{user});
 }
 
 void index_changed_accounts(const ShardView& view, Effects& effects) {

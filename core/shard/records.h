@@ -67,6 +67,7 @@ inline constexpr char no_administration_yet[] =
 [[nodiscard]] std::optional<records::Record> find_record(const ShardView& view, const std::string& key);
 
 // Extends the user's pending work in the conversation up to `head`. If there was none, it begins after `done`.
+// So it does if a bot has gained or lost its webhook, because neither consumer inherits the events of the other.
 void add_pending_work(const ShardView& view, UserId user, std::string_view conversation, Seq done, Seq head,
                       Effects& effects);
 

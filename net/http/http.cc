@@ -267,6 +267,7 @@ void HttpConnection::upgrade(HttpRequest request, std::string subprotocol) {
 }
 
 void HttpConnection::respond(const HttpResponse& response) {
+  if (standing_ == Standing::Polling) set_standing(Standing::Unknown);
   release_body();
   keep_alive_ = keep_alive_ && !response.close && !server_.is_stopping_ && reader_.state() != HttpReader::State::Failed;
   if (foreign_page_.empty()) {

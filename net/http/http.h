@@ -25,6 +25,7 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
 
   void start(Duration wait);
   void admit_body(CallId call, UserId user);
+  void hold(CallId call, Duration wait);
   // http_exchange.cc: a request about files (exchange.h).
   void answer(CallId call, const HttpResponse& response);
   void read_body(CallId call);

@@ -70,6 +70,12 @@ void HttpConnection::admit_body(CallId call, UserId user) {
   std::exchange(owes_continue_, false) ? send_continue([this] { await_body(); }) : await_body();
 }
 
+void HttpConnection::hold(CallId call, Duration wait) {
+  if (phase_ != Phase::Answering || call != call_) return;
+  set_standing(Standing::Polling);
+  deadline_ = deadline_ + wait;
+}
+
 void HttpConnection::release_body() {
   reader_.discard_body();
   if (reserved_bytes_ > 0) server_.bodies_.release(reserved_for_, std::exchange(reserved_bytes_, 0));

@@ -274,6 +274,10 @@ void Server::admit_body(CallId call, UserId user) {
   if (const auto connection = connection_of(call)) connection->admit_body(call, user);
 }
 
+void Server::hold(CallId call, Duration wait) {
+  if (const auto connection = connection_of(call)) connection->hold(call, wait);
+}
+
 void Server::read_body(CallId call) {
   if (const auto connection = connection_of(call)) connection->read_body(call);
 }

@@ -93,7 +93,7 @@ struct ServerConfig {
 };
 
 // Only the HTTP connections whose standing is Unknown count against sockets_before_hello_max.
-enum class Standing : std::uint8_t { Unknown, Exchanging, Authenticated, Delayed };
+enum class Standing : std::uint8_t { Unknown, Exchanging, Authenticated, Delayed, Polling };
 
 class Connection;
 class HttpConnection;
@@ -129,6 +129,9 @@ class Server {
   void answer(CallId call, const HttpResponse& response);
   // Ends a call with ApiRequest::unread_body_bytes by reading the body. The complete request becomes a new call.
   void admit_body(CallId call, UserId user);
+  // The call is a long poll, which gets `wait` in addition to http_answer_ms. The owner bounds the number of such
+  // calls.
+  void hold(CallId call, Duration wait);
   void read_body(CallId call);
   void write_body(CallId call, BodyPiece piece);
   void cut(CallId call);  // what was promised cannot be given: the other side must not take it for all
@@ -182,7 +185,7 @@ class Server {
   std::map<std::uint64_t, std::shared_ptr<HttpConnection>> https_;                  // by number: oldest first
   absl::flat_hash_map<std::uint64_t, std::shared_ptr<WebSocketSession>> sessions_;  // number == SessionId
   std::unordered_map<std::uint64_t, std::uint64_t> calls_;                          // call -> connection
-  std::array<std::size_t, 4> standings_{};  // the connections of each Standing but Unknown
+  std::array<std::size_t, 5> standings_{};  // the connections of each Standing but Unknown
   BodyBudget bodies_{config_.limits.http_bodies_bytes_max};
   TokenBucket rejections_{config_.limits.http_rejection_burst, config_.limits.http_rejections_per_s};
   std::vector<SessionId> to_flush_;

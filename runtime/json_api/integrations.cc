@@ -5,7 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "absl/time/time.h"
+#include "core/api/bot_events.h"
 #include "net/clock.h"
 #include "proto/api.pb.h"
 #include "runtime/config/config_text.h"
@@ -34,15 +34,12 @@ absl::StatusOr<std::string> read_client_secret(const std::string& path) {
 
 void deliver_webhook(outbound::HttpSender& sender, const api::ExternalRequest::Delivery& delivery,
                      const Integrations::Done& done) {
-  api::WebhookEvent body;
-  body.set_type("conversation." + absl::AsciiStrToLower(api::Event::Type_Name(delivery.event().type())));
-  body.set_timestamp(
-      absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ", absl::FromUnixMillis(delivery.event().time_ms()), absl::UTCTimeZone()));
-  *body.mutable_data() = delivery.event();
+  const api::WebhookEvent body = api::webhook_event(delivery.id(), delivery.event());
   const auto sent = [done](const absl::StatusOr<outbound::Response>& result) {
     if (!result.ok() || result->status / 100 == 2) return done(with_status(result.status()));
     api::ExternalResponse response;
     response.set_retry_after_ms(result->retry_after_ms);
+    response.set_is_gone(result->status == 410);
     const char* advice = result->status / 100 == 3 ? ": redirects are not followed, so set the final URL" : "";
     done(with_status(absl::UnavailableError(absl::StrCat("the endpoint responded with HTTP ", result->status, advice)),
                      response));

@@ -208,7 +208,7 @@ class HttpSender::Impl {
 
   std::mutex mutex_;  // Protects this group of members. It is never held during a callback.
   bool is_stopped_ = false;
-  std::array<SendQueue, 4> queues_{SendQueue(), SendQueue(kInteractiveLimits), SendQueue(kPushLimits),
+  std::array<SendQueue, 4> queues_{SendQueue(kWebhookLimits), SendQueue(kInteractiveLimits), SendQueue(kPushLimits),
                                    SendQueue(kSlowPushLimits)};  // In the order of Lane.
   std::set<std::size_t> slow_urls_;  // Hashes of the push endpoints whose latest request timed out.
   std::vector<std::string> cluster_hosts_;

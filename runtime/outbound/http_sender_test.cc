@@ -201,7 +201,7 @@ TEST(HttpSender, a_dead_endpoint_delays_neither_other_origins_nor_logins_at_its_
     sender.send(request_to(dead.origin()),
                 [&](const auto& result) { refused += absl::IsResourceExhausted(result.status()); });
   }
-  EXPECT_GE(refused, 200 - 128 - 4);
+  EXPECT_GE(refused, 200 - 128 - 32);
   EXPECT_TRUE(fetch(sender, request_to(alive.origin())).ok());
   Request login = request_to(dead.origin() + "/login");
   login.lane = Lane::Interactive;

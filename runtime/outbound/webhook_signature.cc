@@ -20,6 +20,7 @@ Request signed_webhook(std::string url, std::string_view secret_bytes, std::stri
 
   Request request;
   request.url = std::move(url);
+  request.timeout_ms = 15'000;  // the least that Standard Webhooks recommends
   request.headers = {{"Content-Type", "application/json"},
                      {"webhook-id", std::string(id)},
                      {"webhook-timestamp", absl::StrCat(now_s)},

@@ -6,7 +6,8 @@
 namespace chasqui {
 
 void Reactor::on_call_abandoned(CallId call) {
-  if (const api::Route* route = api_.route_of(call); route != nullptr && route->is_account_route())
+  const api::Route* route = api_.route_of(call);
+  if (route != nullptr && (route->is_account_route() || route->operation == api::Operation::poll_events))
     abandon_forwarded(call);
   file_requests_.abandoned(call);
   inputs_.emplace_back(CallAbandoned{call});
@@ -25,7 +26,11 @@ void Reactor::on_provision(CallId call, ProvisionCall body) {
 void Reactor::on_api_request(CallId call, ApiRequest request) {
   const auto respond = [this, call](const HttpResponse& response) { server_.answer(call, response); };
   const auto admit_body = [this, call](UserId user) { server_.admit_body(call, user); };
-  if (auto input = api_.begin(call, std::move(request), respond, admit_body)) submit_call(*std::move(input));
+  std::optional<ApiCall> input = api_.begin(call, std::move(request), respond, admit_body);
+  if (!input) return;
+  if (api_.route_of(call)->operation == api::Operation::poll_events)
+    server_.hold(call, ms(bounds::poll_wait_s_max * 1'000));
+  submit_call(*std::move(input));
 }
 
 void Reactor::on_operator_request(ApiRequest request, std::function<void(std::string)> done) {

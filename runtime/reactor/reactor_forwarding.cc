@@ -29,11 +29,13 @@ void Reactor::submit_call(ApiCall call) {
 }
 
 void Reactor::abandon_forwarded(CallId call) {
-  if (siblings_.front() == this) return;
-  boost::asio::post(siblings_.front()->io_, [&target = *siblings_.front(), origin = std::pair(this, call)] {
-    const auto found = std::ranges::find_if(target.forwarded_, [&](const auto& one) { return one.second == origin; });
-    if (found != target.forwarded_.end()) target.inputs_.emplace_back(CallAbandoned{found->first});
-  });
+  for (Reactor* sibling : siblings_) {
+    if (sibling == this) continue;
+    boost::asio::post(sibling->io_, [&target = *sibling, origin = std::pair(this, call)] {
+      const auto found = std::ranges::find_if(target.forwarded_, [&](const auto& one) { return one.second == origin; });
+      if (found != target.forwarded_.end()) target.inputs_.emplace_back(CallAbandoned{found->first});
+    });
+  }
 }
 
 bool Reactor::return_forwarded(Output& output) {

@@ -18,6 +18,7 @@ void ApiWorkload::start(const Item& item) {
   const bool lacks_accounts = accounts_.size() < 4 && (last_unique_ < 16 || dice_.chance(100'000));
   if (lacks_accounts) return dice_.chance(500'000) ? create_user() : create_bot();
   if (accounts_.empty()) return;
+  if (dice_.chance(50'000)) return chat_with_polling_bot();
   struct Action {
     std::uint64_t percent;
     void (ApiWorkload::*run)();

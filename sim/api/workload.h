@@ -90,6 +90,10 @@ class ApiWorkload : public Part {
   void try_old_access(Account& account);
   void list();
 
+  // workload_polls.cc
+  void chat_with_polling_bot();
+  void poll_and_write(Account& bot, UserId writer, const std::string& cursor, int rounds);
+
   // workload_messages.cc
   ConversationId any_conversation(UserId user);
   Seq any_event(const ConversationId& conversation);

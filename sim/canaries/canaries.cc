@@ -478,6 +478,7 @@ constexpr Canary all_canaries[] = {
     {303, "link_never_expires", "a device link logs in a device after its time", {56}, ""},
     {304, "link_session_is_live", "the session of a device link is served like that of a device", {56}, ""},
     {305, "restore_forgets_issuers", "a restore revives the admin tokens that have ended with their issuer", {56}, ""},
+    {361, "poll_confirms_itself", "a poll's events leave the queue before the bot has presented its cursor", {61}, ""},
 };
 }  // namespace
 

@@ -63,6 +63,13 @@ class ApiInvariant : public Invariant {
   static std::string event_name(const ConversationId& conversation, Seq seq) {
     return absl::StrCat("seq ", seq.value(), " of ", conversation.hex());
   }
+  // Whether a bot must receive the event, through its webhook or a poll.
+  [[nodiscard]] bool is_for_bot(UserId bot, const ConversationId& conversation, Seq seq) const {
+    const Model::Event* event = model_.event(conversation, seq);
+    if (event == nullptr || event->sender == bot) return false;
+    const GroupModel* group = model_.group(conversation);
+    return group != nullptr ? group->was_member(bot, seq) : model_.sees(conversation, bot, seq);
+  }
   // Returns an empty change if the command has none.
   static const log::AccountChange& change_in(const LoggedCommand& command) {
     const auto* logged = std::get_if<LoggedTransaction>(&command);

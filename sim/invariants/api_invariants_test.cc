@@ -15,6 +15,7 @@
 #include "sim/invariants/i50_retention.h"
 #include "sim/invariants/i51_pushes.h"
 #include "sim/invariants/i52_chat_settings.h"
+#include "sim/invariants/i61_polls.h"
 
 namespace chasqui::sim::api_invariants_test {
 namespace {
@@ -143,6 +144,29 @@ TEST_F(ApiCheckers, a_webhook_gets_all_of_its_events_in_order_and_no_others) {
   EXPECT_EQ(deliver(chat, 2, true), "");
   EXPECT_EQ(deliver(chat, 1, true), "");
   EXPECT_EQ(checker_->outstanding(), "");
+}
+
+TEST_F(ApiCheckers, a_poll_skips_only_confirmed_events_and_returns_none_of_others) {
+  begin<BotPolls>();
+  const ConversationId notes = ConversationId::direct(ana, ana);
+  for (const LoggedSend& send : {message("1"), message("2"), message("3", notes)}) commit(send);
+  exchange_.token = {bot, DeviceId(1), "secret"};
+  const auto poll = [&](const char* cursor, const ConversationId& conversation, std::uint64_t seq) {
+    exchange_.prepare<api::PollEventsRequest>(Operation::poll_events).set_cursor(cursor);
+    const auto page = std::make_shared<api::PolledEvents>();
+    page->set_next_cursor(absl::StrCat("after ", seq));
+    api::Event& event = *page->add_items()->mutable_data();
+    event.set_conversation(conversation.str());
+    event.set_seq(seq);
+    event.set_text("hi");
+    event.mutable_sender()->set_id(ana.value());
+    exchange_.response = page;
+    return succeed();
+  };
+  EXPECT_THAT(poll("", notes, 1), HasSubstr("not for the bot"));
+  EXPECT_EQ(poll("", chat, 1), "");
+  EXPECT_THAT(poll("", chat, 2), HasSubstr("not confirmed"));
+  EXPECT_EQ(poll("after 1", chat, 2), "");
 }
 
 TEST_F(ApiCheckers, a_request_needs_the_role_or_scope_at_some_time_while_it_runs) {

@@ -1,6 +1,7 @@
 #include "sim/invariants/i13_receipts_true.h"
 
 #include "absl/strings/str_cat.h"
+#include "sim/api/exchange.h"
 
 namespace chasqui::sim {
 
@@ -11,12 +12,23 @@ bool ReceiptsTrue::says_more(const ConversationId& conversation, UserId user, Se
   return next && next <= told;
 }
 
+void ReceiptsTrue::bot_has(UserId bot, const api::Event& event) {
+  Seq& stored = stored_[{bot, ConversationId::parse(event.conversation()).value_or(ConversationId())}];
+  if (Seq(event.seq()) > stored) stored = Seq(event.seq());
+}
+
 void ReceiptsTrue::see(Time at, const Fact& fact) {
   if (const auto* joined = std::get_if<DeviceJoined>(&fact)) {
     owners_[joined->device] = joined->user;
   } else if (const auto* seen = std::get_if<EventSeen>(&fact)) {
     Seq& stored = stored_[{owners_[seen->device], seen->conversation}];
     if (seen->seq > stored) stored = seen->seq;
+  } else if (const auto* called = std::get_if<WebhookCalled>(&fact)) {
+    if (model_ != nullptr && called->delivery->is_processed)
+      bot_has(model_->accounts().owner_of(called->delivery->bot), called->delivery->event);
+  } else if (const auto* response = std::get_if<ApiResponded>(&fact)) {
+    for (const api::WebhookEvent& item : response->exchange->result<api::PolledEvents>().items())
+      bot_has(response->exchange->caller(), item.data());
   } else if (const auto* sent = std::get_if<MessageSent>(&fact)) {
     ++sent_[sent->conversation];
   } else if (const auto* wrote = std::get_if<HostileSent>(&fact)) {

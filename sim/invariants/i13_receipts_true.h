@@ -9,6 +9,7 @@
 #include <tuple>
 
 #include "core/base/hash_index.h"
+#include "proto/api.pb.h"
 #include "sim/invariants/invariant.h"
 #include "sim/model/model.h"
 
@@ -23,6 +24,7 @@ class ReceiptsTrue : public Invariant {
  private:
   // Does the mark `told` say more than `known`: is there anything between that the user sees?
   [[nodiscard]] bool says_more(const ConversationId& conversation, UserId user, Seq told, Seq known) const;
+  void bot_has(UserId bot, const api::Event& event);  // through its webhook or a poll
 
   const Model* model_;
   HashIndex<std::uint32_t, UserId> owners_;

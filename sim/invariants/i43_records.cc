@@ -69,6 +69,11 @@ void Restores::check_pending(const Key& key) {
          key.bytes, "pending work is ahead of its conversation");
   if (!fact_.captured->get(key.bytes)) return;
   const records::Pending captured = row_in<records::Record>(fact_.captured, key.bytes).pending();
+  if (is_restored && restored.is_for_polling() != captured.is_for_polling()) {
+    const auto account = row_in<state::Account>(fact_.restored, keys::account(key.shard, UserId(first_8(key.name))));
+    const bool polls = account.security().is_bot() && !account.security().has_webhook();
+    return expect(restored.is_for_polling() == polls, key.bytes, "a bot's events wait for the wrong consumer");
+  }
   expect(is_restored && restored.done() == std::min(captured.done(), kept) &&
              restored.head() >= std::min(captured.head(), kept),
          key.bytes, "pending work is lost");

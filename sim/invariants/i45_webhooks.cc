@@ -16,11 +16,9 @@ void Webhooks::committed(const LoggedCommand& command, const EntryCommitted&) {
 Seq Webhooks::next_due(UserId bot, const ConversationId& conversation) const {
   if (!model_.has_part(conversation, bot)) return {};
   const auto& done = done_.at(bot);
-  const GroupModel* group = model_.group(conversation);
   for (Seq seq = done.contains(conversation) ? done.at(conversation).next() : Seq(1); seq <= model_.head(conversation);
        seq = seq.next()) {
-    const bool is_addressed = group != nullptr ? group->was_member(bot, seq) : model_.sees(conversation, bot, seq);
-    if (is_addressed && model_.event(conversation, seq)->sender != bot) return seq;
+    if (is_for_bot(bot, conversation, seq)) return seq;
   }
   return {};
 }
@@ -32,7 +30,7 @@ void Webhooks::delivered(const WebhookDelivery& delivery) {
   const std::string subject =
       absl::StrCat("the webhook of ", delivery.bot, " received ", event_name(conversation, seq));
   const Model::Event* event = model_.event(conversation, seq);
-  if (event == nullptr || event->sender == bot || !model_.sees(conversation, bot, seq)) {
+  if (event == nullptr || !is_for_bot(bot, conversation, seq)) {
     return require(false, subject, "although it is not for the bot");
   }
   const bool has_text =

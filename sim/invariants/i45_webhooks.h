@@ -1,6 +1,6 @@
 // I45. A webhook receives every event of others that is committed while it is active, at least once. No event is sent
-// before the endpoint has processed the earlier ones of its conversation. A webhook receives only events that its bot
-// may read, and each event keeps one ID of its own.
+// before the endpoint has processed the earlier ones of its conversation. A webhook receives only events from while
+// its bot was a member, and each event keeps one ID of its own.
 #pragma once
 
 #include "sim/invariants/api_invariant.h"

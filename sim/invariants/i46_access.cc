@@ -9,6 +9,7 @@ namespace {
 std::string scope_by_path(const api::Route& route) {
   if (route.path.starts_with("/v1/admin/")) return "admin";
   if (route.path.starts_with("/v1/hooks/")) return "hook";
+  if (route.path == "/v1/events") return "messages:read";
   if (route.path.starts_with("/v1/groups")) return "groups";
   if (route.path.find("/messages") != std::string_view::npos)
     return route.method == "GET" ? "messages:read" : "messages:write";

@@ -65,6 +65,9 @@ class AccountsModel {
     [[nodiscard]] bool administers() const { return security.is_admin() && !security.is_suspended(); }
     [[nodiscard]] std::vector<DeviceId> logged_in() const;
     [[nodiscard]] bool has_active_webhook() const { return security.has_webhook() && !security.is_suspended(); }
+    [[nodiscard]] bool polls_for_events() const {
+      return security.is_bot() && !security.has_webhook() && !security.is_suspended();
+    }
   };
 
   static constexpr std::uint64_t devices_max = 10;

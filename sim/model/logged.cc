@@ -161,7 +161,7 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
       const bool is_of_another_history = mark.history_epoch() > 1;  // no store is restored here: there is one
       if (!conversation || is_of_another_history) continue;
       entry.commands.emplace_back(LoggedMark{*conversation, UserId(mark.user()), Seq(mark.delivered()),
-                                             Seq(mark.read()), mark.read_is_private()});
+                                             Seq(mark.read()), mark.read_is_private(), mark.accepts_request()});
     } else if (command.has_notify()) {
       const auto newest = newest_stances(command.notify());
       for (const log::IndexMark& mark : command.notify().marks()) {

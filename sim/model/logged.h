@@ -73,6 +73,7 @@ struct LoggedMark {
   Seq delivered;
   Seq read;
   bool read_is_private = false;  // the user has read receipts off
+  bool accepts_request = false;
 };
 struct LoggedCounts {  // of what is unread: client.IndexEntry
   std::uint64_t messages = 0;

@@ -234,6 +234,7 @@ void Model::apply(const LoggedEntry& /*entry*/, const LoggedMark& mark) {
   const bool has_moved =
       marks.delivered > before.delivered || marks.read > before.read || marks.read_told > before.read_told;
   if (mark.conversation.is_group() || !has_moved) return;
+  if (mark.accepts_request && level_ >= 12) (*found)->gates[mark.user].has_written = true;
   if (tells_marks(**found, mark.conversation, mark.user)) (*found)->gates[mark.user].is_held = false;
   tell_marks(**found, mark.conversation, mark.user);
 }

@@ -135,6 +135,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   set_reaction: { ...writing(groupMembers, 200), input: aText },
   delete_reaction: { ...writing(groupMembers, 200), input: aMessage },
   mark_read: { ...reading(groupMembers, 204), input: aMessage },
+  poll_events: reading(['botWithScope'], 200),
   post_hook: { ...unscoped(['hook'], 200), input: ({ token = 'none' }) => ({ token, text: 'hi' }) },
 
   get_chat: {
@@ -253,6 +254,10 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   create_hook: { ...admins(201), input: async () => ({ ...(await aBot()), to: member.handle }) },
   set_webhook: { ...admins(200), input: async () => ({ ...(await aBot()), url: endpoint.origin }) },
   delete_webhook: { ...admins(204), input: aBot },
+  list_backlog: { ...admins(200), input: aBot },
+  // A new bot has no backlog, so callers who pass the permission check get 404.
+  retry_event: { ...admins(404), input: async () => ({ ...(await aBot()), conversation }) },
+  skip_events: { ...admins(404), input: async () => ({ ...(await aBot()), conversation, seq: 1 }) },
   list_reports: admins(200),
   open_report_files: { ...admins(204), input: aReport },
   resolve_report: { ...admins(204), input: aReport },

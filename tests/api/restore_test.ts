@@ -26,6 +26,7 @@ const backup = (...args: string[]): Promise<string> => run(programPath('chasqui'
 const [admin, demoted] = [await newAdmin(server), await newAdmin(server)];
 const [suspended, forgetful, careful] = [await register(server), await register(server), await register(server)];
 const [bot, unhookedBot] = [await newBot(admin), await newBot(admin)];
+const pollingBot = await newBot(admin);
 const revokedToken = await newToken(admin, bot.handle, ['messages:write']);
 const hook = await admin.call('create_hook', { user: bot.handle, to: admin.handle });
 const inbox = await endpoint.subscribe(admin, bot.handle);
@@ -43,6 +44,7 @@ await backup('create', '--data-dir', server.data);
 const reset = await admin.call('issue_reset', { user: forgetful.handle });
 const report = await careful.call('create_report', { user: suspended.handle });
 await admin.call('set_retention', { period_s: 86_400 });
+await admin.send(pollingBot.handle, 'kept');
 const kept = await admin.call('send_message', { to: bot.handle, text: 'kept' }, 'kept');
 const restoreMs = Math.ceil((kept.time_ms + 1) / 1000) * 1000;
 await until('the restore point has passed', () => Date.now() > restoreMs);
@@ -50,6 +52,11 @@ await until('the restore point has passed', () => Date.now() > restoreMs);
 // These changes come after the restore point.
 await admin.call('send_message', { to: bot.handle, text: 'lost' }, 'lost');
 await inbox.untilText('lost');
+await admin.send(pollingBot.handle, 'lost');
+const lostPage = await until('both events are polled', async () => {
+  const page = await pollingBot.call('poll_events');
+  return page.items.length === 2 && page;
+});
 await admin.call('suspend_user', { user: suspended.handle });
 await admin.call('set_admin', { user: demoted.handle, is_admin: false });
 for (const device of [revokedToken.device, hook.id]) await admin.call('revoke_device', { user: bot.handle, device });
@@ -135,6 +142,14 @@ test('a_reused_seq_gets_a_new_webhook_id_and_only_kept_messages_are_replayed', a
   assert.deepEqual(inbox.texts(), ['kept', 'lost', 'new']);
   for (const text of ['kept', 'lost'])
     assertHas(await admin.call('send_message', { to: bot.handle, text }, text), { is_replay: text === 'kept' });
+});
+
+test('a_cursor_from_before_the_restore_does_not_confirm_a_reused_seq', async () => {
+  assertHas(await admin.send(pollingBot.handle, 'new'), { seq: 2 });
+  await until('the kept and the new message are polled', async () => {
+    const { items } = await pollingBot.call('poll_events', { cursor: lostPage.next_cursor });
+    return items.map(({ data }) => data.text).join() === 'kept,new';
+  });
 });
 
 test('the_grants_of_a_deleted_administrator_stay_ended_if_the_deletion_is_skipped', async () => {

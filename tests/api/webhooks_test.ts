@@ -1,11 +1,13 @@
 // Outgoing webhooks on one server. cluster_test.ts covers leader changes.
 import assert from 'node:assert/strict';
+import type { ServerResponse } from 'node:http';
 import { test } from 'node:test';
 
 import { until } from '../harness/node/until.mjs';
 import { assertHas, pluck } from './harness/assertions.ts';
 import { fails, type Schemas } from './harness/client.ts';
 import { acknowledge, Endpoint } from './harness/endpoint.ts';
+import { frame, idBytes } from './harness/routes.ts';
 import { Server } from './harness/server.ts';
 import { newAdmin, newBot, newUser, User } from './harness/users.ts';
 
@@ -101,6 +103,71 @@ test('a_failing_endpoint_is_retried_with_backoff_and_blocks_no_other_bot', async
   );
   assert(second - first >= 1900, `Retry-After was 2 s, but the retry came after ${second - first} ms`);
   assert(third - second >= 1500, `the second backoff was only ${third - second} ms`);
+});
+
+test('hanging_conversations_do_not_delay_another', async () => {
+  const bot = await newBot(admin);
+  const inbox = await endpoint.subscribe(admin, bot.handle);
+  const held: ServerResponse[] = [];
+  inbox.respond = (response) => void held.push(response);
+  for (let i = 0; i < 10; i++) await ana.createGroup(bot);
+  await until('all ten requests hang', () => held.length === 10);
+  inbox.respond = acknowledge;
+  await ana.send(bot.handle, 'easy');
+  await inbox.untilText('easy');
+  assert(!held.some(({ destroyed }) => destroyed), 'the event waited for a timeout');
+  held.forEach(acknowledge);
+});
+
+test('a_delivery_shows_the_sender_the_delivered_mark_even_before_a_reply', async () => {
+  const bot = await newBot(admin);
+  await endpoint.subscribe(admin, bot.handle);
+  const { conversation, seq } = await ana.send(bot.handle, 'hi');
+  await until('the message is marked as delivered', async () => {
+    const { receipts } = await frame(
+      ana,
+      { case: 'marks', value: { conversations: [idBytes(conversation)] } },
+      'marks',
+    );
+    return receipts.some(({ user, deliveredSeq }) => String(user) === bot.id && Number(deliveredSeq) === seq);
+  });
+});
+
+test('an_administrator_sees_the_backlog_and_retries_or_skips_an_event', async () => {
+  const bot = await newBot(admin);
+  const inbox = await endpoint.subscribe(admin, bot.handle);
+  inbox.respond = (response) =>
+    void response.writeHead(inbox.requests.at(-1)?.body.includes('poison') ? 400 : 204, { 'Retry-After': 900 }).end();
+  const { conversation, seq } = await ana.send(bot.handle, 'poison');
+  await ana.send(bot.handle, 'next');
+  const target = { user: bot.handle, conversation };
+  const backlog = () => admin.list('list_backlog', { user: bot.handle });
+  const failed = (count: number) =>
+    until(`attempt ${count} has failed`, async () =>
+      (await backlog()).find(({ failures, last_seq }) => failures === count && last_seq === seq + 1),
+    );
+  assertHas(await failed(1), { conversation, next_seq: seq });
+  await admin.call('retry_event', target);
+  assert.match((await failed(2)).last_error ?? '', /400/);
+  await fails(admin.call('skip_events', { ...target, seq: seq + 2 }), 404);
+  await admin.call('skip_events', { ...target, seq });
+  await inbox.untilText('next');
+  await until('the backlog is empty', async () => (await backlog()).length === 0);
+  await fails(admin.call('skip_events', { ...target, seq }), 404);
+  assert.deepEqual(pluck((await admin.list('list_audit')).slice(0, 2), 'action'), ['bot.skip_events', 'webhook.retry']);
+});
+
+test('a_410_disables_the_webhook_and_keeps_the_backlog', async () => {
+  const bot = await newBot(admin);
+  const retired = await endpoint.subscribe(admin, bot.handle);
+  retired.respond = (response) => void response.writeHead(410).end();
+  const { conversation } = await ana.send(bot.handle, 'first');
+  await until('the webhook is disabled', async () => (await statusOf(bot))?.is_disabled);
+  assert(!(await retired.isReachedBy(() => ana.send(bot.handle, 'second'), false)));
+  await fails(admin.call('retry_event', { user: bot.handle, conversation }), 400);
+  const inbox = await endpoint.subscribe(admin, bot.handle);
+  await inbox.untilText('second');
+  assert.deepEqual(inbox.texts(), ['first', 'second']);
 });
 
 test('correcting_the_url_rotates_the_secret_and_keeps_the_backlog', async () => {

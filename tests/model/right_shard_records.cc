@@ -58,9 +58,14 @@ void RightShard::add_work(const sim::LoggedNotice& notice) {
   const sim::AccountsModel::Account* account = model_.accounts().find(notice.user);
   const bool must_leave = model_.accounts().departed().contains(notice.user) && notice.conversation.is_group();
   const Seq known = model_.index_entry(notice.user, notice.conversation).head;
-  if (notice.head <= known || !(account != nullptr ? account->has_active_webhook() : must_leave)) return;
+  const bool polls = level() >= levels::organizations && account != nullptr && account->polls_for_events();
+  if (notice.head <= known || !(account != nullptr ? polls || account->has_active_webhook() : must_leave)) return;
   const auto [work, is_new] = pending_.try_emplace(shard::pending_key(here, notice.user, notice.conversation.bytes()));
-  if (is_new) work->second.set_done(known.value());
+  if (is_new || work->second.is_for_polling() != polls) {
+    work->second.Clear();
+    work->second.set_done(known.value());
+    work->second.set_is_for_polling(polls);
+  }
   work->second.set_head(std::max(work->second.head(), notice.head.value()));
 }
 

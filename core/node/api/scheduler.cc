@@ -54,9 +54,20 @@ void store_result(Outcome& outcome, bool is_read, bool is_api_query, api::Result
 
 }  // namespace
 
+TaskScheduler::TaskScheduler(const NodeConfig& config, Random& random, gateway::RequestRates& request_rates,
+                             Service& node)
+    : context_{config, random, request_rates, gateway::BucketTable<std::string>(config.limits.rate_entries_max)},
+      node_(node) {
+  context_.start_child = [this](api::Call& parent, const Body& body, std::function<void(bool)> done) {
+    start_child(parent.task_id, body, std::move(done));
+  };
+  context_.admit_poll = [this](api::Call& call) { return admit_poll(call.task_id); };
+}
+
 TaskScheduler::TaskId TaskScheduler::start(const Body& body, Done done) {
   const TaskId id = ++last_id_;
   Running& running = tasks_.try_emplace(id, context_).first->second;
+  running.call.task_id = id;
   running.task = body(running.call);
   running.call.resume_at = running.task.frame();
   running.done = std::move(done);
@@ -66,8 +77,20 @@ TaskScheduler::TaskId TaskScheduler::start(const Body& body, Done done) {
 
 void TaskScheduler::cancel(TaskId id) {
   CHASQUI_ASSERT(!tasks_.at(id).pool, "a request is never cancelled, because its caller needs a response");
+  for (const TaskId child : tasks_.at(id).children) cancel(child);
   stop_waiting(id, tasks_.at(id));
   tasks_.erase(id);
+}
+
+void TaskScheduler::start_child(TaskId parent, const Body& body, std::function<void(bool)> done) {
+  const auto ended = [this, parent, done = std::move(done)](Now, api::Call& call, const client::Error* error,
+                                                            Outputs&) {
+    tasks_.at(parent).children.erase(call.task_id);
+    done(error == nullptr);
+    wake(parent);
+  };
+  const TaskId child = start(body, ended);
+  tasks_.at(parent).children.insert(child);
 }
 
 void TaskScheduler::wake(TaskId id) {
@@ -101,8 +124,6 @@ void TaskScheduler::serve(ApiCall& request, const Body& body, Respond respond, O
   }
   ++requests_[pool];
   const TaskId id = start(body, [this, pool, respond](Now, api::Call& call, const client::Error* error, Outputs& more) {
-    CHASQUI_ASSERT(requests_[pool] > 0, "a running request is counted");
-    --requests_[pool];
     ApiAnswer answer = answer_of(call, error);
     if (pool == AccountPool) {
       account_calls_.erase(call.input.call);
@@ -113,12 +134,42 @@ void TaskScheduler::serve(ApiCall& request, const Body& body, Respond respond, O
   if (pool == AccountPool) account_calls_.emplace(request.call, id);
   Running& running = tasks_.at(id);
   running.pool = pool;
+  if (request.operation == static_cast<std::uint8_t>(api::Operation::poll_events)) {
+    polls_.emplace(request.call, id);
+    running.call.is_abandoned = is_draining_;
+  }
   running.call.input = std::move(request);
 }
 
 void TaskScheduler::abandon(CallId call) {
   const auto found = account_calls_.find(call);
   if (found != account_calls_.end()) tasks_.at(found->second).call.is_abandoned = true;
+  const auto poll = polls_.lower_bound({call, 0});
+  if (poll != polls_.end() && poll->first == call) end_poll(poll->second);
+}
+
+void TaskScheduler::drain() {
+  is_draining_ = true;
+  for (const auto& [call, id] : polls_) end_poll(id);
+}
+
+bool TaskScheduler::admit_poll(TaskId id) {
+  if (requests_[PollPool] >= node_.limits().polls_max) return false;
+  std::optional<Pool>& pool = tasks_.at(id).pool;
+  CHASQUI_ASSERT(pool && *pool != PollPool, "only a request becomes a long poll, and only once");
+  --requests_[pool.value_or(PollPool)];
+  ++requests_[pool.emplace(PollPool)];
+  return true;
+}
+
+void TaskScheduler::end_poll(TaskId id) {
+  Running& running = tasks_.at(id);
+  running.call.is_abandoned = true;
+  if (running.open_queries == 0 || !running.ends_if_abandoned) return;
+  running.open_queries = 0;
+  ++running.round;
+  for (api::Result& result : running.call.results) result.frame.mutable_error()->set_code(client::CANCELLED);
+  ready_.push_back(id);
 }
 
 void TaskScheduler::take(PasswordHashed& result) {
@@ -186,14 +237,27 @@ void TaskScheduler::resume(Now now, TaskId id, Running& running, Outputs& out) {
   } else {
     CHASQUI_ASSERT(running.task.frame().done() != std::holds_alternative<client::Error>(wait),
                    "a task that waits for nothing has either returned or failed");
-    const auto finished = tasks_.extract(id);
-    finished.mapped().done(now, finished.mapped().call, std::get_if<client::Error>(&wait), out);
+    finish(now, id, std::get_if<client::Error>(&wait), out);
   }
+}
+
+void TaskScheduler::finish(Now now, TaskId id, const client::Error* error, Outputs& out) {
+  const auto finished = tasks_.extract(id);
+  Running& running = finished.mapped();
+  for (const TaskId child : running.children) cancel(child);
+  if (running.pool) {
+    CHASQUI_ASSERT(requests_[*running.pool] > 0, "a running request is counted");
+    --requests_[*running.pool];
+    polls_.erase({running.call.input.call, id});
+  }
+  running.done(now, running.call, error, out);
 }
 
 void TaskScheduler::ask(Now now, TaskId id, Running& running, api::Call::Queries& queries, Outputs& out) {
   CHASQUI_ASSERT(!queries.list.empty(), "a task that waits for no query would never resume");
   running.open_queries = queries.list.size();
+  running.ends_if_abandoned = queries.ends_if_abandoned;
+  const std::uint64_t round = running.round;
   running.call.results.clear();
   running.call.results.resize(queries.list.size());
   for (std::uint32_t i = 0; i < queries.list.size(); ++i) {
@@ -202,11 +266,11 @@ void TaskScheduler::ask(Now now, TaskId id, Running& running, api::Call::Queries
     const bool is_api_query = !query.account;
     const bool waits = !node_.router().of(query.shard).leader;
     if (waits) ++awaiting_leader_;
-    const auto then = [this, id, i, is_read, is_api_query, waits](Now, Outcome& outcome, Outputs&) {
+    const auto then = [this, id, i, round, is_read, is_api_query, waits](Now, Outcome& outcome, Outputs&) {
       CHASQUI_ASSERT(!waits || awaiting_leader_ > 0, "a query without a leader is counted until it ends");
       if (waits) --awaiting_leader_;
       const auto task = tasks_.find(id);
-      if (task == tasks_.end()) return;
+      if (task == tasks_.end() || task->second.round != round) return;
       CHASQUI_ASSERT(task->second.open_queries > 0, "each query has one result");
       store_result(outcome, is_read, is_api_query, task->second.call.results[i]);
       if (--task->second.open_queries == 0) ready_.push_back(id);
@@ -257,9 +321,14 @@ void TaskScheduler::check_invariants() const {
     const bool sleeps = running.external == 0 && timers_.contains({running.timer, id});
     CHASQUI_ASSERT(!running.is_wakeable || (sleeps && !running.is_woken), "a wake-up ends a sleep and nothing else");
     if (running.pool) ++requests[*running.pool];
+    for (const TaskId child : running.children) CHASQUI_ASSERT(contains(child), "a child that ends leaves its parent");
   }
   CHASQUI_ASSERT(requests == requests_, "the count of requests equals the tasks that serve one");
-  CHASQUI_ASSERT(std::ranges::max(requests) <= node_.limits().calls_max, "a full pool refuses further requests");
+  CHASQUI_ASSERT(std::max(account_requests(), this->requests()) <= node_.limits().calls_max &&
+                     requests[PollPool] <= node_.limits().polls_max,
+                 "a full pool refuses further requests");
+  CHASQUI_ASSERT(requests[PollPool] <= polls_.size(), "each long poll can be abandoned");
+  for (const auto& [call, id] : polls_) CHASQUI_ASSERT(contains(id), "a finished poll is forgotten");
   CHASQUI_ASSERT(account_calls_.size() == requests[AccountPool], "each request to an account route can be abandoned");
   context_.rates.check_invariants();
   context_.guesses.check_invariants();

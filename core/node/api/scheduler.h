@@ -4,7 +4,7 @@
 // A task is resumed only from run(), never from inside the code that delivers its result.
 //
 // The requests in flight are in three pools of calls_max each, so that senders without a valid token cannot crowd out
-// logins or logged-in users.
+// logins or logged-in users. An authorized long poll moves to a fourth pool of polls_max.
 #pragma once
 
 #include <algorithm>
@@ -25,14 +25,12 @@ namespace chasqui {
 class TaskScheduler {
  public:
   using TaskId = std::uint64_t;
-  using Body = std::function<api::Task<>(api::Call&)>;
+  using Body = api::CallBody;
   // `error` is null if the task succeeded.
   using Done = std::function<void(Now, api::Call&, const client::Error* error, Outputs&)>;
   using Respond = void (*)(ApiAnswer answer, bool is_abandoned, Outputs& out);
 
-  TaskScheduler(const NodeConfig& config, Random& random, gateway::RequestRates& request_rates, Service& node)
-      : context_{config, random, request_rates, gateway::BucketTable<std::string>(config.limits.rate_entries_max)},
-        node_(node) {}
+  TaskScheduler(const NodeConfig& config, Random& random, gateway::RequestRates& request_rates, Service& node);
 
   // `body` is called immediately, and its task starts in the next run(). `done` is called once, unless it is cancelled.
   TaskId start(const Body& body, Done done);
@@ -43,8 +41,11 @@ class TaskScheduler {
   void serve(ApiCall& request, Outputs& out);
   // Like the function above, but with another task and another form of response. `respond` is called once.
   void serve(ApiCall& request, const Body& body, Respond respond, Outputs& out);
-  // A request to an account route then ends before it hashes a password or changes the account. Others continue.
+  // A request to an account route then ends before it hashes a password or changes the account, and a long poll
+  // stops waiting. Others continue.
   void abandon(CallId call);
+  // Ends the wait of all present and future long polls, because the node is about to stop.
+  void drain();
   void take(PasswordHashed& result);
   void take(ExternalDone& result);
 
@@ -62,7 +63,7 @@ class TaskScheduler {
   void check_invariants() const;
 
  private:
-  enum Pool : std::uint8_t { AccountPool, ValidTokenPool, StrangerPool };
+  enum Pool : std::uint8_t { AccountPool, ValidTokenPool, StrangerPool, PollPool };
 
   struct Running {
     explicit Running(api::Context& context) : call(context) {}
@@ -75,10 +76,17 @@ class TaskScheduler {
     std::uint64_t external = 0;
     bool is_wakeable = false;
     bool is_woken = false;
-    std::optional<Pool> pool;  // if it serves a request
+    std::optional<Pool> pool;        // if it serves a request
+    std::uint64_t round = 0;         // the results of queries from an earlier round are ignored
+    bool ends_if_abandoned = false;  // of the open queries
+    std::set<TaskId> children;
   };
 
   [[nodiscard]] Pool pool_of(const ApiCall& request) const;
+  void start_child(TaskId parent, const Body& body, std::function<void(bool)> done);
+  bool admit_poll(TaskId id);
+  void end_poll(TaskId id);
+  void finish(Now now, TaskId id, const client::Error* error, Outputs& out);
   void resume(Now now, TaskId id, Running& running, Outputs& out);
   void ask(Now now, TaskId id, Running& running, api::Call::Queries& queries, Outputs& out);
   void set_timer(TaskId id, Running& running, MonoTime time);
@@ -93,10 +101,12 @@ class TaskScheduler {
   std::set<std::pair<MonoTime, TaskId>> timers_;
   std::map<CallId, TaskId> passwords_;
   std::map<CallId, TaskId> account_calls_;
+  std::set<std::pair<CallId, TaskId>> polls_;  // the requests for that route, in any pool
+  bool is_draining_ = false;
   std::map<std::uint64_t, TaskId> externals_;
   TaskId failure_writer_ = 0;              // the latest task of api::write_failed_logins(), which may have finished
   std::uint64_t last_id_ = 0;              // of tasks and of external work
-  std::array<std::size_t, 3> requests_{};  // by Pool
+  std::array<std::size_t, 4> requests_{};  // by Pool
   std::size_t awaiting_leader_ = 0;        // the open queries whose shard had no leader
 };
 

@@ -10,6 +10,7 @@
 #include "core/base/points.h"
 #include "core/node.h"
 #include "core/node/accounts/sessions.h"
+#include "core/node/api/event_polls.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/replication/prefetcher.h"
 #include "core/node/service.h"
@@ -204,6 +205,7 @@ void FeedExchange::take(Shard& destination, const peer::NotifyBatch& batch, Node
     }
     sessions_.tell_push(now, destination, item, out);
   }
+  polls_.announce(now, destination, batch, out);
   shards_.touch(destination.id);
 }
 

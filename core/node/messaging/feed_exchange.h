@@ -15,6 +15,7 @@ namespace chasqui {
 
 struct NodeConfig;
 struct Shard;
+class EventPolls;
 class PeerOutbox;
 class Service;
 class Sessions;
@@ -23,8 +24,14 @@ class Shards;
 class FeedExchange {
  public:
   FeedExchange(const NodeConfig& config, Shards& shards, const router::Router& router, Sessions& sessions,
-               PeerOutbox& peers, Service& node)
-      : config_(config), shards_(shards), router_(router), sessions_(sessions), peers_(peers), node_(node) {}
+               EventPolls& polls, PeerOutbox& peers, Service& node)
+      : config_(config),
+        shards_(shards),
+        router_(router),
+        sessions_(sessions),
+        polls_(polls),
+        peers_(peers),
+        node_(node) {}
 
   // Of a shard that is led here, in each of its turns: first what goes into its log, then what must be read for it.
   // `at_once`: an entry leaves anyway.
@@ -57,6 +64,7 @@ class FeedExchange {
   Shards& shards_;
   const router::Router& router_;
   Sessions& sessions_;
+  EventPolls& polls_;
   PeerOutbox& peers_;
   Service& node_;
   absl::btree_set<ShardId> feeding_;   // whose feed has batches to send in this step

@@ -44,9 +44,12 @@ Effects mark(const ShardView& view, const log::Mark& command) {
   if (!moves) return Effects::only(now);
 
   Effects effects;
-  const ToldMarks told_before = told_of(*stored, *conversation, user, conversation->other_than(user));
   const std::uint64_t read_before = before->read();
   state::Header header = *view.borrow_header(*conversation);
+  const bool accepts_request = command.accepts_request() && view.level() >= levels::organizations;
+  if (accepts_request && learn_written(header, *conversation, user, view.time(), effects))
+    effects.owe(user, *conversation, Owed{.opened = true});
+  const ToldMarks told_before = told_of(header, *conversation, user, conversation->other_than(user));
   state::DirectMember& after = member(header, *conversation, user);
   after.set_read(read);
   after.set_delivered(delivered);

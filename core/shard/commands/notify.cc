@@ -95,11 +95,11 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
   pushes.store(effects);
 }
 
-// A bot's new events await its webhook. A deleted user must also leave a group that the index did not list yet.
+// A bot's new events await its webhook or poll. A deleted user must also leave a group that the index did not list yet.
 void add_work(const ShardView& view, UserId user, const state::Account* account, const ByConversation& updates,
               Effects& effects) {
-  const bool has_work =
-      account != nullptr ? has_active_webhook(*account) : view.record(deleted_key(view.shard(), user)) != nullptr;
+  const bool has_work = account != nullptr ? queues_events(*account, view.level())
+                                           : view.record(deleted_key(view.shard(), user)) != nullptr;
   if (!has_work) return;
   for (const auto& [conversation, update] : updates) {
     const state::Index* entry = view.index_entry(user, conversation);

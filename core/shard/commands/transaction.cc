@@ -48,7 +48,7 @@ Effects transaction(const ShardView& view, const log::Transaction& command) {
     if (write.key() == record_key(view.shard(), Table::Settings, sweep_setting))
       effects.consequences.emplace_back(RetentionChanged{});
     const std::string pending = record_key(view.shard(), Table::Pending, {});
-    if (write.key().starts_with(pending) && write.key().size() == pending.size() + sizeof(std::uint64_t)) {
+    if (write.key().starts_with(pending) && write.key().size() >= pending.size() + sizeof(std::uint64_t)) {
       effects.consequences.emplace_back(WorkPending{UserId(first_8(write.key().substr(pending.size())))});
     }
   }

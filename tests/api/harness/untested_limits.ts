@@ -14,7 +14,8 @@ export const untestedLimits = [
   // Only one HTTP route, or only the file routes, can reach these.
   `blob_bytes_max upload_user_burst_mib upload_user_refill_ms blobs_gathered_max exchange_idle_ms
   exchange_read_bytes_per_s report_user_burst report_user_refill_ms link_preview_user_burst
-  link_preview_user_refill_ms push_device_burst push_device_refill_ms`,
+  link_preview_user_refill_ms push_device_burst push_device_refill_ms polls_max polls_bot_max poll_wait_s_max
+  poll_conversations_max`,
   // net/ enforces these on a connection or an HTTP request, whatever its route.
   `sockets_before_hello_max connection_address_burst connection_address_refill_ms tls_handshakes_per_s
   socket_read_burst_bytes socket_read_bytes_per_s http_header_bytes_max http_fields_max http_target_bytes_max
