@@ -85,6 +85,16 @@ Table::Row invitation_row(const json::object& invitation) {
           absl::StrJoin(users, ",")};
 }
 
+Table::Row backlog_row(const json::object& backlog) {
+  const std::string error = string_at(backlog, "last_error");
+  return {string_at(backlog, "conversation"),
+          backlog.contains("peer") ? user_cell(backlog, "peer") : "(group)",
+          absl::StrCat(number_at(backlog, "next_seq")),
+          absl::StrCat(number_at(backlog, "last_seq")),
+          absl::StrCat(number_at(backlog, "failures")),
+          error.empty() ? "" : time_cell(backlog, "last_error_ms") + " " + error};
+}
+
 void print_account_devices(const json::object& account) {
   const bool is_bot = flag_at(account, "is_bot");
   const std::vector<json::object> devices = objects_at(account, "devices");
@@ -124,6 +134,8 @@ void print_account(const json::object& account, Table& table) {
   if (const json::object* webhook = object_at(account, "webhook")) {
     add_field(table, "Webhook:", string_at(*webhook, "url"));
     add_field(table, "Webhook set by:", issuer_text(*webhook));
+    if (flag_at(*webhook, "is_disabled"))
+      add_field(table, "Disabled:", "the endpoint responded with 410: run set-webhook to resume");
     add_field(table, "Last delivery:", time_cell(*webhook, "last_success_ms"));
     const std::string error = string_at(*webhook, "last_error");
     if (!error.empty()) add_field(table, "Last error:", time_cell(*webhook, "last_error_ms") + " " + error);
@@ -188,6 +200,7 @@ Table admin_table_for(AdminView view) {
   if (view == AdminView::Users) return Table({"USERNAME", "ROLE", "STATUS", "LOGIN", "CREATED", "NAME"});
   if (view == AdminView::Invitations)
     return Table({"ID", "USED", "EXPIRES", "CREATED BY", "NOTE", "ISSUER", "USED BY"});
+  if (view == AdminView::Backlog) return Table({"CONVERSATION", "WITH", "NEXT", "LAST", "FAILURES", "LAST ERROR"});
   if (view == AdminView::Grants) return Table(grant_header());
   if (view == AdminView::AuditEntries) return Table({"TIME", "ACTOR", "NETWORK", "ACTION", "TARGET", "DETAIL"});
   return Table();
@@ -207,6 +220,7 @@ void print_admin_view(AdminView view, const json::object& object, Table& table) 
       return table.add({string_at(object, "handle"), role_cell(object), status_cell(object), login_cell(object),
                         time_cell(object, "created_ms"), string_at(object, "name")});
     case AdminView::Invitations: return table.add(invitation_row(object));
+    case AdminView::Backlog: return table.add(backlog_row(object));
     case AdminView::Grants: return table.add(grant_row(object));
     case AdminView::AuditEntries:
       return table.add({time_cell(object, "time_ms"), actor_cell(object, "actor"), string_at(object, "network"),

@@ -10,6 +10,8 @@ constexpr AdminParameter bot{"BOT", "user", "Username of the bot", Type::Text, t
 constexpr AdminParameter handle{"HANDLE", "handle", "Username of the new account", Type::Text, true};
 constexpr AdminParameter display_name{"--name", "name", "Display name"};
 constexpr AdminParameter label{"--name", "name", "Label to show in `chasqui admin bot show`"};
+constexpr AdminParameter backlog_id{"CONVERSATION", "conversation", "Conversation ID from `chasqui admin bot backlog`",
+                                    Type::Text, true};
 constexpr AdminParameter report_id{"ID", "id", "Report ID from `chasqui admin report list`", Type::Text, true};
 constexpr AdminParameter grant_id{"ID", "id", "Grant ID from `chasqui admin grant list`", Type::Text, true};
 constexpr AdminParameter period{"PERIOD", "period_s", "Age at which messages are erased, such as 90d or 12h, or off",
@@ -226,6 +228,27 @@ constexpr AdminAction bot_actions[] = {
      .result = "The outgoing webhook of {user} is removed.",
      .question = "Stop delivering the events of {user}, including pending ones?",
      .example = "alerts"},
+    {.name = "backlog",
+     .summary = "List the conversations whose events a bot has yet to receive",
+     .path = "/v1/admin/bots/{user}/backlog",
+     .parameters = {{bot}},
+     .view = AdminView::Backlog,
+     .example = "alerts"},
+    {.name = "retry",
+     .summary = "Try now to deliver a conversation's first waiting event",
+     .method = "POST",
+     .path = "/v1/admin/bots/{user}/backlog/{conversation}/retry",
+     .parameters = {{bot, backlog_id}},
+     .result = "The retry is scheduled. To see its result, run: chasqui admin bot backlog {user}",
+     .example = "alerts CONVERSATION"},
+    {.name = "skip",
+     .summary = "Discard a conversation's waiting events up to one of them",
+     .method = "POST",
+     .path = "/v1/admin/bots/{user}/backlog/{conversation}/skip",
+     .parameters = {{bot, backlog_id, {"SEQ", "seq", "The last event to discard", Type::Number, true}}},
+     .result = "The events up to {seq} are skipped.",
+     .question = "Never deliver the waiting events up to {seq} of this conversation to {user}?",
+     .example = "alerts CONVERSATION 7"},
     {.name = "delete",
      .summary = "Permanently delete a bot",
      .method = "DELETE",

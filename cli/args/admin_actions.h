@@ -27,6 +27,7 @@ enum class AdminView {
   Grants,
   Reports,
   AuditEntries,
+  Backlog,
   Account,
   CreatedUser,
   ResetLink,
@@ -55,7 +56,7 @@ struct AdminAction {
 
   [[nodiscard]] bool is_paged() const {
     return view == AdminView::Users || view == AdminView::Invitations || view == AdminView::Grants ||
-           view == AdminView::Reports || view == AdminView::AuditEntries;
+           view == AdminView::Reports || view == AdminView::AuditEntries || view == AdminView::Backlog;
   }
 };
 

@@ -105,6 +105,10 @@ def bots(site: Organization) -> None:
     assert site.as_admin("bot", "set-webhook", "alerts", site.url() + "/v1/missing").stdout.startswith("whsec_")
     site.cli("ana", "send", "alerts", "hello")
     wait_for("the failed delivery is shown", lambda: re.search("Last error:.*404", site.as_admin("bot", "show", "alerts").stdout))
+    [waiting] = site.admin_objects("bot", "backlog", "alerts")
+    assert re.search(waiting["conversation"] + " +ana .*404", site.as_admin("bot", "backlog", "alerts").stdout)
+    site.as_admin("bot", "skip", "alerts", waiting["conversation"], waiting["last_seq"], "--yes")
+    assert "is waiting" in site.as_operator("bot", "retry", "alerts", waiting["conversation"], code=1).stderr
     site.as_admin("bot", "delete-webhook", "alerts", "--yes")
     [bot] = site.admin_objects("bot", "show", "alerts")
     assert "webhook" not in bot and sorted(bot["devices"][0]["scopes"]) == ["files", "groups", "messages:write"]

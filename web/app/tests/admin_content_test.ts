@@ -162,6 +162,9 @@ test('an_outgoing_webhook_shows_its_last_error_and_its_recovery', async () => {
   assert.match(secret, /^whsec_/);
   await beto.api.call('POST', '/v1/messages', { body: { to: 'alerts', text: 'status?' } });
   await refreshUntil('Failing');
+  await admin.act('Retry @beto');
+  await beto.api.call('POST', '/v1/messages', { body: { to: 'alerts', text: 'anyone?' } });
+  await admin.act('Skip @beto');
   receiver.status = 204;
   await admin.shows('503', admin.fact('Last error'));
   await admin.checkView('bot');

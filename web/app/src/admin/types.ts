@@ -48,6 +48,17 @@ export interface Webhook {
   last_error?: string;
   last_error_ms?: number;
   issuer?: Issuer;
+  is_disabled?: boolean;
+}
+
+export interface Backlog {
+  conversation: string;
+  peer?: User;
+  next_seq: number;
+  last_seq: number;
+  failures: number;
+  last_error?: string;
+  last_error_ms?: number;
 }
 
 export interface Account {

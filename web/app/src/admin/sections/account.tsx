@@ -8,6 +8,7 @@ import { ActionButton } from '../ui/dialogs.js';
 import { Badge, Facts, Heading, Panel } from '../ui/elements.js';
 import { Placeholder, useResource } from '../ui/resource.js';
 import { actionsFor } from './account_actions.js';
+import { BotBacklog } from './backlog.js';
 import { Devices, IncomingWebhooks, Tokens } from './credentials.js';
 import { reviewHref } from './grants.js';
 import { OutgoingWebhook } from './outgoing_webhook.js';
@@ -65,6 +66,7 @@ export function AccountPage({ user, ...session }: Session & { user: string }): J
           <Tokens bot={account} />
           <IncomingWebhooks bot={account} />
           <OutgoingWebhook bot={account} />
+          <BotBacklog bot={account} />
         </>
       ) : (
         <Devices account={account} />

@@ -40,7 +40,8 @@ const removeWebhook = (bot: Account): Action => ({
   },
 });
 
-function deliveryBadge({ last_success_ms = 0, last_error_ms = 0 }: Webhook): JSX.Element {
+function deliveryBadge({ last_success_ms = 0, last_error_ms = 0, is_disabled }: Webhook): JSX.Element {
+  if (is_disabled) return <Badge tone="bad">Disabled until you replace it</Badge>;
   if (last_error_ms > last_success_ms) return <Badge tone="bad">Failing</Badge>;
   return last_success_ms ? <Badge tone="good">Delivering</Badge> : <Badge>No deliveries yet</Badge>;
 }
