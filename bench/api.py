@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures the server's CPU time per HTTP send against a WebSocket send, and the time of a page of the user list.
+"""Measures the CPU time of an HTTP send against a WebSocket send, the time of a page of the user list, and long polls.
 
 Exits with 1 if a ratio exceeds its target.
 """
@@ -17,6 +17,7 @@ import time
 import uuid
 from collections.abc import Callable, Iterator
 
+import api_polls
 import media
 from api_clients import Http, User, WebSocket
 from measured_server import BIN, Server
@@ -130,18 +131,24 @@ def measure_list(small: int, large: int) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--only", choices=["sends", "list"], help="run only one of the measurements")
+    parser.add_argument("--only", choices=["sends", "list", "polls"], help="run only one of the measurements")
     parser.add_argument("--sends", type=int, default=2_000, help="sends of each kind per round (2000)")
     parser.add_argument("--rounds", type=int, default=9, help="rounds of sends (9)")
     parser.add_argument("--accounts", type=int, nargs=2, default=[100_000, 1_000_000], metavar=("SMALL", "LARGE"),
                         help="the two sizes of the user list (100000 and 1000000)")
+    parser.add_argument("--polls", type=int, default=1_000, help="idle long polls (1000)")
     arguments = parser.parse_args()
-    if (smallest := min(arguments.sends, arguments.rounds, *arguments.accounts)) < 1:
+    if (smallest := min(arguments.sends, arguments.rounds, arguments.polls, *arguments.accounts)) < 1:
         parser.error(f"invalid count {smallest}: pass 1 or more")
-    if arguments.only != "list":
+    if arguments.only in (None, "sends"):
         measure_sends(arguments.sends, arguments.rounds)
-    if arguments.only != "sends":
+    if arguments.only in (None, "list"):
         measure_list(*arguments.accounts)
+    if arguments.only in (None, "polls"):
+        with running_server() as server:
+            api_polls.measure_latency(server)
+        with running_server() as server:
+            api_polls.measure_idle(server, arguments.polls)
     sys.exit(1 if media.failed else 0)
 
 

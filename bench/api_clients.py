@@ -30,6 +30,7 @@ class Http:
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.reader = self.socket.makefile("rb")
         self._headers = {"Host": f"127.0.0.1:{port}"}
+        self._last_request = ""
         self.act_as(user)
 
     def act_as(self, user: User) -> None:
@@ -43,12 +44,19 @@ class Http:
         return self.exchange(method, target, headers, text)
 
     def exchange(self, method: str, target: str, headers: dict[str, str], body: str = "") -> bytes:
+        self.write(method, target, headers, body)
+        return self.read()
+
+    def write(self, method: str, target: str, headers: dict[str, str], body: str = "") -> None:
+        self._last_request = f"{method} {target}"
         lines = "".join(f"{name}: {value}\r\n" for name, value in (self._headers | headers).items())
         self.socket.sendall(f"{method} {target} HTTP/1.1\r\n{lines}\r\n{body}".encode())
+
+    def read(self) -> bytes:
         status = self.reader.readline()
         response = self.reader.read(int(http.client.parse_headers(self.reader).get("Content-Length", "0")))
         if not status.startswith((b"HTTP/1.1 101", b"HTTP/1.1 2")):
-            sys.exit(f"api: {method} {target} failed: {status + response!r}")
+            sys.exit(f"api: {self._last_request} failed: {status + response!r}")
         return response
 
 
@@ -88,6 +96,7 @@ class WebSocket:
         self._conversation = conversation
         self._outbox_seq = 0
         self._http = Http(port, user)
+        self.socket = self._http.socket
         self._http.exchange("GET", "/v1/connect", {
             "Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
             "Sec-WebSocket-Protocol": "chasqui.v1", "Sec-WebSocket-Key": base64.b64encode(os.urandom(16)).decode()})
@@ -97,6 +106,11 @@ class WebSocket:
         self._outbox_seq += 1
         payload = encode({1: os.urandom(16), 2: text.encode()})
         self._call(SEND, encode({1: self._conversation, 2: self._outbox_seq, 3: payload}))
+
+    def read_until(self, text: str) -> None:
+        """Reads frames until one contains the text."""
+        while text.encode() not in self._read():
+            pass
 
     def _call(self, kind: int, body: bytes) -> None:
         request_id = self._outbox_seq + 1
