@@ -59,6 +59,7 @@
 #include "sim/invariants/i56_grants.h"
 #include "sim/invariants/i57_trust.h"
 #include "sim/invariants/i62_embedded.h"
+#include "sim/invariants/i61_polls.h"
 
 namespace chasqui::sim {
 
@@ -156,6 +157,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<GrantsEnd>(model_));
   invariants_.push_back(std::make_unique<StrangerPolicy>(model_, shape.is_organization));
   invariants_.push_back(std::make_unique<EmbeddedLogins>(model_));
+  invariants_.push_back(std::make_unique<BotPolls>(model_));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -28,6 +28,7 @@
 //      a message can mention everyone, and a group can restrict that
 //  12  an account can belong to an application, which alone issues its short-lived logins
 //  12  an account can belong to an application; a message from someone who is not a stranger opens its recipient's gate
+//      a bot without a webhook has an event queue, and a delivery accepts a message request
 #pragma once
 
 #include <cstdint>

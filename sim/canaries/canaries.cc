@@ -481,6 +481,7 @@ constexpr Canary all_canaries[] = {
     {305, "restore_forgets_issuers", "a restore revives the admin tokens that have ended with their issuer", {56}, ""},
     {357, "stranger_is_trusted", "a stranger's first message is not a message request", {57}, ""},
     {364, "embedded_account_twice", "concurrent first logins of an application's user create two accounts", {62}, ""},
+    {361, "poll_confirms_itself", "a poll's events leave the queue before the bot has presented its cursor", {61}, ""},
 };
 }  // namespace
 
