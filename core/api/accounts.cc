@@ -5,10 +5,12 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/access_log.h"
+#include "core/api/automatic_groups.h"
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
 #include "core/api/invitations.h"
@@ -18,6 +20,7 @@
 #include "core/base/address.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "core/base/levels.h"
 #include "core/gateway/content.h"
 #include "core/shard/access.h"
 #include "core/shard/totp.h"
@@ -144,6 +147,14 @@ Task<UserId> admit_registration(Call& call, const RegisterRequest& request, cons
   return owner_of_handle(call, handle);
 }
 
+// While registration is open, an invitation matters only if it is valid and has groups.
+Task<bool> uses_invitation(Call& call, const RegisterRequest& request, const std::string& handle) {
+  if (call.policy().registration == Registration::Invite) co_return true;
+  if (request.invitation().empty() || call.context.level < levels::organizations) co_return false;
+  const InvitationCheck invitation = co_await check_invitation(call, request.invitation(), handle);
+  co_return !invitation.groups.empty() && (!invitation.refusal || invitation.is_reserved);
+}
+
 // The handle is taken. Only a retry gets a password hashed, and that counts as a guess by the holder of a token.
 Task<> repeat_registration(Call& call, const RegisterRequest& request, const std::string& handle, UserId owner,
                            Login& response) {
@@ -239,19 +250,24 @@ Task<> sign_up(Call& call, const RegisterRequest& request, Login& response) {
   co_await check_new_password(call, handle);
   std::string credential = co_await hash_new_password(call);
   std::string origin;
-  if (call.policy().registration == Registration::Invite) {
+  std::vector<std::string> groups;
+  const bool is_invited = co_await uses_invitation(call, request, handle);
+  if (is_invited) {
     // The use is counted before the account exists, so an invitation never admits too many. It is counted as late as
     // possible, and not at all if someone has taken the handle in the meantime.
     const UserId rival = co_await owner_of_handle(call, handle);
     if (!rival) {
-      const std::string id = co_await redeem_invitation(call, request.invitation(), handle);
-      origin = "invitation " + absl::BytesToHexString(id);
+      const RedeemedInvitation redeemed = co_await redeem_invitation(call, request.invitation(), handle);
+      origin = "invitation " + absl::BytesToHexString(redeemed.id);
+      groups = redeemed.groups;
     }
   }
   const UserId user = new_user_id(call.random(), handle, call.shards());
   log::Command command = create_account_command(request, handle, user, std::move(credential));
+  for (const std::string& group : groups) command.mutable_create_account()->add_groups(group);
   add_access_entry(call, command, shard_of(user, call.shards()), "account.register", handle, origin);
   const Result created = co_await commit_account_command(call, user, std::move(command));
+  co_await await_automatic_groups(call, created.user);
   describe_login(created.user, created.device, handle, response);
 }
 

@@ -32,6 +32,14 @@ constexpr std::string_view audit_actions[] = {"account.delete",
                                               "device.revoke",
                                               "device_link.create",
                                               "grant.keep",
+                                              "group.add",
+                                              "group.add_failed",
+                                              "group.claim",
+                                              "group.default",
+                                              "group.owner",
+                                              "group.remove",
+                                              "group.remove_failed",
+                                              "group.revoke",
                                               "hook.create",
                                               "invitation.create",
                                               "invitation.revoke",
@@ -94,7 +102,7 @@ Task<std::string> audit_name(Call& call, const char* field, const std::string& t
   // Besides a handle, a target can be a hexadecimal ID, or a conversation ID and a seq.
   const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '_' || c == '.' || c == '/'; };
   const bool is_valid = !name.empty() && std::ranges::all_of(name, is_allowed);
-  if (!is_valid && name != anonymous_actor)
+  if (!is_valid && name != anonymous_actor && name != server_handle)
     co_await call.invalid(absl::StrCat(field, " must be a handle or an ID, not a display name or an email address"));
   co_return name;
 }

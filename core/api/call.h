@@ -46,6 +46,7 @@ struct Context {
   std::vector<LimitId> limits_reached = {};
   // Starts or wakes the job that does a user's pending work. Returns false if the shard has too many jobs.
   std::function<bool(UserId)> start_worker = {};
+  std::function<bool(UserId)> start_group_worker = {};  // the same for the work of core/shard/group_work.h
   // Starts the job for a device's push queue, unless it is running. Returns false if the node has too many jobs.
   std::function<bool(UserId, DeviceId)> retry_push = {};
   // Starts or wakes the job that looks for push queues that are due.

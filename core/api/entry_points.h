@@ -20,6 +20,8 @@ void note_account_request(const ApiCall& request, const ApiAnswer& answer, Outpu
 // be cancelled whenever it is suspended.
 Task<> find_pending_work(Call& call, ShardId shard);
 Task<> do_pending_work(Call& call, UserId user);
+Task<> find_group_work(Call& call, ShardId shard);
+Task<> do_group_work(Call& call, UserId user);
 Task<> remove_expired_records(Call& call, ShardId shard);
 Task<> build_name_index(Call& call, ShardId shard);
 Task<> enforce_retention(Call& call, ShardId shard);

@@ -2,11 +2,13 @@
 #include "core/api/invitations.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
+#include "core/api/managed_groups.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
@@ -27,6 +29,20 @@ void describe_invitation(const std::string& id, const records::Invitation& store
   if (!stored.created_by().empty()) out.set_created_by(stored.created_by());
   if (stored.has_issuer()) describe_issuer(stored.issuer(), *out.mutable_issuer());
   *out.mutable_used_by() = stored.used_by();
+  *out.mutable_groups() = stored.groups();
+}
+
+Task<> attach_groups(Call& call, const CreateInvitationRequest& request, records::Invitation& invitation) {
+  if (request.groups().empty()) co_return;
+  co_await require_group_management(call);
+  if (std::cmp_greater(request.groups_size(), bounds::invitation_groups_max)) {
+    co_await call.invalid(absl::StrCat("the invitation names ", request.groups_size(), " groups, but the limit is ",
+                                       bounds::invitation_groups_max));
+  }
+  for (const std::string& name : request.groups()) {
+    const ManagedGroupRow group = co_await resolve_managed_group(call, name);
+    if (std::ranges::count(invitation.groups(), group.id.str()) == 0) invitation.add_groups(group.id.str());
+  }
 }
 
 shard::Refused invitation_invalid(const char* why) {
@@ -58,6 +74,7 @@ Task<PresentedInvitation> read_presented(Call& call, const std::string& token, c
     found.check.refusal = invitation_invalid("is wrong or has been revoked");
     co_return found;
   }
+  found.check.groups.assign(invitation.groups().begin(), invitation.groups().end());
   const bool is_ended = co_await has_ended(call, invitation.issuer());
   if (invitation.valid_until_ms() <= call.now().wall.ms) {
     found.check.refusal = invitation_invalid("has expired");
@@ -110,6 +127,7 @@ Task<> create_invitation(Call& call, const CreateInvitationRequest& request, Inv
   records::Invitation& invitation = *record.mutable_invitation();
   invitation.set_secret_hash(secret_hash(secret));
   invitation.set_note(request.note());
+  co_await attach_groups(call, request, invitation);
   invitation.set_created_by(call.caller.row.handle());
   if (can_invitations_end(call)) *invitation.mutable_issuer() = caller_as_issuer(call);
   invitation.set_created_ms(call.now().wall.ms);
@@ -118,7 +136,10 @@ Task<> create_invitation(Call& call, const CreateInvitationRequest& request, Inv
   record.set_expires_ms(invitation.valid_until_ms() + 30 * day_s * 1'000);  // it stays listed for a month
   Query query = write_record(invitation_key(call, id), record.SerializeAsString());
   index_invitation(call, query, id, invitation);
-  add_audit(call, query, "invitation.create", absl::BytesToHexString(id), request.note());
+  std::string detail = request.note();
+  for (const std::string& group : invitation.groups())
+    absl::StrAppend(&detail, detail.empty() ? "" : "; ", "joins group ", absl::BytesToHexString(group));
+  add_audit(call, query, "invitation.create", absl::BytesToHexString(id), detail);
   co_await call.ask(std::move(query));
   describe_invitation(id, invitation, response);
   make_link(call, "invite", id + secret, invitation.valid_until_ms(), *response.mutable_link());
@@ -140,19 +161,20 @@ Task<InvitationCheck> check_invitation(Call& call, const std::string& token, con
   co_return std::move(found.check);
 }
 
-Task<std::string> redeem_invitation(Call& call, const std::string& token, const std::string& handle) {
+Task<RedeemedInvitation> redeem_invitation(Call& call, const std::string& token, const std::string& handle) {
   const MonoTime deadline = call.now().mono + limit_ms(call.limits().deadline_ms_max);
   for (;;) {
     const PresentedInvitation found = co_await read_presented(call, token, handle);
     if (found.check.refusal && !found.check.is_reserved) co_await call.fail(*found.check.refusal);
     auto record = decode<records::Record>(found.row);
     records::Invitation& invitation = *record.mutable_invitation();
-    if (std::ranges::count(invitation.used_by(), handle) > 0) co_return found.id;
+    RedeemedInvitation redeemed{found.id, found.check.groups};
+    if (std::ranges::count(invitation.used_by(), handle) > 0) co_return redeemed;
     invitation.add_used_by(handle);
     CHASQUI_ASSERT(static_cast<std::uint32_t>(invitation.used_by_size()) <= invitation.max_uses() && !found.row.empty(),
                    "a use is counted only on a stored invitation that has one left");
     const Result result = co_await call.try_ask(write_record(found.key, record.SerializeAsString(), &found.row));
-    if (result.ok()) co_return found.id;
+    if (result.ok()) co_return redeemed;
     if (result.code() != client::ABORTED || call.now().mono >= deadline) co_await call.fail(result.frame.error());
     co_await call.sleep(static_cast<std::int64_t>(call.random().below(100)));  // others are registering too
   }

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/api/call.h"
 
@@ -16,11 +17,16 @@ namespace chasqui::api {
 struct InvitationCheck {
   std::optional<shard::Refused> refusal;  // why the invitation admits no further user
   bool is_reserved = false;               // it is used up, but an earlier attempt has counted this handle
+  std::vector<std::string> groups;        // that the new account joins
 };
 // Changes nothing, and does not depend on whether the handle is taken.
 Task<InvitationCheck> check_invitation(Call& call, const std::string& token, const std::string& handle);
 
-// Counts a registration, and returns the ID of the invitation. Repeating it for the same handle counts once.
-Task<std::string> redeem_invitation(Call& call, const std::string& token, const std::string& handle);
+struct RedeemedInvitation {
+  std::string id;
+  std::vector<std::string> groups;
+};
+// Counts a registration. Repeating it for the same handle counts once.
+Task<RedeemedInvitation> redeem_invitation(Call& call, const std::string& token, const std::string& handle);
 
 }  // namespace chasqui::api

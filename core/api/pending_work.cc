@@ -17,6 +17,7 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/shard/access.h"
+#include "core/shard/group_work.h"
 
 namespace chasqui::api {
 namespace {
@@ -50,7 +51,7 @@ Task<> list_groups_to_leave(Call& call, UserId user) {
   }
 }
 
-// A group's own rule of succession cannot tell people from bots and suspended users, who would leave it unmanaged.
+// Below feature level 12, leaving cannot tell people from bots and suspended users, who would leave it unmanaged.
 Task<> pass_group_to_person(Call& call, const ConversationId& group, Progress& progress) {
   const Result described = co_await call.try_ask(group_query(call, group));
   progress.has_failed = !described.ok() && described.code() != client::PERMISSION_DENIED;
@@ -62,7 +63,7 @@ Task<> pass_group_to_person(Call& call, const ConversationId& group, Progress& p
   if (heirs.empty() || UserId(heirs.front().user()) != call.caller.id) co_return;  // not the owner
   for (std::size_t i = 1; i < heirs.size(); ++i) {
     const StoredAccount heir = co_await find_account(call, UserId(heirs[i].user()));
-    if (!heir.id || heir.row.security().is_bot() || heir.row.security().is_suspended()) continue;
+    if (!heir.id || !shard::may_inherit(heir.row)) continue;
     if (i == 1) break;  // leaving has the same result
     client::Payload payload;
     payload.mutable_change()->mutable_set_role()->set_user(heir.id.value());

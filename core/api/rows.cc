@@ -212,8 +212,7 @@ void add_write(Query& transaction, const std::string& key, const std::string& va
   if (expected != nullptr) write.set_expected(*expected);
 }
 
-void add_audit(Call& call, Query& transaction, const char* action, const std::string& target,
-               const std::string& detail) {
+std::string audit_record(const Call& call, const char* action, const std::string& target, const std::string& detail) {
   CHASQUI_ASSERT(call.input.is_operator || call.caller.id, "an audited action has an actor");
   records::Record record;
   records::Audit& entry = *record.mutable_audit();
@@ -222,9 +221,14 @@ void add_audit(Call& call, Query& transaction, const char* action, const std::st
   entry.set_action(action);
   entry.set_target(target);
   entry.set_detail(detail);
-  if (!call.input.is_operator) entry.set_network(network_of(call.input.address));
+  if (!call.input.is_operator && call.caller.id != server_user) entry.set_network(network_of(call.input.address));
+  return record.SerializeAsString();
+}
+
+void add_audit(Call& call, Query& transaction, const char* action, const std::string& target,
+               const std::string& detail) {
   add_write(transaction, shard::record_key(transaction.shard, Table::Audit, new_record_id(call)),
-            record.SerializeAsString());
+            audit_record(call, action, target, detail));
 }
 
 Query frame_query(const Call& call, ShardId shard, const client::ClientFrame& frame) {

@@ -77,6 +77,9 @@ Task<std::string> decode_cursor(Call& call, const std::string& cursor);
                                  const std::string* expected = nullptr);
 void add_write(Query& transaction, const std::string& key, const std::string& value,
                const std::string* expected = nullptr);
+// The value of an audit entry whose actor is the caller.
+[[nodiscard]] std::string audit_record(const Call& call, const char* action, const std::string& target,
+                                       const std::string& detail);
 // Adds an audit entry, which also makes the transaction idempotent.
 void add_audit(Call& call, Query& transaction, const char* action, const std::string& target,
                const std::string& detail = {});

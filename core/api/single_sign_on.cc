@@ -9,6 +9,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/access_log.h"
+#include "core/api/automatic_groups.h"
 #include "core/api/display_names.h"
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
@@ -172,6 +173,7 @@ Task<> sso_login(Call& call, const SsoLoginRequest& request, Login& response) {
   const VerifiedIdentity verified = co_await redeem_code(call, request);
   const SignOn sign_on = co_await account_of_identity(call, verified);
   const StoredAccount& account = sign_on.account;
+  co_await queue_claimed_groups(call, account, verified.claims);
   Query query(shard_of(account.id, call.shards()));
   log::AddDevice& add = *query.body.mutable_command()->mutable_add_device();
   add.set_user(account.id.value());
@@ -192,6 +194,7 @@ Task<> sso_login(Call& call, const SsoLoginRequest& request, Login& response) {
     co_await call.fail(error);
   }
   co_await follow_provider_name(call, sign_on, verified.claims);
+  co_await await_automatic_groups(call, account.id);
   response.set_user(account.id.value());
   response.set_device(static_cast<std::uint32_t>(added.device.value()));
   response.set_handle(account.row.handle());

@@ -189,6 +189,7 @@ Task<> fill_handles(Call& call, google::protobuf::Message& message) {
   RowMap rows = co_await get_rows(call, wanted, true);
   for (std::size_t i = 0; i < users.size(); ++i) {
     const auto account = decode<state::Account>(rows[wanted[i]]);
+    if (UserId(users[i]->id()) == server_user) users[i]->set_handle(server_handle);
     if (account.handle().empty()) continue;
     users[i]->set_handle(account.handle());
     users[i]->set_is_bot(account.security().is_bot());

@@ -24,6 +24,7 @@ struct AccountPolicy {
   bool link_previews = false;
   RequireTotp require_totp = RequireTotp::Nobody;
   std::string sso_subject_claim = "sub";
+  bool sso_has_groups_claim = false;
 
   // Logins from before this time have expired. 0: none has.
   [[nodiscard]] std::int64_t expired_before_ms(WallTime now) const {

@@ -136,6 +136,10 @@ class ConversationId {
 };
 
 constexpr std::uint64_t user_id_max = (std::uint64_t{1} << 63) - 1;
+// The sender of the changes that administrators and background jobs make to a group. No account can have this ID or
+// this handle, but a lookup of the ID returns the handle, so clients of every version can name the sender.
+constexpr UserId server_user(std::uint64_t{1'023} << 53);
+constexpr const char* server_handle = "server-admin";
 [[nodiscard]] constexpr bool is_valid(UserId user) {
   return user.value() != 0 && user.value() <= user_id_max;
 }

@@ -224,6 +224,8 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       sessions_.tell_privacy(shard, *privacy);
     } else if (auto* work = std::get_if<shard::WorkPending>(&consequence)) {
       jobs_.work_pending(work->user);
+    } else if (auto* groups = std::get_if<shard::GroupWorkPending>(&consequence)) {
+      jobs_.group_work_pending(groups->user);
     } else if (auto* push = std::get_if<shard::PushQueued>(&consequence)) {
       jobs_.push_queued(push->user, push->device);
     } else if (std::holds_alternative<shard::RetentionChanged>(consequence)) {

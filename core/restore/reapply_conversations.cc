@@ -30,10 +30,7 @@ log::Send command_from(const shard::ShardView& view, UserId sender, client::Payl
   return command;
 }
 
-UserId owner_of(const state::Group& group) {
-  const auto owner = std::ranges::find(group.members(), std::uint32_t{client::OWNER}, &state::Member::role);
-  return owner == group.members().end() ? UserId() : UserId(owner->user());
-}
+using shard::owner_of;
 
 // All changes are made in the owner's name, because whoever made them may not have had the right at the restore point.
 class GroupRestrictions {

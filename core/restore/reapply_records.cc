@@ -18,7 +18,7 @@ bool follows_latest(const keys::Parsed& key, const Plan& plan) {
   // A retention period that was set by mistake would erase the restored messages again.
   if (table == Settings) return key.name != shard::name_index_setting && !plan.skips_deletions;
   return table == Audit || table == AccessLog || table == Invitations || table == Issued || table == Identities ||
-         table == Reports || table == ResolvedReports;
+         table == Reports || table == ResolvedReports || table == GroupRules;
 }
 
 void rewind_record(Editor& editor, const keys::Parsed& key, const Row& row) {

@@ -87,6 +87,7 @@ Reapplied reapply_restrictions(Editor& editor, const Plan& plan) {
 void drop_preconditions(const State& latest, ShardId shard, log::Command& command) {
   if (command.has_set_credential()) command.mutable_set_credential()->clear_verified_credential();
   if (command.has_delete_account()) command.mutable_delete_account()->clear_verified_credential();
+  if (command.has_send()) command.mutable_send()->clear_heirs_checked_seq();
   if (!command.has_transaction()) return;
   log::Transaction& transaction = *command.mutable_transaction();
   for (log::RecordWrite& write : *transaction.mutable_writes()) {

@@ -145,6 +145,9 @@ struct ErasureScheduled {  // of a deleted group
 struct WorkPending {  // for a bot's webhook, or for a deleted user's groups
   UserId user;
 };
+struct GroupWorkPending {  // see group_work.h
+  UserId user;
+};
 struct RetentionChanged {};
 struct PushQueued {
   UserId user;
@@ -152,7 +155,7 @@ struct PushQueued {
 };
 using Consequence = std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved,
                                  PresenceMoved, BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled,
-                                 WorkPending, RetentionChanged, PushQueued>;
+                                 WorkPending, GroupWorkPending, RetentionChanged, PushQueued>;
 
 // A CheckHash that does not fit: this replica's state is not what the leader's was at that index.
 struct HashDiffers {

@@ -400,6 +400,7 @@ std::string describe(const Consequence& consequence) {
     std::string operator()(const ErasureScheduled& c) const { return absl::StrCat("erasure at ", c.expires_ms); }
     std::string operator()(const WorkPending& c) const { return absl::StrCat("work for ", name_of(c.user)); }
     std::string operator()(const PushQueued& c) const { return absl::StrCat("push for ", name_of(c.user)); }
+    std::string operator()(const GroupWorkPending& c) const { return absl::StrCat("group work for ", name_of(c.user)); }
     std::string operator()(const RetentionChanged&) const { return "retention changed"; }
     std::string operator()(const PresenceMoved& c) const { return absl::StrCat("presence of ", name_of(c.user)); }
     std::string operator()(const DeviceGone& c) const {

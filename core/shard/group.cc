@@ -129,13 +129,18 @@ state::FormerMember leave(state::Group& group, UserId user, Seq seq) {
   return former;
 }
 
-std::optional<UserId> successor(const state::Group& group, UserId owner) {
+UserId owner_of(const state::Group& group) {
+  const auto owner = std::ranges::find(group.members(), std::uint32_t{client::OWNER}, &state::Member::role);
+  return owner == group.members().end() ? UserId() : UserId(owner->user());
+}
+
+std::optional<UserId> successor(const state::Group& group, UserId owner, std::span<const std::uint64_t> passed_over) {
   const state::Member* best = nullptr;
   const auto joined = [](const state::Member& member) {
     return member.intervals(member.intervals_size() - 1).joined();
   };
   for (const state::Member& member : group.members()) {  // of equals the lowest id, so that all replicas agree
-    if (member.user() == owner.value()) continue;
+    if (member.user() == owner.value() || std::ranges::binary_search(passed_over, member.user())) continue;
     const bool is_better = best == nullptr || member.role() > best->role() ||
                            (member.role() == best->role() && joined(member) < joined(*best));
     if (is_better) best = &member;

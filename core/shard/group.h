@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -50,8 +51,12 @@ void join(state::Group& group, UserId user, client::GroupRole role, Seq seq, con
 // Takes a member out, who sees the event at `seq` as the last one.
 [[nodiscard]] state::FormerMember leave(state::Group& group, UserId user, Seq seq);
 
-// Who owns the group when its owner goes: the longest-standing admin, else member. nullopt: nobody else is there.
-[[nodiscard]] std::optional<UserId> successor(const state::Group& group, UserId owner);
+// Returns 0 if the group has been deleted.
+[[nodiscard]] UserId owner_of(const state::Group& group);
+// Who owns the group when its owner goes: the longest-standing admin, else member, who is not in the ascending list
+// `passed_over`. nullopt: there is no such member.
+[[nodiscard]] std::optional<UserId> successor(const state::Group& group, UserId owner,
+                                              std::span<const std::uint64_t> passed_over = {});
 
 // Marks of members, as packed in `C conv w`: nobody's are 0 before he says any.
 struct MemberMarks {

@@ -301,12 +301,10 @@ class Change {
   }
 
   void leave_group(GroupChange& change) {
-    if (by_.member->role() == client::OWNER) {
-      if (const auto next = successor(group_, by_.user)) {
-        CHASQUI_MARK("owner_succeeded");
-        find_member(group_, *next)->set_role(client::OWNER);
-        change.set_new_owner(next->value());
-      }
+    if (const auto next = heir_of(by_)) {
+      CHASQUI_MARK("owner_succeeded");
+      find_member(group_, *next)->set_role(client::OWNER);
+      change.set_new_owner(next->value());
     }
     go(by_.user);
     if (group_.members().empty()) erase_contents();
@@ -326,7 +324,7 @@ class Change {
 
   void set_role(const client::SetRole& set) {
     CHASQUI_ASSERT(set.user() != by_.user.value(), "nobody sets their own role");
-    if (set.role() == client::OWNER) find_member(group_, by_.user)->set_role(client::ADMIN);
+    if (set.role() == client::OWNER) find_member(group_, owner_of(group_))->set_role(client::ADMIN);
     find_member(group_, UserId(set.user()))->set_role(static_cast<std::uint32_t>(set.role()));
   }
 
@@ -419,6 +417,12 @@ Refusal refuse_change(const Changer& by, const GroupChange& change) {
     case GroupChange::WHAT_NOT_SET: break;
   }
   return client::UNIMPLEMENTED;  // of a newer program
+}
+
+std::optional<UserId> heir_of(const Changer& by) {
+  if (by.member == nullptr || by.member->role() != client::OWNER) return std::nullopt;
+  const std::optional<UserId> person = successor(*by.group, by.user, by.passed_over);
+  return person ? person : successor(*by.group, by.user);
 }
 
 state::Group carry_out_change(const Changer& by, GroupChange& change, const state::Header& header,

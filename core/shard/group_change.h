@@ -31,10 +31,14 @@ struct Changer {
   std::uint32_t device = 0;  // the user's device or token
   // A restore repeats each departure as a removal. It has already decided which invitations and links remain.
   bool removal_keeps_grants = false;
+  std::span<const std::uint64_t> passed_over = {};  // see log.Send.passed_over
 };
 
 // Why that may not be, a client::Code; nullopt: it may. Reads only.
 [[nodiscard]] std::optional<std::uint32_t> refuse_change(const Changer& by, const client::GroupChange& change);
+
+// The member who inherits the group if this user leaves it. nullopt: the user is not the owner, or is the last member.
+[[nodiscard]] std::optional<UserId> heir_of(const Changer& by);
 
 // A link of that secret that works now, for somebody who may join. nullptr: there is none.
 [[nodiscard]] const state::Link* open_link(const Changer& by, const std::string& secret);

@@ -25,6 +25,7 @@
 #include "core/shard/group_grants.h"
 #include "core/shard/sender_row.h"
 #include "core/shard/sending.h"
+#include "core/shard/server_change.h"
 
 namespace chasqui::shard {
 namespace {
@@ -48,6 +49,13 @@ Seq joined(const state::Member& member) {
 // a number of the device, the number tells.
 bool is_of_a_stranger(const Changer& by, const log::Send& command) {
   return !command.has_key() && by.member != nullptr && Seq(command.known_seq()) < joined(*by.member);
+}
+
+// The owner is leaving, and the group would pass to a member whose account the leader has not checked.
+bool has_unchecked_heir(const Changer& by, const log::Send& command, const client::GroupChange& change) {
+  if (!change.has_leave() || !command.has_heirs_checked_seq() || command.refused() != 0) return false;
+  const std::optional<UserId> heir = by.view.level() >= levels::organizations ? heir_of(by) : std::nullopt;
+  return heir && joined(*find_member(*by.group, *heir)) > Seq(command.heirs_checked_seq());
 }
 
 // Of a message, which is no change.
@@ -160,6 +168,13 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
   by.not_added = {command.not_added().data(), static_cast<std::size_t>(command.not_added_size())};
   by.invitations = {command.invitations().data(), static_cast<std::size_t>(command.invitations_size())};
   by.device = command.has_key() ? command.key().device() : command.device();
+  if (view.level() >= levels::organizations)
+    by.passed_over = {command.passed_over().data(), static_cast<std::size_t>(command.passed_over_size())};
+  std::optional<state::Member> server;  // it has an owner's rights without being a member
+  if (wanted != nullptr && is_server_change(by, command, *wanted)) {
+    server.emplace().set_role(client::OWNER);
+    by.member = &*server;
+  }
   const state::FormerMember* former = by.member == nullptr ? view.former(conversation, user) : nullptr;
   const state::SenderRow* row = command.has_key() ? nullptr : view.sender(conversation, user, device);
   if (!is_valid(user) || !may_know(by, former, row, wanted)) {
@@ -178,6 +193,8 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
     return repeated_answer(*row, number, digest, why);
   }
   if (number > next) return leaves_a_gap(number, next);
+  if (wanted != nullptr && has_unchecked_heir(by, command, *wanted))
+    return Effects::refused(client::ABORTED, "the group's members have just changed: send the request again");
 
   const state::Header* stored = view.header(conversation);
   state::Header header = stored == nullptr ? state::Header() : *stored;
@@ -201,6 +218,7 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
   } else {
     if (wanted) {
       store_change(by, command, *std::move(change), header, effects);
+      if (server) store_server_audit_entry(view, command.key(), effects);
     } else {
       store_message(by, command, std::move(target), header, effects);
     }

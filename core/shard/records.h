@@ -21,8 +21,10 @@ struct Effects;
 enum class Table : char {
   Audit = 'a',        // a time-ordered ID; the shard that the action changed. Append-only.
   Deleted = 'd',      // user; the user's shard
+  GroupRules = 'D',   // see group_work.h
   Flags = 'f',        // Flag, handle; the user's shard. Derived from accounts.
   FileGrants = 'g',   // conversation, seq, user; the conversation's shard
+  GroupWork = 'G',    // see group_work.h; the user's shard
   Invitations = 'i',  // a time-ordered ID; by hash
   // Issuer, IssuedKind, account or invitation; the grant's shard. It says where to look for an issuer's grants, and may
   // outlive them.
@@ -70,7 +72,7 @@ inline constexpr char no_administration_yet[] =
 void add_pending_work(const ShardView& view, UserId user, std::string_view conversation, Seq done, Seq head,
                       Effects& effects);
 
-// Adds the changes to the derived tables that follow from the accounts in `effects`.
+// Adds the changes to the derived tables, and the work on groups, that follow from the accounts in `effects`.
 void index_changed_accounts(const ShardView& view, Effects& effects);
 // Adds all of the account's records to the derived tables.
 void index_account(const ShardView& view, UserId user, Effects& effects);

@@ -95,6 +95,7 @@ struct Config {
   std::string oidc_subject_claim = "sub";
   std::string oidc_username_claim = "preferred_username";
   std::string oidc_required_claim;
+  std::string oidc_groups_claim;
   bool oidc_create_accounts = true;
 
   bool push_enabled = true;

@@ -350,6 +350,12 @@ const std::vector<KeyRow>& config_key_rows() {
                  "authenticates is admitted.",
                  &Config::oidc_required_claim)
           .same_value("oidc.issuer"),
+      string_row(
+          "oidc.groups_claim",
+          "Claim that lists a person's groups or roles, such as \"groups\". Administrators can let a group follow "
+          "one of its values. If empty, no group follows a claim.",
+          &Config::oidc_groups_claim)
+          .same_value("oidc.issuer"),
       bool_row("oidc.create_accounts",
                "Create an account at an identity's first login, regardless of accounts.registration.",
                &Config::oidc_create_accounts)

@@ -44,6 +44,8 @@ constexpr auto fixed_limits = std::to_array<FixedLimit>({
     {"Invite links per group", bounds::group_links_max, "links"},
     {"Pending join requests per group (the oldest is dropped)", bounds::group_requests_max, "requests"},
     {"Pending invitations per group (the oldest is dropped)", bounds::group_invited_max, "invitations"},
+    {"Groups that are default groups or follow a claim", bounds::automatic_groups_max, "groups"},
+    {"Groups of one sign-up invitation", bounds::invitation_groups_max, "groups"},
     {"Membership periods per group member (the oldest is dropped)", bounds::member_intervals_max, "periods"},
     {"Former members listed to a group admin", bounds::former_listed_max, "users"},
     {"Group size up to which receipts name members instead of counting them", bounds::receipt_names_max, "members"},

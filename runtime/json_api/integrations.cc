@@ -59,6 +59,8 @@ std::string serialize_claims(const outbound::Claims& claims) {
   response.set_name(claims.name);
   response.set_email(claims.email);
   for (const std::string& subject : claims.earlier_subjects) response.add_earlier_subjects(subject);
+  response.set_are_groups_known(claims.groups.has_value());
+  for (const std::string& group : claims.groups.value_or(std::vector<std::string>())) response.add_groups(group);
   return response.SerializePartialAsString();
 }
 
@@ -81,7 +83,8 @@ AccountPolicy account_policy(const Config& config) {
           .push = config.push_enabled,
           .link_previews = config.link_previews_enabled,
           .require_totp = require_totp,
-          .sso_subject_claim = config.oidc_subject_claim};
+          .sso_subject_claim = config.oidc_subject_claim,
+          .sso_has_groups_claim = !config.oidc_groups_claim.empty()};
 }
 
 absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& config) {
@@ -92,9 +95,9 @@ absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& c
   const absl::StatusOr<std::string> secret = read_client_secret(config.oidc_client_secret_file);
   if (!secret.ok()) return secret.status();
   outbound::SenderConfig sender{config.outbound_allow, config.outbound_ca, config.outbound_proxy};
-  outbound::OidcConfig oidc{config.oidc_issuer,        config.oidc_client_id,         *secret,
-                            config.oidc_scopes,        config.oidc_username_claim,    config.oidc_required_claim,
-                            config.oidc_subject_claim, config.oidc_client_auth_method};
+  outbound::OidcConfig oidc{config.oidc_issuer,        config.oidc_client_id,          *secret,
+                            config.oidc_scopes,        config.oidc_username_claim,     config.oidc_required_claim,
+                            config.oidc_subject_claim, config.oidc_client_auth_method, config.oidc_groups_claim};
   absl::Status status = outbound::check_sender_config(sender);
   status.Update(outbound::check_oidc_config(oidc));
   status.Update(outbound::check_origins("link_previews.allow", config.link_previews_allow));

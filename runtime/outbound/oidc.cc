@@ -93,6 +93,7 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
   }
 
   void on_userinfo(const absl::StatusOr<json::value>& userinfo) {
+    has_userinfo_failed_ = !userinfo.ok();
     if (!userinfo.ok()) return has_essential_claims() ? finish() : done_(userinfo.status());
     if (string_member(*userinfo, "sub") != string_member(claims_.id_token, "sub")) {
       return done_(
@@ -113,6 +114,9 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
                     .earlier_subjects = {}};
     if (verified.username.empty()) verified.username = verified.email;
     for (const std::string& claim : input_.earlier_claims) verified.earlier_subjects.push_back(claims_.subject(claim));
+    // A claim that the provider could not deliver must not remove the user from groups.
+    if (!config_.groups_claim.empty() && (!has_userinfo_failed_ || claims_.has(config_.groups_claim)))
+      verified.groups = claims_.values_of(config_.groups_claim);
     done_(std::move(verified));
   }
 
@@ -128,7 +132,8 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     const std::string username = claims_.text_of(config_.username_claim);
     const bool is_latin = std::ranges::any_of(username.substr(0, username.find('@')), absl::ascii_isalpha) &&
                           std::ranges::all_of(username, absl::ascii_isascii);
-    return claims_.has("name") && (is_latin || claims_.has("email"));
+    const bool has_groups = config_.groups_claim.empty() || claims_.has(config_.groups_claim);
+    return claims_.has("name") && (is_latin || claims_.has("email")) && has_groups;
   }
 
   const std::shared_ptr<OidcProvider> provider_;
@@ -139,6 +144,7 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
   json::value discovery_;
   json::value tokens_;
   UserClaims claims_;
+  bool has_userinfo_failed_ = false;
 };
 
 }  // namespace

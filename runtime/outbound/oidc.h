@@ -15,6 +15,7 @@
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,7 @@ struct OidcConfig {
   std::string required_claim;  // NAME=VALUE, or empty to admit every user of the provider.
   std::string subject_claim = "sub";
   std::string client_auth_method = "auto";  // Or client_secret_basic or client_secret_post.
+  std::string groups_claim = {};            // Empty if no group follows a claim.
 };
 
 // Only the subjects identify the user. The others are arbitrary UTF-8 that users can often choose, and may be empty.
@@ -42,6 +44,7 @@ struct Claims {
   std::string name;
   std::string email;
   std::vector<std::string> earlier_subjects;  // One for each of the earlier claims, and empty if that claim is missing.
+  std::optional<std::vector<std::string>> groups = {};  // The values of the groups claim, if they are known.
 };
 
 // A configuration with neither an issuer nor a client ID is valid, and means that single sign-on is off.

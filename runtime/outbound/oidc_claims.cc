@@ -109,6 +109,21 @@ std::string UserClaims::subject(std::string_view name) const {
   return value.size() <= kSubjectBytesMax ? value : std::string();
 }
 
+std::optional<std::vector<std::string>> UserClaims::values_of(std::string_view name) const {
+  const json::value& found = find(name);
+  std::vector<std::string> values;
+  if (found.is_string()) {
+    values.push_back(text_of(name));
+  } else if (found.is_array() && found.get_array().size() <= kClaimValuesMax) {
+    for (const json::value& item : found.get_array()) {
+      if (item.is_string()) values.emplace_back(item.get_string().data(), item.get_string().size());
+    }
+  } else if (!found.is_null() || !member(find("_claim_names"), name).is_null()) {
+    return std::nullopt;
+  }
+  return values;
+}
+
 absl::Status UserClaims::check_subject(const std::string& name) const {
   if (!subject(name).empty()) return absl::OkStatus();
   return refuse_claim(*this, name, "sub",

@@ -5,14 +5,17 @@
 #pragma once
 
 #include <boost/json/value.hpp>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 
 namespace chasqui::outbound {
 
 inline constexpr std::size_t kSubjectBytesMax = 255;
+inline constexpr std::size_t kClaimValuesMax = 2'000;
 
 // The two sides of the setting NAME=VALUE.
 struct RequiredClaim {
@@ -30,6 +33,9 @@ struct UserClaims {
   [[nodiscard]] std::string text_of(std::string_view name) const;
   // Empty unless the claim is an integer or a string of at most kSubjectBytesMax bytes.
   [[nodiscard]] std::string subject(std::string_view name) const;
+  // The strings of a claim that is a string or an array. A missing claim has none. Returns nullopt if the claim has
+  // another type or more than kClaimValuesMax items, or if the provider has replaced it with a reference.
+  [[nodiscard]] std::optional<std::vector<std::string>> values_of(std::string_view name) const;
 
   // These return PERMISSION_DENIED, with a log detail that says who was refused and what the claim contained.
   [[nodiscard]] absl::Status check_subject(const std::string& name) const;

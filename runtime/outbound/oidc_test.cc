@@ -106,7 +106,7 @@ TEST_F(Oidc, a_login_that_starts_on_one_node_finishes_on_another) {
               AllOf(StartsWith(server.origin() + "/auth?tenant=1&response_type=code&client_id=chat&"),
                     HasSubstr("&state=a%26b&"), HasSubstr(kChallenge), HasSubstr("code_challenge_method=S256")));
   issue_token({{"preferred_username", "ana"}, {"name", "Ana Núñez"}});
-  EXPECT_THAT(redeem().value(), ::testing::FieldsAre("42", "ana", "Ana Núñez", "", IsEmpty()));
+  EXPECT_THAT(redeem().value(), ::testing::FieldsAre("42", "ana", "Ana Núñez", "", IsEmpty(), std::nullopt));
   EXPECT_THAT(requests_to("/token").at(0), AllOf(HasSubstr("&code=c%26d&"), HasSubstr(kVerifier),
                                                  HasSubstr("&client_id=chat"), Not(HasSubstr("Basic"))));
   EXPECT_TRUE(requests_to("/userinfo").empty());
@@ -174,7 +174,8 @@ TEST_F(Oidc, userinfo_supplies_missing_claims_of_the_same_subject) {
   config.required_claim = "team=chat";
   issue_token({{"name", "Signed"}});
   serve("/userinfo", {{"sub", "42"}, {"email", "ana@example.com"}, {"name", "Unsigned"}, {"team", "chat"}});
-  EXPECT_THAT(redeem().value(), ::testing::FieldsAre("42", "ana@example.com", "Signed", "ana@example.com", IsEmpty()));
+  EXPECT_THAT(redeem().value(),
+              ::testing::FieldsAre("42", "ana@example.com", "Signed", "ana@example.com", IsEmpty(), std::nullopt));
   EXPECT_THAT(requests_to("/userinfo").at(0), HasSubstr("Authorization: Bearer access\r\n"));
   serve("/userinfo", {{"sub", "43"}, {"team", "chat"}});
   EXPECT_TRUE(absl::IsUnauthenticated(redeem().status()));
@@ -186,6 +187,22 @@ TEST_F(Oidc, a_userinfo_failure_is_tolerated_only_for_the_display_name) {
   EXPECT_TRUE(absl::IsUnavailable(redeem().status()));
   issue_token({{"preferred_username", "ana"}});
   EXPECT_TRUE(redeem().ok());
+}
+
+TEST_F(Oidc, groups_are_unknown_unless_the_provider_has_stated_them) {
+  using Values = std::vector<std::string>;
+  config.groups_claim = "groups";
+  issue_token({{"preferred_username", "ana"}, {"name", "Ana"}});
+  serve("/userinfo", {{"sub", "42"}, {"groups", json::array{"sales", 7, "staff"}}});
+  EXPECT_EQ(redeem().value().groups, (Values{"sales", "staff"}));
+  serve("/userinfo", {{"sub", "42"}, {"name", "Ana"}});
+  EXPECT_EQ(redeem().value().groups, Values());
+  serve("/userinfo", {{"sub", "42"}, {"_claim_names", json::object{{"groups", "source"}, {"roles", "source"}}}});
+  EXPECT_EQ(redeem().value().groups, std::nullopt);
+  serve("/userinfo", nullptr, 500);
+  EXPECT_EQ(redeem().value().groups, std::nullopt);
+  issue_token({{"preferred_username", "ana"}, {"groups", "sales"}});
+  EXPECT_EQ(redeem().value().groups, Values{"sales"});
 }
 
 TEST_F(Oidc, the_required_claim_matches_a_string_a_boolean_or_an_array) {

@@ -45,7 +45,12 @@ std::vector<shard::Reply> RightShard::apply(const log::Entry& entry) {
   std::vector<shard::Reply> answers;
   for (const log::Command& command : entry.commands()) {
     if (is_old && (command.has_notify() || command.send().has_recipient())) may_have_forgotten_told_ = true;
+    const std::map<UserId, bool> before = suspensions();
     answers.push_back(answer(command));
+    const std::map<UserId, bool> after = suspensions();
+    for (const auto& [user, was_suspended] : before) {
+      if (!after.contains(user) || after.at(user) != was_suspended) add_review(user);
+    }
     pushes_.follow_subscriptions(model_);
   }
   owed_.end_entry(index_);

@@ -93,6 +93,8 @@ class RightShard {
   void finish_work(const log::FinishWork& finished);
   void add_work(const sim::LoggedNotice& notice);
   void add_departure(UserId user);
+  [[nodiscard]] std::map<UserId, bool> suspensions() const;  // of every account
+  void add_review(UserId user);
   shard::Reply set_push(const log::Command& command);
 
   sim::Model model_;
@@ -103,6 +105,7 @@ class RightShard {
   Stores stores_;
   std::set<ConversationId> tried_with_key_;
   std::map<std::string, records::Pending> pending_;  // by key
+  std::map<UserId, records::GroupWork> reviews_;
   std::uint32_t level_ = model_.level(place);
   RaftIndex index_;
   LogTime time_;

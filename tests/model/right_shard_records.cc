@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/base/levels.h"
+#include "core/shard/group_work.h"
 #include "core/shard/records.h"
 #include "tests/model/right_shard.h"
 
@@ -52,12 +53,27 @@ void RightShard::add_departure(UserId user) {
   pending_.try_emplace(shard::pending_key(here, user, ""));
 }
 
+std::map<UserId, bool> RightShard::suspensions() const {
+  std::map<UserId, bool> all;
+  for (const auto& [user, account] : model_.accounts().all()) all[user] = account.security.is_suspended();
+  return all;
+}
+
+// The groups of an account are reviewed after it is suspended, restored or deleted.
+void RightShard::add_review(UserId user) {
+  if (level() < levels::organizations) return;
+  reviews_[user].set_version(index_.value());
+  reviews_[user].set_time_ms(time_.ms);
+}
+
 // records.proto, Pending: "A bot's events in (done, head] await delivery, or a deleted user has yet to leave the
 // group."
 void RightShard::add_work(const sim::LoggedNotice& notice) {
   const sim::AccountsModel::Account* account = model_.accounts().find(notice.user);
   const bool must_leave = model_.accounts().departed().contains(notice.user) && notice.conversation.is_group();
   const Seq known = model_.index_entry(notice.user, notice.conversation).head;
+  if (!known && notice.head && notice.conversation.is_group() && account != nullptr && account->security.is_suspended())
+    add_review(notice.user);
   if (notice.head <= known || !(account != nullptr ? account->has_active_webhook() : must_leave)) return;
   const auto [work, is_new] = pending_.try_emplace(shard::pending_key(here, notice.user, notice.conversation.bytes()));
   if (is_new) work->second.set_done(known.value());
@@ -86,6 +102,10 @@ std::map<std::string, std::string> RightShard::record_rows() const {
   for (const auto& [key, work] : pending_) {
     *record.mutable_pending() = work;
     rows[key] = record.SerializeAsString();
+  }
+  for (const auto& [user, work] : reviews_) {
+    *record.mutable_group_work() = work;
+    rows[shard::group_work_key(here, user, shard::GroupWorkKind::Review)] = record.SerializeAsString();
   }
   for (const auto& [user, was_suspended] : model_.accounts().departed()) {
     record.set_was_suspended(was_suspended);

@@ -20,6 +20,7 @@ api::Task<> after_delay(api::Call& call, std::int64_t delay_ms, api::Task<> task
 ShardJobs::ShardJobs(const NodeConfig& config, const Shards& shards, TaskScheduler& tasks)
     : config_(config), shards_(shards), tasks_(tasks) {
   tasks_.context().start_worker = [this](UserId user) { return start_worker(user); };
+  tasks_.context().start_group_worker = [this](UserId user) { return start_worker(user, Kind::GroupWorker); };
   tasks_.context().retry_push = [this](UserId user, DeviceId device) { return retry_push(user, device); };
   tasks_.context().rescan_pushes = [this](ShardId shard) { trigger(shard, {Kind::FindPushes}); };
 }
@@ -29,6 +30,7 @@ void ShardJobs::start_due(Shard& shard) {
   if (shard.machine.numbers().has_records() && !std::exchange(leading.has_record_jobs, true)) {
     for (const Kind kind : {Kind::FindWork, Kind::ExpiredRecords, Kind::Retention, Kind::FindPushes})
       trigger(shard.id, {kind});
+    if (shard.machine.level() >= levels::organizations) trigger(shard.id, {Kind::FindGroupWork});
   }
   const bool wants_index = config_.accounts.directory && shard.machine.level() >= levels::administration &&
                            shard.id != map_shard_of(config_.shards);
@@ -45,6 +47,10 @@ void ShardJobs::stop(ShardId shard) {
 
 void ShardJobs::work_pending(UserId user) {
   if (!start_worker(user)) trigger(shard_of(user, config_.shards), {Kind::FindWork});
+}
+
+void ShardJobs::group_work_pending(UserId user) {
+  if (!start_worker(user, Kind::GroupWorker)) trigger(shard_of(user, config_.shards), {Kind::FindGroupWork});
 }
 
 void ShardJobs::retention_changed(ShardId shard) {
@@ -74,11 +80,11 @@ void ShardJobs::set_attention(Now now, UserId user, DeviceId device, bool is_act
     tasks_.wake(job->second.task);
 }
 
-bool ShardJobs::start_worker(UserId user) {
+bool ShardJobs::start_worker(UserId user, Kind kind) {
   const ShardId shard = shard_of(user, config_.shards);
-  const Key key{Kind::Worker, user};
+  const Key key{kind, user};
   const auto& jobs = jobs_[shard];
-  if (!jobs.contains(key) && workers_in(jobs) >= shard_workers_max) return false;
+  if (!jobs.contains(key) && workers_in(jobs, kind) >= shard_workers_max) return false;
   trigger(shard, key);
   return true;
 }
@@ -108,6 +114,8 @@ api::Task<> ShardJobs::body_of(api::Call& call, ShardId shard, Key key) {
     case Kind::Worker: return api::do_pending_work(call, key.user);
     case Kind::ExpiredRecords: return api::remove_expired_records(call, shard);
     case Kind::NameIndex: return api::build_name_index(call, shard);
+    case Kind::FindGroupWork: return api::find_group_work(call, shard);
+    case Kind::GroupWorker: return api::do_group_work(call, key.user);
     case Kind::FindPushes: return api::find_due_pushes(call, shard);
     case Kind::Push: return api::deliver_pushes(call, key.user, key.device);
     case Kind::Retention: break;
@@ -115,16 +123,16 @@ api::Task<> ShardJobs::body_of(api::Call& call, ShardId shard, Key key) {
   return api::enforce_retention(call, shard);
 }
 
-std::uint64_t ShardJobs::workers_in(const Jobs& jobs) {
+std::uint64_t ShardJobs::workers_in(const Jobs& jobs, Kind kind) {
   std::uint64_t workers = 0;
-  for (auto job = jobs.lower_bound({Kind::Worker}); job != jobs.end() && job->first.kind == Kind::Worker; ++job)
-    ++workers;
+  for (auto job = jobs.lower_bound({kind}); job != jobs.end() && job->first.kind == kind; ++job) ++workers;
   return workers;
 }
 
 std::uint64_t ShardJobs::workers_most() const {
   std::uint64_t most = 0;
-  for (const auto& [shard, jobs] : jobs_) most = std::max(most, workers_in(jobs));
+  for (const auto& [shard, jobs] : jobs_)
+    most = std::max({most, workers_in(jobs), workers_in(jobs, Kind::GroupWorker)});
   return most;
 }
 
@@ -143,7 +151,7 @@ void ShardJobs::check_invariants() const {
     for (const auto& [key, job] : jobs) {
       const bool is_own = running.insert(job.task).second;
       CHASQUI_ASSERT(is_own && tasks_.contains(job.task), "each job has a running task of its own");
-      const bool is_of_user = key.kind == Kind::Worker || key.kind == Kind::Push;
+      const bool is_of_user = key.kind == Kind::Worker || key.kind == Kind::GroupWorker || key.kind == Kind::Push;
       CHASQUI_ASSERT(is_of_user ? shard_of(key.user, config_.shards) == id : !key.user,
                      "a job runs once for its shard, or once for a user of that shard");
     }

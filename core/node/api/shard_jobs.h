@@ -19,16 +19,27 @@ class ShardJobs {
   void stop(ShardId shard);
 
   void work_pending(UserId user);
+  void group_work_pending(UserId user);
   void retention_changed(ShardId shard);
   void push_queued(UserId user, DeviceId device);
   void set_attention(Now now, UserId user, DeviceId device, bool is_active);
 
-  [[nodiscard]] std::uint64_t workers_most() const;  // in one shard
+  [[nodiscard]] std::uint64_t workers_most() const;  // of one kind in one shard
   [[nodiscard]] std::uint64_t push_jobs() const;
   void check_invariants() const;
 
  private:
-  enum class Kind : std::uint8_t { FindWork, Worker, ExpiredRecords, NameIndex, Retention, FindPushes, Push };
+  enum class Kind : std::uint8_t {
+    FindWork,
+    Worker,
+    ExpiredRecords,
+    NameIndex,
+    Retention,
+    FindGroupWork,
+    GroupWorker,
+    FindPushes,
+    Push
+  };
   struct Key {
     Kind kind;
     UserId user = {};
@@ -41,11 +52,11 @@ class ShardJobs {
   };
   using Jobs = std::map<Key, Job>;
 
-  [[nodiscard]] static std::uint64_t workers_in(const Jobs& jobs);
+  [[nodiscard]] static std::uint64_t workers_in(const Jobs& jobs, Kind kind = Kind::Worker);
   // Starts a job, or wakes it if it is running. A job that fails starts again after a second. Does nothing if the shard
   // is not led here.
   void trigger(ShardId shard, Key key, std::int64_t delay_ms = 0);
-  bool start_worker(UserId user);
+  bool start_worker(UserId user, Kind kind = Kind::Worker);
   bool retry_push(UserId user, DeviceId device);
   static api::Task<> body_of(api::Call& call, ShardId shard, Key key);
 

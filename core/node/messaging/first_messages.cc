@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/points.h"
+#include "core/node/messaging/account_checks.h"
 #include "core/node/messaging/sends.h"
 #include "core/node/replication/proposals.h"
 #include "core/node/service.h"
@@ -44,7 +45,8 @@ bool Sends::needs_gates(Shard& shard, const log::Send& send) {
   const DeviceId device(send.device());
   if (!conversation || send.refused() != 0 || send.key().by_moderator()) return false;
   if (conversation->is_group()) {
-    if (added_by(send).empty()) return false;
+    if (sender == server_user) return false;  // neither privacy settings nor rate limits apply to it
+    if (added_by(send).empty() && accounts_to_check(shard.machine, send).empty()) return false;
     return send.has_key() || OutboxSeq(send.outbox_seq()) >= next_number(shard, *conversation, sender, device);
   }
   const UserId other = conversation->other_than(sender);
@@ -137,7 +139,11 @@ void Sends::ask_gates(Now now, Shard& shard, const Gated::Key& key, Outputs& out
   gated.is_charged = false;
   const auto& [conversation, sender] = key;
   if (conversation.is_group()) {
-    const log::Send& send = gated.sends.front().command.send();
+    log::Send& send = *gated.sends.front().command.mutable_send();
+    if (const std::vector<UserId> users = accounts_to_check(shard.machine, send); !users.empty()) {
+      send.set_heirs_checked_seq(shard.machine.header(conversation)->head());
+      return ask_users(now, shard, key, users, out);
+    }
     if (counted_.take_repeat(send)) return ask_users(now, shard, key, added_by(send), out);
     peer::GateQuery query;
     query.set_adds(static_cast<std::uint32_t>(added_by(send).size()));
@@ -238,6 +244,8 @@ void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs
     return ask_users(now, shard, key, users, out);
   }
   log::Send& send = *gated.sends.front().command.mutable_send();
+  if (added_by(send).empty())
+    note_checked_accounts(std::exchange(gated.answers, {}), send, gated.sends.front().sent.content_fault);
   for (const auto& [user, answer] : gated.answers) {
     if (answer.may_add()) continue;
     send.add_not_added(user.value());

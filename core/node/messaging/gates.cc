@@ -7,6 +7,7 @@
 #include "core/base/points.h"
 #include "core/node/answers.h"
 #include "core/node/service.h"
+#include "core/shard/group_work.h"
 
 namespace chasqui {
 namespace {
@@ -19,6 +20,8 @@ peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_
   const auto entry = parsed<state::Index>(done, at + 2);
   answer.set_stance(gate ? gate->stance() : std::uint32_t{state::NOTHING_SAID});
   answer.set_version(std::max(as_of.value(), gate ? gate->version() : 0));
+  answer.set_is_inactive(!account || account->security().is_suspended());
+  answer.set_may_inherit(account && shard::may_inherit(*account));
   const bool is_blocked = answer.stance() == state::BLOCKED;
   const bool is_contact = answer.stance() == state::ACCEPTED || (entry && entry->opened());
   answer.set_may_invite(account && !is_blocked);

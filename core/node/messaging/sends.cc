@@ -47,6 +47,8 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   if (content.ok() && entry.blobs_size() > 0 && shard.machine.level() < levels::blobs) {
     content = absl::FailedPreconditionError(shard::no_files_yet);
   }
+  // No account has been checked yet (account_checks.h).
+  if (!entry.change().empty() && shard.machine.level() >= levels::organizations) entry.set_heirs_checked_seq(0);
   if (entry.change().empty() && content.ok()) entry.set_payload(send.payload());
   if (!content.ok()) {
     // Its number is taken all the same, so that those behind it go on; a retry hears the same.

@@ -14,6 +14,12 @@ namespace {
 void tell_profile(Service& node, Now now, Shard& shard, const RequestPtr& request, UserId user, Outputs& out) {
   const bool is_asked_well = is_valid(user) && is_valid(request->user);
   if (!is_asked_well) return node.refuse(now, request->asker, client::NOT_FOUND, nobody, out);
+  if (user == server_user) {
+    client::ServerFrame frame;
+    frame.mutable_profile()->set_user(user.value());
+    frame.mutable_profile()->set_handle(server_handle);
+    return node.respond(now, request->asker, std::move(frame), out);
+  }
   const ConversationId both = ConversationId::direct(user, request->user);
   std::vector<RangeRead> rows{RangeRead::row(keys::account(shard.id, user)),
                               RangeRead::row(keys::index(shard.id, user, both))};

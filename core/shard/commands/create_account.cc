@@ -7,6 +7,7 @@
 #include "core/shard/access.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
+#include "core/shard/group_work.h"
 
 namespace chasqui::shard {
 namespace {
@@ -90,6 +91,11 @@ Effects create_account(const ShardView& view, const log::CreateAccount& command)
   const DeviceId device =
       put_new_device(view, user, account, command.device_name(), command.secret_hash(), effects, origin);
   effects.put(keys::account(view.shard(), user), std::move(account));
+  if (!command.groups().empty()) {
+    records::GroupWork work;
+    *work.mutable_groups() = command.groups();
+    add_group_work(view, user, GroupWorkKind::Invitation, effects, work);
+  }
   effects.reply = AccountCreated{user, device};
   return effects;
 }

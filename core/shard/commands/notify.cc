@@ -19,6 +19,7 @@
 #include "core/shard/commands/commands.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
+#include "core/shard/group_work.h"
 #include "core/shard/push_queue.h"
 #include "core/shard/records.h"
 #include "core/shard/versions.h"
@@ -88,6 +89,9 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
     const bool gate_is_news = gate != gate_before(stored, conversation) || is_invited_anew;
     effects.consequences.push_back(IndexMoved{user, conversation, now_known, is_more, now, after.hides(), gate,
                                               is_invitation(after), gate_is_news});
+    // The review that followed the suspension could not find this group in the index.
+    if (before.head() == 0 && after.head() != 0 && conversation.is_group() && account.security().is_suspended())
+      add_group_work(view, user, GroupWorkKind::Review, effects);
     pushes.add(conversation, before, after);
     effects.put(keys::index(view.shard(), user, conversation), std::move(after));
   }

@@ -5,6 +5,7 @@
 #include "core/shard/access_entry.h"
 #include "core/shard/account_change.h"
 #include "core/shard/commands/commands.h"
+#include "core/shard/group_work.h"
 #include "core/shard/records.h"
 
 namespace chasqui::shard {
@@ -47,6 +48,8 @@ Effects transaction(const ShardView& view, const log::Transaction& command) {
     write.value().empty() ? effects.remove(write.key()) : effects.put(write.key(), write.value());
     if (write.key() == record_key(view.shard(), Table::Settings, sweep_setting))
       effects.consequences.emplace_back(RetentionChanged{});
+    if (const UserId user = user_of_group_work(view.shard(), write.key()); user && !write.value().empty())
+      effects.consequences.emplace_back(GroupWorkPending{user});
     const std::string pending = record_key(view.shard(), Table::Pending, {});
     if (write.key().starts_with(pending) && write.key().size() == pending.size() + sizeof(std::uint64_t)) {
       effects.consequences.emplace_back(WorkPending{UserId(first_8(write.key().substr(pending.size())))});
