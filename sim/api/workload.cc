@@ -22,16 +22,27 @@ void ApiWorkload::start(const Item& item) {
     std::uint64_t percent;
     void (ApiWorkload::*run)();
   };
-  static constexpr Action actions[] = {{30, &ApiWorkload::send},          {5, &ApiWorkload::change_message},
-                                       {4, &ApiWorkload::create_group},   {6, &ApiWorkload::change_members},
-                                       {4, &ApiWorkload::read_history},   {2, &ApiWorkload::rename},
-                                       {6, &ApiWorkload::report},         {1, &ApiWorkload::create_user},
-                                       {2, &ApiWorkload::invite},         {3, &ApiWorkload::sign_on},
-                                       {3, &ApiWorkload::reset_password}, {2, &ApiWorkload::set_up_totp},
-                                       {1, &ApiWorkload::create_bot},     {2, &ApiWorkload::create_hook},
-                                       {3, &ApiWorkload::suspend},        {1, &ApiWorkload::suspend_connected_user},
-                                       {3, &ApiWorkload::revoke},         {3, &ApiWorkload::set_role},
-                                       {2, &ApiWorkload::delete_user},    {4, &ApiWorkload::list}};
+  static constexpr Action actions[] = {{26, &ApiWorkload::send},
+                                       {4, &ApiWorkload::manage_group},
+                                       {5, &ApiWorkload::change_message},
+                                       {4, &ApiWorkload::create_group},
+                                       {6, &ApiWorkload::change_members},
+                                       {4, &ApiWorkload::read_history},
+                                       {2, &ApiWorkload::rename},
+                                       {6, &ApiWorkload::report},
+                                       {1, &ApiWorkload::create_user},
+                                       {2, &ApiWorkload::invite},
+                                       {3, &ApiWorkload::sign_on},
+                                       {3, &ApiWorkload::reset_password},
+                                       {2, &ApiWorkload::set_up_totp},
+                                       {1, &ApiWorkload::create_bot},
+                                       {2, &ApiWorkload::create_hook},
+                                       {3, &ApiWorkload::suspend},
+                                       {1, &ApiWorkload::suspend_connected_user},
+                                       {3, &ApiWorkload::revoke},
+                                       {3, &ApiWorkload::set_role},
+                                       {2, &ApiWorkload::delete_user},
+                                       {4, &ApiWorkload::list}};
   std::uint64_t choice = dice_.roll(0, 99);
   for (const Action& action : actions) {
     if (choice < action.percent) return (this->*action.run)();

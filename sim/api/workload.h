@@ -83,12 +83,18 @@ class ApiWorkload : public Part {
   void create_hook();
   void set_webhook(const Account& bot, bool is_on);
   void suspend();
+  void suspend_account(Account& account);
   void suspend_connected_user();
   void revoke();
   void set_role();
   void delete_user();
   void try_old_access(Account& account);
   void list();
+
+  // workload_groups.cc
+  void manage_group();
+  void toggle_default_group(const ConversationId& group);
+  void remove_owner(const ConversationId& group);
 
   // workload_messages.cc
   ConversationId any_conversation(UserId user);

@@ -62,7 +62,10 @@ void ApiWorkload::try_old_access(Account& account) {
 }
 
 void ApiWorkload::suspend() {
-  Account& account = any_of(accounts_);
+  suspend_account(any_of(accounts_));
+}
+
+void ApiWorkload::suspend_account(Account& account) {
   ApiExchange exchange = as_administrator(account.handle);
   about_user<api::SuspendRequest>(exchange, Operation::suspend_user);
   try_old_access(account);

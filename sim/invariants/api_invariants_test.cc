@@ -15,6 +15,7 @@
 #include "sim/invariants/i50_retention.h"
 #include "sim/invariants/i51_pushes.h"
 #include "sim/invariants/i52_chat_settings.h"
+#include "sim/invariants/i58_managed_groups.h"
 
 namespace chasqui::sim::api_invariants_test {
 namespace {
@@ -100,6 +101,32 @@ class ApiCheckers : public ::testing::Test {
   std::unique_ptr<Invariant> checker_;
   ApiExchange exchange_;
 };
+
+TEST_F(ApiCheckers, people_inherit_groups_and_join_the_default_ones) {
+  begin<ManagedGroups>();
+  const ConversationId team = ConversationId::group(ana, 1);
+  const UserId beto(3);
+  int keys = 0;
+  const auto send = [&](UserId sender, const auto& fill) {
+    LoggedSend logged = message(absl::StrCat(++keys), team);
+    logged.sender = sender;
+    logged.heirs_checked = model_.head(team);
+    fill(logged.change.emplace());
+    return commit(logged);
+  };
+  send(ana, [](client::GroupChange& next) { next.mutable_create()->add_members(bot.value()); });
+  exchange_.prepare<api::ManagedGroupRequest>(Operation::set_default_group);
+  exchange_.target = team.hex();
+  succeed();
+  change(beto, [](log::AccountChange& account) { account.mutable_create()->set_handle("beto"); });
+  EXPECT_THAT(checker_->outstanding(), HasSubstr("never joined"));
+  send(server_user, [&](client::GroupChange& next) { next.mutable_add()->add_users(beto.value()); });
+  EXPECT_EQ(checker_->outstanding(), "");
+  change(ana, [](log::AccountChange& account) { account.set_set_suspended(true); });
+  EXPECT_THAT(checker_->outstanding(), HasSubstr("still owns"));
+  EXPECT_THAT(send(ana, [](client::GroupChange& next) { next.mutable_leave(); }), HasSubstr("to a bot"));
+  EXPECT_EQ(checker_->outstanding(), "");
+}
 
 TEST_F(ApiCheckers, an_acknowledged_send_is_stored_exactly_once) {
   begin<ApiSends>();

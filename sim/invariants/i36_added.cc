@@ -18,7 +18,7 @@ void AddedWillingly::see(Time at, const Fact& fact) {
     if (const auto* privacy = std::get_if<LoggedPrivacy>(&command)) changed_at_[privacy->user] = at;
     if (const auto* said = std::get_if<LoggedGate>(&command)) changed_at_[said->user] = at;
     const auto* send = std::get_if<LoggedSend>(&command);
-    if (send == nullptr || !send->change) continue;
+    if (send == nullptr || !send->change || send->sender == server_user) continue;
     for (const std::uint64_t user : send->change->create().members()) added(at, *send, UserId(user));
     for (const std::uint64_t user : send->change->add().users()) added(at, *send, UserId(user));
   }

@@ -22,6 +22,8 @@ void Restores::check_record(const Key& key) {
     case ResolvedReports:
       return expect_as_in(newest(key.shard), key, "an audit entry, invitation, identity or report is lost or outdated");
     case Issued: return expect_as_in(newest(key.shard), key, "the list of an issuer's grants is outdated");
+    case GroupRules: return expect_as_in(newest(key.shard), key, "a default group or a claim's group is outdated");
+    case GroupWork: return expect(is_restored || !fact_.captured->get(key.bytes), key.bytes, "work on groups is lost");
     case Requests: return expect_as_in(fact_.captured, key, "an Idempotency-Key is forgotten, or names a lost event");
     case Settings: {
       // The index of names belongs to the captured accounts, and a later retention period deletes messages.

@@ -30,7 +30,7 @@ void ApiSends::check_origin(const ConversationId& conversation, Seq seq) {
   const bool is_departure = event.change &&
                             (event.change->has_leave() || event.change->set_role().role() == client::OWNER) &&
                             accounts_.departed().contains(event.sender);
-  if (event.device || event.by_moderator || is_departure) return;
+  if (event.device || event.by_moderator || is_departure || event.sender == server_user) return;
   const std::string subject = event_name(conversation, seq);
   if (event.text.empty()) {
     Textless& known =

@@ -24,6 +24,8 @@ std::string audited_as(std::optional<api::Operation> operation) {
                                                                        {create_invitation, "invitation.create"},
                                                                        {revoke_invitation, "invitation.revoke"},
                                                                        {keep_grant, "grant.keep"},
+                                                                       {set_default_group, "group.default"},
+                                                                       {unset_default_group, "group.default"},
                                                                        {create_bot, "bot.create"},
                                                                        {create_token, "token.create"},
                                                                        {create_hook, "hook.create"},
@@ -62,7 +64,11 @@ void AdminRecords::requested(const ApiExchange& exchange) {
   if (decision.suspend_user()) ++counts_[audit_summary("user.suspend", "report " + exchange.target, actor)].possible;
 }
 
-void AdminRecords::committed(const LoggedCommand& command, const EntryCommitted&) {
+void AdminRecords::committed(const LoggedCommand& command, const EntryCommitted& entry) {
+  if (const auto* send = std::get_if<LoggedSend>(&command); send != nullptr && send->key) {
+    const std::string key = shard::record_key(entry.entry.shard.shard, shard::Table::Audit, send->key->id());
+    if (model_.records().contains(key)) entries_.insert(send->key->id());
+  }
   if (const auto* account = std::get_if<LoggedAccount>(&command)) {
     note_access_entry(account->access_entry);
     if (account->what == LoggedAccount::What::AddDevice) check_logins(account->user);
@@ -80,6 +86,7 @@ void AdminRecords::committed(const LoggedCommand& command, const EntryCommitted&
       continue;
     if (!entries_.insert(keys::parse(write.key()).value().name).second) continue;
     const records::Audit& audit = record.audit();
+    if (audit.actor() == server_handle) continue;  // a job has written it
     const bool is_known_by_detail = audit.action() == "invitation.create" || audit.detail().starts_with("report ");
     const std::string summary =
         audit_summary(audit.action(), is_known_by_detail ? audit.detail() : audit.target(), audit.actor());
@@ -146,7 +153,7 @@ void AdminRecords::found_shard(const ShardRowsFound& rows) {
   check_access_log(rows, replica);
   if (model_.records().empty()) return;
   for (const Table table : {Table::Audit, Table::Invitations, Table::Issued, Table::Identities, Table::Requests,
-                            Table::Reports, Table::ResolvedReports, Table::Settings}) {
+                            Table::Reports, Table::ResolvedReports, Table::Settings, Table::GroupRules}) {
     const std::string prefix = shard::record_key(rows.shard, table, "");
     require(rows_under(rows.store->all(), prefix) == rows_under(model_.records(), prefix),
             absl::StrCat("table ", prefix.substr(3), " of ", replica), "differs from the log");

@@ -1,7 +1,6 @@
 #include "sim/model/group.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include "core/base/digest.h"
 
@@ -16,6 +15,7 @@ constexpr std::size_t links_most = 10;
 constexpr std::size_t banned_most = 1'024;
 constexpr std::size_t requests_most = 100;
 constexpr std::uint32_t grants_level = 11;
+constexpr std::uint32_t succession_level = 12;
 
 template <class Users>
 bool each_once(const Users& users) {
@@ -192,18 +192,6 @@ void GroupModel::go(UserId user, Seq seq) {
   times_[user].back().left = seq;
 }
 
-// "The longest-standing admin, else member."
-void GroupModel::pass_on(UserId from) {
-  std::optional<UserId> next;
-  const auto rank = [this](UserId user) {
-    return std::tuple(-static_cast<int>(members_.at(user).role), times_.at(user).back().joined, user);
-  };
-  for (const auto& [user, member] : members_) {
-    if (user != from && (!next || rank(user) < rank(*next))) next = user;
-  }
-  if (next) members_[*next].role = client::OWNER;
-}
-
 // "Who may not be added is not added, but stands as invited": the 100 of last.
 void GroupModel::add_or_invite(UserId user, Seq seq, const std::set<UserId>& not_added,
                                const GroupGrantsModel::Issuer& issuer) {
@@ -247,11 +235,14 @@ void GroupModel::apply(std::uint32_t level, const LoggedSend& send, LogTime now,
       break;
     }
     case GroupChange::kLeave:
-      if (members_.at(user).role == client::OWNER) pass_on(user);
+      if (const UserId heir = heir_of(user, level >= succession_level ? send.passed_over : std::set<UserId>())) {
+        members_.at(heir).role = client::OWNER;
+        if (level >= succession_level && send.heirs_checked) last_succession_ = {seq, user, heir};
+      }
       go(user, seq);
       break;
     case GroupChange::kSetRole:
-      if (change.set_role().role() == client::OWNER) members_.at(user).role = client::ADMIN;
+      if (change.set_role().role() == client::OWNER) members_.at(owner()).role = client::ADMIN;
       members_.at(UserId(change.set_role().user())).role = change.set_role().role();
       break;
     case GroupChange::kSetPermissions: may_ = change.set_permissions(); break;

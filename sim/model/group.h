@@ -30,6 +30,17 @@ class GroupModel {
   [[nodiscard]] std::uint32_t refuses(std::uint32_t level, UserId user, LogTime now,
                                       const client::GroupChange& change) const;
   [[nodiscard]] std::uint32_t refuses_message(UserId user, LogTime now, const LoggedSend& send) const;
+  // The same for a change whose sender is the server. `departed` is that of log.SendKey.
+  [[nodiscard]] std::uint32_t refuses_server(const client::GroupChange& change, UserId departed) const;
+  [[nodiscard]] UserId owner() const;  // 0: the group has no members
+  // Who inherits the group if `user` leaves it; 0: nobody does.
+  [[nodiscard]] UserId heir_of(UserId user, const std::set<UserId>& passed_over) const;
+  struct Succession {
+    Seq seq;
+    UserId leaver;
+    UserId heir;
+  };
+  [[nodiscard]] const Succession& last_succession() const { return last_succession_; }  // with checked heirs
   [[nodiscard]] bool is_admin(UserId user) const;
   // By a link that asks for approval: the request stands.
   [[nodiscard]] bool must_be_let_in(UserId user, LogTime now, const client::GroupChange& change) const;
@@ -75,7 +86,6 @@ class GroupModel {
   [[nodiscard]] bool above(UserId actor, UserId other) const;
   void come(UserId user, Seq seq, client::GroupRole role);
   void go(UserId user, Seq seq);
-  void pass_on(UserId from);
 
   std::size_t times_most_;
   bool exists_ = false;
@@ -87,6 +97,7 @@ class GroupModel {
   std::deque<UserId> requests_;
   GroupGrantsModel grants_;
   std::set<Seq> withdrawals_;
+  Succession last_succession_;
   client::GroupPermissions may_;
 };
 

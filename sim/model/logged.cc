@@ -36,6 +36,8 @@ LoggedSend decode_send(const ConversationId& conversation, const log::Send& send
   logged.blobs.assign(send.blobs().begin(), send.blobs().end());
   if (send.has_recipient()) logged.recipient = {send.recipient().stance(), send.recipient().version()};
   for (const std::uint64_t user : send.not_added()) logged.not_added.insert(UserId(user));
+  if (send.has_heirs_checked_seq()) logged.heirs_checked = Seq(send.heirs_checked_seq());
+  for (const std::uint64_t user : send.passed_over()) logged.passed_over.insert(UserId(user));
   if (send.has_timer_s()) logged.timer_s = send.timer_s();
   client::Payload payload;
   if (payload.ParseFromString(send.payload())) logged.nonce = payload.nonce();

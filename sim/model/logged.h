@@ -44,6 +44,8 @@ struct LoggedSend {
   std::vector<std::string> blobs = {};                   // hashes of those that it names
   std::optional<log::SendKey> key = std::nullopt;        // instead of device and number
   std::string text = {};                                 // only of a send with a key
+  std::optional<Seq> heirs_checked = std::nullopt;       // this and the next: see log.Send.heirs_checked_seq
+  std::set<UserId> passed_over = {};
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;

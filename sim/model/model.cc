@@ -105,6 +105,10 @@ bool Model::is_admitted(const LoggedEntry& entry, const LoggedSend& send) {
   const bool took_numbers = taken != nullptr && !taken->empty();
   const client::GroupChange* change = send.change ? &*send.change : nullptr;
   GroupModel& group = groups_.try_emplace(send.conversation, at_most(8)).first->second;
+  if (send.sender == server_user) return level_ >= 12 && send.key && change != nullptr;
+  if (level_ >= 12 && send.heirs_checked && send.refused == 0 && change != nullptr && change->has_leave() &&
+      group.joined(group.heir_of(send.sender, send.passed_over)) > *send.heirs_checked)
+    return false;
   if (!group.may_know(send.conversation, send.sender, took_numbers, entry.time, change)) return false;
   return send.key || took_numbers || send.known >= group.joined(send.sender);  // otherwise it predates the membership
 }
@@ -115,7 +119,10 @@ Model::Answer Model::send_to_group(const LoggedEntry& entry, const LoggedSend& s
   GroupModel& group = groups_.at(send.conversation);
   Conversation** known = by_id_.find(send.conversation);
   std::uint32_t refusal = send.refused;
-  if (refusal == 0 && change != nullptr) refusal = group.refuses(level_, send.sender, entry.time, *change);
+  if (refusal == 0 && change != nullptr) {
+    refusal = send.sender == server_user ? group.refuses_server(*change, UserId(send.key->departed()))
+                                         : group.refuses(level_, send.sender, entry.time, *change);
+  }
   if (refusal == 0 && change != nullptr && change->edit().has_picture() && lacks_blob(send)) {
     refusal = client::FAILED_PRECONDITION;
   }

@@ -19,6 +19,8 @@ Model::Answer Model::send_with_key(const LoggedEntry& entry, const LoggedSend& s
   if (!is_admitted(entry, send)) return refusal(client::PERMISSION_DENIED);
   const Answer result = send.conversation.is_group() ? send_to_group(entry, send) : send_direct(entry, send);
   if (result.code != client::OK) return result;
+  if (send.sender == server_user && !send.key->audit_entry().empty())
+    records_.try_emplace(keys::record(entry.shard.shard, 'a', send.key->id()), send.key->audit_entry());
   record.set_expires_ms(entry.time.ms + 25 * 3'600'000);
   record.mutable_request()->set_fingerprint(send.key->fingerprint());
   record.mutable_request()->set_seq(result.seq.value());
