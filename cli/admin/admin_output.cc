@@ -82,7 +82,41 @@ Table::Row invitation_row(const json::object& invitation) {
           actor_cell(invitation, "created_by"),
           string_at(invitation, "note"),
           issuer_text(invitation) + (flag_at(invitation, "has_ended") ? ": ended" : ""),
-          absl::StrJoin(users, ",")};
+          absl::StrJoin(users, ","),
+          absl::StrJoin(strings_at(invitation, "groups"), ",")};
+}
+
+std::string group_status_cell(const json::object& group) {
+  std::vector<std::string> problems;
+  if (flag_at(group, "needs_owner")) problems.emplace_back("needs-owner");
+  if (flag_at(group, "is_full")) problems.emplace_back("full");
+  return problems.empty() ? "ok" : absl::StrJoin(problems, ",");
+}
+
+std::string group_automatic_cell(const json::object& group) {
+  std::vector<std::string> rules;
+  if (flag_at(group, "is_default")) rules.emplace_back("default");
+  if (group.contains("claim_value")) rules.push_back("claim=" + string_at(group, "claim_value"));
+  return rules.empty() ? "-" : absl::StrJoin(rules, ",");
+}
+
+void print_managed_group(const json::object& group, Table& table) {
+  add_field(table, "Title:", string_at(group, "title"));
+  add_field(table, "Description:", string_at(group, "description"));
+  add_field(table, "ID:", string_at(group, "id"));
+  add_field(table, "Owner:", user_cell(group, "owner"));
+  add_field(table, "Status:", group_status_cell(group));
+  add_field(table, "Automatic:", group_automatic_cell(group));
+  add_field(table, "History:", flag_at(group, "shows_history") ? "visible to new members" : "hidden from new members");
+  add_field(table, "Created:", time_cell(group, "created_ms"));
+  table.flush();
+  std::puts("");
+  Table members(Table::Row{"MEMBER", "ROLE", "ACCOUNT"});
+  for (const json::object& member : objects_at(group, "members")) {
+    members.add({user_cell(member, "user"), string_at(member, "role"),
+                 flag_at(object_or_empty(member, "user"), "is_bot") ? "bot" : "user"});
+  }
+  members.flush();
 }
 
 void print_account_devices(const json::object& account) {
@@ -187,7 +221,8 @@ void print_retention(std::uint64_t period_s) {
 Table admin_table_for(AdminView view) {
   if (view == AdminView::Users) return Table({"USERNAME", "ROLE", "STATUS", "LOGIN", "CREATED", "NAME"});
   if (view == AdminView::Invitations)
-    return Table({"ID", "USED", "EXPIRES", "CREATED BY", "NOTE", "ISSUER", "USED BY"});
+    return Table({"ID", "USED", "EXPIRES", "CREATED BY", "NOTE", "ISSUER", "USED BY", "GROUPS"});
+  if (view == AdminView::Groups) return Table({"ID", "MEMBERS", "OWNER", "STATUS", "AUTOMATIC", "TITLE"});
   if (view == AdminView::Grants) return Table(grant_header());
   if (view == AdminView::AuditEntries) return Table({"TIME", "ACTOR", "NETWORK", "ACTION", "TARGET", "DETAIL"});
   return Table();
@@ -206,6 +241,11 @@ void print_admin_view(AdminView view, const json::object& object, Table& table) 
     case AdminView::Users:
       return table.add({string_at(object, "handle"), role_cell(object), status_cell(object), login_cell(object),
                         time_cell(object, "created_ms"), string_at(object, "name")});
+    case AdminView::Groups:
+      return table.add({string_at(object, "id"), absl::StrCat(number_at(object, "member_count")),
+                        user_cell(object, "owner"), group_status_cell(object), group_automatic_cell(object),
+                        string_at(object, "title")});
+    case AdminView::Group: return print_managed_group(object, table);
     case AdminView::Invitations: return table.add(invitation_row(object));
     case AdminView::Grants: return table.add(grant_row(object));
     case AdminView::AuditEntries:

@@ -1,3 +1,4 @@
+// Over 400 lines because the actions are read as one table.
 #include "cli/args/admin_actions.h"
 
 namespace chasqui::cli {
@@ -12,6 +13,8 @@ constexpr AdminParameter display_name{"--name", "name", "Display name"};
 constexpr AdminParameter label{"--name", "name", "Label to show in `chasqui admin bot show`"};
 constexpr AdminParameter report_id{"ID", "id", "Report ID from `chasqui admin report list`", Type::Text, true};
 constexpr AdminParameter grant_id{"ID", "id", "Grant ID from `chasqui admin grant list`", Type::Text, true};
+constexpr AdminParameter group_id{"GROUP", "conversation", "Group ID from `chasqui admin group list`", Type::Text,
+                                  true};
 constexpr AdminParameter period{"PERIOD", "period_s", "Age at which messages are erased, such as 90d or 12h, or off",
                                 Type::Duration, true};
 constexpr AdminParameter filter{"--filter", "filter", "List only admins, suspended or bots"};
@@ -134,6 +137,74 @@ constexpr AdminAction user_actions[] = {
      .needs_socket = true},
 };
 
+constexpr AdminAction group_actions[] = {
+    {.name = "list",
+     .summary = "List all groups",
+     .path = "/v1/admin/groups",
+     .parameters = {{{"--title", "q", "List only the groups whose title contains this text"},
+                     {"--user", "user", "List only the groups of this member"},
+                     {"--automatic", "automatic", "List only default groups and groups that follow a claim",
+                      Type::Flag}}},
+     .view = AdminView::Groups,
+     .example = "--user beto"},
+    {.name = "show",
+     .summary = "Show a group and its members",
+     .path = "/v1/admin/groups/{conversation}",
+     .parameters = {{group_id}},
+     .view = AdminView::Group,
+     .example = "GROUP"},
+    {.name = "add",
+     .summary = "Add members, regardless of their privacy settings",
+     .method = "POST",
+     .path = "/v1/admin/groups/{conversation}/members",
+     .parameters = {{group_id, {"USER", "users", "Usernames, or id:NUMBER", Type::List, true}}},
+     .result = "The users are members of {conversation}.",
+     .example = "GROUP ana beto"},
+    {.name = "remove",
+     .summary = "Remove a member, or withdraw an invitation",
+     .method = "DELETE",
+     .path = "/v1/admin/groups/{conversation}/members/{user}",
+     .parameters = {{group_id, user}},
+     .result = "{user} is removed from {conversation}.",
+     .example = "GROUP beto"},
+    {.name = "set-owner",
+     .summary = "Make a member the owner, and the previous owner an admin of the group",
+     .method = "PUT",
+     .path = "/v1/admin/groups/{conversation}/owner",
+     .parameters = {{group_id, user}},
+     .result = "{user} now owns {conversation}.",
+     .example = "GROUP ana"},
+    {.name = "set-default",
+     .summary = "Add every new account to a group",
+     .method = "PUT",
+     .path = "/v1/admin/groups/{conversation}/default",
+     .parameters = {{group_id}},
+     .result = "Everyone who gets an account from now on joins {conversation}.",
+     .example = "GROUP"},
+    {.name = "unset-default",
+     .summary = "Stop adding new accounts to a group",
+     .method = "DELETE",
+     .path = "/v1/admin/groups/{conversation}/default",
+     .parameters = {{group_id}},
+     .result = "New accounts no longer join {conversation}. Its members stay.",
+     .example = "GROUP"},
+    {.name = "set-claim",
+     .summary = "Let a group's members follow a claim of the identity provider",
+     .method = "PUT",
+     .path = "/v1/admin/groups/{conversation}/claim",
+     .parameters = {{group_id,
+                     {"VALUE", "value", "Value of the claim that oidc.groups_claim names", Type::Text, true}}},
+     .result = "From each person's next single sign-on, {conversation} follows the claim value {value}.",
+     .example = "GROUP sales"},
+    {.name = "unset-claim",
+     .summary = "Stop following a claim",
+     .method = "DELETE",
+     .path = "/v1/admin/groups/{conversation}/claim",
+     .parameters = {{group_id}},
+     .result = "{conversation} no longer follows a claim. Its members stay.",
+     .example = "GROUP"},
+};
+
 constexpr AdminAction invitation_actions[] = {
     {.name = "list",
      .summary = "List invitations",
@@ -144,10 +215,11 @@ constexpr AdminAction invitation_actions[] = {
      .summary = "Print a new invitation link",
      .method = "POST",
      .path = "/v1/admin/invitations",
-     .parameters = {{{"--uses", "max_uses", "Number of accounts that the link can create (default 1)", Type::Number},
-                     {"--expires", "expires_in_s", "Lifetime of the link, such as 12h or 30d (default 7d)",
-                      Type::Duration},
-                     {"--note", "note", "Note to show in the list of invitations"}}},
+     .parameters =
+         {{{"--uses", "max_uses", "Number of accounts that the link can create (default 1)", Type::Number},
+           {"--expires", "expires_in_s", "Lifetime of the link, such as 12h or 30d (default 7d)", Type::Duration},
+           {"--note", "note", "Note to show in the list of invitations"},
+           {"--group", "groups", "ID of a group that the new accounts join. Repeat it for several", Type::List}}},
      .view = AdminView::Invitation,
      .example = "--uses 20 --expires 2d"},
     {.name = "revoke",
@@ -352,6 +424,7 @@ constexpr AdminAction health_actions[] = {
 
 constexpr AdminTopic topics[] = {
     {"user", "List, create, suspend and delete users", user_actions},
+    {"group", "List groups, change their members and owners, and choose default groups", group_actions},
     {"invitation", "Create, list and revoke invitation links", invitation_actions},
     {"bot", "Manage bots, their tokens and their webhooks", bot_actions},
     {"grant", "Review who has issued tokens, links and webhooks, and keep or revoke them", grant_actions},

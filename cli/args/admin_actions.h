@@ -23,11 +23,13 @@ struct AdminParameter {
 enum class AdminView {
   Result,
   Users,
+  Groups,
   Invitations,
   Grants,
   Reports,
   AuditEntries,
   Account,
+  Group,
   CreatedUser,
   ResetLink,
   Invitation,
@@ -54,8 +56,8 @@ struct AdminAction {
   bool reviews_grants = false;     // afterwards, the command lists what {user} or the reported user has issued
 
   [[nodiscard]] bool is_paged() const {
-    return view == AdminView::Users || view == AdminView::Invitations || view == AdminView::Grants ||
-           view == AdminView::Reports || view == AdminView::AuditEntries;
+    return view == AdminView::Users || view == AdminView::Groups || view == AdminView::Invitations ||
+           view == AdminView::Grants || view == AdminView::Reports || view == AdminView::AuditEntries;
   }
 };
 

@@ -40,6 +40,7 @@ void add_admin_parameter(CLI::App& app, AdminOptions& admin, const AdminParamete
       parameter.type == Type::Duration || parameter.type == Type::Since || parameter.type == Type::Until;
   option->type_name(parameter.type == Type::Number ? "N" : is_time ? "TIME" : "TEXT");
   if (parameter.type == Type::List) option->take_all();
+  if (parameter.type == Type::List && option->get_positional()) option->expected(1, -1)->allow_extra_args();
 }
 
 void add_admin_action(CLI::App& topic, Options& options, const AdminAction& action) {
@@ -69,8 +70,9 @@ void add_paging_options(CLI::App& command, Options& options) {
 }
 
 void add_admin_command(CLI::App& grammar, Options& options) {
-  CLI::App* admin = add_command(grammar, options, Command::Admin, "admin",
-                                "Manage users, invitations, bots, reports and retention, and read the audit log");
+  CLI::App* admin =
+      add_command(grammar, options, Command::Admin, "admin",
+                  "Manage users, groups, invitations, bots, reports and retention, and read the audit log");
   admin->require_subcommand(1);
   admin->footer(absl::StrCat(
       "These commands use your login, which must be an administrator's. With --data-dir, they use the admin socket\n"
