@@ -4,7 +4,11 @@ import type { Conversation, Group, Person } from '@chasqui/client';
 
 import { texts } from './i18n.js';
 
+// The sender of the server's changes to a group. No account can have this handle.
+const serverHandle = 'server-admin';
+
 export function nameOf(person: Person): string {
+  if (person.handle === serverHandle) return texts.value.serverAdministration;
   return person.name || shownHandle(person);
 }
 // Until the server has said it, there is none.

@@ -10,6 +10,7 @@ import { AccountPage } from './sections/account.js';
 import { Bots, Users } from './sections/account_lists.js';
 import { AuditLog } from './sections/audit.js';
 import { Grants } from './sections/grants.js';
+import { Groups } from './sections/groups.js';
 import { Invitations } from './sections/invitations.js';
 import { OpenReportCount, Reports } from './sections/reports.js';
 import { Retention } from './sections/retention.js';
@@ -24,6 +25,7 @@ interface Section {
 
 const sections: [Section, ...Section[]] = [
   { id: 'users', label: 'Users', icon: 'group', View: Users },
+  { id: 'groups', label: 'Groups', icon: 'chat', View: Groups },
   { id: 'invitations', label: 'Invitations', icon: 'link', View: Invitations },
   { id: 'reports', label: 'Reports', icon: 'flag', View: Reports },
   { id: 'bots', label: 'Bots', icon: 'settings', View: Bots },

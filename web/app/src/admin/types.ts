@@ -81,6 +81,21 @@ export interface Link {
   expires_ms: number;
 }
 
+export interface Group {
+  id: string;
+  title: string;
+  description: string;
+  created_ms: number;
+  owner: User;
+  needs_owner: boolean;
+  member_count: number;
+  is_full: boolean;
+  shows_history: boolean;
+  is_default: boolean;
+  claim_value?: string;
+  members: { user: User & { is_bot?: boolean }; role: 'member' | 'admin' | 'owner' }[];
+}
+
 export interface Invitation {
   id: string;
   note: string;
@@ -92,6 +107,7 @@ export interface Invitation {
   issuer?: Issuer;
   has_ended?: boolean;
   used_by?: string[];
+  groups?: string[];
 }
 
 export interface Attachment {

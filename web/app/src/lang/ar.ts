@@ -106,6 +106,7 @@ export const ar: Texts = {
   unblock: 'إلغاء الحظر',
 
   you: 'أنت',
+  serverAdministration: 'إدارة الخادم',
   youObject: 'أنت',
   picture: 'صورة',
   film: 'فيديو',

@@ -98,6 +98,7 @@ export const en = {
   unblock: 'Unblock',
 
   you: 'You',
+  serverAdministration: 'The server administration',
   youObject: 'you',
   picture: 'Photo',
   film: 'Video',

@@ -105,6 +105,7 @@ export const es: Texts = {
   unblock: 'Desbloquear',
 
   you: 'Tú',
+  serverAdministration: 'Administración del servidor',
   youObject: 'ti',
   picture: 'Foto',
   film: 'Vídeo',

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 
 import type { Session } from '../api.js';
 import { actorName, dateTime, issuerName } from '../format.js';
+import { hrefOf } from '../route.js';
 import type { Account } from '../types.js';
 import { ActionButton } from '../ui/dialogs.js';
 import { Badge, Facts, Heading, Panel } from '../ui/elements.js';
@@ -58,6 +59,7 @@ export function AccountPage({ user, ...session }: Session & { user: string }): J
             <ActionButton key={action.title} action={action} />
           ))}
           <a href={reviewHref(account)}>Review what this account has issued</a>
+          <a href={hrefOf('groups', { member: `id:${account.id}` })}>List its groups</a>
         </p>
       </Panel>
       {account.is_bot ? (

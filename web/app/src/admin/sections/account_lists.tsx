@@ -14,7 +14,7 @@ import { createBot, createUser } from './account_actions.js';
 
 const typingPauseMs = 250;
 
-function Search({ label }: { label: string }): JSX.Element {
+export function Search({ label }: { label: string }): JSX.Element {
   const { q = '' } = route.value.params;
   const [typed, setTyped] = useState(q);
   useLayoutEffect(() => setTyped(q), [q]);

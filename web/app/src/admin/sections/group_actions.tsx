@@ -1,0 +1,84 @@
+// The changes that an administrator can make to a group.
+import { send, type Session } from '../api.js';
+import type { Group, User } from '../types.js';
+import type { Action } from '../ui/dialogs.js';
+import { Input, userName } from '../ui/elements.js';
+
+export const groupsPath = '/v1/admin/groups';
+
+const pathOf = ({ id }: Group): string => `${groupsPath}/${id}`;
+const readable = ({ shows_history }: Group): string => (shows_history ? 'earlier and future' : 'future');
+
+export const addMembers = (group: Group): Action => ({
+  title: 'Add members',
+  text: `They can read the group’s ${readable(group)} messages. The members see that the server has added them.`,
+  fields: <Input name="users" label="Usernames" hint="Separate them with spaces or commas." required />,
+  async run({ users = '' }) {
+    await send('POST', `${pathOf(group)}/members`, { users: users.match(/[^\s,@]+/g) ?? [] });
+    return 'The members were added.';
+  },
+});
+
+export const removeMember = (group: Group, user: User): Action => ({
+  title: 'Remove member',
+  text: `${userName(user)} will receive no further messages, and their links and invitations to the group will end.`,
+  isDestructive: true,
+  async run() {
+    await send('DELETE', `${pathOf(group)}/members/id:${user.id}`);
+    return `${userName(user)} was removed.`;
+  },
+});
+
+export const makeOwner = (group: Group, user: User): Action => ({
+  title: 'Make owner',
+  text: `${userName(user)} will own the group, and ${userName(group.owner)} will be one of its admins.`,
+  async run() {
+    await send('PUT', `${pathOf(group)}/owner`, { user: `id:${user.id}` });
+    return `${userName(user)} now owns the group.`;
+  },
+});
+
+const setDefault = (group: Group): Action => ({
+  title: 'Make default',
+  text: `Everyone who gets an account from now on will join the group, and can read its ${readable(group)} messages.`,
+  async run() {
+    await send('PUT', `${pathOf(group)}/default`);
+    return 'New accounts now join this group.';
+  },
+});
+
+const unsetDefault = (group: Group): Action => ({
+  title: 'Stop adding new accounts',
+  text: 'The present members stay.',
+  async run() {
+    await send('DELETE', `${pathOf(group)}/default`);
+    return 'New accounts no longer join this group.';
+  },
+});
+
+const setClaim = (group: Group): Action => ({
+  title: 'Follow a claim',
+  text: 'At each single sign-on, a person who has gained this value joins the group, and one who has lost it leaves.',
+  fields: <Input name="value" label="Value" hint="A value of the claim that oidc.groups_claim names." required />,
+  async run({ value }) {
+    await send('PUT', `${pathOf(group)}/claim`, { value });
+    return 'The group now follows the claim.';
+  },
+});
+
+const unsetClaim = (group: Group): Action => ({
+  title: 'Stop following the claim',
+  text: 'The present members stay.',
+  async run() {
+    await send('DELETE', `${pathOf(group)}/claim`);
+    return 'The group no longer follows a claim.';
+  },
+});
+
+// Returns the actions that change who joins the group automatically.
+export function ruleActions(group: Group, { settings }: Session): Action[] {
+  const actions = [group.is_default ? unsetDefault(group) : setDefault(group)];
+  if (group.claim_value) actions.push(unsetClaim(group));
+  else if (settings.sso_name) actions.push(setClaim(group));
+  return actions;
+}
