@@ -86,7 +86,13 @@ const events: Record<string, GrantEvent> = {
   },
   'Issuer suspended': {
     cause: (grant) => operator.call('suspend_user', issuerOf(grant)),
-    undo: (grant) => operator.call('restore_user', issuerOf(grant)),
+    async undo(grant) {
+      // The issuer's suspension refuses a group's grant at once, and a job then ends it permanently.
+      const filter = { action: 'group.revoke', target: grant.group?.conversation };
+      if (grant.group)
+        await until('the grant has ended', async () => (await operator.list('list_audit', filter)).length);
+      await operator.call('restore_user', issuerOf(grant));
+    },
   },
   'Issuer deleted': {
     async cause(grant) {

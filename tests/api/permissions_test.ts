@@ -223,6 +223,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   sso_callback: { ...unscoped(everyone, 400), input: () => ({ state: 'unknown' }) },
   sso_login: { ...unscoped(everyone, 400), input: () => ({ code: random, code_verifier: random, ...aDevice() }) },
   link_identity: { ...admins(400), input: () => ({ user: bystander.handle, subject: random }) },
+  set_group_claim: { ...admins(400), input: () => ({ conversation, value: 'sales' }) },
   begin_identity_link: { ...unscoped(people, 400), input: () => ({ password, state: random, code_challenge: random }) },
   confirm_identity_link: {
     ...unscoped(people, 400),
@@ -242,6 +243,14 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   issue_reset: { ...admins(201), input: aUser },
   remove_totp: { ...unscoped([], 204), input: () => ({ user: member.handle }) },
   revoke_device: { ...admins(204), input: async () => ({ ...(await aUser()), device: 1 }) },
+  list_managed_groups: admins(200),
+  get_managed_group: { ...admins(200), input: () => ({ conversation }) },
+  add_managed_members: { ...admins(204), input: async () => ({ conversation, users: [(await aUser()).user] }) },
+  remove_managed_member: { ...admins(204), input: aMember },
+  set_group_owner: { ...admins(204), input: aMember },
+  set_default_group: { ...admins(204), input: () => ({ conversation }) }, // The next operation undoes this.
+  unset_default_group: { ...admins(204), input: () => ({ conversation }) },
+  unset_group_claim: { ...admins(204), input: () => ({ conversation }) },
   list_invitations: admins(200),
   create_invitation: admins(201),
   revoke_invitation: { ...admins(204), input: async () => ({ id: (await operator.call('create_invitation')).id }) },

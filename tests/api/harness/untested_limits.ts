@@ -23,6 +23,8 @@ export const untestedLimits = [
   // The shard's leader or its replicated state enforces these, whatever the route of the request.
   `page_bytes_max send_conversation_deliveries_per_s edit_window_ms hidden_ranges_max
   group_banned_max group_invited_max member_intervals_max payload_overhead_bytes_max`,
+  // Only the routes of administrators can reach these. managed_groups_test.ts tries them.
+  `automatic_groups_max invitation_groups_max`,
   // passwords_test.ts tries these on every route that takes a password.
   `login_failure_burst login_failure_refill_ms`,
   // Clients apply these to themselves.
