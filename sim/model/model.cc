@@ -1,3 +1,4 @@
+// Over 400 lines because sends, marks and the feed all change the same conversations.
 #include "sim/model/model.h"
 
 #include <algorithm>
