@@ -23,12 +23,14 @@ struct AdminParameter {
 enum class AdminView {
   Result,
   Users,
+  Groups,
   Invitations,
   Grants,
   Reports,
   AuditEntries,
   Backlog,
   Account,
+  Group,
   CreatedUser,
   ResetLink,
   Invitation,
@@ -55,8 +57,8 @@ struct AdminAction {
   bool reviews_grants = false;     // afterwards, the command lists what {user} or the reported user has issued
 
   [[nodiscard]] bool is_paged() const {
-    return view == AdminView::Users || view == AdminView::Invitations || view == AdminView::Grants ||
-           view == AdminView::Reports || view == AdminView::AuditEntries || view == AdminView::Backlog;
+    return view == AdminView::Users || view == AdminView::Groups || view == AdminView::Invitations ||
+           view == AdminView::Grants || view == AdminView::Reports || view == AdminView::AuditEntries || view == AdminView::Backlog;
   }
 };
 

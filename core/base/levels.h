@@ -29,6 +29,7 @@
 //  12  an account can belong to an application, which alone issues its short-lived logins
 //  12  an account can belong to an application; a message from someone who is not a stranger opens its recipient's gate
 //      a bot without a webhook has an event queue, and a delivery accepts a message request
+//      the server changes groups, only active people inherit them, and account changes queue work on groups
 #pragma once
 
 #include <cstdint>

@@ -19,7 +19,7 @@ bool follows_latest(const keys::Parsed& key, const Plan& plan) {
   if (table == Settings) return key.name != shard::name_index_setting && !plan.skips_deletions;
   if (table == Embedded) return true;  // otherwise a suspended user would get a new account
   return table == Audit || table == AccessLog || table == Invitations || table == Issued || table == Identities ||
-         table == Reports || table == ResolvedReports;
+         table == Reports || table == ResolvedReports || table == GroupRules;
 }
 
 void rewind_record(Editor& editor, const keys::Parsed& key, const Row& row) {

@@ -83,6 +83,7 @@ class ApiWorkload : public Part {
   void create_hook();
   void set_webhook(const Account& bot, bool is_on);
   void suspend();
+  void suspend_account(Account& account);
   void suspend_connected_user();
   void revoke();
   void set_role();
@@ -93,6 +94,10 @@ class ApiWorkload : public Part {
   // workload_polls.cc
   void chat_with_polling_bot();
   void poll_and_write(Account& bot, UserId writer, const std::string& cursor, int rounds);
+  // workload_groups.cc
+  void manage_group();
+  void toggle_default_group(const ConversationId& group);
+  void remove_owner(const ConversationId& group);
 
   // workload_messages.cc
   ConversationId any_conversation(UserId user);

@@ -47,6 +47,8 @@ struct LoggedSend {
   bool mentions_everyone = false;
   std::optional<std::uint32_t> everyone_role = std::nullopt;
   bool is_trusted = false;                               // its sender is not a stranger to its recipient
+  std::optional<Seq> heirs_checked = std::nullopt;       // this and the next: see log.Send.heirs_checked_seq
+  std::set<UserId> passed_over = {};
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;

@@ -53,6 +53,8 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
   if (content.ok() && entry.has_everyone_role() && shard.machine.level() < levels::organizations) {
     content = absl::UnimplementedError("the feature level is too low");  // refusal_words() explains it to the sender
   }
+  // No account has been checked yet (account_checks.h).
+  if (!entry.change().empty() && shard.machine.level() >= levels::organizations) entry.set_heirs_checked_seq(0);
   if (entry.change().empty() && content.ok()) entry.set_payload(send.payload());
   if (!content.ok()) {
     // Its number is taken all the same, so that those behind it go on; a retry hears the same.
