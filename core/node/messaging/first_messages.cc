@@ -270,6 +270,9 @@ void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs
     gated.is_charged = false;
     return ask_users(now, shard, key, users, out);
   }
+  log::Send& send = *gated.sends.front().command.mutable_send();
+  if (added_by(send).empty())
+    note_checked_accounts(std::exchange(gated.answers, {}), send, gated.sends.front().sent.content_fault);
   // Only now is it known which of them are embedded accounts, to whom even a colleague is a stranger.
   const auto embedded = std::ranges::count_if(
       gated.answers, [](const auto& one) { return account_kind_from(one.second.kind()) == AccountKind::Embedded; });
@@ -279,9 +282,6 @@ void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs
     query.set_target_kind(static_cast<std::uint32_t>(AccountKind::Embedded));
     return charge(now, shard, key, std::move(query), out);
   }
-  log::Send& send = *gated.sends.front().command.mutable_send();
-  if (added_by(send).empty())
-    note_checked_accounts(std::exchange(gated.answers, {}), send, gated.sends.front().sent.content_fault);
   for (const auto& [user, answer] : gated.answers) {
     if (answer.may_add()) continue;
     send.add_not_added(user.value());
