@@ -323,6 +323,9 @@ std::string describe(const client::ServerFrame& frame) {
     case client::ServerFrame::kTyping:
       return absl::StrCat(id, "typing ", short_id(frame.typing().conversation()), " user=", frame.typing().user(),
                           frame.typing().is_over() ? " over" : "");
+    case client::ServerFrame::kPartialText:
+      return absl::StrCat(id, "partial_text ", short_id(frame.partial_text().conversation()),
+                          " user=", frame.partial_text().user(), " bytes=", frame.partial_text().text().size());
     case client::ServerFrame::kPresences:
       return absl::StrCat(id, "presences users=", frame.presences().presences_size());
     case client::ServerFrame::kPrivacySet:

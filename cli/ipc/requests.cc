@@ -104,7 +104,7 @@ void Requests::hear(const client::Happening& happening) {
     say_presence(presence->presence);
   } else if (const auto* typing = std::get_if<client::TypingHeard>(&happening)) {
     const auto it = watched_.find(typing->user);
-    if (it == watched_.end()) return;
+    if (it == watched_.end() || typing->partial_text) return;
     device_.name_of(typing->user, [this, id = it->second, is_over = typing->is_over](const std::string& name) {
       reply_({{"id", id}, {"typing", json::object{{"user", name}, {"typing", !is_over}}}});
     });

@@ -44,6 +44,10 @@ enum class Access : std::uint8_t {
     Accepted, 200, "React to a message")                                                                               \
   X(delete_reaction, "DELETE", "/v1/conversations/{conversation}/messages/{seq}/reaction", MessagesWrite,              \
     MessageRequest, Accepted, 200, "Remove your reaction")                                                             \
+  X(stream_text, "PUT", "/v1/conversations/{conversation}/stream", MessagesWrite, StreamRequest, Empty, 204,           \
+    "Show that your bot is typing, or its answer so far, without storing it")                                          \
+  X(cancel_stream, "DELETE", "/v1/conversations/{conversation}/stream", MessagesWrite, ConversationRequest, Empty,     \
+    204, "Remove your bot's partial text without sending a message")                                                   \
   X(mark_read, "POST", "/v1/conversations/{conversation}/read", MessagesRead, MessageRequest, Empty, 204,              \
     "Mark a conversation as read up to a message")                                                                     \
   X(get_chat, "GET", "/v1/conversations/{conversation}/settings", MessagesRead, ConversationRequest, ChatSettings,     \

@@ -27,6 +27,13 @@ Task<> charge_address(Call& call) {
 }
 
 Task<> charge_token(Call& call) {
+  // Partial text has a bucket of its own, so that it cannot use up the request that sends the finished answer.
+  if (call.is_bot() && routes()[call.input.operation].operation == Operation::stream_text) {
+    const auto updates =
+        gateway::Rate::per_token_ms(call.limits().partial_token_burst, call.limits().partial_token_refill_ms);
+    return call.charge(LimitId::partial_token_burst, call.token.secret_hash(), updates,
+                       "updates of partial text with this token");
+  }
   const auto rate = gateway::Rate::per_token_ms(call.limits().api_token_burst, call.limits().api_token_refill_ms);
   return call.charge(LimitId::api_token_burst, call.token.secret_hash(), rate, "requests with this token");
 }

@@ -172,6 +172,16 @@
     "Burst of Typing and Watch requests per session (not per device, despite the name). Above it, Typing is dropped "  \
     "and Watch fails with RESOURCE_EXHAUSTED.")                                                                        \
   X(ephemeral_device_refill_ms, 1000, 1, "ms per request", "Refill interval of `ephemeral_device_burst`.")             \
+  X(partial_token_burst, 400, 1000000, "updates",                                                                      \
+    "Burst of updates of a streamed answer per bot token and node. They do not count against `api_token_burst`. "      \
+    "Excess requests get 429.")                                                                                        \
+  X(partial_token_refill_ms, 5, 1, "ms per update", "Refill interval of `partial_token_burst`.")                       \
+  X(partial_conversation_burst, 80, 1000000, "updates",                                                                \
+    "Burst of updates of streamed answers per conversation. An update counts once more for each KiB of new text. "     \
+    "Excess requests get 429.")                                                                                        \
+  X(partial_conversation_refill_ms, 25, 1, "ms per update",                                                            \
+    "Refill interval of `partial_conversation_burst`. In large groups, `send_conversation_deliveries_per_s` "          \
+    "lengthens it.")                                                                                                   \
   X(recount_linger_ms, 1000, 1000, "ms",                                                                               \
     "Delay before a session receives new unread counts, if there is no other update.")                                 \
   X(receipt_pause_ms, 1000, 1000, "ms", "Minimum interval between two receipt frames for one group.")                  \
@@ -339,6 +349,8 @@ constexpr std::uint64_t watch_ms = 60'000;               // that a Watch holds
 constexpr std::uint64_t watch_again_ms = 30'000;         // that a client says it again after
 constexpr std::uint64_t typing_ms = 6'000;               // that a Typing holds
 constexpr std::uint64_t typing_again_ms = 3'000;         // that a client says it again after
+constexpr std::uint64_t partial_text_ms = 10'000;        // after the last update
+constexpr std::uint64_t partial_text_repeat_ms = 3'000;  // between two whole texts
 constexpr std::uint64_t chain_checkpoint_events = 64;    // each such event carries the chain
 constexpr std::uint64_t secret_bytes = 32;
 constexpr std::uint64_t digest_bytes = 32;

@@ -142,6 +142,10 @@ struct TypingHeard {  // a user who is watched writes there, or does no more; fo
   ConversationId conversation;
   UserId user;
   bool is_over = false;
+  // Set if a bot is streaming an answer, which needs no watch and lasts bounds::partial_text_ms. The text is the whole
+  // answer so far, and may be empty. The bot's first message above `after` replaces it, and is always Received later.
+  std::optional<std::string> partial_text = std::nullopt;
+  Seq after = {};
 };
 struct PrivacyDone {  // answer to set_privacy
   std::uint64_t request = 0;

@@ -78,7 +78,7 @@ bool ClientImpl::on_frame(MonoTime now, const ServerFrame& frame, Outputs& out) 
   }
   if (frame.body_case() == ServerFrame::kPush || frame.body_case() == ServerFrame::kHead ||
       frame.body_case() == ServerFrame::kReceipt || frame.body_case() == ServerFrame::kGroupReceipts ||
-      frame.body_case() == ServerFrame::kTyping ||
+      frame.body_case() == ServerFrame::kTyping || frame.body_case() == ServerFrame::kPartialText ||
       (frame.body_case() == ServerFrame::kPresences && frame.request_id() == 0)) {
     return !is_connected() || on_unasked(now, frame, out);  // before Hello is answered: it comes again by sync
   }
@@ -98,6 +98,7 @@ bool ClientImpl::on_unasked(MonoTime now, const ServerFrame& frame, Outputs& out
   if (frame.body_case() == ServerFrame::kReceipt) return on_receipt(frame.receipt(), out);
   if (frame.body_case() == ServerFrame::kGroupReceipts) return on_group_receipts(frame.group_receipts(), out);
   if (frame.body_case() == ServerFrame::kTyping) return on_typing(frame.typing(), out);
+  if (frame.body_case() == ServerFrame::kPartialText) return on_partial_text(now, frame.partial_text(), out);
   if (frame.body_case() == ServerFrame::kPresences) {
     for (const Presence& presence : frame.presences().presences()) out.happenings.emplace_back(PresenceHeard{presence});
     return true;

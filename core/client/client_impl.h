@@ -25,6 +25,7 @@
 #include "core/client/journal.h"
 #include "core/client/link.h"
 #include "core/client/outbox.h"
+#include "core/client/partial_texts.h"
 #include "core/client/receipts.h"
 #include "core/client/requests.h"
 #include "core/client/server_clock.h"
@@ -179,6 +180,7 @@ class ClientImpl final : public Client {
   void note_own_events(const ConversationId& conversation, const HistoryPage& page);  // read by some already, maybe
   void count(const ConversationId& conversation, const Event& event, bool is_repeated, Outputs& out);
   [[nodiscard]] static bool on_typing(const Typing& typing, Outputs& out);
+  [[nodiscard]] bool on_partial_text(MonoTime now, const PartialText& update, Outputs& out);
   void on_send_error(MonoTime now, const Request& request, const Error& error, Outputs& out);
   void on_go_away(MonoTime now, const GoAway& go_away, Outputs& out);
   void follow(const std::vector<Known>& known, Outputs& out);
@@ -215,6 +217,7 @@ class ClientImpl final : public Client {
   Hidden hidden_{journal_};
   Gates gates_{journal_};
   Watching watching_;
+  PartialTextJoiner partial_texts_;
 
   HistoryEpoch epoch_;                    // the session's
   std::vector<ClientFrame> frames_;       // said, not yet in an Outputs

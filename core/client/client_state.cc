@@ -65,6 +65,18 @@ bool ClientImpl::on_typing(const Typing& typing, Outputs& out) {
   return true;
 }
 
+bool ClientImpl::on_partial_text(MonoTime now, const PartialText& update, Outputs& out) {
+  const std::optional<ConversationId> conversation = ConversationId::parse(update.conversation());
+  if (!conversation || !is_valid(UserId(update.user()))) return false;
+  std::string text = partial_texts_.join(now, update);
+  const Seq after(update.after_seq());
+  // An event has overtaken this update, and may be the finished answer.
+  if (!update.is_over() && after < inbox_.taken(*conversation)) return true;
+  out.happenings.emplace_back(
+      TypingHeard{*conversation, UserId(update.user()), update.is_over(), std::move(text), after});
+  return true;
+}
+
 std::uint64_t ClientImpl::ask_receipts(Now now, const ConversationId& conversation, Seq seq, Outputs& out) {
   ClientFrame asked;
   asked.mutable_ask_receipts()->set_conversation(conversation.str());

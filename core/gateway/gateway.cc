@@ -586,6 +586,20 @@ void Gateway::ephemeral(Now now, const std::vector<SessionId>& sessions, const c
   }
 }
 
+void Gateway::partial_text(Now now, std::span<const UserId> to, const client::ServerFrame& frame, Outputs& out) {
+  CHASQUI_ASSERT(frame.has_partial_text(), "no other frame may be dropped like this");
+  const std::string bytes = encode(frame);
+  for (const UserId user : to) {
+    const std::vector<SessionId>* of_user = by_user_.find(user);
+    if (of_user == nullptr) continue;
+    for (const SessionId id : *of_user) {
+      Session& session = *find(id);
+      const bool has_room = session.bytes_out + bytes.size() <= limits_.push_budget_bytes_max / 4;
+      if (session.state == Session::State::Live && !session.behind && has_room) send(now, session, bytes, out);
+    }
+  }
+}
+
 void Gateway::wants_to_watch(SessionId id, const std::vector<UserId>& users) {
   Session* session = find(id);
   if (session == nullptr) return;

@@ -50,6 +50,7 @@
 #include "core/node/messaging/feed_exchange.h"
 #include "core/node/messaging/files.h"
 #include "core/node/messaging/gates.h"
+#include "core/node/messaging/partial_texts.h"
 #include "core/node/messaging/receipts.h"
 #include "core/node/messaging/sends.h"
 #include "core/node/peer_outbox.h"
@@ -265,6 +266,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Sessions sessions_;
   Receipts receipts_;
   Ephemeral ephemeral_;
+  PartialTexts partial_texts_{config_, shards_, gateway_, peers_, *this};
   Gates gates_;
   Sends sends_;
   FeedExchange feed_;

@@ -13,6 +13,7 @@ void Node::Impl::check_counts() const {
   gateway_.check_counts();
   feature_level_.check_invariants();
   gates_.check_invariants();
+  partial_texts_.check_invariants();
 }
 
 void Node::Impl::check_led(const Shard& shard) const {

@@ -62,6 +62,7 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
   if (api != nullptr && !shard::accepts_from(shard::CommandSource::Api, api->command())) {
     if (api->has_get()) return requests::get_rows(*this, now, shard, asker, api->get(), out);
     if (api->has_scan()) return requests::scan_rows(*this, now, shard, asker, api->scan(), out);
+    if (api->has_partial_text()) return partial_texts_.serve(now, shard, asker, *api, out);
     if (const RequestPtr request = request_of(*api, asker, deadline)) return serve(now, shard, request, out);
     return refuse(now, asker, client::UNIMPLEMENTED, "this node does not support this request type", out);
   }

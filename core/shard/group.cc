@@ -49,6 +49,10 @@ state::Member* find_member(state::Group& group, UserId user) {
   return is_at(group, place, user) ? group.mutable_members(place) : nullptr;
 }
 
+bool may_send(const state::Group& group, const state::Member& member, LogTime time) {
+  return member.muted_until_ms() <= time.ms && member.role() >= group.permissions().send();
+}
+
 bool is_banned(const state::Group& group, UserId user) {
   return std::binary_search(group.banned().begin(), group.banned().end(), user.value());
 }

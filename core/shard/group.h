@@ -31,6 +31,8 @@ struct SeqRange {  // both inclusive
 // nullptr: is no member (now).
 [[nodiscard]] const state::Member* find_member(const state::Group& group, UserId user);
 [[nodiscard]] state::Member* find_member(state::Group& group, UserId user);
+// False while the member is muted, or if their role lacks the permission to send.
+[[nodiscard]] bool may_send(const state::Group& group, const state::Member& member, LogTime time);
 [[nodiscard]] bool is_banned(const state::Group& group, UserId user);
 
 // What somebody with these intervals sees of a log that goes to `head`: ascending, apart from each other.

@@ -56,8 +56,7 @@ std::optional<std::uint32_t> refuse_message(const Changer& by, const state::Head
   if (command.key().by_moderator() && by.group != nullptr)
     return refuse_about(by.view, by.conversation, header, command, target);
   if (by.member == nullptr) return client::PERMISSION_DENIED;
-  const bool is_muted = by.member->muted_until_ms() > by.view.time().ms;
-  if (is_muted || by.member->role() < by.group->permissions().send()) {
+  if (!may_send(*by.group, *by.member, by.view.time())) {
     CHASQUI_MARK("member_may_not_send");
     return client::PERMISSION_DENIED;
   }

@@ -78,6 +78,7 @@ constexpr auto fixed_limits = std::to_array<FixedLimit>({
     {"Users whose presence one session watches", bounds::watched_max, "users"},
     {"Lifetime of a Watch request", bounds::watch_ms, "ms"},
     {"Lifetime of a typing indicator", bounds::typing_ms, "ms"},
+    {"Lifetime of a streamed answer's partial text after its last update", bounds::partial_text_ms, "ms"},
     {"Conversations per Marks request", bounds::marks_asked_max, "conversations"},
     {"In-flight sends per device and conversation", bounds::client_unanswered_max, "sends"},
     {"Deduplication window per device and conversation", bounds::outbox_window, "sends"},

@@ -116,6 +116,7 @@ const sizes: Record<string, Routes<[number]>> = {
     HTTP: ({ user, conversation }, n) => user.send(conversation, letters(n)),
     'HTTP edit': (a, n) => a.user.call('edit_message', { ...at(a), text: letters(n) }),
     bot: ({ bot, conversation }, n) => bot.send(conversation, letters(n)),
+    stream: ({ bot, conversation }, n) => bot.call('stream_text', { conversation, text: letters(n) }),
     WebSocket: ({ user, conversation }, n) => sendFrame(user, conversation, textOf(letters(n))),
   },
   handle_bytes_min: handles,
@@ -248,6 +249,7 @@ const sends: Routes<[]> = {
   HTTP: ({ user, conversation }) => user.send(conversation, 'x'),
 };
 const botSend = ({ bot, conversation }: Actor) => bot.send(conversation, 'x');
+const stream = ({ bot, conversation }: Actor) => bot.call('stream_text', { conversation, text: 'x' });
 
 // Each actor has an IP address of its own.
 const addressOf = ({ user }: Actor) => `192.0.2.${(Number(user.handle.split('_')[1]) % 250) + 1}`;
@@ -283,6 +285,12 @@ const rates: { limit: string; burst?: number; routes: Routes<[]>; exempt?: Route
     },
   },
   { limit: 'send_conversation_burst', routes: { ...sends, bot: botSend, 'incoming webhook': postHook } },
+  { limit: 'partial_token_burst', routes: { stream }, exempt: { bot: botSend } },
+  {
+    limit: 'partial_conversation_burst',
+    routes: { stream, cancel: ({ bot, conversation }) => bot.call('cancel_stream', { conversation }) },
+    exempt: { bot: botSend },
+  },
   { limit: 'forward_device_burst', routes: { WebSocket: (a) => direct(a, { forwards: 1 }) } },
   {
     limit: 'setting_device_burst',
@@ -327,7 +335,7 @@ const rates: { limit: string; burst?: number; routes: Routes<[]>; exempt?: Route
   },
   { limit: 'upload_conversation_burst_mib', routes: { HTTP: (a) => upload(a.user, a), bot: (a) => upload(a.bot, a) } },
   { limit: 'api_token_burst', routes: { HTTP: ({ user }) => user.call('get_me') }, exempt: { direct } },
-  { limit: 'api_token_burst', routes: { bot: botSend }, exempt: { file: (a) => upload(a.bot, a) } },
+  { limit: 'api_token_burst', routes: { bot: botSend }, exempt: { file: (a) => upload(a.bot, a), stream } },
   { limit: 'api_token_burst', routes: { hook: postHook }, exempt: { socket: () => operator.call('get_retention') } },
   {
     limit: 'registration_address_burst',

@@ -134,6 +134,8 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   delete_message: { ...writing(['member', 'owner'], 200), input: aMessage },
   set_reaction: { ...writing(groupMembers, 200), input: aText },
   delete_reaction: { ...writing(groupMembers, 200), input: aMessage },
+  stream_text: { ...writing(['botWithScope'], 204), input: () => ({ conversation, text: 'hi' }) },
+  cancel_stream: { ...writing(['botWithScope'], 204), input: () => ({ conversation }) },
   mark_read: { ...reading(groupMembers, 204), input: aMessage },
   post_hook: { ...unscoped(['hook'], 200), input: ({ token = 'none' }) => ({ token, text: 'hi' }) },
 

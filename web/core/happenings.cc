@@ -80,6 +80,15 @@ struct Tell {
   void operator()(const client::HiddenSaid& h) { out.set_hidden_said(h.conversation.str()); }
   void operator()(const client::PresenceHeard& h) { *out.mutable_presence() = h.presence; }
   void operator()(const client::TypingHeard& h) {
+    if (h.partial_text) {
+      client::PartialText& partial = *out.mutable_partial_text();
+      partial.set_conversation(h.conversation.str());
+      partial.set_user(h.user.value());
+      partial.set_after_seq(h.after.value());
+      partial.set_text(*h.partial_text);
+      partial.set_is_over(h.is_over);
+      return;
+    }
     client::Typing& to = *out.mutable_typing();
     to.set_conversation(h.conversation.str());
     to.set_user(h.user.value());
