@@ -101,6 +101,9 @@ class ApiWorkload : public Part {
   void rename();
   void report();
 
+  // workload_streams.cc
+  void stream(const ApiExchange& message);  // by the sender of `message`, to its conversation
+
   HttpClients& clients_;
   Dice dice_{plan_.seed, Concern::ApiActions, 0};
   std::deque<Account> accounts_;  // callbacks refer to them

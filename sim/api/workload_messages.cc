@@ -32,6 +32,8 @@ void ApiWorkload::send() {
   const UserId user = any_user();
   ApiExchange exchange = as_user(user);
   exchange.conversation = any_conversation(user);
+  const AccountsModel::Account* sender = model().accounts().find(user);
+  if (sender != nullptr && sender->security.is_bot()) stream(exchange);
   if (dice_.chance(850'000)) set_new_key(exchange);
   const bool by_handle = exchange.conversation.has_direct_member(user) && dice_.chance(500'000);
   const std::string to =

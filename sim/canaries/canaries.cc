@@ -478,6 +478,8 @@ constexpr Canary all_canaries[] = {
     {303, "link_never_expires", "a device link logs in a device after its time", {56}, ""},
     {304, "link_session_is_live", "the session of a device link is served like that of a device", {56}, ""},
     {305, "restore_forgets_issuers", "a restore revives the admin tokens that have ended with their issuer", {56}, ""},
+    {380, "partial_text_repeated", "a part of a streamed answer repeats the text that it extends", {63}, ""},
+    {381, "outsider_streams", "a bot streams into a group that it is not a member of", {63}, "", true},
 };
 }  // namespace
 

@@ -15,6 +15,7 @@
 #include "sim/invariants/i50_retention.h"
 #include "sim/invariants/i51_pushes.h"
 #include "sim/invariants/i52_chat_settings.h"
+#include "sim/invariants/i63_partial_texts.h"
 
 namespace chasqui::sim::api_invariants_test {
 namespace {
@@ -111,6 +112,33 @@ TEST_F(ApiCheckers, an_acknowledged_send_is_stored_exactly_once) {
   EXPECT_EQ(commit(message("key")), "");
   EXPECT_EQ(succeed(), "");
   EXPECT_THAT(commit(message("key from another node")), HasSubstr("second event"));
+}
+
+TEST_F(ApiCheckers, partial_text_is_what_the_bot_has_streamed_and_reaches_only_members_without_a_block) {
+  begin<StreamedAnswers>();
+  exchange_.token = {bot, DeviceId(1), "secret"};
+  for (const char* text : {"One", "One moment"}) {
+    exchange_.prepare<api::StreamRequest>(Operation::stream_text).set_text(text);
+    request();
+  }
+  client::ServerFrame frame;
+  client::PartialText& partial = *frame.mutable_partial_text();
+  partial.set_conversation(chat.str());
+  partial.set_user(bot.value());
+  partial.set_after_seq(1);
+  partial.set_extends(first_8(view(blake2b_256("One"))));
+  partial.set_digest(first_8(view(blake2b_256("One moment"))));
+  const auto show_to = [&](UserId reader) { return see(FrameLeft{0, SessionId(1), reader, DeviceId(1), &frame}); };
+  partial.set_text("moment");
+  EXPECT_THAT(show_to(ana), HasSubstr("not what its writer has streamed"));
+  partial.set_text(" moment");
+  EXPECT_EQ(show_to(ana), "");
+  EXPECT_THAT(show_to(UserId(3)), HasSubstr("not a member"));
+  LoggedSend withheld = message("key");
+  withheld.sender = bot;
+  withheld.recipient = LoggedStance{state::BLOCKED, 1};
+  commit(withheld);
+  EXPECT_THAT(show_to(ana), HasSubstr("passed a block"));
 }
 
 TEST_F(ApiCheckers, a_key_belongs_to_one_user_and_conversation) {

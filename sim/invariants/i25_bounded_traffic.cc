@@ -87,6 +87,8 @@ void BoundedTraffic::see(Time at, const Fact& fact) {
       std::holds_alternative<ReadByPerson>(fact) || std::holds_alternative<AcceptedHeard>(fact) ||
       std::holds_alternative<RefusalHeard>(fact)) {
     ++happened_;
+  } else if (const auto* sent = std::get_if<FrameLeft>(&fact)) {
+    if (sent->frame->has_partial_text()) ++happened_;  // I63 checks that a request has caused it.
   } else if (const auto* tried = std::get_if<ConnectTried>(&fact)) {
     connects(at, *tried);
   } else if (const auto* traffic = std::get_if<TrafficCounted>(&fact)) {

@@ -10,6 +10,7 @@ std::string scope_by_path(const api::Route& route) {
   if (route.path.starts_with("/v1/admin/")) return "admin";
   if (route.path.starts_with("/v1/hooks/")) return "hook";
   if (route.path.starts_with("/v1/groups")) return "groups";
+  if (route.path.ends_with("/stream")) return "messages:write";
   if (route.path.find("/messages") != std::string_view::npos)
     return route.method == "GET" ? "messages:read" : "messages:write";
   return route.path == "/v1/me" ? "profiles" : "not for bots";
