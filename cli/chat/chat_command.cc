@@ -23,6 +23,7 @@
 #include "absl/strings/strip.h"
 #include "cli/chat/chat_days.h"
 #include "cli/chat/chat_files.h"
+#include "cli/chat/chat_streams.h"
 #include "cli/chat/chat_words.h"
 #include "cli/chat/chat_writers.h"
 #include "cli/commands/commands.h"
@@ -62,7 +63,8 @@ class Chat {
         files_(session.io(), options,
                {[this](const std::string& words) { screen_.show_status(words); }, [this] { end_if_all_sent(); }}),
         tail_timer_(session.io()),
-        leave_timer_(session.io()) {}
+        leave_timer_(session.io()),
+        streams_(session.io(), screen) {}
 
   absl::Status run() {
     device_.subscribe([this](const client::Happening& happening) { hear(happening); });
@@ -394,6 +396,12 @@ class Chat {
 
   void on_typing(const client::TypingHeard& typing) {
     if (typing.conversation != conversation_ || typing.user == device_.me().user) return;
+    if (typing.partial_text && is_terminal_) {
+      if (!began_ || !streams_.update(typing)) return;
+      device_.name_of(typing.user,
+                      [this, user = typing.user](const std::string& name) { streams_.set_name(user, name); });
+      return;
+    }
     if (!writers_.begins(typing.user, typing.is_over, net::now().mono)) return;
     device_.name_of(typing.user,
                     [this](const std::string& name) { screen_.show_status(absl::StrCat("@", name, " is writing")); });
@@ -470,6 +478,7 @@ class Chat {
     } else if (event.about().kind() == client::About::NOTHING || event.about().kind() == client::About::REPLY) {
       (sender == device_.me().user ? last_.own : last_.other) = event.seq();
       if (sender == peer_) last_.other = event.seq();
+      streams_.on_message(sender, seq);
     }
     if (event.by_moderator() && sender == device_.me().user) {
       name_day(event.time_ms());
@@ -693,6 +702,7 @@ class Chat {
   bool presence_told_ = false;
   bool is_online_ = false;  // the peer, as told last
   ChatWriters writers_;
+  ChatStreams streams_;
   ChatDays days_{net::now().wall.ms};
   std::uint64_t last_key_ = 0;
   std::deque<OwnMessage> own_;

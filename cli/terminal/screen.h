@@ -7,6 +7,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "cli/args/options.h"
 #include "cli/format/group_text.h"
@@ -46,6 +47,10 @@ class Screen {
     std::function<void()> key;                           // something was typed; of a terminal alone
     std::function<void(const std::string&)> error = {};  // the input cannot be read; `end` follows
   };
+  struct Partial {
+    std::string from;
+    std::string text;  // the answer so far; may be empty
+  };
 
   virtual ~Screen() = default;
   virtual void listen(Input input) = 0;
@@ -57,6 +62,8 @@ class Screen {
   // What follows is of that day (chat_days.h).
   virtual void show_day(const std::string& day) = 0;
   virtual void show_status(const std::string& status) = 0;
+  // Replaces the unfinished answers that are shown below the messages. Only a terminal can do that.
+  virtual void show_partials(const std::vector<Partial>& /*partials*/) {}
   // False: what was shown may not have arrived (a broken pipe).
   [[nodiscard]] virtual bool flush() = 0;
 };

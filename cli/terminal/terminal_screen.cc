@@ -8,9 +8,11 @@
 #include <deque>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "cli/format/event_text.h"
+#include "cli/format/last_rows.h"
 #include "cli/format/printable.h"
 #include "cli/terminal/line_editor.h"
 #include "cli/terminal/screen.h"
@@ -62,7 +64,7 @@ class TerminalScreen final : public Screen {
     for (const Placed& placed : placed_) {
       if (placed.key != message.key) continue;
       const std::uint64_t rows_up = rows_printed_ - placed.row;
-      if (rows_up + 1 >= size_.rows) return;  // scrolled away
+      if (rows_up + partial_rows_.size() + 1 >= size_.rows) return;  // scrolled away
       hide();
       std::printf("\x1b[%lluA\r%s\x1b[%lluB\r", static_cast<unsigned long long>(rows_up),
                   own_line(message, me, true).c_str(),
@@ -77,6 +79,22 @@ class TerminalScreen final : public Screen {
   void show_status(const std::string& status) override {
     const std::string line = absl::StrCat("-- ", printable(status));
     print(style_.dim(line), line);
+  }
+
+  // They fill at most half of the window, because rows that have scrolled away cannot be erased.
+  void show_partials(const std::vector<Partial>& partials) override {
+    look_at_size();
+    hide();
+    partial_rows_.clear();
+    const std::size_t width = std::max<std::size_t>(size_.columns, 8) - 5;
+    for (const Partial& partial : partials) {
+      const std::size_t share = size_.rows / 2 / partials.size();
+      if (share == 0) break;
+      for (const std::string& row : last_rows(absl::StrCat("-- @", partial.from, " is writing"), width, 1))
+        partial_rows_.push_back(style_.dim(row));
+      for (const std::string& row : last_rows(partial.text, width, share - 1)) partial_rows_.push_back("    " + row);
+    }
+    show();
   }
 
   bool flush() override { return std::fflush(stdout) == 0 && std::ferror(stdout) == 0; }
@@ -125,8 +143,10 @@ class TerminalScreen final : public Screen {
 
   void hide() {
     if (editor_) editor_->hide();
+    if (!partial_rows_.empty()) std::printf("\x1b[%zuA\r\x1b[J", partial_rows_.size());
   }
   void show() {
+    for (const std::string& row : partial_rows_) std::printf("%s\n", row.c_str());
     if (editor_) editor_->show();
     std::fflush(stdout);
   }
@@ -138,6 +158,7 @@ class TerminalScreen final : public Screen {
   Input input_;
   std::uint64_t rows_printed_ = 0;
   std::deque<Placed> placed_;
+  std::vector<std::string> partial_rows_;  // between the printed rows and the line being typed
   std::unique_ptr<LineEditor> editor_;
 };
 
