@@ -1,10 +1,11 @@
 // The messages of an open conversation that are shown: a stretch without gaps that moves with the reader, so that a
 // conversation of 100,000 messages is as quick as one of 100.
-import type { Account, Conversation, Message } from '@chasqui/client';
+import type { Account, AccountEvents, Conversation, Message, Person } from '@chasqui/client';
 import { batch, signal } from '@preact/signals';
 
 import { ReadPosition } from './read_position.js';
 import { listVersion, unsent } from './session.js';
+import { streamed } from './streamed.js';
 
 const pageMessages = 40;
 const shownMax = 160;
@@ -34,6 +35,7 @@ export class Timeline {
   readonly conversation: Conversation;
   readonly read: ReadPosition;
   readonly messages = signal<Message[]>([]);
+  readonly streams = signal(new Map<Person, string>()); // the answers that bots are writing
   readonly isLoading = signal(true);
   readonly hasNewer = signal(false); // the last messages are not among those shown
   readonly target = signal<Target>({ kind: 'end' });
@@ -58,6 +60,14 @@ export class Timeline {
     this.#stops = [
       account.on('message', add),
       account.on('sent', add),
+      account.on('stream', ({ conversation: where, person, text, isOver, message }) => {
+        if (where !== conversation) return;
+        const streams = new Map(this.streams.peek());
+        if (message && streams.get(person)) streamed.add(message);
+        if (isOver) streams.delete(person);
+        else streams.set(person, text);
+        this.streams.value = streams;
+      }),
       account.on('group', ({ change }) => {
         if (change) add(change);
       }),
@@ -237,19 +247,22 @@ export function hearWriters(account: Account, conversation: Conversation, told: 
     clearTimeout(writers.get(handle));
     if (writers.delete(handle)) told([...writers.keys()]);
   };
+  const onTyping = ({ conversation: where, person: { handle }, isOver }: AccountEvents['typing']): void => {
+    if (where !== conversation) return;
+    if (isOver) return end(handle);
+    const isNew = !writers.has(handle);
+    clearTimeout(writers.get(handle));
+    writers.set(
+      handle,
+      setTimeout(() => {
+        end(handle);
+      }, writingMs),
+    );
+    if (isNew) told([...writers.keys()]);
+  };
   const stops = [
-    account.on('typing', ({ conversation: where, person: { handle }, isOver }) => {
-      if (where !== conversation) return;
-      if (isOver) return end(handle);
-      clearTimeout(writers.get(handle));
-      writers.set(
-        handle,
-        setTimeout(() => {
-          end(handle);
-        }, writingMs),
-      );
-      told([...writers.keys()]);
-    }),
+    account.on('typing', onTyping),
+    account.on('stream', onTyping),
     account.on('message', (message) => {
       if (message.conversation === conversation) end(message.from.handle);
     }),

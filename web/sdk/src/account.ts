@@ -50,6 +50,7 @@ import { Rewinder } from './rewinder.js';
 import { accountMethods, accountStatics, deviceLinkSecondsMax } from './signatures.js';
 import { logInBySso, startSso, type SsoAttempt, type SsoLoginOptions, type StartSsoOptions } from './sso.js';
 import { loadStarred } from './starred.js';
+import { Streams } from './streams.js';
 
 declare module './parents.js' {
   interface Parents {
@@ -85,7 +86,12 @@ export class Account extends Emitter<AccountEvents> {
     has: (name, options) => this.hasListener(name, options),
     emit: (name, message) => this.#emitFor(name, message),
     repliesStored: () => this.#outbox.stored(),
+    afterMessage: (message) => this.#streams.onMessage(message),
   });
+  readonly #streams: Streams = new Streams(
+    (user) => this.#named(user),
+    (event) => void this.emit('stream', event),
+  );
   readonly #chats: ChatTracker = new ChatTracker(this, (conversation) => void this.emit('chatSettings', conversation));
   readonly restores = new RestoreLog(); // internal
   readonly #rewinder: Rewinder = new Rewinder(this, {
@@ -563,6 +569,9 @@ export class Account extends Emitter<AccountEvents> {
         );
         return;
       }
+      case 'stream':
+        if (!this.lifetime.isOver) this.#streams.update(this.#conversation(news.conversation), news);
+        return;
       case 'gate': {
         const conversation = this.#conversation(news.conversation);
         this.#chats.update(conversation, { gate: news.gate, isInvitation: news.isInvitation });
@@ -659,6 +668,7 @@ export class Account extends Emitter<AccountEvents> {
   #stop(why: ChasquiError): void {
     this.#connection = { isOnline: false, isSynced: false, trouble: why.message };
     this.#inbox.stop();
+    this.#streams.stop();
     this.lifetime.end(why);
   }
 

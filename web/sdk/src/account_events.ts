@@ -5,6 +5,7 @@ import type { Group } from './group.js';
 import type { Message } from './message.js';
 import type { Ended } from './news.js';
 import type { Person } from './person.js';
+import type { StreamEvent } from './streams.js';
 
 export interface AccountEvents {
   message: Message; // somebody has written; told again in the next life if the program ends before its listeners have
@@ -18,6 +19,7 @@ export interface AccountEvents {
   chatSettings: Conversation;
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
   typing: { conversation: Conversation; person: Person; isOver: boolean };
+  stream: StreamEvent; // A bot is typing, its answer has grown, or its stream is over.
   connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
   // In a browser, a stored message was deleted, hidden or expired. `fileIds` are the IDs of its attachments.
   erased: { conversation: Conversation; number: number; fileIds: string[] };
@@ -38,6 +40,7 @@ export const accountEvents = [
   'chatSettings',
   'presence',
   'typing',
+  'stream',
   'connection',
   'erased',
   'restored',

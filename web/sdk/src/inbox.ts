@@ -23,6 +23,7 @@ export interface Listeners {
   has(name: InboxEvent, options?: { countsOnce: boolean }): boolean;
   emit(name: InboxEvent, message: Message): Promise<void>;
   repliesStored(): Promise<void>;
+  afterMessage(message: Message): void; // for each message of another user, even if it has no listener
 }
 
 interface Queue {
@@ -108,6 +109,7 @@ export class Inbox {
       if (!isWanted) queue.parked.push(event);
       else if (isRemark(event)) await this.#deliverUpdate(queue, event);
       else void this.#deliver(queue, event, message); // A slow listener does not delay later messages.
+      if (message && this.#nameOf(event) === 'message') this.#listeners.afterMessage(message);
     }
     queue.isRunning = false;
   }

@@ -31,4 +31,5 @@ export type {
   SsoAttempt,
   SsoLoginOptions,
 } from './sso.js';
+export type { StreamEvent } from './streams.js';
 export { stripMetadata } from './strip_files.js';

@@ -86,6 +86,7 @@ export type News =
   | { kind: 'unread'; conversation: string; unread: number; mentions: number }
   | { kind: 'presence'; user: bigint; isOnline: boolean; lastSeenMs: number }
   | { kind: 'typing'; conversation: string; user: bigint; isOver: boolean }
+  | { kind: 'stream'; conversation: string; user: bigint; text: string; afterSeq: number; isOver: boolean }
   | { kind: 'gate'; conversation: string; gate: Gate; isInvitation: boolean }
   | { kind: 'hidden'; conversation: string }
   | {

@@ -42,6 +42,10 @@ export function newsOf({ body, status }: Happening): News | undefined {
       const { conversation, user, isOver } = body.value;
       return { kind: 'typing', conversation: toHex(conversation), user, isOver };
     }
+    case 'partialText': {
+      const { conversation, user, text, afterSeq, isOver } = body.value;
+      return { kind: 'stream', conversation: toHex(conversation), user, text, afterSeq: Number(afterSeq), isOver };
+    }
     case 'gateMoved': {
       const { conversation, gate, isInvitation } = body.value;
       return { kind: 'gate', conversation: toHex(conversation), gate, isInvitation };

@@ -1,6 +1,6 @@
 // The messages of a conversation, in a frame that keeps what is read in its place: when others come above or below, when
 // a picture arrives, when the window changes.
-import type { Message } from '@chasqui/client';
+import type { Message, Person } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
@@ -12,10 +12,12 @@ import { chatDialog, currentMatch } from '../reading/state.js';
 import { SwipeToReply } from '../reading/swipe.js';
 import { readingTexts } from '../reading/texts.js';
 import { connection, listVersion } from '../session.js';
+import { streamed } from '../streamed.js';
 import { dayName, isSameDay } from '../times.js';
 import type { Timeline } from '../timeline.js';
 import { Bubble } from './bubble.js';
 import { IconButton } from './icon.js';
+import { StreamedAnswers } from './streamed_answers.js';
 
 const nearPx = 900; // so far before an end is reached, more is loaded
 const endPx = 60;
@@ -32,7 +34,7 @@ function keyOf(message: Message): string {
   return key;
 }
 
-function belongTogether(a: Message | undefined, b: Message): boolean {
+function belongTogether(a: Message | undefined, b: { from: Person; time: Date }): boolean {
   if (!a || a.content.kind === 'change' || a.content.kind === 'timer' || a.from !== b.from) return false;
   return b.time.getTime() - a.time.getTime() < togetherMs && isSameDay(a.time, b.time);
 }
@@ -80,7 +82,9 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
     if (timeline.isAtEnd) {
       box.scrollTop = box.scrollHeight;
       // Following new messages stops before an unseen one would leave the screen.
-      const abovePx = box.getBoundingClientRect().top - (rowOf(unseen)?.getBoundingClientRect().top ?? Infinity);
+      const wasFollowed = unseen && unseen === rendered.current.at(-1) && streamed.has(unseen);
+      const row = wasFollowed ? undefined : rowOf(unseen);
+      const abovePx = box.getBoundingClientRect().top - (row?.getBoundingClientRect().top ?? Infinity);
       if (abovePx > 0) {
         box.scrollTop -= abovePx;
         timeline.isAtEnd = false;
@@ -206,6 +210,10 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
               </li>
             );
           })}
+          <StreamedAnswers
+            timeline={timeline}
+            continues={(last, from) => belongTogether(last, { from, time: new Date() })}
+          />
         </ol>
         {!timeline.isLoading.value && messages.length === 0 && (
           <EmptyChat conversation={conversation} canSend={canSend} />

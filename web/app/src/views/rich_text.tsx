@@ -9,6 +9,7 @@ import { texts } from '../i18n.js';
 import { findSpans, type Span } from '../links.js';
 import { attempt, showPerson } from '../place.js';
 import { highlightedWords } from '../search.js';
+import { streamed } from '../streamed.js';
 import { watch } from '../watch.js';
 import { highlight } from './highlight.js';
 
@@ -89,11 +90,12 @@ function link(span: Span, label: ComponentChild[]): JSX.Element {
   );
 }
 
-export function RichText({ text, message }: { text: string; message: Message }): JSX.Element {
+// The partial text of a streamed answer has no message, and is never truncated.
+export function RichText({ text, message }: { text: string; message?: Message }): JSX.Element {
   const words = highlightedWords.value;
-  const [isExpanded, setExpanded] = useState(text.length <= shownAtOnce * 1.2);
-  watch(message); // An own message gets its mentions when it is accepted.
-  const hasMentions = message.mentions.length > 0;
+  const [isExpanded, setExpanded] = useState(!message || streamed.has(message) || text.length <= shownAtOnce * 1.2);
+  if (message) watch(message); // An own message gets its mentions when it is accepted.
+  const hasMentions = message !== undefined && message.mentions.length > 0;
   const { content, isParagraph, isTruncated } = useMemo(() => {
     const isWhole = isExpanded || (words !== '' && (matchRanges(text, words)[0]?.end ?? 0) > shownAtOnce);
     const renderer = new Renderer(isWhole ? Infinity : shownAtOnce, words, hasMentions);

@@ -1,0 +1,56 @@
+// The order of `stream` events when updates and messages overtake each other. tests/api/streams_test.ts uses servers.
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+
+import type { Conversation } from '../src/conversation.js';
+import type { Message } from '../src/message.js';
+import { Streams } from '../src/streams.js';
+
+const conversation = { id: 'chat' } as Conversation;
+const person = { id: '7', handle: 'support', name: '' };
+
+function follow(t: TestContext) {
+  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const seen: string[] = [];
+  const streams = new Streams(
+    () => Promise.resolve(person),
+    ({ text, isOver, message }) => seen.push(isOver ? `over ${String(message?.number ?? 'unsent')}` : text),
+  );
+  const update = async (text: string, afterSeq: number, isOver = false): Promise<void> => {
+    streams.update(conversation, { kind: 'stream', conversation: 'chat', user: 7n, text, afterSeq, isOver });
+    await Promise.resolve();
+  };
+  const receive = async (number: number): Promise<void> => {
+    streams.onMessage({ conversation, from: person, number } as Message);
+    await Promise.resolve();
+  };
+  return { seen, update, receive };
+}
+
+test('an_abandoned_stream_ends_ten_seconds_after_its_last_update', async (t) => {
+  const { seen, update } = follow(t);
+  await update('One', 1);
+  t.mock.timers.tick(9_000);
+  await update('One', 1);
+  t.mock.timers.tick(9_999);
+  assert.deepEqual(seen, ['One', 'One']);
+  t.mock.timers.tick(1);
+  assert.deepEqual(seen, ['One', 'One', 'over unsent']);
+});
+
+test('the_next_answer_waits_for_the_message_that_finishes_the_first', async (t) => {
+  const { seen, update, receive } = follow(t);
+  await update('First', 1);
+  await receive(1);
+  await update('Second', 2);
+  await receive(2);
+  assert.deepEqual(seen, ['First', 'over 2', 'Second']);
+});
+
+test('a_cancellation_after_a_message_of_someone_else_is_only_delayed', async (t) => {
+  const { seen, update } = follow(t);
+  await update('First', 1);
+  await update('', 2, true);
+  t.mock.timers.tick(1_000);
+  assert.deepEqual(seen, ['First', 'over unsent']);
+});
