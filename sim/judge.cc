@@ -61,6 +61,7 @@
 #include "sim/invariants/i62_embedded.h"
 #include "sim/invariants/i61_polls.h"
 #include "sim/invariants/i58_managed_groups.h"
+#include "sim/invariants/i63_partial_texts.h"
 
 namespace chasqui::sim {
 
@@ -160,6 +161,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<EmbeddedLogins>(model_));
   invariants_.push_back(std::make_unique<BotPolls>(model_));
   invariants_.push_back(std::make_unique<ManagedGroups>(model_));
+  invariants_.push_back(std::make_unique<StreamedAnswers>(model_));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -30,6 +30,7 @@
 //  12  an account can belong to an application; a message from someone who is not a stranger opens its recipient's gate
 //      a bot without a webhook has an event queue, and a delivery accepts a message request
 //      the server changes groups, only active people inherit them, and account changes queue work on groups
+//  12  an account can belong to an application; nodes relay the partial text of bots
 #pragma once
 
 #include <cstdint>

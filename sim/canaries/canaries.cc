@@ -485,6 +485,8 @@ constexpr Canary all_canaries[] = {
     {357, "stranger_is_trusted", "a stranger's first message is not a message request", {57}, ""},
     {364, "embedded_account_twice", "concurrent first logins of an application's user create two accounts", {62}, ""},
     {361, "poll_confirms_itself", "a poll's events leave the queue before the bot has presented its cursor", {61}, ""},
+    {380, "partial_text_repeated", "a part of a streamed answer repeats the text that it extends", {63}, ""},
+    {381, "outsider_streams", "a bot streams into a group that it is not a member of", {63}, "", true},
 };
 }  // namespace
 

@@ -31,6 +31,8 @@ export const untestedLimits = [
   `login_failure_burst login_failure_refill_ms`,
   // trust_test.ts tries these on every route. They cannot be lower than the limits that they replace.
   `trusted_lookup_user_burst trusted_lookup_user_refill_ms trusted_add_user_burst trusted_add_user_refill_ms`,
+  // These are the timers of a streamed answer, which no request can exceed.
+  `partial_text_ms partial_text_repeat_ms`,
   // Clients apply these to themselves.
   `client_unanswered_max outbox_messages_max watch_again_ms typing_again_ms`,
   // These are internal: capacities, timers and formats that are the same for all requests.
