@@ -55,10 +55,11 @@ set(page_parsers address_guard.cc page_metadata.cc page_text.cc url.cc)
 list(TRANSFORM page_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/outbound/)
 chasqui_fuzz(page SOURCES page_fuzz.cc ${page_parsers}
   DEPS core_base core_gateway absl::status absl::statusor absl::strings LibXml2::LibXml2 ICU::uc PkgConfig::CURL)
-set(api_parsers json_api/json_codec.cc json_api/request_parser.cc outbound/encoding.cc outbound/slack_message.cc)
+set(api_parsers json_api/json_codec.cc json_api/request_parser.cc json_api/scim.cc outbound/encoding.cc outbound/slack_message.cc)
 list(TRANSFORM api_parsers PREPEND ${CMAKE_SOURCE_DIR}/runtime/)
 if(TARGET core_node AND TARGET core_testing)
   chasqui_fuzz(api SOURCES api_fuzz.cc ${api_parsers} DEPS core_node core_testing Boost::json RUNS 40)
+  chasqui_fuzz(scim SOURCES scim_fuzz.cc ${api_parsers} DEPS core_api Boost::json)
 endif()
 
 set(camera_data cli/media/camera_data.cc cli/media/camera_data_boxes.cc

@@ -1,9 +1,12 @@
 // The routes by which administrators manage accounts, and read the cluster's health.
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
+#include "core/api/scim_accounts.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
 #include "core/client/mentions.h"
@@ -86,7 +89,11 @@ Task<> describe_devices(Call& call, const StoredAccount& account, Account& out) 
     if (row.has_issuer()) describe_device_issuer(account, row, *device.mutable_issuer());
     if (shard::is_link(row)) device.set_link_expires_ms(row.link_expires_ms());
     if (!shard::ends_with_issuer(row)) continue;
-    authorities.have_ended(row.issuer()) ? device.set_has_ended(true) : out.set_has_admin_token(true);
+    if (authorities.have_ended(row.issuer())) {
+      device.set_has_ended(true);
+    } else if (std::ranges::count(row.scopes(), shard::admin_scope) > 0) {
+      out.set_has_admin_token(true);
+    }
   }
 }
 
@@ -145,6 +152,7 @@ Task<> get_user(Call& call, const UserRequest& request, Account& response) {
   const StoredAccount account = co_await resolve_user(call, request.user());
   describe_account(account, response);
   co_await describe_devices(call, account, response);
+  if (account.row.security().has_scim()) describe_scim_assignment(account, *response.mutable_scim());
   if (!account.row.security().has_webhook()) co_return;
   const state::Webhook& stored = account.row.security().webhook();
   Webhook& webhook = *response.mutable_webhook();

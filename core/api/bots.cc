@@ -10,6 +10,7 @@
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
+#include "core/api/scim_accounts.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
 #include "core/gateway/content.h"
@@ -57,8 +58,9 @@ Task<> create_token(Call& call, const CreateTokenRequest& request, Token& respon
   const std::set<std::string> scopes(request.scopes().begin(), request.scopes().end());
   if (scopes.empty() || !std::ranges::all_of(scopes, is_scope)) {
     co_await call.invalid(
-        "scopes must list one or more of messages:read, messages:write, groups, files, profiles and admin");
+        "scopes must list one or more of messages:read, messages:write, groups, files, profiles, scim and admin");
   }
+  if (scopes.contains(std::string(shard::scim_scope))) co_await require_scim_level(call);
   const StoredAccount bot = co_await resolve_user(call, request.user());
   AccountEdit edit(call, bot, "token.create", absl::StrJoin(scopes, " "));
   edit->mutable_add_token()->mutable_scopes()->Add(scopes.begin(), scopes.end());

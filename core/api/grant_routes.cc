@@ -156,10 +156,10 @@ Task<> keep_grant(Call& call, const GrantRequest& request, Grant& response) {
     co_await call.fail(client::PERMISSION_DENIED, "a bot cannot keep a grant: ask a person who is an administrator");
   const GrantId id = co_await parse_grant_id(call, request.id());
   const FoundGrant found = co_await find_grant(call, id);
-  const bool is_admin_token = std::ranges::count(found.grant.description.scopes(), shard::admin_scope) > 0;
+  const bool is_privileged = std::ranges::any_of(found.grant.description.scopes(), shard::is_privileged_scope);
   if (id.kind == Grant::INVITATION) {
     co_await keep_invitation(call, found);
-  } else if (id.kind == Grant::RESET_LINK || is_admin_token) {
+  } else if (id.kind == Grant::RESET_LINK || is_privileged) {
     co_await keep_account_grant(call, found);
   } else {
     co_await call.fail(client::FAILED_PRECONDITION,

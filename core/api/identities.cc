@@ -7,7 +7,9 @@
 #include "core/api/access_log.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
+#include "core/api/suggested_handle.h"
 #include "core/base/check.h"
+#include "core/gateway/content.h"
 #include "core/shard/access.h"
 
 namespace chasqui::api {
@@ -187,6 +189,23 @@ Task<IdentityMatch> match_identity(Call& call, const VerifiedIdentity& verified)
   if (earlier_claims_in(call, stored) != verified.earlier_claims)
     co_await call.fail(client::UNAVAILABLE, "your account could not be looked up right now: try again");
   co_return match;
+}
+
+Task<std::string> free_handle(Call& call, const ExternalResponse& claims) {
+  std::string base = suggested_handle(claims.username(), claims.email());
+  const std::size_t bytes_max = call.limits().handle_bytes_max;
+  if (base.size() >= bytes_max) base.resize(bytes_max - 1);  // leaves room for one digit
+  std::string handle = base;
+  for (std::uint64_t number = 2; number < 10; handle = absl::StrCat(base, number++)) {
+    if (!gateway::fold_handle(handle, call.limits()).ok()) continue;
+    const std::string owner = co_await get_row(call, handle_key(call, handle));
+    if (owner.empty()) co_return handle;
+  }
+  std::string digits = absl::StrCat(10 + call.random().below(99'999'990));
+  digits.resize(std::min(digits.size(), bytes_max));
+  handle = base.substr(0, bytes_max - digits.size()) + digits;
+  handle.resize(std::max<std::size_t>(handle.size(), call.limits().handle_bytes_min), '0');
+  co_return handle;
 }
 
 Task<> require_sso(Call& call) {

@@ -113,6 +113,10 @@ Task<> confirm_identity_link(Call& call, const ConfirmIdentityLinkRequest& reque
 
 Task<> unlink_own_identity(Call& call, const UnlinkOwnIdentityRequest&, Empty&) {
   if (call.caller.row.security().identity().empty()) co_return;
+  // The next single sign-on could otherwise create an account that the provider cannot deactivate.
+  if (call.caller.row.security().has_scim())
+    co_await call.fail(client::FAILED_PRECONDITION,
+                       "your identity provider manages this account: ask an administrator to unlink it");
   co_await keep_own_last_login(call, call.caller);
   co_await verify_password(call);
   AccountEdit edit(call, call.caller, "user.identity", "unlinked");

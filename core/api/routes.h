@@ -23,6 +23,7 @@ enum class Access : std::uint8_t {
   Groups,
   Profiles,
   Hook,     // the token of an incoming webhook, which is valid for no other route
+  Scim,     // only a bot token with the scim scope
   Admin,    // an administrator, a bot token with the admin scope, or the local admin socket
   Operator  // only the local admin socket
 };
@@ -107,6 +108,23 @@ enum class Access : std::uint8_t {
   X(sso_callback, "GET", "/v1/sso/callback", Anonymous, SsoCallbackRequest, Redirect, 303,                             \
     "Return from the identity provider")                                                                               \
   X(sso_login, "POST", "/v1/sso/login", Anonymous, SsoLoginRequest, Login, 200, "Log in with an authorization code")   \
+  X(list_scim_users, "GET", "/v1/scim/v2/Users", Scim, ScimListRequest, ScimUserPage, 200,                             \
+    "List or find the users of this SCIM client")                                                                      \
+  X(create_scim_user, "POST", "/v1/scim/v2/Users", Scim, ScimCreateRequest, ScimUser, 201, "Provision a user")         \
+  X(get_scim_user, "GET", "/v1/scim/v2/Users/{id}", Scim, ScimIdRequest, ScimUser, 200, "Get a provisioned user")      \
+  X(replace_scim_user, "PUT", "/v1/scim/v2/Users/{id}", Scim, ScimUpdateRequest, ScimUser, 200,                        \
+    "Replace the attributes of a provisioned user")                                                                    \
+  X(patch_scim_user, "PATCH", "/v1/scim/v2/Users/{id}", Scim, ScimUpdateRequest, ScimUser, 200,                        \
+    "Change, deactivate or reactivate a provisioned user")                                                             \
+  X(delete_scim_user, "DELETE", "/v1/scim/v2/Users/{id}", Scim, ScimIdRequest, Empty, 204,                             \
+    "Suspend a provisioned user, and hide the account from this SCIM client")                                          \
+  X(get_scim_features, "GET", "/v1/scim/v2/ServiceProviderConfig", Scim, Empty, JsonObject, 200,                       \
+    "Get the supported features of SCIM")                                                                              \
+  X(list_scim_types, "GET", "/v1/scim/v2/ResourceTypes", Scim, Empty, JsonObject, 200, "List the SCIM resource types") \
+  X(get_scim_type, "GET", "/v1/scim/v2/ResourceTypes/{id}", Scim, ScimIdRequest, JsonObject, 200,                      \
+    "Get a SCIM resource type")                                                                                        \
+  X(list_scim_schemas, "GET", "/v1/scim/v2/Schemas", Scim, Empty, JsonObject, 200, "List the SCIM schemas")            \
+  X(get_scim_schema, "GET", "/v1/scim/v2/Schemas/{id}", Scim, ScimIdRequest, JsonObject, 200, "Get a SCIM schema")     \
   X(list_users, "GET", "/v1/admin/users", Admin, ListUsersRequest, AccountPage, 200, "List or find users and bots")    \
   X(create_user, "POST", "/v1/admin/users", Admin, CreateUserRequest, CreatedUser, 201, "Create a user")               \
   X(get_user, "GET", "/v1/admin/users/{user}", Admin, UserRequest, Account, 200, "Get a user or bot with its devices") \
@@ -124,6 +142,10 @@ enum class Access : std::uint8_t {
     "Link an account to a single sign-on identity")                                                                    \
   X(unlink_identity, "DELETE", "/v1/admin/users/{user}/identity", Admin, UserRequest, Empty, 204,                      \
     "Unlink an account from single sign-on, and revoke its devices")                                                   \
+  X(assign_scim, "PUT", "/v1/admin/users/{user}/scim", Admin, AssignScimRequest, Empty, 204,                           \
+    "Let a SCIM client manage an existing account")                                                                    \
+  X(unassign_scim, "DELETE", "/v1/admin/users/{user}/scim", Admin, UserRequest, Empty, 204,                            \
+    "Take an account away from its SCIM client")                                                                       \
   X(remove_totp, "DELETE", "/v1/admin/users/{user}/totp", Operator, UserRequest, Empty, 204, "Remove a user's TOTP")   \
   X(revoke_device, "DELETE", "/v1/admin/users/{user}/devices/{device}", Admin, DeviceRequest, Empty, 204,              \
     "Revoke a device, a bot token or an incoming webhook")                                                             \

@@ -1,4 +1,5 @@
 // Authenticates and authorizes a request by its row of the route table, then parses it and calls its handler.
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -26,7 +27,12 @@ Task<> charge_address(Call& call) {
   co_await call.fail_at_limit(LimitId::api_token_burst, refused->message, refused->retry_after_ms);
 }
 
-Task<> charge_token(Call& call) {
+Task<> charge_token(Call& call, const Route& route) {
+  // An identity provider sends its whole directory in one go.
+  if (route.access == Access::Scim && std::ranges::count(call.token.scopes(), shard::scim_scope) > 0) {
+    const auto bulk = gateway::Rate::per_token_ms(call.limits().scim_token_burst, call.limits().scim_token_refill_ms);
+    return call.charge(LimitId::scim_token_burst, call.token.secret_hash(), bulk, "SCIM requests with this token");
+  }
   const auto rate = gateway::Rate::per_token_ms(call.limits().api_token_burst, call.limits().api_token_refill_ms);
   return call.charge(LimitId::api_token_burst, call.token.secret_hash(), rate, "requests with this token");
 }
@@ -63,7 +69,7 @@ Task<> authenticate(Call& call, const Route& route) {
         equal_in_constant_time(call.token.secret_hash(), proof.secret_hash)) {
       call.caller = {proof.user, decode<state::Account>(found.rows.rows(1).value())};
       call.context.senders.set_valid(proof, true);
-      if (call.input.part != ApiCall::Part::Body) co_await charge_token(call);
+      if (call.input.part != ApiCall::Part::Body) co_await charge_token(call, route);
       if (shard::ends_with_issuer(call.token)) {
         const bool is_ended = co_await has_ended(call, call.token.issuer());
         if (is_ended) co_await call.fail(shard::token_ended());
@@ -87,6 +93,8 @@ std::optional<shard::Refused> refuse_access(const Call& call, Access access) {
     return refused;
   if (access == Access::Hook && !is_hook)
     return denied("this token does not belong to an incoming webhook: create one for a bot");
+  if (access == Access::Scim && !call.is_bot())
+    return denied("a person's login is not valid for SCIM: create a bot token with the scope scim");
   if (access == Access::Operator)
     return denied("this route is available only through the admin socket: run the command on a server");
   if (access == Access::Admin && !call.is_bot() && !call.caller.row.security().is_admin()) {

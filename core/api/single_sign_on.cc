@@ -15,7 +15,6 @@
 #include "core/api/identities.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
-#include "core/api/suggested_handle.h"
 #include "core/api/users.h"
 #include "core/base/percent_encoding.h"
 #include "core/gateway/content.h"
@@ -28,24 +27,6 @@ namespace {
 bool is_base64url(std::string_view text, std::size_t size_min, std::size_t size_max) {
   const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; };
   return text.size() >= size_min && text.size() <= size_max && std::ranges::all_of(text, is_allowed);
-}
-
-// The claims only suggest a handle. An existing account with that handle is never used.
-Task<std::string> free_handle(Call& call, const ExternalResponse& claims) {
-  std::string base = suggested_handle(claims.username(), claims.email());
-  const std::size_t bytes_max = call.limits().handle_bytes_max;
-  if (base.size() >= bytes_max) base.resize(bytes_max - 1);  // leaves room for one digit
-  std::string handle = base;
-  for (std::uint64_t number = 2; number < 10; handle = absl::StrCat(base, number++)) {
-    if (!gateway::fold_handle(handle, call.limits()).ok()) continue;
-    const std::string owner = co_await get_row(call, handle_key(call, handle));
-    if (owner.empty()) co_return handle;
-  }
-  std::string digits = absl::StrCat(10 + call.random().below(99'999'990));
-  digits.resize(std::min(digits.size(), bytes_max));
-  handle = base.substr(0, bytes_max - digits.size()) + digits;
-  handle.resize(std::max<std::size_t>(handle.size(), call.limits().handle_bytes_min), '0');
-  co_return handle;
 }
 
 Task<> refuse_unknown_identity(Call& call, const std::string& subject) {

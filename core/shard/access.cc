@@ -112,8 +112,12 @@ std::optional<Refused> refuse_token(const state::Device& device, const state::Ac
                          : absl::StrCat("this token lacks the scope ", text(scope), ": create a token that has it"));
 }
 
+bool is_privileged_scope(std::string_view scope) {
+  return scope == admin_scope || scope == scim_scope;
+}
+
 bool ends_with_issuer(const state::Device& device) {
-  return std::ranges::count(device.scopes(), admin_scope) > 0;
+  return std::ranges::any_of(device.scopes(), is_privileged_scope);
 }
 
 bool is_acting_admin(const state::Security& security) {

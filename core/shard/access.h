@@ -16,6 +16,7 @@ namespace chasqui::shard {
 
 inline constexpr std::string_view files_scope = "files";
 inline constexpr std::string_view admin_scope = "admin";
+inline constexpr std::string_view scim_scope = "scim";
 inline constexpr std::uint32_t device_link_s_max = 600;
 
 [[nodiscard]] Refused refused_for(client::ErrorDetails::Reason reason, client::Code code, std::string message);
@@ -59,6 +60,8 @@ struct TokenUse {
 [[nodiscard]] std::optional<Refused> refuse_token(const state::Device& device, const state::Account& account,
                                                   const TokenUse& use, const AccountPolicy& policy, WallTime now);
 
+// Whether a token with this scope has an administrator's power, and therefore ends with its issuer.
+[[nodiscard]] bool is_privileged_scope(std::string_view scope);
 [[nodiscard]] bool ends_with_issuer(const state::Device& device);
 [[nodiscard]] bool is_acting_admin(const state::Security& security);
 // `account` is the row of the authority's user, and is empty if that account has been deleted.

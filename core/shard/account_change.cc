@@ -10,6 +10,7 @@
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
 #include "core/shard/records.h"
+#include "core/shard/scim.h"
 #include "core/shard/totp.h"
 
 namespace chasqui::shard {
@@ -57,7 +58,8 @@ class AccountEditor {
     if ((change.has_move_identity() || change.has_set_name()) && !has_grants())
       return Refused{client::UNAVAILABLE, no_administration_yet, {}};
     switch (change.what_case()) {
-      case Change::kSetSuspended: set_suspended(change.set_suspended()); break;
+      case Change::kSetSuspended: return set_administrators_suspension(change.set_suspended());
+      case Change::kSetScim: return set_scim(change.set_scim());
       case Change::kSetAdmin: security().set_is_admin(change.set_admin()); break;
       case Change::kSetIdentity: set_identity(change.set_identity()); break;
       case Change::kMoveIdentity: return move_identity(change.move_identity());
@@ -155,6 +157,35 @@ class AccountEditor {
     if (is_suspended) revoke_all_access();
     if (security().has_webhook()) effects_.consequences.emplace_back(WorkPending{user_});
     if (is_suspended && has_grants()) security().clear_webhook();
+  }
+
+  Reply set_administrators_suspension(bool is_suspended) {
+    if (!is_suspended && security().scim().is_inactive())
+      return unsuitable("is deactivated through SCIM: reactivate them at the provider, or unassign the account first");
+    if (security().has_scim()) security().mutable_scim()->clear_owns_suspension();
+    set_suspended(is_suspended);
+    return Done{};
+  }
+
+  Reply set_scim(const Change::SetScim& change) {
+    if (view_.level() < levels::organizations) return Refused{client::UNAVAILABLE, no_administration_yet, {}};
+    const state::Scim& wanted = change.scim();
+    if (wanted.bot() == 0) {
+      security().clear_scim();
+      return Done{};
+    }
+    if (auto refused = refuse_scim_account(account_)) return *std::move(refused);
+    if (change.has_name()) {
+      if (Reply reply = set_name(change.name()); std::holds_alternative<Refused>(reply)) return reply;
+    }
+    const bool is_inactive = wanted.is_inactive() || wanted.is_deleted();
+    const bool is_held_by_administrator = security().is_suspended() && !security().scim().owns_suspension();
+    const bool is_suspended = is_inactive || is_held_by_administrator;
+    if (is_suspended != security().is_suspended()) set_suspended(is_suspended);
+    *security().mutable_scim() = wanted;
+    security().mutable_scim()->set_is_inactive(is_inactive);
+    security().mutable_scim()->set_owns_suspension(is_inactive && !is_held_by_administrator);
+    return Done{};
   }
 
   void set_identity(const std::string& identity) {
@@ -306,6 +337,10 @@ Effects change_account(const ShardView& view, const log::AccountChange& change) 
   const UserId user(change.user());
   if (change.has_create()) {
     log::AccountChange::Create create = change.create();
+    if (create.security().has_scim() && view.level() < levels::organizations)
+      return Effects::refused(client::UNAVAILABLE, no_administration_yet);
+    if (!has_consistent_scim(create.security()))
+      return Effects::refused(client::INVALID_ARGUMENT, "the SCIM state of a new account contradicts its suspension");
     if (view.level() >= levels::grants && change.has_actor()) {
       state::Security& security = *create.mutable_security();
       if (security.has_reset_link()) *security.mutable_reset_link()->mutable_issuer() = change.actor();

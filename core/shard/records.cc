@@ -25,6 +25,8 @@ std::set<std::string> derived_keys(const ShardView& view, UserId user, const sta
   if (account->security().is_admin()) add(Flag::Admin);
   if (account->security().is_bot()) add(Flag::Bot);
   if (account->security().is_suspended()) add(Flag::Suspended);
+  if (const state::Scim& scim = account->security().scim(); scim.bot() != 0 && !scim.is_deleted())
+    derived.insert(provisioned_key(view.shard(), UserId(scim.bot()), account->handle()));
   if (view.record(record_key(view.shard(), Table::Settings, name_index_setting)) == nullptr) return derived;
   for (const std::string& word : indexed_words(*account)) {
     derived.insert(record_key(view.shard(), Table::Names, word + '\0' + big_endian_64(user.value())));
@@ -71,6 +73,11 @@ std::string hashed_record_key(ShardCount shards, Table table, std::string_view n
 
 std::string deleted_key(ShardId shard, UserId user) {
   return record_key(shard, Table::Deleted, big_endian_64(user.value()));
+}
+
+std::string provisioned_key(ShardId shard, UserId bot, std::string_view handle) {
+  const std::string name = static_cast<char>(Flag::Provisioned) + big_endian_64(bot.value()).append(handle);
+  return record_key(shard, Table::Flags, name);
 }
 
 std::string pending_key(ShardId shard, UserId user, std::string_view conversation) {

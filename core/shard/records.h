@@ -38,7 +38,8 @@ enum class Table : char {
   Settings = 's'
 };
 
-enum class Flag : char { Admin = 'a', Bot = 'b', Suspended = 's' };
+// Provisioned is followed by the ID of the SCIM client's bot.
+enum class Flag : char { Admin = 'a', Bot = 'b', Provisioned = 'p', Suspended = 's' };
 enum class IssuedKind : char { AccountGrant = 'a', Invitation = 'i', ResetLink = 'r' };
 
 inline constexpr std::string_view name_index_setting = "names";     // in each shard
@@ -61,6 +62,8 @@ inline constexpr char no_administration_yet[] =
 // For the tables that are placed by hash. A name has the same shard in each of them.
 [[nodiscard]] std::string hashed_record_key(ShardCount shards, Table table, std::string_view name);
 [[nodiscard]] std::string deleted_key(ShardId shard, UserId user);
+// With an empty handle, this is the prefix of all accounts that the bot's SCIM client sees.
+[[nodiscard]] std::string provisioned_key(ShardId shard, UserId bot, std::string_view handle);
 [[nodiscard]] std::string pending_key(ShardId shard, UserId user, std::string_view conversation);
 [[nodiscard]] std::string file_grant_key(ShardId shard, const ConversationId& conversation, Seq seq, UserId user);
 

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/owed.h"
 #include "core/shard/group.h"
+#include "core/shard/scim.h"
 #include "core/shard/sender_row.h"
 
 namespace chasqui::shard {
@@ -160,6 +161,7 @@ void check(const state::Account& account) {
                  "no device is newer than the last one");
   CHASQUI_ASSERT(account.picture_hash().empty() || account.picture_hash().size() == bounds::digest_bytes,
                  "a picture is known by its hash");
+  CHASQUI_ASSERT(has_consistent_scim(account.security()), "an account that SCIM has deactivated is suspended");
 }
 
 void check(const state::Device& device) {

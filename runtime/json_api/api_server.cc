@@ -15,6 +15,7 @@
 #include "runtime/json_api/openapi.h"
 #include "runtime/json_api/request_body.h"
 #include "runtime/json_api/request_parser.h"
+#include "runtime/json_api/scim_response.h"
 
 namespace chasqui {
 namespace {
@@ -41,6 +42,7 @@ HttpResponse error_response(const api::Route& route, const ApiAnswer& answer) {
 HttpResponse success_response(const api::Route& route, const api::Message& message) {
   if (route.access == api::Access::Hook) return {200, "text/plain", "ok", {}};  // Slack's clients compare this text
   if (route.status == 204) return {204, "", "", {}};
+  if (route.access == api::Access::Scim) return api::scim_response(route, message);
   HttpResponse response{route.status, "application/json", boost::json::serialize(api::to_json(message)), {}};
   if (route.status == 303) response.fields.emplace_back("Location", dynamic_cast<const api::Redirect&>(message).url());
   return response;
@@ -94,7 +96,8 @@ std::optional<ApiCall> ApiServer::begin(CallId call, ApiRequest request, Respond
   const api::Route* route = api::find_route(request.method, request.target, allowed);
   if (route == nullptr) {
     sodium_memzero(request.body.data(), request.body.size());
-    respond(response_without_route(request, std::move(allowed)));
+    const HttpResponse response = response_without_route(request, std::move(allowed));
+    respond(request.target.starts_with(api::scim_path) ? api::as_scim_error(response) : response);
     return std::nullopt;
   }
   ApiCall input;
@@ -130,6 +133,7 @@ void ApiServer::finish(const ApiAnswer& answer) {
   HttpResponse response = answer.code != 0    ? error_response(*pending.route, answer)
                           : pending.rejection ? *std::move(pending.rejection)
                                               : success_response(*pending.route, *answer.response);
+  if (pending.route->access == api::Access::Scim && response.status >= 400) response = api::as_scim_error(response);
   if (answer.code == 0 && pending.route->needs_token()) response.sender = HttpResponse::Sender::User;
   if (answer.is_to_stranger) response.sender = HttpResponse::Sender::Stranger;
   pending.respond(response);

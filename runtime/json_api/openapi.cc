@@ -13,6 +13,7 @@
 #include "proto/api.pb.h"
 #include "runtime/json_api/json_codec.h"
 #include "runtime/json_api/request_parser.h"
+#include "runtime/json_api/scim.h"
 
 namespace chasqui::api {
 namespace json = boost::json;
@@ -22,6 +23,11 @@ json::object single(json::string_view name, json::value value) {
   json::object object;
   object[name] = std::move(value);
   return object;
+}
+
+// SCIM's bodies do not follow the conventions of proto/api.proto, so openapi_base.json has their schemas.
+json::object scim_content(const std::string& schema) {
+  return single(scim_media_type, single("schema", single("$ref", json::string("#/components/schemas/" + schema))));
 }
 
 std::string default_text(const FieldDescriptor& field) {
@@ -57,6 +63,9 @@ class OpenApiBuilder {
         "description", route.appends_event() ? "The event is stored on a majority of its replicas." : "Success.");
     if (route.access == Access::Hook) {
       success["content"] = single("text/plain", single("schema", single("type", "string")));
+    } else if (route.access == Access::Scim && route.status != 204) {
+      const Descriptor& type = *route.response->GetDescriptor();
+      success["content"] = scim_content(&type == JsonObject::descriptor() ? "ScimDocument" : type.name());
     } else if (route.status != 204) {
       success["content"] = single("application/json", single("schema", reference(*route.response->GetDescriptor())));
     }
@@ -72,7 +81,9 @@ class OpenApiBuilder {
     for (auto& path : document_["paths"].as_object()) {
       for (auto& operation : path.value().as_object()) {
         json::object& responses = operation.value().as_object()["responses"].as_object();
-        for (const char* status : {"4XX", "5XX"}) responses[status] = single("$ref", "#/components/responses/Problem");
+        const bool is_scim = std::string_view(path.key()).starts_with(scim_path);
+        const char* error = is_scim ? "#/components/responses/ScimError" : "#/components/responses/Problem";
+        for (const char* status : {"4XX", "5XX"}) responses[status] = single("$ref", error);
       }
     }
     return json::serialize(document_);
@@ -84,6 +95,7 @@ class OpenApiBuilder {
   static const char* tag_of(const Route& route) {
     if (is_cluster_operation(route.operation)) return "Cluster";
     if (route.path.starts_with("/v1/admin/")) return "Administration";
+    if (route.access == Access::Scim) return "SCIM";
     if (route.access == Access::Groups) return "Groups";
     return route.appends_event() || route.access == Access::MessagesRead ? "Messages" : "Accounts";
   }
@@ -98,13 +110,16 @@ class OpenApiBuilder {
     for (int i = 0; i < type.field_count(); ++i) {
       const FieldDescriptor& field = *type.field(i);
       const bool in_path = is_in_path(field, route.path);
-      if (!in_path && has_body(route)) continue;
+      if (!in_path && (has_body(route) || field.message_type() != nullptr)) continue;
       parameters.emplace_back(json::object{{"name", field.name()},
                                            {"in", in_path ? "path" : "query"},
                                            {"required", field.is_required()},
                                            {"schema", schema_of(field)}});
     }
-    if (static_cast<int>(parameters.size()) < type.field_count()) {
+    if (route.access == Access::Scim) {
+      const json::object content = scim_content(route.method == "PATCH" ? "ScimPatch" : "ScimUser");
+      if (has_body(route)) operation["requestBody"] = json::object{{"required", true}, {"content", content}};
+    } else if (static_cast<int>(parameters.size()) < type.field_count()) {
       json::object body = schema_of(type, route.path, false);
       body["additionalProperties"] = route.access == Access::Hook;
       operation["requestBody"] = json::object{{"required", body.contains("required")},

@@ -13,6 +13,7 @@
 #include "core/base/text.h"
 #include "core/gateway/content.h"
 #include "runtime/json_api/json_codec.h"
+#include "runtime/json_api/scim.h"
 #include "runtime/outbound/encoding.h"
 #include "runtime/outbound/slack_message.h"
 
@@ -155,10 +156,12 @@ absl::StatusOr<std::unique_ptr<Message>> parse_request(const Route& route, std::
   Passwords discarded;
   std::unique_ptr<Message> message(route.request->New());
   const bool is_hook = route.operation == Operation::post_hook;
-  absl::Status status = is_hook ? read_slack_body(body, *message)
-                                : read_json(route, body, *message, passwords != nullptr ? *passwords : discarded);
+  const bool is_scim = route.access == Access::Scim;
+  absl::Status status = is_scim   ? read_scim_request(route, target, body, *message)
+                        : is_hook ? read_slack_body(body, *message)
+                                  : read_json(route, body, *message, passwords != nullptr ? *passwords : discarded);
   if (const std::size_t mark = target.find('?');
-      mark != std::string_view::npos && !is_hook && !route.is_account_route())
+      mark != std::string_view::npos && !is_hook && !is_scim && !route.is_account_route())
     status.Update(read_query(route, target.substr(mark + 1), *message));
   PathParameters parameters;
   (void)match_path(route.path, target, &parameters);

@@ -88,6 +88,7 @@ void AccountChanges::check_row(Time at, const AccountRowFound& found) {
               stored.identity() == right.identity() &&
               stored.reset_link().secret_hash() == right.reset_link().secret_hash(),
           "stores the wrong role, suspension, identity or reset link");
+  require(stored.scim().SerializeAsString() == right.scim().SerializeAsString(), "stores the wrong SCIM state");
   const auto is_same = [](const state::Issuer& one, const state::Issuer& other) {
     return one.SerializeAsString() == other.SerializeAsString();
   };

@@ -83,6 +83,8 @@ std::set<std::string> Restores::derived_records(ShardId shard, UserId user) cons
   add_if(account.security().is_admin(), 'a');
   add_if(account.security().is_bot(), 'b');
   add_if(account.security().is_suspended(), 's');
+  if (const state::Scim& scim = account.security().scim(); scim.bot() != 0 && !scim.is_deleted())
+    derived.insert(shard::provisioned_key(shard, UserId(scim.bot()), account.handle()));
   for (const std::string& word : shard::indexed_words(account))
     derived.insert(shard::record_key(shard, shard::Table::Names, word + '\0' + shard::big_endian_64(user.value())));
   return derived;

@@ -9,6 +9,7 @@ namespace {
 std::string scope_by_path(const api::Route& route) {
   if (route.path.starts_with("/v1/admin/")) return "admin";
   if (route.path.starts_with("/v1/hooks/")) return "hook";
+  if (route.path.starts_with("/v1/scim/")) return "scim";
   if (route.path.starts_with("/v1/groups")) return "groups";
   if (route.path.find("/messages") != std::string_view::npos)
     return route.method == "GET" ? "messages:read" : "messages:write";
@@ -43,6 +44,7 @@ bool ApiAccess::is_allowed(const ApiExchange& exchange) const {
   const AccountsModel::Device& device = account.devices.at(token.device);
   if (device.link_expires_ms != 0) return false;
   const std::string scope = scope_by_path(api::route_of(*exchange.operation));
+  if (scope == "scim" && !account.security.is_bot()) return false;
   if (!account.security.is_bot()) return scope == "admin" ? account.security.is_admin() : scope != "hook";
   return exchange.operation == Operation::get_me ? device.hook_conversation.empty()
                                                  : std::ranges::count(device.scopes, scope) > 0;

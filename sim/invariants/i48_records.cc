@@ -80,6 +80,7 @@ void AdminRecords::committed(const LoggedCommand& command, const EntryCommitted&
       continue;
     if (!entries_.insert(keys::parse(write.key()).value().name).second) continue;
     const records::Audit& audit = record.audit();
+    if (audit.action().starts_with("scim.")) continue;  // the request names neither the action nor the handle
     const bool is_known_by_detail = audit.action() == "invitation.create" || audit.detail().starts_with("report ");
     const std::string summary =
         audit_summary(audit.action(), is_known_by_detail ? audit.detail() : audit.target(), audit.actor());
@@ -178,6 +179,8 @@ void AdminRecords::check_indexes(const ShardRowsFound& rows, const std::string& 
     if (account.security.is_admin()) flags[key(Table::Flags, 'a' + account.handle)] = value;
     if (account.security.is_bot()) flags[key(Table::Flags, 'b' + account.handle)] = value;
     if (account.security.is_suspended()) flags[key(Table::Flags, 's' + account.handle)] = value;
+    if (const state::Scim& scim = account.security.scim(); scim.bot() != 0 && !scim.is_deleted())
+      flags[key(Table::Flags, 'p' + shard::big_endian_64(scim.bot()) + account.handle)] = value;
   }
   require(rows_under(rows.store->all(), key(Table::Flags, "")) == flags, replica, "has the wrong index of roles");
   const auto stored = rows_under(rows.store->all(), key(Table::Names, ""));

@@ -46,10 +46,36 @@ client::Code AccountsModel::redeem(UserId user, const log::AccountChange::Redeem
   return client::OK;
 }
 
+// log.proto: "Suspends the account if it becomes inactive. If it becomes active, only SCIM's own suspension ends."
+client::Code AccountsModel::set_scim(UserId user, const log::AccountChange::SetScim& change, std::uint32_t level) {
+  if (level < levels::organizations) return client::UNAVAILABLE;
+  Account& account = accounts_.at(user);
+  state::Security& security = account.security;
+  if (change.scim().bot() == 0) {
+    security.clear_scim();
+    return client::OK;
+  }
+  if (security.is_bot() || security.application() != 0) return client::FAILED_PRECONDITION;
+  if (change.has_name()) account.profile.name = change.name();
+  const bool is_active = !change.scim().is_inactive() && !change.scim().is_deleted();
+  bool is_own = security.scim().owns_suspension();
+  if (is_active && is_own) security.set_is_suspended(false);
+  if (!is_active && !security.is_suspended()) {
+    security.set_is_suspended(true);
+    revoke_all(user, level);
+    is_own = true;
+  }
+  *security.mutable_scim() = change.scim();
+  security.mutable_scim()->set_is_inactive(!is_active);
+  security.mutable_scim()->set_owns_suspension(is_own && !is_active);
+  return client::OK;
+}
+
 client::Code AccountsModel::apply(const log::AccountChange& change, const LoggedEntry& entry, std::uint32_t level) {
   const UserId user(change.user());
   if (change.has_create()) {
     const log::AccountChange::Create& create = change.create();
+    if (create.security().has_scim() && level < levels::organizations) return client::UNAVAILABLE;
     if (accounts_.contains(user) || !handles_.emplace(create.handle(), user).second) return client::ALREADY_EXISTS;
     accounts_[user] = {create.handle(), "!", entry.time, {}, {}, {create.name(), {}}, create.security()};
     if (level < 11 || !change.has_actor()) return client::OK;
@@ -83,7 +109,12 @@ client::Code AccountsModel::edit(const log::AccountChange& change, LogTime now, 
   if (change.has_revoke_device()) return revoke_device(user, DeviceId(change.revoke_device()), actor, level);
   if (change.has_keep()) return keep(user, change.keep(), actor);
   if (change.has_unlink_identity_from()) return unlink_identity(user, DeviceId(change.unlink_identity_from()), level);
-  if (change.has_set_suspended()) account.security.set_is_suspended(change.set_suspended());
+  if (change.has_set_scim()) return set_scim(user, change.set_scim(), level);
+  if (change.has_set_suspended()) {
+    if (!change.set_suspended() && account.security.scim().is_inactive()) return client::FAILED_PRECONDITION;
+    account.security.set_is_suspended(change.set_suspended());
+    if (account.security.has_scim()) account.security.mutable_scim()->clear_owns_suspension();
+  }
   if (change.set_suspended()) revoke_all(user, level);
   if (change.has_set_admin()) account.security.set_is_admin(change.set_admin());
   if (change.has_set_identity() && change.set_identity() != account.security.identity()) {

@@ -31,7 +31,8 @@ client::Code AccountsModel::add_token(UserId user, const state::Device& token, c
   added.hook_conversation = token.hook_conversation();
   if (actor == nullptr) return client::OK;
   state::Issuer& issuer = added.issuer.emplace(*actor);
-  if (!is_own || std::ranges::count(added.scopes, "admin") == 0) return client::OK;
+  if (!is_own || std::ranges::count(added.scopes, "admin") + std::ranges::count(added.scopes, "scim") == 0)
+    return client::OK;
   const DeviceId predecessor(actor->device());
   added.rotated_from = series_of(bot, predecessor);
   const state::Issuer inherited = bot.devices.at(predecessor).issuer.value_or(state::Issuer());

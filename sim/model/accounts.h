@@ -117,6 +117,7 @@ class AccountsModel {
   void renew_device(const LoggedAccount& command, LogTime now, std::uint32_t level);
   client::Code edit(const log::AccountChange& change, LogTime now, std::uint32_t level);
   client::Code redeem(UserId user, const log::AccountChange::RedeemReset& reset, LogTime now, std::uint32_t level);
+  client::Code set_scim(UserId user, const log::AccountChange::SetScim& change, std::uint32_t level);
   // account_grants.cc. `actor` is null if the change has none, and below level 11.
   client::Code add_token(UserId user, const state::Device& token, const state::Issuer* actor, LogTime now);
   client::Code revoke_device(UserId user, DeviceId id, const state::Issuer* actor, std::uint32_t level);

@@ -78,7 +78,7 @@ void put_change_of_bot(const RightShard& shard, const Numbers& draw, log::Accoun
       break;
     default:
       change.mutable_add_token()->set_secret_hash(secret_hash(draw[3]));
-      change.mutable_add_token()->add_scopes(draw[1] % 4 == 3 ? "groups" : "admin");
+      change.mutable_add_token()->add_scopes(draw[1] % 4 == 3 ? "groups" : draw[1] % 4 == 2 ? "scim" : "admin");
   }
 }
 

@@ -15,6 +15,14 @@ std::string any_record(std::uint32_t draw) {
   return record.SerializeAsString();
 }
 
+void put_scim(std::uint32_t draw, log::AccountChange::SetScim& change) {
+  change.mutable_scim()->set_bot(draw % 8 == 7 ? 0 : bot_id + draw / 8 % 2);
+  change.mutable_scim()->set_is_inactive(draw % 2 == 1);
+  change.mutable_scim()->set_is_deleted(draw % 8 == 4);
+  change.mutable_scim()->set_owns_suspension(draw / 16 % 2 == 1);  // must be ignored
+  if (draw / 32 % 2 == 1) change.set_name("Ana");
+}
+
 void put_account_change(const Numbers& draw, LogTime now, log::AccountChange& change) {
   const std::string hash(32, draw[3] % 4 == 3 ? 'b' : 'a');
   change.set_user(draw[1] % 3 == 2 ? bot_id : 1 + draw[1] % 3);
@@ -51,6 +59,8 @@ void put_account_change(const Numbers& draw, LogTime now, log::AccountChange& ch
     change.mutable_move_identity()->set_to(std::string(32, 'c'));
   }
   if (change.has_set_admin() && draw[4] % 4 == 1) change.set_set_name(draw[3] % 2 == 0 ? "Ana" : "");
+  if ((change.has_set_suspended() || change.has_issue_reset() || change.has_redeem_reset()) && draw[4] % 4 == 2)
+    put_scim(draw[3], *change.mutable_set_scim());
 }
 
 }  // namespace

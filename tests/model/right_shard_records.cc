@@ -99,6 +99,8 @@ std::map<std::string, std::string> RightShard::record_rows() const {
     if (account.security.is_admin()) flag('a' + account.handle);
     if (account.security.is_bot()) flag('b' + account.handle);
     if (account.security.is_suspended()) flag('s' + account.handle);
+    if (const state::Scim& scim = account.security.scim(); scim.bot() != 0 && !scim.is_deleted())
+      flag('p' + shard::big_endian_64(scim.bot()) + account.handle);
   }
   return rows;
 }
