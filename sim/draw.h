@@ -72,6 +72,7 @@ enum class Concern : std::uint32_t {
   PushPlan = 150,
   PushActions = 151,
   PushService = 152,
+  ScimActions = 159,
   IdlePlan = 160,
   ArchivePlan = 180,
   Archives = 181,

@@ -478,6 +478,8 @@ constexpr Canary all_canaries[] = {
     {303, "link_never_expires", "a device link logs in a device after its time", {56}, ""},
     {304, "link_session_is_live", "the session of a device link is served like that of a device", {56}, ""},
     {305, "restore_forgets_issuers", "a restore revives the admin tokens that have ended with their issuer", {56}, ""},
+    {344, "scim_lifts_any_suspension", "a SCIM client ends the suspension by an administrator", {59}, ""},
+    {345, "scim_ignores_owner", "a SCIM client sees and changes the accounts of another one", {59}, ""},
 };
 }  // namespace
 

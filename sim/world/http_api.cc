@@ -5,6 +5,7 @@
 #include "sim/api/grant_workload.h"
 #include "sim/api/push_service.h"
 #include "sim/api/push_workload.h"
+#include "sim/api/scim_workload.h"
 #include "sim/api/workload.h"
 #include "sim/world/parts.h"
 
@@ -18,6 +19,7 @@ struct HttpApi::Actors {
         grants(course, world, clients, sessions),
         chats(course, world, clients),
         pushes(course, world, clients),
+        scim(course, world, clients),
         push_service(course, world, pushes),
         servers(course, world, push_service) {}
 
@@ -27,6 +29,7 @@ struct HttpApi::Actors {
   GrantWorkload grants;
   ChatWorkload chats;
   PushWorkload pushes;
+  ScimWorkload scim;
   PushService push_service;
   ExternalServers servers;
 };
@@ -50,6 +53,7 @@ AccountPolicy HttpApi::configure(const VirtualNode& node) {
 }
 
 void HttpApi::start(const Item& item) {
+  if (item.kind == ItemKind::Grants) actors_->scim.start(item);
   if (item.kind == ItemKind::Push) return actors_->pushes.start(item);
   if (item.kind == ItemKind::Chat) return actors_->chats.start(item);
   if (item.kind == ItemKind::Grants) return actors_->grants.start(item);
