@@ -116,6 +116,11 @@ void print_account(const json::object& account, Table& table) {
   if (!flag_at(account, "is_bot")) add_field(table, "Login:", login_cell(account));
   if (flag_at(account, "has_admin_token")) add_field(table, "Admin token:", "yes");
   if (flag_at(account, "has_sso")) add_field(table, "SSO linked by:", issuer_text(account, "sso_linked_by"));
+  if (const json::object* scim = object_at(account, "scim")) {
+    add_field(table, "SCIM client:", user_cell(*scim, "bot") + (flag_at(*scim, "is_active") ? "" : " (deactivated)"));
+    add_field(table, "SCIM userName:", string_at(*scim, "user_name"));
+    add_field(table, "SCIM externalId:", string_at(*scim, "external_id"));
+  }
   add_field(table, "Created:", time_cell(account, "created_ms"));
   if (account.contains("password_reset_ms")) {
     add_field(table, "Password reset:",

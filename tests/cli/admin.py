@@ -35,6 +35,7 @@ def users(site: Organization) -> None:
     assert "No single sign-on" in site.cli("beto", "sso").stdout
     site.as_admin("user", "set-name", "beto", "Alberto Ruiz")
     assert site.objects("ana", "admin", "user", "show", "beto")[0]["name"] == "Alberto Ruiz"
+    assert "not a bot" in site.as_admin("user", "assign-scim", "beto", "ana", "7f3a91", "--yes", code=1).stderr
 
     assert "--yes" in site.as_admin("user", "suspend", "beto", text="y\n", code=2).stderr
     site.on_terminal("ana", "admin", "user", "delete", "beto", prompt="[y/N]", answer=lambda _: "", code=1)
@@ -52,6 +53,17 @@ def users(site: Organization) -> None:
     wait_for_handles(site, ["ana"], "user", "list")
     for entry in (r" ana .*user.suspend .*beto .*\[spam, ads\]", r"\(admin socket\) .*user.create .*ana"):
         wait_for(f"the audit log has {entry}", lambda: re.search(entry, site.as_admin("audit").stdout))
+
+
+@scenario
+def scim_assignment(site: Organization) -> None:
+    site.open("beto")
+    site.as_admin("bot", "create", "directory")
+    assert "--yes" in site.as_admin("user", "assign-scim", "beto", "directory", "7f3a91", code=2).stderr
+    site.as_admin("user", "assign-scim", "beto", "directory", "7f3a91", "--yes")
+    assert re.search(r"SCIM client: +directory\nSCIM externalId: +7f3a91\n", site.as_admin("user", "show", "beto").stdout)
+    site.as_admin("user", "unassign-scim", "beto", "--yes")
+    assert "SCIM" not in site.as_admin("user", "show", "beto").stdout
 
 
 @scenario

@@ -207,3 +207,14 @@ test('the_audit_log_is_filtered_and_exported_and_a_formula_stays_text', async ()
   await ana.click('Apply filters');
   await admin.shows('No entries match.');
 });
+
+test('an_account_is_assigned_to_a_scim_client_and_taken_back', async () => {
+  await server.admin('POST', '/v1/admin/bots', { handle: 'directory' });
+  await page.goto(`${server.url}/admin#users`);
+  await admin.open('@dora');
+  await admin.act('Assign to SCIM', { Bot: '@directory', 'External ID': 'subject-2' });
+  await admin.shows('@directory', admin.fact('SCIM client'));
+  await admin.act('Unassign from SCIM');
+  await admin.act('Unlink identity');
+  await admin.shows('Assign to SCIM');
+});

@@ -64,6 +64,7 @@ export interface Account {
   must_set_up_totp?: boolean;
   has_admin_token?: boolean;
   sso_linked_by?: Issuer;
+  scim?: { bot: User; user_name?: string; external_id?: string; is_active: boolean };
   password_reset_ms?: number;
   password_reset_by?: string;
   devices: Device[];

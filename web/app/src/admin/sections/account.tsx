@@ -38,6 +38,7 @@ export function AccountPage({ user, ...session }: Session & { user: string }): J
       </>
     );
   const resetMs = account.password_reset_ms;
+  const { scim } = account;
   const isOwn = account.id === session.me.id;
   return (
     <>
@@ -48,6 +49,8 @@ export function AccountPage({ user, ...session }: Session & { user: string }): J
             Status: <AccountBadges account={account} />,
             Login: loginMethods(account),
             'Identity linked by': account.has_sso && issuerName(account.sso_linked_by),
+            'SCIM client': scim && `@${scim.bot.handle ?? scim.bot.id}${scim.is_active ? '' : ' (deactivated)'}`,
+            'SCIM external ID': scim?.external_id,
             Created: dateTime(account.created_ms),
             ID: account.id,
             'Password reset': resetMs && `${dateTime(resetMs)} (${actorName(account.password_reset_by)})`,

@@ -106,7 +106,7 @@ const changeName = (account: Account): Action => ({
 const changeRole = (account: Account): Action => ({
   title: account.is_admin ? 'Remove administrator role' : 'Make administrator',
   text: account.is_admin
-    ? `@${account.handle} will lose access to this console. The invitations, reset links and admin tokens that they have issued will end.`
+    ? `@${account.handle} will lose access to this console. The invitations, reset links, and admin and SCIM tokens that they have issued will end.`
     : `@${account.handle} will be able to do everything in this console, including resetting your password.`,
   async run() {
     await send('PUT', `${userPath(account)}/role`, { is_admin: !account.is_admin });
@@ -152,6 +152,34 @@ const unlinkIdentity = (account: Account): Action => ({
   },
 });
 
+const assignScim = (account: Account, provider?: string): Action => ({
+  title: 'Assign to SCIM',
+  text:
+    `The SCIM client will be able to rename and suspend @${account.handle}.` +
+    (provider ? ` The person with this ID at ${provider} will be able to log in to the account.` : '') +
+    (provider && account.has_sso ? ' If another identity is linked now, all devices are logged out.' : ''),
+  fields: (
+    <>
+      <Input name="bot" label="Bot" hint="The bot whose token the identity provider uses." required />
+      <Input name="external_id" label="External ID" hint="The user’s permanent ID at the identity provider." required />
+    </>
+  ),
+  async run({ bot, external_id }) {
+    await send('PUT', `${userPath(account)}/scim`, { bot: withoutAt(bot), external_id });
+    return `@${account.handle} is now managed through SCIM.`;
+  },
+});
+
+const unassignScim = (account: Account): Action => ({
+  title: 'Unassign from SCIM',
+  text: `The identity provider will no longer suspend @${account.handle}. Any suspension and linked identity stay.`,
+  isDestructive: true,
+  async run() {
+    await send('DELETE', `${userPath(account)}/scim`);
+    return `@${account.handle} is no longer managed through SCIM.`;
+  },
+});
+
 // Returns the actions that apply to this account.
 export function actionsFor(account: Account, { me, settings }: Session): Action[] {
   const actions = [changeName(account)];
@@ -160,6 +188,7 @@ export function actionsFor(account: Account, { me, settings }: Session): Action[
     if (settings.sso_name) actions.push(linkIdentity(account, settings.sso_name));
   }
   if (account.has_sso) actions.push(unlinkIdentity(account));
+  if (!account.is_bot) actions.push(account.scim ? unassignScim(account) : assignScim(account, settings.sso_name));
   if (account.id === me.id) return actions;
   if (!account.is_bot) actions.push(changeRole(account));
   return [...actions, account.is_suspended ? restore(account) : suspend(account), deleteAccount(account)];

@@ -16,6 +16,7 @@ const scopeHints = {
   groups: 'Create, join and manage groups.',
   files: 'Upload and download files.',
   profiles: 'Look up users and edit the bot’s profile.',
+  scim: 'Create, rename and suspend accounts for an identity provider.',
   admin: 'Do everything in this console, including taking over accounts.',
 };
 
