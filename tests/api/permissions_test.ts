@@ -10,6 +10,7 @@ import { Endpoint } from './harness/endpoint.ts';
 import { appendToUpload, createUpload, headerOf, sendFile, tusHeaders } from './harness/files.ts';
 import { newLink } from './harness/frames.ts';
 import { type OperationId, routes } from './harness/openapi.ts';
+import { ScimClient, scimPath } from './harness/scim.ts';
 import { Server } from './harness/server.ts';
 import { Site } from './harness/site.ts';
 import {
@@ -53,6 +54,9 @@ for (const scope of allScopes) {
   botTokens.set(scope, [await newToken(admin, otherBot.handle, others), await newToken(admin, bot.handle, [scope])]);
 }
 
+const scimBot = await newBot(admin, ['scim']);
+botTokens.set('scim', [bot, scimBot]);
+
 function callersFor(scope: string | undefined) {
   const [botWithoutScope, botWithScope] = botTokens.get(scope) ?? [otherBot, bot];
   return { anonymous, suspended, hook, botWithoutScope, botWithScope, nonMember, admin, member, owner };
@@ -78,6 +82,7 @@ const access = (scope?: string) => (allowed: Caller[], status: number) => ({ sco
 const [reading, writing, groups] = [access('messages:read'), access('messages:write'), access('groups')];
 const [files, profiles, unscoped] = [access('files'), access('profiles'), access()];
 const admins = (status: number) => access('admin')(['admin', 'botWithScope'], status);
+const scimClients = (status: number) => access('scim')(['botWithScope'], status);
 
 const aMessage = () => member.send(conversation, 'hi');
 const aText = async () => ({ ...(await aMessage()), text: '👍' });
@@ -92,6 +97,9 @@ const aReport = async () => {
   const { seq } = await sendFile(member, conversation, 'evidence');
   return { id: (await owner.call('create_report', { conversation, seq })).id };
 };
+const aScimUser = async () => ({ id: (await new ScimClient(scimBot).create({ userName: newHandle() })).id });
+const toScimUser = (method: string, body: () => object) => async (caller: Client) =>
+  caller.raw(method, `${scimPath}/Users/${(await aScimUser()).id}`, JSON.stringify(body()));
 const aSubscription = () => ({
   endpoint: `${endpoint.origin}/push`,
   keys: { p256dh: createECDH('prime256v1').generateKeys('base64url'), auth: randomBytes(16).toString('base64url') },
@@ -228,6 +236,29 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
     ...unscoped(people, 400),
     input: () => ({ ticket: '00', code: random, code_verifier: random }),
   },
+
+  list_scim_users: scimClients(200),
+  create_scim_user: {
+    ...scimClients(201),
+    input: (caller) => caller.raw('POST', `${scimPath}/Users`, JSON.stringify({ userName: newHandle() })),
+  },
+  get_scim_user: { ...scimClients(200), input: aScimUser },
+  replace_scim_user: { ...scimClients(200), input: toScimUser('PUT', () => ({ userName: newHandle() })) },
+  patch_scim_user: {
+    ...scimClients(200),
+    input: toScimUser('PATCH', () => ({ Operations: [{ op: 'replace', path: 'active', value: false }] })),
+  },
+  delete_scim_user: { ...scimClients(204), input: aScimUser },
+  get_scim_features: scimClients(200),
+  list_scim_types: scimClients(200),
+  get_scim_type: { ...scimClients(200), input: () => ({ id: 'User' }) },
+  list_scim_schemas: scimClients(200),
+  get_scim_schema: { ...scimClients(200), input: () => ({ id: 'urn:ietf:params:scim:schemas:core:2.0:User' }) },
+  assign_scim: {
+    ...admins(204),
+    input: async () => ({ ...(await aUser()), bot: scimBot.handle, external_id: newHandle() }),
+  },
+  unassign_scim: { ...admins(204), input: aUser },
 
   unlink_identity: { ...admins(204), input: aUser },
   unlink_own_identity: { ...unscoped(people, 204), input: () => ({ password }) },

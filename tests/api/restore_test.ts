@@ -11,6 +11,7 @@ import { assertHas, pluck } from './harness/assertions.ts';
 import { Client, fails } from './harness/client.ts';
 import { Endpoint } from './harness/endpoint.ts';
 import { newLink, redeemLink } from './harness/frames.ts';
+import { accountOf, ScimClient } from './harness/scim.ts';
 import { Server } from './harness/server.ts';
 import { logIn, newAdmin, newBot, newToken, password, register } from './harness/users.ts';
 
@@ -36,6 +37,8 @@ const [deleted, redeemed, orphaned] = [await newAdmin(server), await newLink(adm
 const [demotedsToken, heir] = [await newBot(demoted, ['admin']), await newBot(admin)];
 const demotedsInvitation = await demoted.call('create_invitation');
 await admin.call('set_admin', { user: deleted.handle, is_admin: false });
+const scim = new ScimClient(await newBot(admin, ['scim']));
+const leaver = await scim.create({ userName: 'leaver' });
 await server.restart({ 'accounts.registration': 'invite' });
 await backup('create', '--data-dir', server.data);
 
@@ -51,6 +54,7 @@ await until('the restore point has passed', () => Date.now() > restoreMs);
 await admin.call('send_message', { to: bot.handle, text: 'lost' }, 'lost');
 await inbox.untilText('lost');
 await admin.call('suspend_user', { user: suspended.handle });
+await scim.patch(leaver, { op: 'replace', value: { userName: 'former', active: false } });
 await admin.call('set_admin', { user: demoted.handle, is_admin: false });
 for (const device of [revokedToken.device, hook.id]) await admin.call('revoke_device', { user: bot.handle, device });
 await admin.call('delete_webhook', { user: unhookedBot.handle });
@@ -99,8 +103,14 @@ test('bots_invitations_reports_and_the_retention_period_are_kept', async () => {
 test('a_suspension_and_a_demotion_stay', async () => {
   await fails(suspended.call('get_me'), 401);
   await fails(logIn(suspended), 403, 'SUSPENDED');
-  assert.deepEqual(pluck(await admin.list('list_users', { filter: 'suspended' }), 'id'), [suspended.id]);
+  assert.deepEqual(pluck(await admin.list('list_users', { filter: 'suspended' }), 'id'), [leaver.id, suspended.id]);
   await fails(demoted.call('list_users'), 403);
+});
+
+test('a_scim_client_finds_the_user_that_it_deactivated_and_can_reactivate_them', async () => {
+  assert.deepEqual(await scim.find('userName eq "former"'), [leaver.id]);
+  assert.deepEqual(pluck((await scim.list('')).Resources, 'active'), [false]);
+  assertHas(accountOf(await scim.setActive(leaver, true)), { suspended: false });
 });
 
 test('ended_grants_stay_ended_even_if_their_issuer_is_promoted_again', async () => {

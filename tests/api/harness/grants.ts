@@ -79,8 +79,8 @@ function botToken(scopes: string[]) {
   return async (place: Place, options: Options): Promise<Grant> => {
     const issuer = await newIssuer(place, options);
     const token = await newToken(issuer, await newBotAccount(place.server), scopes);
-    const works = () =>
-      isAccepted(scopes.includes('admin') ? token.call('get_retention') : token.call('list_conversations'));
+    const operation = scopes.includes('scim') ? 'get_scim_features' : 'list_conversations';
+    const works = () => isAccepted(token.call(scopes.includes('admin') ? 'get_retention' : operation));
     return { issuer, account: token.handle, works, revoke: () => revokeDevice(token) };
   };
 }
@@ -163,6 +163,7 @@ export const issuers: Record<string, (place: Place, options: Options) => Promise
   },
 
   'Bot token with `admin`': botToken(['admin']),
+  'Bot token with `scim`': botToken(['scim']),
   'Other bot token': botToken(['messages:read']),
 
   async 'Incoming webhook'(place, options) {

@@ -25,6 +25,8 @@ export const untestedLimits = [
   group_banned_max group_invited_max member_intervals_max payload_overhead_bytes_max`,
   // passwords_test.ts tries these on every route that takes a password.
   `login_failure_burst login_failure_refill_ms`,
+  // Only the SCIM routes can reach these, and scim_test.ts tries them.
+  `scim_token_burst scim_token_refill_ms`,
   // Clients apply these to themselves.
   `client_unanswered_max outbox_messages_max watch_again_ms typing_again_ms`,
   // These are internal: capacities, timers and formats that are the same for all requests.
