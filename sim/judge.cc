@@ -62,6 +62,7 @@
 #include "sim/invariants/i61_polls.h"
 #include "sim/invariants/i58_managed_groups.h"
 #include "sim/invariants/i63_partial_texts.h"
+#include "sim/invariants/i59_scim.h"
 
 namespace chasqui::sim {
 
@@ -162,6 +163,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<BotPolls>(model_));
   invariants_.push_back(std::make_unique<ManagedGroups>(model_));
   invariants_.push_back(std::make_unique<StreamedAnswers>(model_));
+  invariants_.push_back(std::make_unique<ScimAccounts>(model_));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -1,9 +1,12 @@
 // The routes by which administrators manage accounts, and read the cluster's health.
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
+#include "core/api/scim_accounts.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
 #include "core/client/mentions.h"
@@ -150,6 +153,7 @@ Task<> get_user(Call& call, const UserRequest& request, Account& response) {
   const StoredAccount account = co_await resolve_user(call, request.user());
   describe_account(account, response);
   co_await describe_devices(call, account, response);
+  if (account.row.security().has_scim()) describe_scim_assignment(account, *response.mutable_scim());
   if (!account.row.security().has_webhook()) co_return;
   const state::Webhook& stored = account.row.security().webhook();
   Webhook& webhook = *response.mutable_webhook();

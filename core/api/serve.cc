@@ -1,4 +1,5 @@
 // Authenticates and authorizes a request by its row of the route table, then parses it and calls its handler.
+#include <algorithm>
 #include <limits>
 #include <utility>
 
@@ -26,9 +27,14 @@ Task<> charge_address(Call& call) {
   co_await call.fail_at_limit(LimitId::api_token_burst, refused->message, refused->retry_after_ms);
 }
 
-Task<> charge_token(Call& call) {
+Task<> charge_token(Call& call, const Route& route) {
+  // An identity provider sends its whole directory in one go.
+  if (route.access == Access::Scim && shard::has_scope(call.token, shard::scim_scope)) {
+    const auto bulk = gateway::Rate::per_token_ms(call.limits().scim_token_burst, call.limits().scim_token_refill_ms);
+    return call.charge(LimitId::scim_token_burst, call.token.secret_hash(), bulk, "SCIM requests with this token");
+  }
   // Partial text has a bucket of its own, so that it cannot use up the request that sends the finished answer.
-  if (call.is_bot() && routes()[call.input.operation].operation == Operation::stream_text) {
+  if (call.is_bot() && route.operation == Operation::stream_text) {
     const auto updates =
         gateway::Rate::per_token_ms(call.limits().partial_token_burst, call.limits().partial_token_refill_ms);
     return call.charge(LimitId::partial_token_burst, call.token.secret_hash(), updates,
@@ -70,7 +76,7 @@ Task<> authenticate(Call& call, const Route& route) {
         equal_in_constant_time(call.token.secret_hash(), proof.secret_hash)) {
       call.caller = {proof.user, decode<state::Account>(found.rows.rows(1).value())};
       call.context.senders.set_valid(proof, true);
-      if (call.input.part != ApiCall::Part::Body) co_await charge_token(call);
+      if (call.input.part != ApiCall::Part::Body) co_await charge_token(call, route);
       if (shard::ends_with_issuer(call.token)) {
         const bool is_ended = co_await has_ended(call, call.token.issuer());
         if (is_ended) co_await call.fail(shard::token_ended(call.token));
@@ -94,6 +100,8 @@ std::optional<shard::Refused> refuse_access(const Call& call, Access access) {
     return refused;
   if (access == Access::Hook && !is_hook)
     return denied("this token does not belong to an incoming webhook: create one for a bot");
+  if (access == Access::Scim && !call.is_bot())
+    return denied("a person's login is not valid for SCIM: create a bot token with the scope scim");
   if (access == Access::Embed && !call.is_bot())
     return denied("only an application can log in its users: use a bot token with the embed scope");
   if (access == Access::Operator)

@@ -127,8 +127,12 @@ bool has_scope(const state::Device& device, std::string_view scope) {
   return std::ranges::count(device.scopes(), scope) > 0;
 }
 
+bool is_privileged_scope(std::string_view scope) {
+  return scope == admin_scope || scope == embed_scope || scope == scim_scope;
+}
+
 bool ends_with_issuer(const state::Device& device) {
-  return has_scope(device, admin_scope) || has_scope(device, embed_scope) || is_embedded_login(device);
+  return std::ranges::any_of(device.scopes(), is_privileged_scope) || is_embedded_login(device);
 }
 
 bool is_acting_admin(const state::Security& security) {

@@ -10,6 +10,7 @@
 #include "core/shard/access.h"
 #include "core/shard/embedded.h"
 #include "core/shard/group.h"
+#include "core/shard/scim.h"
 #include "core/shard/sender_row.h"
 
 namespace chasqui::shard {
@@ -167,6 +168,7 @@ void check(const state::Account& account) {
                  "a picture is known by its hash");
   CHASQUI_ASSERT(!exceeds_embedding(account.security()) && !(is_embedded(account) && has_password(account)),
                  "an embedded account has no role, and no way in but its application");
+  CHASQUI_ASSERT(has_consistent_scim(account.security()), "an account that SCIM has deactivated is suspended");
 }
 
 void check(const state::Device& device) {

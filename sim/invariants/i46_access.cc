@@ -11,6 +11,7 @@ std::string scope_by_path(const api::Route& route) {
   if (route.path.starts_with("/v1/embedded/")) return "embed";
   if (route.path.starts_with("/v1/hooks/")) return "hook";
   if (route.path == "/v1/events") return "messages:read";
+  if (route.path.starts_with("/v1/scim/")) return "scim";
   if (route.path.starts_with("/v1/groups")) return "groups";
   if (route.path.ends_with("/stream")) return "messages:write";
   if (route.path.find("/messages") != std::string_view::npos)
@@ -47,7 +48,7 @@ bool ApiAccess::is_allowed(const ApiExchange& exchange) const {
   if (device.link_expires_ms != 0) return false;
   const std::string scope = scope_by_path(api::route_of(*exchange.operation));
   if (!account.security.is_bot())
-    return scope == "admin" ? account.security.is_admin() : scope != "hook" && scope != "embed";
+    return scope == "admin" ? account.security.is_admin() : scope != "hook" && scope != "embed" && scope != "scim";
   return exchange.operation == Operation::get_me ? device.hook_conversation.empty()
                                                  : std::ranges::count(device.scopes, scope) > 0;
 }

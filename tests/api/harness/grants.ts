@@ -173,6 +173,7 @@ export const issuers: Record<string, (place: Place, options: Options) => Promise
 
   'Bot token with `admin`': botToken(['admin'], (token) => token.call('get_retention')),
   'Bot token with `embed`': botToken(['embed'], logInEmbedded),
+  'Bot token with `scim`': botToken(['scim'], (token) => token.call('get_scim_features')),
   'Other bot token': botToken(['messages:read'], (token) => token.call('list_conversations')),
 
   // The issuer is the administrator behind the application's token, except where the event is about that token.

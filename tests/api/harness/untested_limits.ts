@@ -33,6 +33,8 @@ export const untestedLimits = [
   `trusted_lookup_user_burst trusted_lookup_user_refill_ms trusted_add_user_burst trusted_add_user_refill_ms`,
   // These are the timers of a streamed answer, which no request can exceed.
   `partial_text_ms partial_text_repeat_ms`,
+  // Only the SCIM routes can reach these, and scim_test.ts tries them.
+  `scim_token_burst scim_token_refill_ms`,
   // Clients apply these to themselves.
   `client_unanswered_max outbox_messages_max watch_again_ms typing_again_ms`,
   // These are internal: capacities, timers and formats that are the same for all requests.

@@ -76,6 +76,7 @@ export interface Account {
   has_admin_token?: boolean;
   application?: User;
   sso_linked_by?: Issuer;
+  scim?: { bot: User; user_name?: string; external_id?: string; is_active: boolean };
   password_reset_ms?: number;
   password_reset_by?: string;
   devices: Device[];

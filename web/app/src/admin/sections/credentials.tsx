@@ -17,6 +17,7 @@ const scopeHints = {
   files: 'Upload and download files.',
   profiles: 'Look up users and edit the bot’s profile.',
   embed: 'Create accounts for an application’s own users, and log them in.',
+  scim: 'Create, rename and suspend accounts for an identity provider.',
   admin: 'Do everything in this console, including taking over accounts.',
 };
 
