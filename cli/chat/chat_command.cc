@@ -551,6 +551,7 @@ class Chat {
       if (accepted.time.ms != 0) message->time_ms = accepted.time.ms;
       raise(*message, std::max(State::Accepted, state_of(message->seq)));
     }
+    if (accepted.recipient_is_suspended) screen_.show_status(suspended_recipient_notice);
     end_if_all_sent();
   }
 

@@ -102,8 +102,8 @@ void print_profile(const json::object& profile, TerminalPictures& pictures, cons
   const std::string name = string_at(profile, "name");
   const bool has_picture = profile.contains("picture");
   const char* more = has_picture ? ", with a picture" : name.empty() ? " shows neither name nor picture" : "";
-  std::printf("%s%s%s\n", introduced(name, string_at(profile, "user")).c_str(),
-              flag_at(profile, "is_bot") ? " [bot]" : "", more);
+  std::printf("%s%s%s%s\n", introduced(name, string_at(profile, "user")).c_str(),
+              flag_at(profile, "is_bot") ? " [bot]" : "", flag_at(profile, "is_suspended") ? " [suspended]" : "", more);
   std::fputs(pictures.show_picture(picture).bytes.c_str(), stdout);
 }
 

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -24,6 +25,7 @@
 #include "cli/commands/file_command.h"
 #include "cli/commands/send_pace.h"
 #include "cli/format/content_json.h"
+#include "cli/format/event_text.h"
 #include "cli/format/outcome.h"
 #include "cli/format/printable.h"
 #include "cli/format/text_lines.h"
@@ -217,6 +219,8 @@ class Sender {
         refuse(answer.line, status);
       } else if (const json::object* sent = object_at(answer.reply, "sent")) {
         ++sent_;
+        if (flag_at(*sent, "recipient_is_suspended") && !std::exchange(has_warned_of_suspension_, true))
+          std::fprintf(stderr, "chasqui: %s\n", suspended_recipient_notice);
         if (options_.json) {
           std::printf("%s\n", json::serialize(*sent).c_str());
         } else {
@@ -295,6 +299,7 @@ class Sender {
   TextLines lines_;  // read, and not yet sent
   bool reads_ = true;
   bool at_end_ = false;
+  bool has_warned_of_suspension_ = false;
   std::uint64_t last_id_ = 0;
   std::uint64_t last_line_ = 0;
   std::map<std::uint64_t, Answer> unanswered_;

@@ -22,6 +22,9 @@
 
 namespace chasqui::cli {
 
+inline constexpr char suspended_recipient_notice[] =
+    "the recipient's account is suspended: your message is stored, but cannot be read until the account is restored";
+
 [[nodiscard]] boost::json::object event_object(const ConversationId& conversation, const client::Event& event,
                                                const std::string& from, const NamesOfUsers& names = {});
 

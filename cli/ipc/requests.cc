@@ -78,6 +78,7 @@ void Requests::hear(const client::Happening& happening) {
                         {"seq", accepted->seq.value()},
                         {"time_ms", accepted->time.ms}};
       if (!node.mapped().link.empty()) sent["link"] = node.mapped().link;
+      if (accepted->recipient_is_suspended) sent["recipient_is_suspended"] = true;
       reply_({{"id", node.mapped().id}, {"sent", std::move(sent)}});
     }
   } else if (const auto* refused = std::get_if<client::SendRefused>(&happening)) {
@@ -245,7 +246,10 @@ void Requests::explain_refusal(const Unanswered& message, const client::SendRefu
               // Of one's own it is the group that does not let one: the server has said so.
               const bool is_told = absl::IsPermissionDenied(status) && (is_own || event == nullptr);
               const auto code = static_cast<client::Code>(status.raw_code());
-              if (is_told || !done.status.ok()) return reply_(error_reply(id, status));
+              // The message is there, so it is the recipient who was not found.
+              const bool is_recipient_deleted = absl::IsNotFound(status) && event != nullptr && !event->withheld() &&
+                                                !event->has_change() && event->about().kind() <= client::About::REPLY;
+              if (is_told || is_recipient_deleted || !done.status.ok()) return reply_(error_reply(id, status));
               reply_(error_reply(id, {status.code(), client::refusal_words(code, about, &done.page)}));
             });
 }

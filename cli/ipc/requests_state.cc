@@ -149,6 +149,7 @@ void Requests::say_profile(std::uint64_t id, UserId user, bool with_picture) {
                        const client::Profile& profile = done.profile;
                        json::object told{{"user", profile.handle()}};
                        if (profile.is_bot()) told["is_bot"] = true;
+                       if (profile.is_suspended()) told["is_suspended"] = true;
                        if (!profile.name().empty()) told["name"] = profile.name();
                        if (!profile.picture_hash().empty()) told["picture"] = to_hex(profile.picture_hash());
                        if (!profile.picture().empty()) told["picture_bytes"] = absl::Base64Escape(profile.picture());

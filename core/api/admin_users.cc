@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
+#include "core/api/leavers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
@@ -163,6 +164,7 @@ Task<> delete_user(Call& call, const UserRequest& request, Empty&) {
   AccountEdit edit(call, account, "user.delete");
   edit->set_delete_account(true);
   co_await call.ask(edit.query);
+  co_await await_leaver_flags(call, account.id);
 }
 
 Task<> suspend_user(Call& call, const SuspendRequest& request, Empty&) {
@@ -171,6 +173,7 @@ Task<> suspend_user(Call& call, const SuspendRequest& request, Empty&) {
   AccountEdit edit(call, account, "user.suspend", request.reason());
   edit->set_set_suspended(true);
   co_await call.ask(edit.query);
+  co_await await_leaver_flags(call, account.id);
 }
 
 Task<> restore_user(Call& call, const UserRequest& request, Empty&) {

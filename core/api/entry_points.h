@@ -23,6 +23,7 @@ Task<> do_pending_work(Call& call, UserId user);
 Task<> remove_expired_records(Call& call, ShardId shard);
 Task<> build_name_index(Call& call, ShardId shard);
 Task<> enforce_retention(Call& call, ShardId shard);
+Task<> flag_leavers(Call& call, ShardId shard);
 Task<> find_due_pushes(Call& call, ShardId shard);
 Task<> deliver_pushes(Call& call, UserId user, DeviceId device);
 

@@ -131,6 +131,7 @@ Task<> append_event(Call& call, const ConversationId& conversation, client::Payl
   response.set_seq(result.frame.accepted().seq());
   response.set_time_ms(result.frame.accepted().time_ms());
   response.set_is_replay(result.frame.accepted().again());
+  if (result.frame.accepted().recipient_is_suspended()) response.set_recipient_is_suspended(true);
 }
 
 Task<client::Event> find_event(Call& call, const ConversationId& conversation, Seq seq) {

@@ -102,11 +102,10 @@ Task<> send_message(Call& call, const SendRequest& request, Accepted& response) 
   co_await send_text(call, conversation, request.text(), std::move(payload), response);
 }
 
-Task<> post_hook(Call& call, const HookRequest& request, Empty&) {
+Task<> post_hook(Call& call, const HookRequest& request, Accepted& response) {
   CHASQUI_ASSERT(!call.token.hook_conversation().empty(), "only the token of an incoming webhook reaches this route");
   const ConversationId conversation = ConversationId::parse(call.token.hook_conversation()).value_or(ConversationId());
-  Accepted accepted;
-  co_await send_text(call, conversation, request.text(), client::Payload(), accepted);
+  co_await send_text(call, conversation, request.text(), client::Payload(), response);
 }
 
 Task<> edit_message(Call& call, const TextRequest& request, Accepted& response) {

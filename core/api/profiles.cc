@@ -42,6 +42,7 @@ Task<> get_profile(Call& call, const UserRequest& request, Profile& response) {
   response.set_id(user.value());
   response.set_handle(profile.handle());
   response.set_is_bot(profile.is_bot());
+  if (profile.is_suspended()) response.set_is_suspended(true);
   response.set_conversation(ConversationId::direct(user, call.caller.id).str());
   if (!profile.name().empty()) response.set_name(profile.name());
   if (!profile.picture().empty()) response.set_picture(absl::Base64Escape(profile.picture()));

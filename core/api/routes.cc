@@ -9,7 +9,7 @@
 namespace chasqui::api {
 
 bool Route::appends_event() const {
-  return response == &Accepted::default_instance() || operation == Operation::post_hook;
+  return response == &Accepted::default_instance();
 }
 
 std::span<const Route> routes() {

@@ -60,7 +60,7 @@ enum class Access : std::uint8_t {
     Empty, 204, "Remove your star from a message")                                                                     \
   X(preview_link, "POST", "/v1/link-previews", MessagesWrite, LinkPreviewRequest, LinkPreview, 200,                    \
     "Fetch the title, description and image of a web page")                                                            \
-  X(post_hook, "POST", "/v1/hooks/{token}", Hook, HookRequest, Empty, 200,                                             \
+  X(post_hook, "POST", "/v1/hooks/{token}", Hook, HookRequest, Accepted, 200,                                          \
     "Post to an incoming webhook in Slack's format")                                                                   \
   X(create_group, "POST", "/v1/groups", Groups, CreateGroupRequest, Accepted, 201, "Create a group")                   \
   X(get_group, "GET", "/v1/groups/{conversation}", Groups, ConversationRequest, Group, 200,                            \

@@ -61,7 +61,8 @@ Task<std::string> get_row(Call& call, const std::string& key) {
   co_return std::move(*result.rows.mutable_rows(0)->mutable_value());
 }
 
-Task<RowMap> get_rows(Call& call, const std::vector<std::string>& keys, bool is_optional) {
+Task<RowMap> get_rows(Call& call, const std::vector<std::string>& keys, bool is_optional,
+                      std::set<ShardId>* unreachable) {
   constexpr int keys_per_query = 64;
   std::vector<std::string> sorted = keys;
   std::ranges::sort(sorted);
@@ -73,11 +74,15 @@ Task<RowMap> get_rows(Call& call, const std::vector<std::string>& keys, bool is_
       queries.emplace_back(shard);
     queries.back().body.mutable_get()->add_keys(std::move(key));
   }
+  std::vector<ShardId> shards(queries.size());
+  std::ranges::transform(queries, shards.begin(), &Query::shard);
   const std::int64_t timeout_ms = is_optional ? 1'000 : 0;
   std::vector<Result> results = co_await call.try_ask_all(std::move(queries), timeout_ms);
   RowMap rows;
-  for (Result& result : results) {
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    Result& result = results[i];
     if (!result.ok() && !is_optional) co_await call.fail(result.frame.error());
+    if (!result.ok() && unreachable != nullptr) unreachable->insert(shards[i]);
     for (peer::StateRow& row : *result.rows.mutable_rows()) rows[row.key()] = std::move(*row.mutable_value());
   }
   co_return rows;

@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,9 +27,11 @@ template <class Message>
 // Returns an empty string if the row does not exist.
 Task<std::string> get_row(Call& call, const std::string& key);
 
-// Returns the rows that exist. With `is_optional`, it also omits those whose shard does not respond within a second.
+// Returns the rows that exist. With `is_optional`, it also omits those whose shard does not respond within a second,
+// and adds those shards to `unreachable`.
 using RowMap = std::map<std::string, std::string>;
-Task<RowMap> get_rows(Call& call, const std::vector<std::string>& keys, bool is_optional = false);
+Task<RowMap> get_rows(Call& call, const std::vector<std::string>& keys, bool is_optional = false,
+                      std::set<ShardId>* unreachable = nullptr);
 
 // Reads the rows with a common prefix in one shard, a page at a time.
 class Scan {

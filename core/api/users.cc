@@ -106,7 +106,12 @@ Task<UserId> resolve_id(Call& call, const std::string& name) {
 Task<StoredAccount> resolve_user(Call& call, const std::string& name) {
   const UserId id = co_await resolve_id(call, name);
   StoredAccount account = co_await find_account(call, id);
-  if (!account.id) co_await call.fail(client::NOT_FOUND, "that user does not exist or has been deleted");
+  if (account.id) co_return account;
+  const std::string tombstone_key = shard::deleted_key(shard_of(id, call.shards()), id);
+  const std::string tombstone = co_await get_row(call, tombstone_key);
+  const bool has_existed = !tombstone.empty() || name.find(':') == std::string::npos;  // a handle proves it
+  if (has_existed) co_await call.fail(shard::account_deleted());
+  co_await call.fail(client::NOT_FOUND, "that user does not exist or has been deleted");
   co_return account;
 }
 
@@ -186,10 +191,15 @@ Task<> fill_handles(Call& call, google::protobuf::Message& message) {
   std::vector<std::string> wanted;
   wanted.reserve(users.size());
   for (const User* user : users) wanted.push_back(account_key(call, UserId(user->id())));
-  RowMap rows = co_await get_rows(call, wanted, true);
+  std::set<ShardId> unreachable;
+  RowMap rows = co_await get_rows(call, wanted, true, &unreachable);
   for (std::size_t i = 0; i < users.size(); ++i) {
     const auto account = decode<state::Account>(rows[wanted[i]]);
-    if (account.handle().empty()) continue;
+    if (account.handle().empty()) {
+      if (!unreachable.contains(shard_of(UserId(users[i]->id()), call.shards()))) users[i]->set_is_deleted(true);
+      continue;
+    }
+    if (account.security().is_suspended()) users[i]->set_is_suspended(true);
     users[i]->set_handle(account.handle());
     users[i]->set_is_bot(account.security().is_bot());
   }

@@ -24,7 +24,8 @@
 //  11  grants record their issuer and end with it; device links expire and work once; suspension removes a webhook;
 //      a group invitation can be withdrawn; a removed member's group invitations and links end;
 //      a command can carry an entry of the access log
-//  12  an account can belong to an application
+//  12  an account can belong to an application;
+//      a direct conversation flags a member who is suspended or deleted
 #pragma once
 
 #include <cstdint>

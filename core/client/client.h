@@ -89,6 +89,7 @@ struct SendAccepted {  // ✓
   OutboxSeq outbox_seq;
   Seq seq;
   LogTime time;
+  bool recipient_is_suspended = false;
 };
 struct SendRefused {  // finally: it is not stored, and not sent again
   ConversationId conversation;

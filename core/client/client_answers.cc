@@ -313,14 +313,16 @@ bool ClientImpl::on_accepted(MonoTime now, const Request& request, const Accepte
   if (answer.again() && !CHASQUI_CANARY("ticks_of_repeated_unasked")) {
     receipts_.on_late_event(request.conversation, Seq(answer.seq()));
   }
-  accepted(request.conversation, request.ticket, Seq(answer.seq()), {answer.time_ms()}, out);
+  accepted(request.conversation, request.ticket, Seq(answer.seq()), {answer.time_ms()}, out,
+           answer.recipient_is_suspended());
   return true;
 }
 
-void ClientImpl::accepted(const ConversationId& conversation, OutboxSeq ticket, Seq seq, LogTime time, Outputs& out) {
+void ClientImpl::accepted(const ConversationId& conversation, OutboxSeq ticket, Seq seq, LogTime time, Outputs& out,
+                          bool recipient_is_suspended) {
   if (receipts_.on_own_event(conversation, seq)) marks_dirty_.insert(conversation);
   inbox_.note_own(conversation, seq);
-  out.happenings.emplace_back(SendAccepted{conversation, ticket, seq, time});
+  out.happenings.emplace_back(SendAccepted{conversation, ticket, seq, time, recipient_is_suspended});
 }
 
 void ClientImpl::on_send_error(MonoTime now, const Request& request, const Error& error, Outputs& out) {

@@ -185,7 +185,8 @@ class ClientImpl final : public Client {
   void progress(const ConversationId& conversation);
   void note_gate(const ConversationId& conversation, const Gates::Standing& standing, Version version, Outputs& out);
   [[nodiscard]] MonoTime retry_time(MonoTime now, const Error& error);
-  void accepted(const ConversationId& conversation, OutboxSeq ticket, Seq seq, LogTime time, Outputs& out);
+  void accepted(const ConversationId& conversation, OutboxSeq ticket, Seq seq, LogTime time, Outputs& out,
+                bool recipient_is_suspended = false);
 
   // client_restore.cc
   void probe_history(MonoTime now, const std::vector<Known>& announced, bool is_suspect);

@@ -36,7 +36,8 @@ struct Sent {
   OutboxSeq outbox_seq;
   std::string content_fault;  // why its content may not be stored, in words; empty: it may
   UserId sender;
-  bool is_first = false;  // it tells the header what was asked: see Gated
+  bool is_first = false;       // it tells the header what was asked: see Gated
+  bool is_to_deleted = false;  // it is proposed as refused, because its recipient is deleted
 };
 
 struct InFlight {
@@ -54,10 +55,11 @@ struct Gated {
     Sent sent;
     MonoTime deadline;
   };
-  std::deque<Send> sends;   // not yet proposed: of the first one it is being asked, if round > 0
-  std::uint64_t round = 0;  // of questions
-  std::size_t asked = 0;    // shards that have not answered
-  bool is_charged = false;  // its sender's rate has been asked
+  std::deque<Send> sends;         // not yet proposed: of the first one it is being asked, if round > 0
+  std::uint64_t round = 0;        // of questions
+  std::size_t asked = 0;          // shards that have not answered
+  bool is_charged = false;        // its sender's rate has been asked
+  std::uint64_t leaver_flag = 0;  // of the other member, when the round began
   std::map<UserId, peer::GateAnswer> answers;
   std::optional<log::KnownGate> known;  // of the other member: what is proposed with it
   std::size_t in_flight = 0;            // and not yet applied

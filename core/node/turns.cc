@@ -228,6 +228,8 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       jobs_.push_queued(push->user, push->device);
     } else if (std::holds_alternative<shard::RetentionChanged>(consequence)) {
       jobs_.retention_changed(shard.id);
+    } else if (std::holds_alternative<shard::LeaverWork>(consequence)) {
+      jobs_.leaver_work(shard.id);
     }
   }
 }

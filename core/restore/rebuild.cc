@@ -26,11 +26,14 @@ class Rebuild {
     using enum keys::Kind;
     state_.for_each(false, [this](const keys::Parsed& key, const Row& row) {
       if (key.kind == Hidden) cut_hidden(key, row);
+      if (key.kind == Handle) note_leaver(key.shard, UserId(State::decode<state::Handle>(row.value).user()));
       if (key.kind == Gate) sync_gate(key.user, ConversationId::direct(key.user, UserId(key.number)));
     });
     state_.for_each(false, [this](const keys::Parsed& key, const Row& row) {
-      if (key.kind == Header && !key.conversation.is_group())
+      if (key.kind == Header && !key.conversation.is_group()) {
         index_direct(key.conversation, State::decode<state::Header>(row.value));
+        flag_leavers(key);
+      }
       if (key.kind == Group) index_group(key.shard, key.conversation, State::decode<state::Group>(row.value));
       if (key.kind == Former) index_former(key, State::decode<state::FormerMember>(row.value));
     });
@@ -78,6 +81,21 @@ class Rebuild {
       shard::learn_stance(view, row, id, user, wanted, editor_.first_index(), effects);
       effects.put(keys::header(view.shard(), id), std::move(row));
     });
+  }
+
+  void note_leaver(ShardId shard, UserId user) {
+    const auto account = state_.get<state::Account>(keys::account(shard, user));
+    if (!account || account->security().is_suspended()) leavers_.insert(user);
+  }
+
+  // The shards were captured at different times, and the index of a deleted user does not survive the restore.
+  void flag_leavers(const keys::Parsed& key) {
+    for (const UserId user : {key.conversation.lower(), key.conversation.higher()}) {
+      if (!leavers_.contains(user) || key.conversation.is_with_oneself()) continue;
+      state::Header row = header(key.conversation);
+      shard::member(row, key.conversation, user).set_leaver_flag(editor_.first_index());
+      editor_.put(keys::header(key.shard, key.conversation), std::move(row));
+    }
   }
 
   void put_entry(UserId user, const ConversationId& id, const IndexMarks& marks, state::Index entry = {}) {
@@ -145,6 +163,7 @@ class Rebuild {
 
   Editor& editor_;
   const State& state_;
+  std::set<UserId> leavers_;
 };
 
 }  // namespace

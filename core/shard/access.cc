@@ -21,6 +21,10 @@ Refused account_suspended() {
                      "this account is suspended: an administrator must restore it first");
 }
 
+Refused account_deleted() {
+  return refused_for(client::ErrorDetails::ACCOUNT_DELETED, client::NOT_FOUND, "this user's account has been deleted");
+}
+
 Refused passwords_disabled() {
   return refused_for(client::ErrorDetails::PASSWORD_LOGIN_DISABLED, client::PERMISSION_DENIED,
                      "passwords are disabled on this server: use single sign-on");

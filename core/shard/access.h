@@ -20,6 +20,7 @@ inline constexpr std::uint32_t device_link_s_max = 600;
 
 [[nodiscard]] Refused refused_for(client::ErrorDetails::Reason reason, client::Code code, std::string message);
 [[nodiscard]] Refused account_suspended();
+[[nodiscard]] Refused account_deleted();  // of another user than the caller
 [[nodiscard]] Refused passwords_disabled();
 [[nodiscard]] Refused reset_link_invalid();
 [[nodiscard]] Refused device_link_invalid();

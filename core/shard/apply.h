@@ -38,6 +38,7 @@ struct Accepted {
   LogTime time;
   bool again = false;   // by an earlier command
   OutboxSeq next = {};  // then: the number that is expected
+  bool recipient_is_suspended = false;
 };
 struct Marked {  // the user's marks as they stand now
   Seq delivered;
@@ -146,13 +147,14 @@ struct WorkPending {  // for a bot's webhook, or for a deleted user's groups
   UserId user;
 };
 struct RetentionChanged {};
+struct LeaverWork {};  // see leavers.h
 struct PushQueued {
   UserId user;
   DeviceId device;
 };
 using Consequence = std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved,
                                  PresenceMoved, BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled,
-                                 WorkPending, RetentionChanged, PushQueued>;
+                                 WorkPending, RetentionChanged, LeaverWork, PushQueued>;
 
 // A CheckHash that does not fit: this replica's state is not what the leader's was at that index.
 struct HashDiffers {

@@ -32,7 +32,8 @@ Effects send_with_key(const ShardView& view, const ConversationId& conversation,
   if (const auto earlier = find_record(view, key)) {
     const records::Request& result = earlier->request();
     if (result.fingerprint() == command.key().fingerprint())
-      return Effects::only(Accepted{Seq(result.seq()), LogTime{result.time_ms()}, true});
+      return Effects::only(
+          Accepted{Seq(result.seq()), LogTime{result.time_ms()}, true, {}, result.recipient_is_suspended()});
     return Effects::only(
         refused_for(client::ErrorDetails::IDEMPOTENCY_KEY_REUSED, client::ALREADY_EXISTS,
                     "this Idempotency-Key was already used for a different request: choose a new key"));
@@ -49,6 +50,8 @@ Effects send_with_key(const ShardView& view, const ConversationId& conversation,
   record.mutable_request()->set_fingerprint(command.key().fingerprint());
   record.mutable_request()->set_seq(std::get<Accepted>(effects.reply).seq.value());
   record.mutable_request()->set_time_ms(view.time().ms);
+  if (view.level() >= levels::organizations)
+    record.mutable_request()->set_recipient_is_suspended(std::get<Accepted>(effects.reply).recipient_is_suspended);
   effects.put(std::move(key), serialize(record));
   return effects;
 }

@@ -7,6 +7,7 @@
 #include "core/base/digest.h"
 #include "core/base/keys.h"
 #include "core/shard/effects.h"
+#include "core/shard/leavers.h"
 #include "core/shard/search_words.h"
 #include "core/shard/view.h"
 #include "core/wire/big_endian.h"
@@ -108,8 +109,10 @@ void index_changed_accounts(const ShardView& view, Effects& effects) {
     const auto key = keys::parse(change.key);
     if (!key || key->kind != keys::Kind::Account) continue;
     CHASQUI_ASSERT(key->shard == view.shard(), "an account's derived records are in its own shard");
-    reindex(view, key->user, view.account(key->user), change.row ? &std::get<state::Account>(*change.row) : nullptr,
-            effects);
+    const state::Account* after = change.row ? &std::get<state::Account>(*change.row) : nullptr;
+    const bool leaves = view.level() >= levels::organizations && becomes_leaver(view.account(key->user), after);
+    reindex(view, key->user, view.account(key->user), after, effects);
+    if (leaves) add_leaver_work(view, leaver_work_key(view.shard(), key->user), effects);
   }
 }
 

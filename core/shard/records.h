@@ -27,6 +27,8 @@ enum class Table : char {
   // Issuer, IssuedKind, account or invitation; the grant's shard. It says where to look for an issuer's grants, and may
   // outlive them.
   Issued = 'I',
+  // 'u', a user and optionally a conversation; the user's shard. Or "survey"; each shard. See leavers.h.
+  Leavers = 'L',
   Requests = 'k',    // log.SendKey.id; the conversation's shard
   AccessLog = 'l',   // a time-ordered ID; the user's shard, or by hash for failed logins. Entries never change.
   Names = 'n',       // word, NUL, user; the user's shard. Derived from accounts.
@@ -70,7 +72,7 @@ inline constexpr char no_administration_yet[] =
 void add_pending_work(const ShardView& view, UserId user, std::string_view conversation, Seq done, Seq head,
                       Effects& effects);
 
-// Adds the changes to the derived tables that follow from the accounts in `effects`.
+// Adds the changes to the derived tables, and the work for leavers, that follow from the accounts in `effects`.
 void index_changed_accounts(const ShardView& view, Effects& effects);
 // Adds all of the account's records to the derived tables.
 void index_account(const ShardView& view, UserId user, Effects& effects);

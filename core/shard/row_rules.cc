@@ -91,6 +91,7 @@ void check(const state::Header& header) {
     CHASQUI_ASSERT(member.told_read() <= member.read(), "and an earlier read mark");
     CHASQUI_ASSERT(member.stance() == state::NOTHING_SAID || member.stance_version() > 0,
                    "a stance comes with its version");
+    CHASQUI_ASSERT(member.leaver_flag() == 0 || header.members_size() == 2, "only another user is warned of a leaver");
     check(member.counts());
     check(member.steps().delivered());
     check(member.steps().read());

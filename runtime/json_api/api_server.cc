@@ -38,8 +38,15 @@ HttpResponse error_response(const api::Route& route, const ApiAnswer& answer) {
   return with_bearer_challenge(problem(answer.code, answer.message, retry_after_ms, answer.details, status));
 }
 
+// Slack's clients compare the body with "ok", so anything else that the sender should know goes into a header.
+HttpResponse hook_response(const api::Accepted& accepted) {
+  HttpResponse response{200, "text/plain", "ok", {}};
+  if (accepted.recipient_is_suspended()) response.fields.emplace_back("Chasqui-Recipient", "suspended");
+  return response;
+}
+
 HttpResponse success_response(const api::Route& route, const api::Message& message) {
-  if (route.access == api::Access::Hook) return {200, "text/plain", "ok", {}};  // Slack's clients compare this text
+  if (route.access == api::Access::Hook) return hook_response(dynamic_cast<const api::Accepted&>(message));
   if (route.status == 204) return {204, "", "", {}};
   HttpResponse response{route.status, "application/json", boost::json::serialize(api::to_json(message)), {}};
   if (route.status == 303) response.fields.emplace_back("Location", dynamic_cast<const api::Redirect&>(message).url());

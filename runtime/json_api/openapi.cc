@@ -57,6 +57,9 @@ class OpenApiBuilder {
         "description", route.appends_event() ? "The event is stored on a majority of its replicas." : "Success.");
     if (route.access == Access::Hook) {
       success["content"] = single("text/plain", single("schema", single("type", "string")));
+      const json::object header{{"description", "Is suspended if the recipient of a direct message is suspended."},
+                                {"schema", single("type", "string")}};
+      success["headers"] = single("Chasqui-Recipient", header);
     } else if (route.status != 204) {
       success["content"] = single("application/json", single("schema", reference(*route.response->GetDescriptor())));
     }

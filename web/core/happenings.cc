@@ -52,6 +52,7 @@ struct Tell {
     to.set_outbox_seq(h.outbox_seq.value());
     to.set_seq(h.seq.value());
     to.set_time_ms(h.time.ms);
+    to.set_recipient_is_suspended(h.recipient_is_suspended);
   }
   void operator()(const client::SendRefused& h) {
     name(h, *out.mutable_send_refused());

@@ -27,7 +27,7 @@ ShardJobs::ShardJobs(const NodeConfig& config, const Shards& shards, TaskSchedul
 void ShardJobs::start_due(Shard& shard) {
   Leading& leading = *shard.leading;
   if (shard.machine.numbers().has_records() && !std::exchange(leading.has_record_jobs, true)) {
-    for (const Kind kind : {Kind::FindWork, Kind::ExpiredRecords, Kind::Retention, Kind::FindPushes})
+    for (const Kind kind : {Kind::FindWork, Kind::ExpiredRecords, Kind::Retention, Kind::Leavers, Kind::FindPushes})
       trigger(shard.id, {kind});
   }
   const bool wants_index = config_.accounts.directory && shard.machine.level() >= levels::administration &&
@@ -49,6 +49,10 @@ void ShardJobs::work_pending(UserId user) {
 
 void ShardJobs::retention_changed(ShardId shard) {
   trigger(shard, {Kind::Retention});
+}
+
+void ShardJobs::leaver_work(ShardId shard) {
+  trigger(shard, {Kind::Leavers});
 }
 
 void ShardJobs::push_queued(UserId user, DeviceId device) {
@@ -108,6 +112,7 @@ api::Task<> ShardJobs::body_of(api::Call& call, ShardId shard, Key key) {
     case Kind::Worker: return api::do_pending_work(call, key.user);
     case Kind::ExpiredRecords: return api::remove_expired_records(call, shard);
     case Kind::NameIndex: return api::build_name_index(call, shard);
+    case Kind::Leavers: return api::flag_leavers(call, shard);
     case Kind::FindPushes: return api::find_due_pushes(call, shard);
     case Kind::Push: return api::deliver_pushes(call, key.user, key.device);
     case Kind::Retention: break;

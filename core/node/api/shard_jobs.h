@@ -20,6 +20,7 @@ class ShardJobs {
 
   void work_pending(UserId user);
   void retention_changed(ShardId shard);
+  void leaver_work(ShardId shard);
   void push_queued(UserId user, DeviceId device);
   void set_attention(Now now, UserId user, DeviceId device, bool is_active);
 
@@ -28,7 +29,7 @@ class ShardJobs {
   void check_invariants() const;
 
  private:
-  enum class Kind : std::uint8_t { FindWork, Worker, ExpiredRecords, NameIndex, Retention, FindPushes, Push };
+  enum class Kind : std::uint8_t { FindWork, Worker, ExpiredRecords, NameIndex, Retention, Leavers, FindPushes, Push };
   struct Key {
     Kind kind;
     UserId user = {};

@@ -11,6 +11,7 @@
 #include "core/node/shards.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
+#include "core/shard/leavers.h"
 #include "core/shard/sender_row.h"
 
 namespace chasqui {
@@ -36,6 +37,21 @@ std::vector<UserId> added_by(const log::Send& send) {
   return users.size() < bounds::group_members_max ? users : std::vector<UserId>();  // else it is refused anyway
 }
 
+// Users can still take back what they have sent to a leaver.
+bool concerns_leaver(const log::Send& send) {
+  return send.about_kind() != client::About::DELETION;
+}
+
+std::uint64_t leaver_flag_of(Shard& shard, const Gated::Key& key) {
+  return shard::recipient_flag(shard.machine.header(key.first), key.first, key.second);
+}
+
+// A flag proves that the account was looked for, even if a restore has since removed its traces.
+log::AccountStatus recipient_status(const peer::GateAnswer& answer, std::uint64_t leaver_flag) {
+  if (answer.status() != log::ACCOUNT_UNKNOWN) return answer.status();
+  return leaver_flag != 0 ? log::ACCOUNT_DELETED : log::ACCOUNT_ACTIVE;
+}
+
 }  // namespace
 
 bool Sends::needs_gates(Shard& shard, const log::Send& send) {
@@ -54,6 +70,7 @@ bool Sends::needs_gates(Shard& shard, const log::Send& send) {
   if (header == nullptr) return true;
   const state::DirectMember& own = *shard::member(header, *conversation, sender);
   const state::DirectMember& recipient = *shard::member(header, *conversation, other);
+  if (recipient.leaver_flag() != 0 && concerns_leaver(send)) return true;
   const bool is_known = recipient.stance_version() > 0;
   return !is_known || (!own.opened() && shard::gate_of(recipient) != client::OPEN);
 }
@@ -74,7 +91,11 @@ void Sends::send_gated(Now now, Shard& shard, log::Command command, Sent sent, M
   Gated& gated = shard.leading->gated[key];
   gated.sends.push_back({std::move(command), std::move(sent), deadline});
   ++shard.leading->gated_waiting;
-  if (gated.round == 0) next_gated(now, shard, key, out);
+  if (gated.round != 0) return;
+  // An answer about a leaver is not reused for later messages, because the account may have changed since.
+  const bool is_outdated =
+      gated.known && leaver_flag_of(shard, key) != 0 && needs_gates(shard, gated.sends.front().command.send());
+  is_outdated ? ask_gates(now, shard, key, out) : next_gated(now, shard, key, out);
 }
 
 Gated::Send Sends::take_first(Leading& leading, Gated& gated) {
@@ -113,6 +134,11 @@ void Sends::propose_first(Now now, Shard& shard, const Gated::Key& key, const lo
   Gated::Send send = take_first(*shard.leading, gated);
   *send.command.mutable_send()->mutable_recipient() = known;
   send.sent.is_first = true;
+  if (known.status() == log::ACCOUNT_DELETED && concerns_leaver(send.command.send())) {
+    send.command.mutable_send()->set_refused(client::NOT_FOUND);
+    send.command.mutable_send()->clear_payload();
+    send.sent.is_to_deleted = true;
+  }
   gated.known = known;
   ++gated.in_flight;
   if (!propose(now, shard, send.command, std::move(send.sent), send.deadline, out)) first_applied(shard, key);
@@ -144,6 +170,7 @@ void Sends::ask_gates(Now now, Shard& shard, const Gated::Key& key, Outputs& out
     return charge(now, shard, key, std::move(query), out);
   }
   CHASQUI_MARK("gate_asked");
+  gated.leaver_flag = leaver_flag_of(shard, key);
   ask_users(now, shard, key, {conversation.other_than(sender)}, out);
 }
 
@@ -227,6 +254,8 @@ void Sends::direct_answered(Now now, Shard& shard, const Gated::Key& key, Output
   log::KnownGate known;
   known.set_stance(answer.stance());
   known.set_version(answer.version());
+  known.set_status(recipient_status(answer, gated.leaver_flag));
+  known.set_leaver_flag(gated.leaver_flag);
   propose_first(now, shard, key, known, out);
   next_gated(now, shard, key, out);
 }
@@ -276,6 +305,7 @@ void Sends::check_invariants(const Shard& shard) const {
     CHASQUI_ASSERT(gated.round > 0 || gated.answers.empty(), "answers are of the round under way");
     CHASQUI_ASSERT((gated.in_flight > 0) == gated.known.has_value(), "a gate is remembered until the log has it");
     CHASQUI_ASSERT(!gated.known || !key.first.is_group(), "a group has no gate");
+    CHASQUI_ASSERT(!gated.known || gated.known->status() != log::ACCOUNT_UNKNOWN, "a proposed status is decided");
   }
   CHASQUI_ASSERT(waiting == leading.gated_waiting, "messages that wait are counted");
   CHASQUI_ASSERT(waiting <= node_.limits().shard_waiting_commands_max, "one more is refused");

@@ -6,6 +6,7 @@
 #include "core/base/keys.h"
 #include "core/base/points.h"
 #include "core/node/answers.h"
+#include "core/node/messaging/account_traces.h"
 #include "core/node/service.h"
 
 namespace chasqui {
@@ -19,6 +20,8 @@ peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_
   const auto entry = parsed<state::Index>(done, at + 2);
   answer.set_stance(gate ? gate->stance() : std::uint32_t{state::NOTHING_SAID});
   answer.set_version(std::max(as_of.value(), gate ? gate->version() : 0));
+  if (!account) answer.set_status(log::ACCOUNT_UNKNOWN);
+  if (account && account->security().is_suspended()) answer.set_status(log::ACCOUNT_SUSPENDED);
   const bool is_blocked = answer.stance() == state::BLOCKED;
   const bool is_contact = answer.stance() == state::ACCEPTED || (entry && entry->opened());
   answer.set_may_invite(account && !is_blocked);
@@ -26,6 +29,20 @@ peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_
                                       (account->adds() == static_cast<std::uint32_t>(client::CONTACTS) && is_contact));
   answer.set_may_add(answer.may_invite() && by_setting);
   return answer;
+}
+
+// Only a direct message needs to know whether a missing account was deleted. `only_user` is 0 for other queries.
+void respond_with_status(Service& node, Now now, const Asker& asker, UserId only_user, peer::GateAnswers answers,
+                         Outputs& out) {
+  if (!only_user || answers.answers_size() != 1 || answers.answers(0).status() != log::ACCOUNT_UNKNOWN)
+    return node.respond(now, asker, std::move(answers), out);
+  node.read_for(
+      now, asker, account_traces(node.router().of_user(only_user).shard, only_user),
+      [&node, asker, answers](Now then, ReadDone& traces, Outputs& more) mutable {
+        if (has_traces(traces)) answers.mutable_answers(0)->set_status(log::ACCOUNT_DELETED);
+        node.respond(then, asker, std::move(answers), more);
+      },
+      out);
 }
 
 }  // namespace
@@ -55,14 +72,15 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
   for (const std::uint64_t user : query.users()) ask_rows(UserId(user), who);
   for (const std::uint64_t other : query.others()) ask_rows(who, UserId(other));
   if (rows.empty()) return node_.respond(now, asker, peer::GateAnswers(), out);
+  const UserId only_user(query.users_size() == 1 ? query.users(0) : 0);
   node_.read_for(
       now, asker, std::move(rows),
-      [this, asker, as_of = shard.machine.applied_index()](Now then, ReadDone& done, Outputs& outputs) {
+      [this, asker, only_user, as_of = shard.machine.applied_index()](Now then, ReadDone& done, Outputs& outputs) {
         peer::GateAnswers answers;
         for (std::size_t at = 0; at + 2 < done.results.size(); at += 3) {
           *answers.add_answers() = answer_from(done, at, as_of);
         }
-        node_.respond(then, asker, std::move(answers), outputs);
+        respond_with_status(node_, then, asker, only_user, std::move(answers), outputs);
       },
       out);
 }

@@ -17,6 +17,7 @@
 #include "core/shard/blobs.h"
 #include "core/shard/direct.h"
 #include "core/shard/group.h"
+#include "core/shard/leavers.h"
 #include "core/shard/sender_row.h"
 
 namespace chasqui {
@@ -116,6 +117,11 @@ Proposer Sends::sender_of(Shard& shard, Sent sent) {
         if (refusal->code == client::INVALID_ARGUMENT && !sent.content_fault.empty()) {
           refusal->message = sent.content_fault;
         }
+        if (refusal->code == client::NOT_FOUND && sent.is_to_deleted) {
+          shard::Refused deleted = shard::recipient_deleted();
+          refusal->message = std::move(deleted.message);
+          refusal->details = std::move(deleted.details);
+        }
         out.push_back(Note{NoteKind::CommandRefused, shard.id, {}, static_cast<std::uint64_t>(refusal->code), 0});
       }
       return node_.respond(now, sent.asker, std::move(*why_not), out);
@@ -129,6 +135,7 @@ Proposer Sends::sender_of(Shard& shard, Sent sent) {
     frame.mutable_accepted()->set_time_ms(accepted->time.ms);
     frame.mutable_accepted()->set_again(accepted->again);
     frame.mutable_accepted()->set_next_outbox_seq(accepted->next.value());
+    frame.mutable_accepted()->set_recipient_is_suspended(accepted->recipient_is_suspended);
     node_.respond(now, sent.asker, std::move(frame), out);
   };
 }

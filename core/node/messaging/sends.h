@@ -3,7 +3,8 @@
 // What a user has said of others is known to the leader of the user's shard (gates.h). So that one is asked before
 // somebody writes to another for the first time, and before people are added to a group; and the sender's own, whether
 // he does so too often. What waits for an answer, and what follows it, is proposed in its order; without an answer in
-// time it is refused, and certainly not stored (docs/decisions/0013-gates.md).
+// time it is refused, and certainly not stored (docs/decisions/0013-gates.md). The recipient's shard is also asked
+// while the conversation flags the recipient as suspended or deleted (core/shard/leavers.h).
 #pragma once
 
 #include <cstddef>

@@ -3,12 +3,26 @@
 #include <vector>
 
 #include "core/base/keys.h"
+#include "core/node/messaging/account_traces.h"
 #include "core/node/requests/requests.h"
+#include "core/shard/access.h"
 #include "core/shard/gates.h"
 #include "core/shard/profile.h"
 
 namespace chasqui::requests {
 namespace {
+
+// A handle is never given up, so it proves that the account has existed.
+void refuse_missing_user(Service& node, Now now, const RequestPtr& request, UserId user, Outputs& out) {
+  node.read_for(
+      now, request->asker, account_traces(node.router().of_user(user).shard, user),
+      [&node, request](Now then, ReadDone& traces, Outputs& more) {
+        if (request->frame.lookup().handle().empty() && !has_traces(traces))
+          return node.refuse(then, request->asker, client::NOT_FOUND, nobody, more);
+        node.respond(then, request->asker, as_refusal(shard::account_deleted()), more);
+      },
+      out);
+}
 
 // A user and their handle live on one shard.
 void tell_profile(Service& node, Now now, Shard& shard, const RequestPtr& request, UserId user, Outputs& out) {
@@ -22,12 +36,13 @@ void tell_profile(Service& node, Now now, Shard& shard, const RequestPtr& reques
       now, shard, request->asker, std::move(rows),
       [&node, request, user, both](Now then, ReadDone& done, Outputs& outputs) {
         const auto account = parsed<state::Account>(done, 0);
-        if (!account) return node.refuse(then, request->asker, client::NOT_FOUND, nobody, outputs);
+        if (!account) return refuse_missing_user(node, then, request, user, outputs);
         client::ServerFrame frame;
         client::Profile& profile = *frame.mutable_profile();
         profile.set_user(user.value());
         profile.set_handle(account->handle());
         profile.set_is_bot(account->security().is_bot());
+        profile.set_is_suspended(account->security().is_suspended());
         const client::Gate gate = shard::gate_of(parsed_or_empty<state::Index>(done, 1), both);
         if (user == request->user || shard::shows_profile(*account, gate)) {
           profile.set_name(account->name());

@@ -52,6 +52,7 @@ enum class CommandSource : std::uint8_t {
   X(EraseGroup, erase_group, Leader)      \
   X(Transaction, transaction, Api)        \
   X(FinishWork, finish_work, Api)         \
+  X(FlagLeaver, flag_leaver, Api)         \
   X(ApplyRetention, apply_retention, Api) \
   X(ChangeChat, change_chat, Leader)      \
   X(SetPush, set_push, Api)               \

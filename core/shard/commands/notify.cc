@@ -19,6 +19,7 @@
 #include "core/shard/commands/commands.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
+#include "core/shard/leavers.h"
 #include "core/shard/push_queue.h"
 #include "core/shard/records.h"
 #include "core/shard/versions.h"
@@ -109,6 +110,21 @@ void add_work(const ShardView& view, UserId user, const state::Account* account,
   }
 }
 
+// A first message may have been on its way while the leaver's index was searched for conversations.
+void flag_unlisted(const ShardView& view, UserId user, const state::Account* account, const ByConversation& updates,
+                   Effects& effects) {
+  if (view.level() < levels::organizations) return;
+  const bool is_leaver =
+      account != nullptr ? account->security().is_suspended() : view.record(deleted_key(view.shard(), user)) != nullptr;
+  if (!is_leaver) return;
+  for (const auto& [conversation, update] : updates) {
+    if (conversation.is_group() || update.head == 0) continue;
+    const state::Index* entry = view.index_entry(user, conversation);
+    if (entry == nullptr || entry->head() == 0)
+      add_leaver_work(view, leaver_work_key(view.shard(), user, conversation.bytes()), effects);
+  }
+}
+
 // What a user says of another goes to the shard of their conversation, which may be new there.
 void merge_into_header(const ShardView& view, UserId user, const ConversationId& conversation, const Owed& owed,
                        std::map<ConversationId, state::Header>& headers, Effects& effects) {
@@ -137,6 +153,7 @@ Effects notify(const ShardView& view, const log::Notify& command) {
   for (const auto& [user, told] : merged(command)) {
     const state::Account* account = view.account(user);
     add_work(view, user, account, told, effects);
+    flag_unlisted(view, user, account, told, effects);
     if (account != nullptr) merge_into_index(view, user, *account, told, effects);
     for (const auto& [conversation, owed] : told) {
       if (owed.is_stance()) merge_into_header(view, user, conversation, owed, headers, effects);

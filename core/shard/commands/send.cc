@@ -25,6 +25,7 @@
 #include "core/shard/gates.h"
 #include "core/shard/group_send.h"
 #include "core/shard/keyed_send.h"
+#include "core/shard/leavers.h"
 #include "core/shard/sender_row.h"
 #include "core/shard/sending.h"
 
@@ -96,7 +97,7 @@ void store(const ShardView& view, const ConversationId& conversation, const log:
   if (other != sender && !event.withheld()) {
     effects.owe(other, conversation, Owed{.head = seq.value(), .counts = counts_of_user(other)});
   }
-  effects.reply = Accepted{seq, view.time(), false};
+  effects.reply = Accepted{seq, view.time(), false, {}, command.recipient().status() == log::ACCOUNT_SUSPENDED};
 }
 
 Effects send_direct(const ShardView& view, const ConversationId& conversation, const log::Send& command) {
@@ -115,6 +116,7 @@ Effects send_direct(const ShardView& view, const ConversationId& conversation, c
   if (command.has_recipient()) {
     learn_stance(view, header, conversation, conversation.other_than(sender), command.recipient().stance(),
                  command.recipient().version(), effects);
+    learn_status(view, command.recipient(), member(header, conversation, conversation.other_than(sender)));
   }
   state::Sent answer;
   answer.set_time_ms(view.time().ms);

@@ -1,0 +1,28 @@
+// Tells a deleted account from one that never existed.
+//
+// A deletion leaves a tombstone from feature level 9 on. An older one is known by the user's index, which remains.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "core/base/keys.h"
+#include "core/io.h"
+#include "core/shard/records.h"
+
+namespace chasqui {
+
+// What to read about a user who has no account.
+[[nodiscard]] inline std::vector<RangeRead> account_traces(ShardId shard, UserId user) {
+  RangeRead own_rows = RangeRead::row(keys::account(shard, user));
+  own_rows.begin.pop_back();  // all keys of a user begin like that of the account
+  own_rows.end = keys::prefix_end(own_rows.begin);
+  return {RangeRead::row(shard::deleted_key(shard, user)), own_rows};
+}
+
+[[nodiscard]] inline bool has_traces(const ReadDone& traces) {
+  return std::ranges::any_of(traces.results, [](const RangeResult& result) { return !result.rows.empty(); });
+}
+
+}  // namespace chasqui
