@@ -91,6 +91,7 @@ class Call {
   };
   // monostate: the call has succeeded. client::Error: it has failed.
   using Wait = std::variant<std::monostate, client::Error, Queries, Sleep, PasswordWork, ExternalWork>;
+  using Recovery = Task<> (*)(Call& call, client::Error failure);
 
   class [[nodiscard]] Suspension : public std::suspend_always {
    public:
@@ -149,8 +150,9 @@ class Call {
   ApiCall input;
   StoredAccount caller;  // the ID is 0 for an anonymous caller and for the operator
   state::Device token;
-  bool is_counted = false;   // against the sender's address
-  bool is_stranger = false;  // see ApiAnswer::is_to_stranger
+  bool is_counted = false;      // against the sender's address
+  bool is_stranger = false;     // see ApiAnswer::is_to_stranger
+  Recovery recovery = nullptr;  // if set, it replaces the handler once when the call fails
 
   // Between the handler and the scheduler.
   Wait wait;

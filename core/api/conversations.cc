@@ -121,9 +121,7 @@ Task<> create_group(Call& call, const CreateGroupRequest& request, Accepted& res
   auto& members = *create.mutable_members();
   co_await resolve_members(call, request.members(), members);
   members.erase(std::remove(members.begin(), members.end(), call.caller.id.value()), members.end());
-  const std::string& key = call.input.idempotency_key;  // a retry must name the same group
-  const ConversationId id =
-      ConversationId::group(call.caller.id, key.empty() ? call.random().next_64() : first_8(secret_hash(key)));
+  const ConversationId id = new_group_id(call);
   CHASQUI_ASSERT(id.is_group(), "a new group's ID cannot name a direct conversation");
   co_await append_event(call, id, std::move(payload), response);
 }

@@ -110,28 +110,41 @@ Query send_query(Call& call, const ConversationId& conversation, client::Payload
   return keyed_query(call, conversation, send_frame(call, conversation, std::move(payload)));
 }
 
+log::SendKey send_key_of(const Call& call, const ConversationId& conversation) {
+  const std::string& key = call.input.idempotency_key;
+  const Digest digest = blake2b_256(shard::big_endian_64(call.caller.id.value()) + conversation.str(), key);
+  // The half that is not stored salts the fingerprint, which outlives a deleted message.
+  const std::string salt = absl::StrCat(text(view(digest).substr(16)), text(routes()[call.input.operation].name));
+  log::SendKey send_key;
+  send_key.set_id(std::string(view(digest).substr(0, 16)));
+  send_key.set_fingerprint(first_8(view(blake2b_256(salt, call.input.request->SerializePartialAsString()))));
+  return send_key;
+}
+
+ConversationId new_group_id(const Call& call) {
+  const std::string& key = call.input.idempotency_key;
+  return ConversationId::group(call.caller.id, key.empty() ? call.random().next_64() : first_8(view(blake2b_256(key))));
+}
+
+void describe_accepted(const ConversationId& conversation, const client::Accepted& accepted, Accepted& out) {
+  out.set_conversation(conversation.str());
+  out.set_seq(accepted.seq());
+  out.set_time_ms(accepted.time_ms());
+  out.set_is_replay(accepted.again());
+  if (accepted.recipient_is_suspended()) out.set_recipient_is_suspended(true);
+}
+
 Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response) {
   CHASQUI_ASSERT(call.caller.id && routes()[call.input.operation].appends_event(),
                  "only a user appends events, through a route that takes an Idempotency-Key");
   const client::ClientFrame frame = send_frame(call, conversation, std::move(payload));
   co_await call.enforce(call.context.request_rates.take_send(call.now().mono, call.requester(), frame.send()));
   Query query = keyed_query(call, conversation, frame);
-  if (const std::string& key = call.input.idempotency_key; !key.empty()) {
-    const Digest digest = blake2b_256(shard::big_endian_64(call.caller.id.value()) + conversation.str(), key);
-    // The half that is not stored salts the fingerprint, which outlives a deleted message.
-    const std::string salt = absl::StrCat(text(view(digest).substr(16)), text(routes()[call.input.operation].name));
-    query.body.mutable_send_key()->set_id(std::string(view(digest).substr(0, 16)));
-    query.body.mutable_send_key()->set_fingerprint(
-        first_8(view(blake2b_256(salt, call.input.request->SerializePartialAsString()))));
-  }
+  if (!call.input.idempotency_key.empty()) query.body.mutable_send_key()->MergeFrom(send_key_of(call, conversation));
   CHASQUI_ASSERT(query.body.send_key().id().size() == 16,
                  "a send has a key, so that it can be repeated after a leader change");
   const Result result = co_await call.ask(std::move(query));
-  response.set_conversation(conversation.str());
-  response.set_seq(result.frame.accepted().seq());
-  response.set_time_ms(result.frame.accepted().time_ms());
-  response.set_is_replay(result.frame.accepted().again());
-  if (result.frame.accepted().recipient_is_suspended()) response.set_recipient_is_suspended(true);
+  describe_accepted(conversation, result.frame.accepted(), response);
 }
 
 Task<client::Event> find_event(Call& call, const ConversationId& conversation, Seq seq) {

@@ -14,6 +14,12 @@ namespace chasqui::api {
 // A send with a random key. The caller may change the key and the user.
 [[nodiscard]] Query send_query(Call& call, const ConversationId& conversation, client::Payload payload);
 
+// The ID and the fingerprint that the request's Idempotency-Key has in that conversation.
+[[nodiscard]] log::SendKey send_key_of(const Call& call, const ConversationId& conversation);
+// The ID of the group that the request creates. A retry with an Idempotency-Key gets the same one.
+[[nodiscard]] ConversationId new_group_id(const Call& call);
+void describe_accepted(const ConversationId& conversation, const client::Accepted& accepted, Accepted& out);
+
 // Sends for the caller, within the caller's rate limits and under the request's Idempotency-Key.
 Task<> append_event(Call& call, const ConversationId& conversation, client::Payload payload, Accepted& response);
 

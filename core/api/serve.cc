@@ -6,6 +6,7 @@
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
+#include "core/api/replay.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/address.h"
@@ -159,6 +160,8 @@ Task<> serve(Call& call) {
   call.response.reset(route->response->New());
   CHASQUI_ASSERT(static_cast<std::size_t>(route->operation) == call.input.operation,
                  "the route table is in the order of the operations");
+  if (route->appends_event() && call.caller.id && !call.input.idempotency_key.empty())
+    call.recovery = replay_first_response;
   co_await handler_of(call, route->operation);
   if (!route->appends_event()) co_await fill_handles(call, *call.response);
 }

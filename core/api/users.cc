@@ -87,13 +87,18 @@ Task<DeviceMap> get_devices(Call& call, const StoredAccount& account) {
   co_return devices;
 }
 
+UserId user_in_id_reference(const std::string& name) {
+  std::uint64_t id = 0;
+  const bool is_reference = name.starts_with("id:") && absl::SimpleAtoi(name.substr(3), &id) && is_valid(UserId(id));
+  return is_reference ? UserId(id) : UserId();
+}
+
 Task<UserId> resolve_id(Call& call, const std::string& name) {
   const std::string trimmed(gateway::without_blanks_around(name));
   if (trimmed.starts_with("id:")) {
-    std::uint64_t id = 0;
-    if (!absl::SimpleAtoi(trimmed.substr(3), &id) || !is_valid(UserId(id)))
-      co_await call.invalid("\"id:\" must be followed by a decimal user ID");
-    co_return UserId(id);
+    const UserId id = user_in_id_reference(trimmed);
+    if (!id) co_await call.invalid("\"id:\" must be followed by a decimal user ID");
+    co_return id;
   }
   const absl::StatusOr<std::string> handle = gateway::fold_handle(trimmed, call.limits());
   if (!handle.ok()) co_await call.fail(handle.status());

@@ -20,6 +20,8 @@ Task<StoredAccount> find_account(Call& call, UserId user);
 using DeviceMap = std::map<std::uint32_t, state::Device>;
 Task<DeviceMap> get_devices(Call& call, const StoredAccount& account);
 
+// The user that "id:123" names; 0 for any other text.
+[[nodiscard]] UserId user_in_id_reference(const std::string& name);
 // `name` is a handle or "id:123". These fail the call with NOT_FOUND. The first accepts deleted users too.
 Task<UserId> resolve_id(Call& call, const std::string& name);
 Task<StoredAccount> resolve_user(Call& call, const std::string& name);

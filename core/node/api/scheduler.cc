@@ -183,6 +183,11 @@ void TaskScheduler::resume(Now now, TaskId id, Running& running, Outputs& out) {
     externals_[work->id] = id;
     set_timer(id, running, now.mono + seconds(60));
     out.emplace_back(std::move(*work));
+  } else if (auto* failure = std::get_if<client::Error>(&wait);
+             failure != nullptr && running.call.recovery != nullptr) {
+    running.task = std::exchange(running.call.recovery, nullptr)(running.call, std::move(*failure));
+    running.call.resume_at = running.task.frame();
+    ready_.push_back(id);
   } else {
     CHASQUI_ASSERT(running.task.frame().done() != std::holds_alternative<client::Error>(wait),
                    "a task that waits for nothing has either returned or failed");
