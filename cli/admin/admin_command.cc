@@ -134,13 +134,17 @@ absl::Status check_is_bot(const ApiClient& api, const std::string& user) {
   return absl::FailedPreconditionError(absl::StrCat(user, " is not a bot: use `chasqui admin user` for people"));
 }
 
-absl::Status confirm_admin_action(const ApiClient& api, const AdminOptions& admin, const AdminRequest& request) {
+absl::Status confirm_admin_action(const ApiClient& api, const AdminOptions& admin, AdminRequest& request) {
   if (admin.action->question == nullptr) return absl::OkStatus();
   if (admin.action->view == AdminView::Retention) {
     if (number_at(request.members, "period_s") == 0) return absl::OkStatus();  // turning it off erases nothing
     const absl::StatusOr<json::object> totals = sum_retention_preview(api, request.members);
     if (!totals.ok()) return totals.status();
     print_notice(retention_preview_text(*totals));
+    if (flag_at(request.members, "erase_on_clients")) {
+      print_notice("The users' devices will erase their copies too.");
+      request.members["confirm_erase_on_clients"] = true;  // the request is sent only after the confirmation below
+    }
   }
   if (admin.is_confirmed) return absl::OkStatus();
   return require_confirmation(absl::StrReplaceAll(admin.action->question, request.placeholders));
@@ -168,7 +172,7 @@ void warn_of_closed_registration(const ApiClient& api) {
 
 absl::Status run_admin_action(const Options& options) {
   const AdminAction& action = *options.admin.action;
-  const absl::StatusOr<AdminRequest> request = build_admin_request(options.admin);
+  absl::StatusOr<AdminRequest> request = build_admin_request(options.admin);
   if (!request.ok()) return request.status();
   const absl::StatusOr<ApiClient> api = open_admin_api(options);
   if (!api.ok()) return api.status();

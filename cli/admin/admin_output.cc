@@ -174,11 +174,12 @@ void print_created_user(const json::object& response) {
                             handle, " SUBJECT"));
 }
 
-void print_retention(std::uint64_t period_s) {
+void print_retention(std::uint64_t period_s, bool erases_on_clients) {
   if (period_s == 0) {
     std::puts("Retention is off: messages and files are kept.");
   } else {
-    std::printf("Messages and files are erased from the server after %s.\n", period_text(period_s).c_str());
+    std::printf("Messages and files are erased from the server%s after %s.\n",
+                erases_on_clients ? " and from clients" : "", period_text(period_s).c_str());
   }
 }
 
@@ -225,7 +226,8 @@ void print_admin_view(AdminView view, const json::object& object, Table& table) 
                           string_at(object, object.contains("url") ? "url" : "token"));
     case AdminView::Webhook:
       return print_secret("The webhook is set. Its signing secret is shown only once:", string_at(object, "secret"));
-    case AdminView::Retention: return print_retention(number_at(object, "period_s"));
+    case AdminView::Retention:
+      return print_retention(number_at(object, "period_s"), flag_at(object, "erase_on_clients"));
     case AdminView::RetentionPreview: std::puts(retention_preview_text(object).c_str()); return;
     case AdminView::Health: return print_cluster_status(object_or_empty(object, "cluster"));
     case AdminView::Result: return;  // the text depends on the request, so the caller prints it

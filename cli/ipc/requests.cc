@@ -237,7 +237,7 @@ void Requests::keep(std::uint64_t id, const ConversationId& conversation, const 
 void Requests::explain_refusal(const Unanswered& message, const client::SendRefused& refused) {
   const client::About& about = message.about;
   const absl::Status status = refused.status;
-  if (about.kind() == client::About::NOTHING || absl::IsInvalidArgument(status)) {
+  if (about.kind() == client::About::NOTHING || absl::IsInvalidArgument(status) || refused.recipient_is_deleted) {
     return reply_(error_reply(message.id, status));
   }
   ask_event(refused.conversation, Seq(about.seq()),
@@ -246,10 +246,7 @@ void Requests::explain_refusal(const Unanswered& message, const client::SendRefu
               // Of one's own it is the group that does not let one: the server has said so.
               const bool is_told = absl::IsPermissionDenied(status) && (is_own || event == nullptr);
               const auto code = static_cast<client::Code>(status.raw_code());
-              // The message is there, so it is the recipient who was not found.
-              const bool is_recipient_deleted = absl::IsNotFound(status) && event != nullptr && !event->withheld() &&
-                                                !event->has_change() && event->about().kind() <= client::About::REPLY;
-              if (is_told || is_recipient_deleted || !done.status.ok()) return reply_(error_reply(id, status));
+              if (is_told || !done.status.ok()) return reply_(error_reply(id, status));
               reply_(error_reply(id, {status.code(), client::refusal_words(code, about, &done.page)}));
             });
 }

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -52,6 +53,8 @@ struct Context {
   std::function<void(ShardId)> rescan_pushes = {};
   MonoTime next_push{};  // the earliest time at which another push attempt may begin
   ActiveDevices attention = {};
+  // For each shard that is led here and enforces retention, what its job last found for client.Pong.erase_before_ms.
+  std::map<ShardId, std::int64_t> client_cutoffs_ms = {};
   FailedLogins failed_logins{config.limits.failed_login_entries_max};
 };
 

@@ -1,6 +1,7 @@
 // The retention period, and the jobs that erase old messages and expired records.
 //
-// Shard 0 holds the period. A leader reads it again before each erasure, and erases nothing while it cannot.
+// Shard 0 holds the period. A leader reads it again before each erasure, and erases nothing while it cannot. If
+// clients erase too, each sweep also sets the cutoff that the node tells its clients.
 #include <algorithm>
 #include <array>
 
@@ -11,6 +12,7 @@
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
+#include "core/base/levels.h"
 #include "core/shard/about.h"
 
 namespace chasqui::api {
@@ -31,9 +33,36 @@ std::string after_conversation(const keys::Parsed& key) {
   return keys::prefix_end(conversations_prefix(key.shard) + key.conversation.str());
 }
 
-Task<std::int64_t> retention_ms(Call& call) {
+Task<records::Record> retention_setting(Call& call) {
   const std::string row = co_await get_row(call, retention_key());
-  co_return std::int64_t{decode<records::Record>(row).retention_s()} * 1'000;
+  co_return decode<records::Record>(row);
+}
+
+Task<std::int64_t> retention_ms(Call& call) {
+  const records::Record setting = co_await retention_setting(call);
+  co_return std::int64_t{setting.retention_s()} * 1'000;
+}
+
+// Returns the period. Clients get a moment instead, so that their clocks do not matter.
+Task<std::int64_t> publish_client_cutoff(Call& call, ShardId shard) {
+  const records::Record setting = co_await retention_setting(call);
+  const std::int64_t period_ms = std::int64_t{setting.retention_s()} * 1'000;
+  const bool erases = setting.erases_on_clients() && period_ms != 0;
+  call.context.client_cutoffs_ms[shard] =
+      erases ? std::max<std::int64_t>(call.context.erasure_time.ms - period_ms, 0) : 0;
+  co_return period_ms;
+}
+
+Task<> check_erasure_on_clients(Call& call, const Retention& request) {
+  if (!request.erase_on_clients()) co_return;
+  if (request.period_s() == 0)
+    co_await call.invalid("erase_on_clients requires a retention period, but period_s is 0: set a period, or omit it");
+  if (!request.confirm_erase_on_clients()) {
+    co_await call.invalid(
+        "erase_on_clients permanently erases old messages and files on the users' devices: to confirm this, also set "
+        "confirm_erase_on_clients to true");
+  }
+  if (call.context.level < levels::organizations) co_await call.fail(client::UNAVAILABLE, shard::no_administration_yet);
 }
 
 std::vector<Query> wake_sweeps(const Call& call, const records::Record& value) {
@@ -87,22 +116,30 @@ void count_erasable(const peer::ApiRows& page, std::int64_t before_ms, Scan& sca
 }  // namespace
 
 Task<> get_retention(Call& call, const Empty&, Retention& response) {
-  const std::int64_t period_ms = co_await retention_ms(call);
-  response.set_period_s(static_cast<std::uint32_t>(period_ms / 1'000));
+  const records::Record setting = co_await retention_setting(call);
+  response.set_period_s(setting.retention_s());
+  if (setting.erases_on_clients()) response.set_erase_on_clients(true);
 }
 
 Task<> set_retention(Call& call, const Retention& request, Retention& response) {
+  co_await check_erasure_on_clients(call, request);
+  const records::Record previous = co_await retention_setting(call);
   records::Record record;
   record.set_marker(true);
   if (request.period_s() != 0)
     co_await call.ask_all(wake_sweeps(call, record));  // from now on, every shard polls the period
   record.set_retention_s(request.period_s());
+  record.set_erases_on_clients(request.erase_on_clients());
   Query query = write_record(retention_key(), record.SerializeAsString());
   add_audit(call, query, "retention.set", "",
-            request.period_s() == 0 ? "off" : absl::StrCat(request.period_s(), " seconds"));
+            request.period_s() == 0
+                ? "off"
+                : absl::StrCat(request.period_s(), " seconds", request.erase_on_clients() ? ", also on clients" : ""));
   co_await call.ask(std::move(query));
-  if (request.period_s() != 0) co_await call.try_ask_all(wake_sweeps(call, record));  // only so that they start sooner
-  response = request;
+  // This only makes the shards notice the change sooner.
+  if (request.period_s() != 0 || previous.erases_on_clients()) co_await call.try_ask_all(wake_sweeps(call, record));
+  response.set_period_s(request.period_s());
+  if (request.erase_on_clients()) response.set_erase_on_clients(true);
 }
 
 // The cursor is the key at which the scan continues.
@@ -134,7 +171,7 @@ Task<> enforce_retention(Call& call, ShardId shard) {
   constexpr std::int64_t pause_ms_min = 2'000;
   std::int64_t poll_ms = pause_ms_min;
   for (;;) {
-    const std::int64_t period_ms = co_await retention_ms(call);
+    const std::int64_t period_ms = co_await publish_client_cutoff(call, shard);
     Scan scan(conversations_prefix(shard), 1);
     while (period_ms != 0 && !scan.is_done()) {
       const peer::ApiRows page = co_await scan.next(call);

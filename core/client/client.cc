@@ -253,6 +253,7 @@ void ClientImpl::pump(Now now, Outputs& out) {
   own_wall_ = now.wall;
   wall_ = clock_.at(now);
   if (clock_.certain_at() <= now.mono) inbox_.expire(wall_);
+  inbox_.erase_before(cutoff_);
   const bool is_outdated = inbox_.holds_erased() || outbox_.is_outdated();
   if (is_outdated && !std::exchange(outdated_told_, true)) out.happenings.emplace_back(JournalOutdated{});
   if (!identity_.is_unsafe()) {  // what a crash between a renewal and here left untold
@@ -319,7 +320,8 @@ void ClientImpl::say_requests(MonoTime now) {
   if (logging_out_ && logout_at_ <= now && requests_.count(Asked::Logout) == 0) {
     frame(request(now, Asked::Logout)).mutable_logout();
   }
-  if (link_.ping_due(now) && requests_.count(Asked::Ping) == 0) frame(request(now, Asked::Ping)).mutable_ping();
+  if ((link_.ping_due(now) || cutoff_due_ <= now) && requests_.count(Asked::Ping) == 0)
+    frame(request(now, Asked::Ping)).mutable_ping();
 }
 
 void ClientImpl::say_sends_and_fetches(MonoTime now) {

@@ -95,6 +95,7 @@ struct SendRefused {  // finally: it is not stored, and not sent again
   ConversationId conversation;
   OutboxSeq outbox_seq;
   absl::Status status;
+  bool recipient_is_deleted = false;
 };
 struct MarksMoved {  // ✓✓, read: of another member, or the user's own from another device
   ConversationId conversation;
@@ -233,6 +234,9 @@ struct Outputs {
   std::vector<Response> responses = {};
   std::vector<Rewind> rewinds = {};
   std::vector<ChatChanged> chat_changes = {};
+  // The server's retention cutoff has changed. If it is not 0, an owner that keeps copies of messages erases those that
+  // are older. The journal is covered by JournalOutdated.
+  std::optional<LogTime> erase_before = {};
 };
 
 class Client {

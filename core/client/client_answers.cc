@@ -19,6 +19,7 @@ constexpr std::size_t server_message_bytes_max = 1024 * 1024;  // four times wha
 constexpr int nesting_max = 32;
 constexpr std::size_t error_bytes_max = 512;
 constexpr Duration push_grace = seconds(1);  // that the push of an own message may come after its acceptance
+constexpr Duration cutoff_again = seconds(900);
 
 bool parse(std::string_view bytes, ServerMessage& message) {
   if (bytes.size() > server_message_bytes_max) return false;
@@ -190,8 +191,13 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
       out.happenings.emplace_back(GroupDescribed{request.call, absl::OkStatus(), frame.group()});
       return true;
     }
-    case Asked::Generic: out.responses.push_back({request.call, absl::OkStatus(), frame}); return true;
-    case Asked::Ping: return frame.has_pong();
+    case Asked::Generic:
+      if (frame.has_pong()) on_cutoff(now, frame.pong().erase_before_ms(), out);  // of an Attention
+      out.responses.push_back({request.call, absl::OkStatus(), frame});
+      return true;
+    case Asked::Ping:
+      if (frame.has_pong()) on_cutoff(now, frame.pong().erase_before_ms(), out);
+      return frame.has_pong();
     case Asked::Hide: {
       bool is_news = false;
       if (!frame.has_hidden() || !hidden_.on_answer(request.conversation, frame.hidden(), is_news)) return false;
@@ -254,6 +260,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   link_.on_greeted(now);
   identity_.on_greeted();
   out.happenings.emplace_back(Connected{epoch_});
+  on_cutoff(now, hello.erase_before_ms(), out);
   if (started->restored) {
     inbox_.verify_all(sync_.epoch());
     forget_server_state();
@@ -274,6 +281,13 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   acks_.on_connected(now);
   marks_at_ = marks_again_at_ = now;
   return true;
+}
+
+void ClientImpl::on_cutoff(MonoTime now, std::int64_t erase_before_ms, Outputs& out) {
+  cutoff_due_ = now + cutoff_again;
+  if (erase_before_ms == cutoff_.ms) return;
+  cutoff_ = {erase_before_ms};
+  out.erase_before = cutoff_;
 }
 
 // What the index says: heads to be reached, and what this user has read elsewhere.
@@ -341,7 +355,8 @@ void ClientImpl::on_send_error(MonoTime now, const Request& request, const Error
   switch (outbox_.on_error(request.conversation, request.ticket, error, now)) {
     case SendVerdict::Again: return;
     case SendVerdict::Refused:
-      out.happenings.emplace_back(SendRefused{request.conversation, request.ticket, std::move(status)});
+      out.happenings.emplace_back(SendRefused{request.conversation, request.ticket, std::move(status),
+                                              error.details().reason() == ErrorDetails::ACCOUNT_DELETED});
       return;
     case SendVerdict::Renew: identity_.begin_renewal(now); return;
   }
@@ -421,7 +436,7 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
       out.responses.push_back({request.call, to_status(error), {}});
       *out.responses.back().frame.mutable_error() = error;
       return true;
-    case Asked::Ping: return true;  // it lives
+    case Asked::Ping: cutoff_due_ = now + cutoff_again; return true;  // it lives
     case Asked::Renew: identity_.on_renew_error(retry_time(now, error)); return true;
     case Asked::Logout:
       if (error.code() == UNAUTHENTICATED) {

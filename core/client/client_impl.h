@@ -181,6 +181,7 @@ class ClientImpl final : public Client {
   [[nodiscard]] static bool on_typing(const Typing& typing, Outputs& out);
   void on_send_error(MonoTime now, const Request& request, const Error& error, Outputs& out);
   void on_go_away(MonoTime now, const GoAway& go_away, Outputs& out);
+  void on_cutoff(MonoTime now, std::int64_t erase_before_ms, Outputs& out);
   void follow(const std::vector<Known>& known, Outputs& out);
   void progress(const ConversationId& conversation);
   void note_gate(const ConversationId& conversation, const Gates::Standing& standing, Version version, Outputs& out);
@@ -230,6 +231,8 @@ class ClientImpl final : public Client {
   bool logging_out_ = false;                                    // log_out() was called
   Timers<std::pair<ConversationId, OutboxSeq>> naming_;         // until when names are waited for
   ServerClock clock_;
+  LogTime cutoff_{};            // the last Pong.erase_before_ms
+  MonoTime cutoff_due_{};       // when to ask for it, even if the connection is too busy to need a Ping
   MonoTime now_{};              // of the last call: deadlines in the past are no deadlines
   WallTime own_wall_{};         // likewise, as this device's clock has it
   WallTime wall_{};             // likewise, at the server

@@ -79,6 +79,9 @@ class Inbox {
   // What a deletion erases, or whose time is over by the server's clock, goes from what is kept here at once, and from
   // the journal when its owner replaces it.
   void expire(WallTime wall);
+  // The same for the messages that are older than the server's retention cutoff (Pong.erase_before_ms), and their
+  // edits.
+  void erase_before(LogTime cutoff);
   // A send of one's own is that event: what it said stands in the journal, if it has not been replaced since.
   void note_own(const ConversationId& conversation, Seq seq);
   [[nodiscard]] std::optional<WallTime> next_expiry() const { return next_expiry_; }
@@ -174,6 +177,7 @@ class Inbox {
   std::uint64_t buffered_bytes_ = 0;     // their size, serialized
   std::uint64_t fetching_ = 0;           // lanes with `fetching`; at most fetches_max
   std::optional<WallTime> next_expiry_;  // of an event in the journal, or before
+  std::optional<LogTime> oldest_;        // the time of the oldest content in the journal, or before
   bool holds_erased_ = false;            // the journal may hold a deleted or expired payload
   bool has_diverged_ = false;
   Seq probed_;  // the event that the last probe asked for

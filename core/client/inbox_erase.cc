@@ -1,5 +1,6 @@
 // What is deleted, or disappears, is gone from a device too: core/client/inbox.h.
 #include <algorithm>
+#include <set>
 
 #include "core/base/points.h"
 #include "core/client/inbox.h"
@@ -11,10 +12,21 @@ bool is_of(const Event& event, std::uint64_t message) {
   return event.seq() == message || (event.about().kind() == About::EDIT && event.about().seq() == message);
 }
 
+// The server's retention also leaves deletions and pins as they are.
+bool is_erasable(const Event& event) {
+  const About::Kind kind = event.about().kind();
+  return !event.payload().empty() && kind != About::DELETION && kind != About::PIN && kind != About::UNPIN;
+}
+
 }  // namespace
 
 // `event` is taken: what it does to those before it, and when it goes itself.
 void Inbox::note_erasure(Lane& lane, const Event& event) {
+  // The journal may have the text of an own message that the server has already erased.
+  if (is_erasable(event) || (event.expired() && lane.own_in_journal)) {
+    const LogTime time{event.time_ms()};
+    oldest_ = std::min(oldest_.value_or(time), time);
+  }
   if (event.expires_ms() != 0 && !event.payload().empty()) {
     const WallTime at{event.expires_ms()};
     next_expiry_ = next_expiry_ ? std::min(*next_expiry_, at) : at;
@@ -52,6 +64,27 @@ void Inbox::expire(WallTime wall) {
         (void)expire_copy(kept, wall);
       } else {
         next_expiry_ = wall;
+      }
+    }
+  }
+}
+
+void Inbox::erase_before(LogTime cutoff) {
+  if (!oldest_ || cutoff.ms <= 0 || cutoff <= *oldest_) return;
+  oldest_.reset();
+  holds_erased_ = true;
+  for (auto& [conversation, lane] : lanes_) {
+    std::set<std::uint64_t> erased;
+    for (Event& kept : lane.kept) {
+      if (!is_erasable(kept)) continue;
+      LogTime time{kept.time_ms()};
+      if (kept.about().kind() == About::EDIT && erased.contains(kept.about().seq())) time = LogTime();
+      if (time < cutoff && kept.seq() <= lane.taken.value()) {  // what is not handed out yet is handed out first
+        kept.clear_payload();
+        kept.set_expired(true);
+        erased.insert(kept.seq());
+      } else {
+        oldest_ = std::min(oldest_.value_or(time), time);
       }
     }
   }

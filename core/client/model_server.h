@@ -51,8 +51,9 @@ struct ModelServer {
   std::map<int, Session> sessions;  // live, by connection
   std::deque<Fault> faults;
   std::uint32_t epoch = 1;
-  std::int64_t time_ms = 0;     // as Hello is told; 0: not
-  std::int64_t expires_ms = 0;  // of what is sent from now on
+  std::int64_t time_ms = 0;          // as Hello is told; 0: not
+  std::int64_t expires_ms = 0;       // of what is sent from now on
+  std::int64_t erase_before_ms = 0;  // as Hello is told
   int page_entries = 200;
   int page_events = 200;
   std::uint64_t window = 64;  // numbers of a device whose answers are remembered
@@ -121,6 +122,7 @@ struct ModelServer {
     sessions[connection] = session;
     answer.mutable_hello()->set_history_epoch(epoch);
     answer.mutable_hello()->set_time_ms(time_ms);
+    answer.mutable_hello()->set_erase_before_ms(erase_before_ms);
     SyncPage& sync = *answer.mutable_hello()->mutable_sync();
     for (const IndexEntry& entry : uncommitted) *sync.add_entries() = entry;
     sync.MergeFrom(page(hello.user(), hello.synced_version(), 0));

@@ -217,6 +217,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   [[nodiscard]] const router::Router& router() const override { return router_; }
   [[nodiscard]] const ClockGuard& clock() const override { return clock_; }
   [[nodiscard]] std::uint32_t agreed_level() const override { return feature_level_.agreed(); }
+  [[nodiscard]] std::int64_t client_cutoff_ms() const override { return jobs_.client_cutoff_ms(); }
 
   meta::Placement placement_;  // as the map in force says
   NodeConfig config_;          // its members likewise

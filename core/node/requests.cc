@@ -14,7 +14,7 @@ void Node::Impl::request(Now now, gateway::Request& in, Outputs& out) {
   const auto frame_case = in.frame.body_case();
   if (frame_case == client::ClientFrame::kPing) {
     client::ServerFrame frame;
-    frame.mutable_pong();
+    frame.mutable_pong()->set_erase_before_ms(client_cutoff_ms());
     return gateway_.answer(now, in.session, in.request_id, frame, out);
   }
   if (frame_case == client::ClientFrame::kMarks) return receipts_.ask_marks(now, in, out);

@@ -74,6 +74,7 @@ class Service {
   [[nodiscard]] virtual const router::Router& router() const = 0;
   [[nodiscard]] virtual const ClockGuard& clock() const = 0;
   [[nodiscard]] virtual std::uint32_t agreed_level() const = 0;  // the cluster's feature level, as far as it is known
+  [[nodiscard]] virtual std::int64_t client_cutoff_ms() const = 0;  // see client.Pong.erase_before_ms
 
  protected:
   ~Service() = default;

@@ -268,6 +268,7 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
     lost.set_first(rewind.last.value() + 1);
     lost.set_last(rewind.last.value() + rewind.lost);
   }
+  if (out.erase_before) outputs.add_happenings()->set_erase_before_ms(out.erase_before->ms);
   for (const client::Happening& happening : out.happenings) tell(happening, *outputs.add_happenings());
   for (client::ChatChanged& change : out.chat_changes) {
     Happening& happening = *outputs.add_happenings();

@@ -56,6 +56,7 @@ struct Tell {
   }
   void operator()(const client::SendRefused& h) {
     name(h, *out.mutable_send_refused());
+    out.mutable_send_refused()->set_recipient_is_deleted(h.recipient_is_deleted);
     tell(h.status, *out.mutable_status());
   }
   void operator()(const client::MarksMoved& h) {

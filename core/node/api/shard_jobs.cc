@@ -36,6 +36,7 @@ void ShardJobs::start_due(Shard& shard) {
 }
 
 void ShardJobs::stop(ShardId shard) {
+  tasks_.context().client_cutoffs_ms.erase(shard);
   const auto stopped = jobs_.extract(shard);
   if (!stopped) return;
   CHASQUI_ASSERT(job_count_ >= stopped.mapped().size(), "each job is counted");
@@ -48,7 +49,16 @@ void ShardJobs::work_pending(UserId user) {
 }
 
 void ShardJobs::retention_changed(ShardId shard) {
+  auto& cutoffs = tasks_.context().client_cutoffs_ms;
+  if (cutoffs.contains(shard)) cutoffs[shard] = 0;  // until the job has read the new setting
   trigger(shard, {Kind::Retention});
+}
+
+// The earliest one, because a shard that has missed a change of the setting may still have a later one.
+std::int64_t ShardJobs::client_cutoff_ms() const {
+  const auto& cutoffs = tasks_.context().client_cutoffs_ms;
+  return cutoffs.empty() ? 0
+                         : std::ranges::min_element(cutoffs, {}, [](const auto& one) { return one.second; })->second;
 }
 
 void ShardJobs::leaver_work(ShardId shard) {
@@ -153,6 +163,8 @@ void ShardJobs::check_invariants() const {
                      "a job runs once for its shard, or once for a user of that shard");
     }
   }
+  for (const auto& [id, cutoff_ms] : tasks_.context().client_cutoffs_ms)
+    CHASQUI_ASSERT(cutoff_ms >= 0 && shards_.led(id) != nullptr, "only a running job tells clients what to erase");
   CHASQUI_ASSERT(running.size() == job_count_, "the count of jobs equals the jobs that are held");
   for (const Shard* shard : shards_.held()) {
     if (!shard->led() || !shard->leading->has_record_jobs) continue;

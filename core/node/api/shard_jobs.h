@@ -24,7 +24,8 @@ class ShardJobs {
   void push_queued(UserId user, DeviceId device);
   void set_attention(Now now, UserId user, DeviceId device, bool is_active);
 
-  [[nodiscard]] std::uint64_t workers_most() const;  // in one shard
+  [[nodiscard]] std::int64_t client_cutoff_ms() const;  // see client.Pong.erase_before_ms
+  [[nodiscard]] std::uint64_t workers_most() const;     // in one shard
   [[nodiscard]] std::uint64_t push_jobs() const;
   void check_invariants() const;
 

@@ -6,7 +6,7 @@
 #include "core/base/keys.h"
 #include "core/base/points.h"
 #include "core/node/answers.h"
-#include "core/node/messaging/account_traces.h"
+#include "core/node/requests/account_traces.h"
 #include "core/node/service.h"
 
 namespace chasqui {

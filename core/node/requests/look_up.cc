@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "core/base/keys.h"
-#include "core/node/messaging/account_traces.h"
+#include "core/node/requests/account_traces.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/access.h"
 #include "core/shard/gates.h"

@@ -138,7 +138,7 @@ void change_chat(Service& node, Now now, Shard& shard, const RequestPtr& request
 void attention(Service& node, Now now, Shard&, const RequestPtr& request, Outputs& out) {
   node.set_attention(now, request->user, request->device, request->frame.attention().is_active());
   client::ServerFrame frame;
-  frame.mutable_pong();
+  frame.mutable_pong()->set_erase_before_ms(node.client_cutoff_ms());
   node.respond(now, request->asker, std::move(frame), out);
 }
 

@@ -78,6 +78,7 @@ client::ServerFrame filled(const Service& node, Now now, const Shard& shard, Use
   client::HelloAnswer& answer = *frame.mutable_hello();
   answer = *std::move(page.hello);
   answer.set_history_epoch(static_cast<std::uint32_t>(shard.machine.history_epoch().value()));
+  answer.set_erase_before_ms(node.client_cutoff_ms());
   answer.set_time_ms(node.clock().erasure_time(now).ms);
   if (answer.time_ms() < now.wall.ms) answer.set_unconfirmed_time_ms(now.wall.ms);
   *answer.mutable_sync() = std::move(page.answer);

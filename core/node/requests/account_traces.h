@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/base/keys.h"
-#include "core/io.h"
+#include "core/node/service.h"
 #include "core/shard/records.h"
 
 namespace chasqui {
