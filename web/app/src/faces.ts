@@ -97,7 +97,14 @@ async function refresh({ key, ask }: Wanted): Promise<void> {
 
 const ofPerson = (person: Person): Wanted => ({
   key: `/faces/${person.id}`,
-  ask: async () => (await account().profile(person)).picture,
+  async ask() {
+    try {
+      return (await account().profile(person)).picture;
+    } catch (error) {
+      if (person.status === 'deleted') return new Uint8Array();
+      throw error;
+    }
+  },
 });
 
 export function faceOf(person: Person): Face {

@@ -176,3 +176,16 @@ test('the_cache_of_a_released_version_keeps_only_photos_of_existing_messages', a
   await message.delete();
   await untilErased('migrated');
 });
+
+// This is the last test, because it erases all messages.
+test('retention_on_clients_erases_the_text_and_the_cached_photo', async () => {
+  const page = await chat.open('Retention');
+  await receivePhoto('outdated');
+  const setting = { period_s: 1, erase_on_clients: true, confirm_erase_on_clients: true };
+  await chat.server.admin('PUT', '/v1/admin/retention', setting);
+  await until(async () => (await chat.group.history()).every(({ content }) => content.kind === 'expired'));
+  await page.waitForTimeout(3_000); // The cutoff is that of the slowest shard, and each sweeps every two seconds.
+  await page.reload();
+  await untilErased('outdated');
+  assert.equal(await page.getByText('outdated').count(), 0);
+});

@@ -300,8 +300,13 @@ export class Account extends Emitter<AccountEvents> {
   }
   // What somebody shows of themselves now; nothing tells of a change. The picture is a JPEG, PNG or WebP; empty: none.
   async profile(who: Person): Promise<{ name: string; picture: Uint8Array }> {
-    const { picture, ...person } = await this.ask('profile', BigInt(who.id));
-    Object.assign(this.person(BigInt(who.id)), person);
+    const user = BigInt(who.id);
+    const { picture, status, ...person } = await this.ask('profile', user).catch((error: unknown) => {
+      if (asError(error).code === 'NOT_FOUND') this.#setStatus(user, 'deleted');
+      throw error;
+    });
+    Object.assign(this.person(user), person);
+    this.#setStatus(user, status);
     return { name: person.name, picture };
   }
   // What is not said stays; "" and no bytes: none. A picture has at most 32 KiB.
@@ -522,6 +527,8 @@ export class Account extends Emitter<AccountEvents> {
         const { conversation } = message;
         const { about, content } = message.payload;
         if (news.payload) message.adopt(news.payload);
+        if (news.recipientIsSuspended) message.markRecipientSuspended();
+        this.#onRecipient(conversation, news.recipientIsSuspended ? 'suspended' : undefined);
         conversation.accepted(message, news.seq, news.timeMs);
         if (conversation instanceof Group) conversation.applyChange(message);
         if (!message.isRemark) this.ticked(message);
@@ -531,7 +538,12 @@ export class Account extends Emitter<AccountEvents> {
       }
       case 'refused': {
         const message = this.#outbox.remove(news);
-        if (message) this.#onFailed(message, new ChasquiError(news.code, news.reason));
+        const why = new ChasquiError(news.code, news.reason);
+        if (news.recipientIsDeleted) {
+          why.reason = 'ACCOUNT_DELETED';
+          this.#onRecipient(this.#conversation(news.conversation), 'deleted');
+        }
+        if (message) this.#onFailed(message, why);
         return;
       }
       case 'expires':
@@ -592,7 +604,21 @@ export class Account extends Emitter<AccountEvents> {
       case 'erased':
         this.#inBackground(this.#onErased(news.erasures));
         return;
+      case 'retention':
+        for (const conversation of this.#conversations.values()) {
+          for (const [number, message] of conversation.messages)
+            if (message.eraseIfBefore(news.beforeMs)) this.#tellUpdate(conversation, number);
+        }
+        return;
     }
+  }
+  // The response to a deletion or a retry says nothing about the recipient, so only the profile can clear a status.
+  #onRecipient({ other }: Conversation, status: Person['status']): void {
+    if (other && status) this.#setStatus(BigInt(other.id), status);
+    else if (other?.status) this.profile(other).catch(() => undefined);
+  }
+  #setStatus(user: bigint, status: Person['status']): void {
+    if (this.#people.setStatus(user, status)) void this.emit('status', this.person(user));
   }
   async #onErased(erasures: Erasure[]): Promise<void> {
     await this.#refreshing; // Listeners must see which messages are hidden.

@@ -17,6 +17,7 @@ export interface AccountEvents {
   // Its `settings` were changed on any device, `isBlocked` on another one, or an invitation is gone.
   chatSettings: Conversation;
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
+  status: Person; // Their `status` has changed.
   typing: { conversation: Conversation; person: Person; isOver: boolean };
   connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
   // In a browser, a stored message was deleted, hidden or expired. `fileIds` are the IDs of its attachments.
@@ -37,6 +38,7 @@ export const accountEvents = [
   'unread',
   'chatSettings',
   'presence',
+  'status',
   'typing',
   'connection',
   'erased',

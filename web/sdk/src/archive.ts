@@ -34,6 +34,7 @@ const stores = ['messages', 'remarks', 'conversations'];
 const waitMsMax = 60_000; // between checks for expired messages, because timers pause while the device sleeps
 const searchRows = 500; // read at once
 const dropRows = 1_000; // deleted with one request
+const retentionRows = 500; // of one conversation, erased in one transaction
 
 export function createArchive(database: IDBDatabase): void {
   database.createObjectStore('messages', { keyPath: ['conversation', 'seq'] }).createIndex('expires', 'expires');
@@ -99,8 +100,11 @@ export class Archive {
     if (event.withheld) return;
     const seq = Number(event.seq);
     const about = Number(event.about?.seq ?? 0n);
-    const { hidden = [] } = this.conversation(conversation) ?? {};
-    const isHidden = event.body.case === 'payload' && hiddenFrom(hidden, isRemark(event) ? about : seq) !== undefined;
+    const { hidden = [], erasedUpTo = 0 } = this.conversation(conversation) ?? {};
+    // After a crash, the journal can bring back what the retention period has already erased here.
+    const message = isRemark(event) ? about : seq;
+    if (message <= erasedUpTo) this.keep(conversation, { erasedUpTo: message - 1 });
+    const isHidden = event.body.case === 'payload' && hiddenFrom(hidden, message) !== undefined;
     const bytes = isHidden ? without(event, {}) : toBinary(EventSchema, event);
     if (!isRemark(event)) {
       const expires = event.expiresMs === 0n || event.expired ? {} : { expires: Number(event.expiresMs) };
@@ -149,9 +153,10 @@ export class Archive {
 
   // Removes the events above `last`, which a restored server lacks. A deleted message stays deleted.
   rewind(conversation: string, last: number): void {
-    const { lastSeq = 0, hidden = [], marks = [] } = this.conversation(conversation) ?? {};
+    const { lastSeq = 0, hidden = [], marks = [], erasedUpTo = 0 } = this.conversation(conversation) ?? {};
     this.keep(conversation, {
       lastSeq: Math.min(lastSeq, last),
+      erasedUpTo: Math.min(erasedUpTo, last),
       last: [],
       hidden: hiddenUpTo(hidden, last),
       marks: marks.map(({ user, deliveredSeq, readSeq }) => ({
@@ -249,6 +254,36 @@ export class Archive {
         cursor.continue();
       };
     });
+  }
+
+  // Erases the messages that the server has dated before `cutoffMs`. This device's clock plays no part.
+  eraseBefore(cutoffMs: number): void {
+    for (const { conversation, last, lastSeq = 0, erasedUpTo = 0 } of this.conversations()) {
+      const newest = last?.[0] && fromBinary(EventSchema, last[0]);
+      if (newest?.body.case === 'payload' && newest.timeMs < cutoffMs)
+        this.keep(conversation, { last: [without(newest, { expired: true })], lastExpires: Infinity });
+      if (erasedUpTo < lastSeq) this.#soon((transaction) => this.#eraseOldest(transaction, conversation, cutoffMs));
+    }
+  }
+  #eraseOldest(transaction: IDBTransaction, conversation: string, cutoffMs: number): void {
+    const start = this.conversation(conversation)?.erasedUpTo ?? 0;
+    const range = IDBKeyRange.bound([conversation, start + 1], [conversation, Infinity]);
+    const rows = transaction.objectStore('messages').openCursor(range);
+    let [erasedUpTo, count] = [start, 0];
+    rows.onsuccess = () => {
+      const cursor = rows.result;
+      const event = cursor && fromBinary(EventSchema, (cursor.value as Row).event);
+      const isDue = event !== null && event.timeMs < cutoffMs;
+      if (cursor && isDue && count++ < retentionRows) {
+        erasedUpTo = Number(event.seq);
+        if (event.body.case === 'payload' || event.expired)
+          this.#erase(transaction, conversation, erasedUpTo, erasedUpTo, { expired: true });
+        return cursor.continue();
+      }
+      const { lastSeq = 0 } = this.conversation(conversation) ?? {}; // A restore may have lowered it meanwhile.
+      if (erasedUpTo > start) this.keep(conversation, { erasedUpTo: Math.min(erasedUpTo, lastSeq) });
+      if (isDue) this.#soon((next) => this.#eraseOldest(next, conversation, cutoffMs));
+    };
   }
 
   // ---------------------------------------------------------------------------------------------------------- writing

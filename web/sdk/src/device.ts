@@ -172,7 +172,11 @@ export class Device implements Operations, Holder {
       case 'disconnected':
         this.#tellConnection(false, false);
         return;
+      case 'eraseBeforeMs':
+        this.#incoming.setCutoff(Number(body.value));
+        return;
       case 'synced':
+        this.#incoming.applyRetention();
         this.#tell({ kind: 'synced', conversations: this.#incoming.coreStates() });
         this.#tellConnection(true, true);
         return;
@@ -191,9 +195,9 @@ export class Device implements Operations, Holder {
         return;
       }
       case 'sendAccepted': {
-        const { conversation, outboxSeq, seq, timeMs } = body.value;
+        const { conversation, outboxSeq, seq, timeMs, recipientIsSuspended } = body.value;
         const place = { conversation: toHex(conversation), outboxSeq: Number(outboxSeq) };
-        const payload = this.#outgoing.accepted(place, Number(seq), Number(timeMs));
+        const payload = this.#outgoing.accepted(place, Number(seq), Number(timeMs), recipientIsSuspended);
         if (payload?.content.case === 'change') this.#groups.delete(place.conversation);
         return;
       }
@@ -383,9 +387,9 @@ export class Device implements Operations, Holder {
   // As they show themselves now: nothing tells of a change.
   async profile(user: bigint): Promise<Shown> {
     const answer = await this.#asked({ case: 'lookUp', value: { handle: '', user, picture: true } });
-    const { handle, name, picture, isBot } = bodyOf(answer, 'profile').value;
+    const { handle, name, picture, isBot, isSuspended } = bodyOf(answer, 'profile').value;
     this.#names.remember(user, handle, name, isBot);
-    return { handle, name, picture, ...(isBot && { isBot }) };
+    return { handle, name, picture, ...(isBot && { isBot }), ...(isSuspended && { status: 'suspended' }) };
   }
   async setProfile(set: Parameters<Operations['setProfile']>[0]): Promise<void> {
     const { name } = expectResponse(await this.request({ case: 'setProfile', value: set }), 'profileSet');

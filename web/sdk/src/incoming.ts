@@ -28,6 +28,7 @@ export class Incoming {
   readonly #lastUnhandled = new Map<string, number>(); // of other devices
   readonly #lastOwn = new Map<string, number>(); // of this device, whose events need no handling
   readonly #compactAt = new Map<string, number>(); // the last hidden content that the journal may still contain
+  #cutoffMs = 0; // the server's last Pong.erase_before_ms
 
   constructor(store: Store, transport: Transport, login: () => Login, tell: (news: News) => void) {
     this.#archive = store.archive;
@@ -148,6 +149,17 @@ export class Incoming {
   #isOwn(event: Event): boolean {
     const { user, device } = this.#login();
     return event.sender === BigInt(user) && event.device === device;
+  }
+
+  setCutoff(cutoffMs: number): void {
+    this.#cutoffMs = cutoffMs;
+    this.applyRetention();
+  }
+  // Erases the messages below the server's cutoff from the archive and from memory. The core covers the journal.
+  applyRetention(): void {
+    if (this.#cutoffMs <= 0) return;
+    this.#tell({ kind: 'retention', beforeMs: this.#cutoffMs });
+    this.#archive?.eraseBefore(this.#cutoffMs);
   }
 
   // Erases the hidden messages of one conversation, or of all, from the archive and the journal.

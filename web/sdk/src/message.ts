@@ -71,6 +71,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   #reach: Reach = { delivered: 0, read: 0, of: 0 };
   #isErased = false;
   #hasExpired = false;
+  #recipientIsSuspended = false;
   #withdrawsInvitation = false;
   #expires: Date | undefined;
   outboxSeq: number | undefined; // internal
@@ -186,6 +187,15 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     this.#expires = new Date(timeMs);
     this.changed();
   }
+  // Returns whether the retention period has just erased it.
+  eraseIfBefore(cutoffMs: number): boolean {
+    const isDue = this.#hasServerTime && this.#time.getTime() < cutoffMs && !this.isRemark && !this.#hasExpired;
+    this.#hasExpired ||= isDue;
+    return isDue;
+  }
+  markRecipientSuspended(): void {
+    this.#recipientIsSuspended = true;
+  }
   // False: it is that far already.
   reach(state: MessageState, reach?: Reach): boolean {
     const isNews = order.indexOf(state) > order.indexOf(this.#state);
@@ -238,6 +248,10 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   // How many others have it: of a message of one's own.
   get reached(): Readonly<Reach> {
     return this.#reach;
+  }
+  // True if the other user was suspended when the server accepted this message. Only the sending run knows it.
+  get recipientIsSuspended(): boolean {
+    return this.#recipientIsSuspended;
   }
   get disappears(): Date | undefined {
     return this.#expires;

@@ -78,8 +78,9 @@ export type News =
   | { kind: 'connection'; isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean }
   | { kind: 'event'; conversation: string; event: Event }
   | ({ kind: 'sent' } & Sent)
-  | ({ kind: 'accepted'; seq: number; timeMs: number; payload?: Uint8Array } & Place) // with the hashes of its files
-  | ({ kind: 'refused'; code: ErrorCode; reason: string } & Place)
+  // `payload` has the hashes of its files.
+  | ({ kind: 'accepted'; seq: number; timeMs: number; payload?: Uint8Array; recipientIsSuspended?: boolean } & Place)
+  | ({ kind: 'refused'; code: ErrorCode; reason: string; recipientIsDeleted?: boolean } & Place)
   | { kind: 'expires'; conversation: string; seq: number; timeMs: number } // what this device has sent
   | { kind: 'marks'; conversation: string; user: bigint; deliveredSeq: number; readSeq: number }
   | { kind: 'counts'; conversation: string; seq: number; delivered: number; read: number; of: number }
@@ -100,6 +101,7 @@ export type News =
   | { kind: 'restored'; restore: Restore }
   | { kind: 'synced'; conversations: ConversationState[] } // without the archive's fields
   | { kind: 'erased'; erasures: Erasure[] }
+  | { kind: 'retention'; beforeMs: number } // The server's retention period erases the older messages here too.
   | ({ kind: 'ended' } & Ended);
 
 // What a page keeps of a conversation beside its messages (archive.ts).
@@ -109,6 +111,7 @@ export interface KeptConversation {
   lastEventSeq?: number; // also counts edits and reactions
   last?: Uint8Array[]; // the last message, and its last edit; empty if they must be read from the archive
   lastExpires?: number; // ms
+  erasedUpTo?: number; // The retention period has erased the messages up to this one.
   hidden?: number[]; // as in ConversationState
   title?: string; // of a group
   picture?: string; // likewise: its hash; "": none

@@ -190,19 +190,28 @@ export class Outgoing {
   // ----------------------------------------------------------------------------------------------------------- answers
 
   // Returns what it said, if that is known.
-  accepted(place: Place, seq: number, timeMs: number): Payload | undefined {
+  accepted(place: Place, seq: number, timeMs: number, recipientIsSuspended: boolean): Payload | undefined {
     const payload = this.#forget(place);
     const hasAdditions = payload && (payload.content.case === 'files' || payload.mentions.length > 0);
     const completed = hasAdditions ? { payload: toBinary(PayloadSchema, payload) } : {};
-    this.#owner.tell({ kind: 'accepted', ...place, seq, timeMs, ...completed });
+    this.#owner.tell({ kind: 'accepted', ...place, seq, timeMs, recipientIsSuspended, ...completed });
     return payload;
   }
-  refused({ conversation, outboxSeq }: SentBytes, status: { code: Code; message: string } | undefined): void {
+  refused(
+    { conversation, outboxSeq, recipientIsDeleted }: SentBytes,
+    status: { code: Code; message: string } | undefined,
+  ): void {
     const place = { conversation: toHex(conversation), outboxSeq: Number(outboxSeq) };
     const { code, message } = status ?? { code: Code.UNKNOWN, message: '' };
     const { kind, seq } = this.#forget(place)?.about ?? { kind: About_Kind.NOTHING, seq: 0n };
     const reason = this.#owner.core.ask({ case: 'refusal', value: { code, message, about: { kind, seq } } });
-    this.#owner.tell({ kind: 'refused', ...place, code: codeName(code), reason: reason || codeName(code) });
+    this.#owner.tell({
+      kind: 'refused',
+      ...place,
+      code: codeName(code),
+      reason: reason || codeName(code),
+      recipientIsDeleted,
+    });
   }
   #forget(place: Place): Payload | undefined {
     const sent = this.#sending.get(keyOf(place));

@@ -18,6 +18,14 @@ export class People {
     if (!person) this.#all.set(user, (person = { id: String(user), handle: `#${String(user)}`, name: '' }));
     return person;
   }
+  // Returns whether it has changed.
+  setStatus(user: bigint, status: Person['status']): boolean {
+    const person: { status?: Person['status'] } = this.get(user);
+    if (person.status === status) return false;
+    if (status) person.status = status;
+    else delete person.status;
+    return true;
+  }
   // Fetches the unknown names. Without a connection, it resolves after a short wait and they follow later.
   async learn(users: bigint[]): Promise<void> {
     const unknown = [...new Set(users)].filter((user) => user !== 0n && this.get(user).handle.startsWith('#'));

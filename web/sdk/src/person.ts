@@ -5,4 +5,6 @@ export interface Person {
   readonly handle: string; // what people see
   readonly name: string; // what they show beside it, as it was heard last; anybody may take any. "": nothing
   readonly isBot?: true; // Present only for a bot account that an administrator created.
+  // As of the last profile() or message to this user. Absent for an active account, and until one of them has told.
+  readonly status?: 'suspended' | 'deleted';
 }

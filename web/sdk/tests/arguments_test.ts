@@ -193,7 +193,8 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         vote: [0, 1],
       },
       others: `${emitter} delete pin unpin star unstar hide markRead receipts cancel
-        adopt complete place expireAt isReplacedBy markLost reach fail changed progress`,
+        adopt complete place expireAt isReplacedBy markLost reach fail changed progress
+        eraseIfBefore markRecipientSuspended`,
     },
     {
       target: message.files[0] ?? {},

@@ -19,6 +19,8 @@ const en = {
   adminConsole: 'Admin console',
   directory: 'Directory',
   bot: 'Bot',
+  status: { suspended: 'Suspended', deleted: 'Deleted account' },
+  recipientIsSuspended: 'This account is suspended. Your messages are stored, but can’t be read until it is restored.',
 
   totp: 'Two-factor authentication',
   totpPurpose: 'Require a code from an authenticator app when you log in with your password.',
@@ -68,6 +70,9 @@ const es: typeof en = {
   adminConsole: 'Consola de administración',
   directory: 'Directorio',
   bot: 'Bot',
+  status: { suspended: 'Cuenta suspendida', deleted: 'Cuenta eliminada' },
+  recipientIsSuspended:
+    'Esta cuenta está suspendida. Tus mensajes se guardan, pero no se podrán leer hasta que se reactive.',
 
   totp: 'Autenticación en dos pasos',
   totpPurpose: 'Exige un código de una aplicación de autenticación al iniciar sesión con tu contraseña.',
@@ -118,6 +123,8 @@ const ar: typeof en = {
   adminConsole: 'لوحة الإدارة',
   directory: 'الدليل',
   bot: 'بوت',
+  status: { suspended: 'حساب موقوف', deleted: 'حساب محذوف' },
+  recipientIsSuspended: 'هذا الحساب موقوف. تُحفظ رسائلك، لكن لا يمكن قراءتها حتى تتم استعادته.',
 
   totp: 'المصادقة الثنائية',
   totpPurpose: 'اطلب رمزًا من تطبيق مصادقة عند تسجيل الدخول بكلمة المرور.',

@@ -394,6 +394,7 @@ export const en = {
     WRONG_PASSWORD: 'Incorrect password.',
     COMMON_PASSWORD: 'This password is too easy to guess. Avoid common passwords and your username, even repeated.',
     SUSPENDED: 'This account is suspended. Contact an administrator.',
+    ACCOUNT_DELETED: 'This account has been deleted, so it can’t receive messages.',
     REGISTRATION_CLOSED: 'Sign-up is closed. Ask an administrator for an account.',
     INVITATION_REQUIRED: 'You need an invitation from an administrator to sign up.',
     LINK_INVALID: 'This link is incomplete or no longer valid. Ask an administrator for a new one.',

@@ -409,6 +409,7 @@ export const es: Texts = {
     COMMON_PASSWORD:
       'Esta contraseña es demasiado fácil de adivinar. Evita las comunes y tu nombre de usuario, incluso repetidos.',
     SUSPENDED: 'Esta cuenta está suspendida. Contacta con un administrador.',
+    ACCOUNT_DELETED: 'Esta cuenta se eliminó y ya no puede recibir mensajes.',
     REGISTRATION_CLOSED: 'El registro está cerrado. Pide una cuenta a un administrador.',
     INVITATION_REQUIRED: 'Necesitas una invitación de un administrador para registrarte.',
     LINK_INVALID: 'Este enlace está incompleto o ya no es válido. Pide uno nuevo a un administrador.',

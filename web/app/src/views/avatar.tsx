@@ -49,6 +49,11 @@ export function BotBadge({ person }: { person: Person | undefined }): JSX.Elemen
   return person?.isBot ? <span class="bot">{accountTexts().bot}</span> : null;
 }
 
+export function StatusBadge({ person }: { person: Person | undefined }): JSX.Element | null {
+  watchNames();
+  return person?.status ? <span class="account-status">{accountTexts().status[person.status]}</span> : null;
+}
+
 export function Avatar({ conversation, size = '' }: { conversation: Conversation; size?: string }): JSX.Element {
   watchNames();
   const { other } = conversation;
@@ -69,6 +74,7 @@ export function Name({ person }: { person: Person }): JSX.Element {
     <>
       <bdi class="name">{nameOf(person)}</bdi>
       <BotBadge person={person} />
+      <StatusBadge person={person} />
       {person.name && (
         <span class="handle">
           <bdi>@{shownHandle(person)}</bdi>

@@ -20,12 +20,12 @@ import { connection, listVersion, raiseList } from '../session.js';
 import { shortTime } from '../times.js';
 import { hearWriters, Timeline } from '../timeline.js';
 import { useMessage, watchNames } from '../watch.js';
-import { Avatar, BotBadge } from './avatar.js';
+import { Avatar, BotBadge, StatusBadge } from './avatar.js';
 import { Composer } from './composer.js';
 import { IconButton, Icon } from './icon.js';
 import { later } from './later.js';
 import { Messages } from './messages.js';
-import { ReadOnly, useRestriction } from './read_only.js';
+import { ReadOnly, SuspensionNotice, useRestriction } from './read_only.js';
 import { Unsent } from './unsent.js';
 
 const dialogs = later(async () => (await import('../reading/dialogs.js')).ChatDialog);
@@ -59,6 +59,7 @@ export function Chat({ request }: { request: Open }): JSX.Element {
       <Messages timeline={timeline} canSend={!needsDecision && !restriction} />
       <Spoken conversation={conversation} />
       <Unsent conversation={conversation} />
+      <SuspensionNotice conversation={conversation} />
       {needsDecision ? (
         <Decision conversation={conversation} />
       ) : restriction ? (
@@ -98,6 +99,7 @@ function Head({ conversation }: { conversation: Conversation }): JSX.Element {
           <span class="head-title">
             <bdi class="name">{titleOf(conversation)}</bdi>
             <BotBadge person={other} />
+            <StatusBadge person={other} />
             {other?.name && !isOwnNotes(conversation) && <bdi class="handle">@{shownHandle(other)}</bdi>}
           </span>
           <small>{state}</small>

@@ -1,8 +1,9 @@
-// Replaces the composer in a group where the user may not send. A draft can still be copied or discarded.
+// Replaces the composer where the user may not send. A draft can still be copied or discarded.
 import type { Conversation, Group, GroupInfo } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { accountTexts } from '../account/texts.js';
 import { discardDraft, draftSummary, watchDraft } from '../composer/draft.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
@@ -10,6 +11,7 @@ import { hasLeft } from '../people.js';
 import { moderatedGroup } from '../place.js';
 import { connection } from '../session.js';
 import { fullTime } from '../times.js';
+import { watchNames } from '../watch.js';
 
 const muteCheckMsMax = 60_000;
 
@@ -39,12 +41,23 @@ export function useRestriction(conversation: Conversation): string {
     return () => clearTimeout(timer);
   }, [info]);
 
+  if (conversation.other?.status === 'deleted') return t.reasons.ACCOUNT_DELETED;
   if (hasLeft(conversation)) return t.notMember;
   if (!info || !me) return '';
   if (me.mutedUntil && mutedMs > 0) return t.mutedUntil(fullTime(me.mutedUntil));
   const { send } = info.permissions;
   if (send === 'member' || me.role === send || me.role === 'owner') return '';
   return t.onlyRoleSends[send];
+}
+
+export function SuspensionNotice({ conversation }: { conversation: Conversation }): JSX.Element | null {
+  watchNames();
+  if (conversation.other?.status !== 'suspended') return null;
+  return (
+    <div class="decision read-only">
+      <p role="status">{accountTexts().recipientIsSuspended}</p>
+    </div>
+  );
 }
 
 export function ReadOnly({ conversation, reason }: { conversation: Conversation; reason: string }): JSX.Element {

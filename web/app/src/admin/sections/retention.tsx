@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { get, send } from '../api.js';
 import { bytes, count, dayS, errorText, period } from '../format.js';
 import { ActionButton, showAction, type Action } from '../ui/dialogs.js';
-import { Heading, Input, Panel } from '../ui/elements.js';
+import { Checkbox, Heading, Input, Panel } from '../ui/elements.js';
 import { Placeholder, useResource } from '../ui/resource.js';
 
 const path = '/v1/admin/retention';
@@ -35,17 +35,18 @@ function describe({ messages, files, file_bytes }: Totals): string {
   return `${count(messages, 'message')} and ${count(files, 'file')} (${bytes(file_bytes)})`;
 }
 
-const setPeriod = (periodS: number, totals: Totals): Action => ({
+const setPeriod = (periodS: number, erasesOnClients: boolean, totals: Totals): Action => ({
   title: 'Set retention period',
   text: (
     <>
       The server will erase <b>{describe(totals)}</b> now, and all others when they reach the age of {period(periodS)}.
-      This cannot be undone.
+      {erasesOnClients && <b> The users’ devices will erase their copies too.</b>} This cannot be undone.
     </>
   ),
   isDestructive: true,
   async run() {
-    await send('PUT', path, { period_s: periodS });
+    const onClients = erasesOnClients ? { erase_on_clients: true, confirm_erase_on_clients: true } : {};
+    await send('PUT', path, { period_s: periodS, ...onClients });
     return 'The retention period was set.';
   },
 });
@@ -61,6 +62,7 @@ const turnOff: Action = {
 
 function PeriodForm(): JSX.Element {
   const [periodS, setPeriodS] = useState(0); // The period being previewed, or 0.
+  const [erasesOnClients, setErasesOnClients] = useState(false);
   const [progress, setProgress] = useState('');
   const [error, setError] = useState('');
   useEffect(() => {
@@ -69,7 +71,7 @@ function PeriodForm(): JSX.Element {
     const run = async (): Promise<void> => {
       for await (const totals of preview(periodS)) {
         if (!isCurrent) return;
-        if (totals.isComplete) showAction(setPeriod(periodS, totals));
+        if (totals.isComplete) showAction(setPeriod(periodS, erasesOnClients, totals));
         else setProgress(`Counting: ${describe(totals)} so far…`);
       }
     };
@@ -86,10 +88,17 @@ function PeriodForm(): JSX.Element {
         event.preventDefault();
         setError('');
         setProgress('Counting…');
-        setPeriodS(Number(new FormData(event.currentTarget).get('days')) * dayS);
+        const fields = new FormData(event.currentTarget);
+        setErasesOnClients(fields.has('clients'));
+        setPeriodS(Number(fields.get('days')) * dayS);
       }}
     >
       <Input name="days" label="Days to keep messages and files" max={daysMax} required />
+      <Checkbox
+        name="clients"
+        label="Also erase on the users’ devices"
+        hint="Each device does so when it is connected."
+      />
       <p class="trouble" role="alert">
         {error}
       </p>
@@ -109,17 +118,18 @@ function PeriodForm(): JSX.Element {
 }
 
 export function Retention(): JSX.Element {
-  const { value, error } = useResource<{ period_s: number }>(path);
+  const { value, error } = useResource<{ period_s: number; erase_on_clients?: boolean }>(path);
   return (
     <>
       <Heading
         title="Retention"
-        text="Erase old messages and files from the server. Devices and existing backups keep their copies."
+        text="Erase old messages and files from the server, and optionally from devices. Existing backups keep their copies."
       />
       <Panel title="Current period" action={Boolean(value?.period_s) && <ActionButton action={turnOff} />}>
         {value ? (
           <p>
-            Messages and files are <b>{value.period_s ? `erased after ${period(value.period_s)}` : 'kept forever'}</b>.
+            Messages and files are <b>{value.period_s ? `erased after ${period(value.period_s)}` : 'kept forever'}</b>
+            {value.erase_on_clients && ', also on the users’ devices'}.
           </p>
         ) : (
           <Placeholder error={error} />
