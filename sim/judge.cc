@@ -57,6 +57,7 @@
 #include "sim/invariants/i54_recovery_points.h"
 #include "sim/invariants/i55_continuation.h"
 #include "sim/invariants/i56_grants.h"
+#include "sim/invariants/i60_leavers.h"
 
 namespace chasqui::sim {
 
@@ -152,6 +153,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<RecoveryPointsRestore>(model_));
   invariants_.push_back(std::make_unique<RestoredClusterServes>());
   invariants_.push_back(std::make_unique<GrantsEnd>(model_));
+  invariants_.push_back(std::make_unique<LeaverFlags>(model_));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -54,6 +54,17 @@ TEST_F(ClientClockTest, a_reader_whose_clock_is_wrong_reads_it_in_time_and_not_a
   }
 }
 
+TEST_F(ClientClockTest, retention_erases_by_the_servers_cutoff_whatever_the_own_clock_says) {
+  server.logs[chat.str()][0].set_time_ms(server.time_ms);
+  server.erase_before_ms = server.time_ms;
+  beto_comes(400 * day_ms);
+  EXPECT_TRUE(is_readable());
+  beto.crash();
+  ++server.erase_before_ms;
+  beto_comes(0);
+  EXPECT_FALSE(is_readable());
+}
+
 TEST_F(ClientClockTest, a_clock_that_jumps_changes_nothing) {
   beto_comes(10 * day_ms);
   beto.now.wall.ms += 400 * day_ms;

@@ -69,6 +69,34 @@ struct Device {
   }
 };
 
+TEST(InboxErase, the_retention_cutoff_erases_older_messages_with_their_edits_and_nothing_else) {
+  Device device;
+  std::int64_t time_ms = 0;
+  for (Event event : {message(1), message(2), message(3, About::EDIT, 1)}) {
+    event.set_time_ms(time_ms += 1'000);
+    device.take(event);
+  }
+  device.inbox.erase_before({1'000});
+  EXPECT_FALSE(device.inbox.holds_erased());
+
+  device.inbox.erase_before({2'000});
+  EXPECT_TRUE(device.inbox.holds_erased());
+  const std::vector<Received> kept = device.inbox.not_shown();
+  ASSERT_EQ(kept.size(), 3U);
+  EXPECT_TRUE(kept[0].event.expired() && kept[2].event.expired());
+  EXPECT_EQ(kept[1].event.payload(), "a secret");
+  device.compact();
+  device.inbox.erase_before({2'000});
+  EXPECT_FALSE(device.inbox.holds_erased());
+
+  device.inbox.mark_shown(chat, Seq(3));
+  device.sync();
+  device.inbox.erase_before({2'001});
+  ASSERT_TRUE(device.inbox.holds_erased());
+  device.compact();
+  EXPECT_FALSE(device.has_secret());
+}
+
 TEST(InboxErase, what_is_deleted_goes_from_what_is_kept_and_from_the_journal_with_its_edits) {
   Device device;
   device.take(message(1));

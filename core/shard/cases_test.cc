@@ -33,6 +33,7 @@
 //   lose event CONVERSATION SEQ | lose blob CONVERSATION WORD: the row disappears, as after damage to all replicas
 //   transaction [NAME "an AccountChange as text"] [key=TABLE_AND_NAME value=N [expect=N]] [code=WORD]: 0 is no record
 //   finish NAME CONVERSATION done=N      retain CONVERSATION before=MS      show records
+//   flag NAME CONVERSATION      send ... gate=... [status=NUMBER] [flag=INDEX]: the rest of a log.KnownGate
 //   chat NAME CONVERSATION "a ChangeChat as text"
 //   subscribe NAME ["endpoint"]      pushed NAME CONVERSATION "a FinishPush as text": both for device 1
 //   login ... [checked=CREDENTIAL]: what its password was verified against
@@ -401,6 +402,7 @@ std::string describe(const Consequence& consequence) {
     std::string operator()(const WorkPending& c) const { return absl::StrCat("work for ", name_of(c.user)); }
     std::string operator()(const PushQueued& c) const { return absl::StrCat("push for ", name_of(c.user)); }
     std::string operator()(const RetentionChanged&) const { return "retention changed"; }
+    std::string operator()(const LeaverWork&) const { return "leaver work"; }
     std::string operator()(const PresenceMoved& c) const { return absl::StrCat("presence of ", name_of(c.user)); }
     std::string operator()(const DeviceGone& c) const {
       return absl::StrCat("gone ", name_of(c.user), "/", c.device.value());
@@ -543,6 +545,9 @@ class World {
       body.set_user(user_of(line.word(1)).value());
       body.set_device(1);
       for (auto& done : *body.mutable_done()) done.set_conversation(conversation_bytes(line.word(2)));
+    } else if (what == "flag") {
+      command.mutable_flag_leaver()->set_user(user_of(line.word(1)).value());
+      command.mutable_flag_leaver()->set_conversation(conversation_bytes(line.word(2)));
     } else if (what == "retain") {
       command.mutable_apply_retention()->set_conversation(conversation_bytes(line.word(1)));
       command.mutable_apply_retention()->set_before_ms(static_cast<std::int64_t>(line.number("before")));
@@ -756,6 +761,8 @@ class World {
         const auto [stance, version] = known_gate(line);
         body.mutable_recipient()->set_stance(stance);
         body.mutable_recipient()->set_version(version);
+        body.mutable_recipient()->set_status(static_cast<log::AccountStatus>(line.number("status")));
+        body.mutable_recipient()->set_leaver_flag(line.number("flag"));
       }
       add_content(line, body);
       for (const auto& name : absl::StrSplit(line.option("names"), ',', absl::SkipEmpty())) {
@@ -1141,6 +1148,7 @@ class World {
       absl::StrAppend(&out, "\n", name_of(i == 0 ? conversation.lower() : conversation.higher()),
                       " delivered=", member.delivered(), " read=", member.read());
       if (member.opened()) out += "; opened";
+      if (member.leaver_flag() != 0) absl::StrAppend(&out, "; flagged at ", member.leaver_flag());
       if (member.stance_version() != 0) {
         absl::StrAppend(&out, "; says ", describe_stance(member.stance(), member.stance_version()));
       }

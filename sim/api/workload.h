@@ -94,6 +94,7 @@ class ApiWorkload : public Part {
   ConversationId any_conversation(UserId user);
   Seq any_event(const ConversationId& conversation);
   void send();
+  void write_to_leaver(const Account& leaver, const ApiExchange& departure, const HttpClients::OnSuccess& then);
   void change_message();
   void create_group();
   void change_members();

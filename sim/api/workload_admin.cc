@@ -112,7 +112,7 @@ void ApiWorkload::delete_user() {
   Account& account = any_of(accounts_);
   ApiExchange exchange = as_administrator(account.handle);
   about_user<api::UserRequest>(exchange, Operation::delete_user);
-  clients_.call(exchange, [this, &account](const ApiExchange&) { try_old_access(account); });
+  write_to_leaver(account, exchange, [this, &account](const ApiExchange&) { try_old_access(account); });
 }
 
 void ApiWorkload::list() {

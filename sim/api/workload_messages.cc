@@ -46,6 +46,32 @@ void ApiWorkload::send() {
   }
 }
 
+// A message precedes the departure. Its retry follows, and so does a new message by the conversation's ID.
+void ApiWorkload::write_to_leaver(const Account& leaver, const ApiExchange& departure,
+                                  const HttpClients::OnSuccess& then) {
+  const UserId sender = any_user();
+  const auto message_to = [&](const std::string& to) {
+    ApiExchange exchange = as_user(sender);
+    exchange.conversation = ConversationId::direct(sender, leaver.id);
+    set_new_key(exchange);
+    exchange.text = unique("text");
+    auto& request = exchange.prepare<api::SendRequest>(Operation::send_message);
+    request.set_to(to);
+    request.set_text(exchange.text);
+    return exchange;
+  };
+  const ApiExchange earlier = message_to(leaver.handle);
+  const ApiExchange later = message_to(earlier.conversation.hex());
+  clients_.call(earlier);
+  world_.http_api.after(dice_.log_roll(1, 1'000), [this, departure, then, earlier, later] {
+    clients_.call(departure, [this, then, earlier, later](const ApiExchange& done) {
+      clients_.call(earlier);
+      call_later(later);
+      then(done);
+    });
+  });
+}
+
 void ApiWorkload::change_message() {
   const UserId user = any_user();
   ApiExchange exchange = as_user(user);

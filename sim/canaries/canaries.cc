@@ -427,7 +427,7 @@ constexpr Canary all_canaries[] = {
      true},
     {228, "restore_undoes_revocations", "a restore ignores later revocations and deletions", {43}, ""},
     {229, "restore_skips_group_index", "a restore does not rebuild the index entries of groups", {43}, ""},
-    {230, "request_key_not_stored", "a retry with the same Idempotency-Key stores a second message", {44}, ""},
+    {230, "request_key_not_stored", "a retry with the same Idempotency-Key stores a second message", {44, 60}, ""},
     {231, "webhook_skips_failed_event", "an event that the endpoint has rejected is not sent again", {45}, ""},
     {232, "suspension_keeps_tokens", "the tokens of a suspended account keep working", {46}, ""},
     {233, "recovery_code_reusable", "a TOTP recovery code works more than once", {47}, ""},
@@ -478,6 +478,8 @@ constexpr Canary all_canaries[] = {
     {303, "link_never_expires", "a device link logs in a device after its time", {56}, ""},
     {304, "link_session_is_live", "the session of a device link is served like that of a device", {56}, ""},
     {305, "restore_forgets_issuers", "a restore revives the admin tokens that have ended with their issuer", {56}, ""},
+    {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
+    {361, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };
 }  // namespace
 

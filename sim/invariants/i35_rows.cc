@@ -90,6 +90,7 @@ std::string RowsRight::difference_of_header(const RowsFound& rows) const {
     const Model::Marks marks = model_.marks(rows.conversation, users[i]);
     if (header.members(i).delivered() != marks.delivered.value()) return "what is delivered";
     if (header.members(i).read() != marks.read.value()) return "what is read";
+    if (header.members(i).leaver_flag() != model_.leaver_flag(rows.conversation, users[i])) return "a leaver's flag";
   }
   return {};
 }

@@ -80,6 +80,11 @@ void Restores::check_conversation(const Key& key) {
     const auto gate =
         row_in<state::Gate>(fact_.restored, keys::gate(shard_of(user, fact_.shards), user, id.other_than(user)));
     expect(member.stance() == gate.stance(), key.bytes, "a conversation and its user disagree on a block");
+    const ShardId home = shard_of(user, fact_.shards);
+    const bool is_leaver = fact_.restored->get(shard::deleted_key(home, user)).has_value() ||
+                           row_in<state::Account>(fact_.restored, keys::account(home, user)).security().is_suspended();
+    expect(!is_leaver || id.is_with_oneself() || member.leaver_flag() != 0, key.bytes,
+           "a conversation does not know that its member is suspended or deleted");
     expect(watermarks_and_send_results(member) == watermarks_and_send_results(*shard::member(&captured, id, user)),
            key.bytes, "a member's watermarks or send results have changed");
   }

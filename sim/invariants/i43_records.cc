@@ -37,6 +37,7 @@ void Restores::check_record(const Key& key) {
       return expect(is_restored == (is_erased || fact_.captured->get(key.bytes)), key.bytes,
                     "the record of a deleted account is wrong");
     }
+    case Leavers: return;  // check_conversation() requires the flags themselves
     case Pending: return check_pending(key);
     case Flags:
     case Names: {

@@ -35,6 +35,8 @@ LoggedSend decode_send(const ConversationId& conversation, const log::Send& send
   for (const std::uint64_t user : send.mentions()) logged.mentions.emplace_back(user);
   logged.blobs.assign(send.blobs().begin(), send.blobs().end());
   if (send.has_recipient()) logged.recipient = {send.recipient().stance(), send.recipient().version()};
+  logged.recipient_status = send.recipient().status();
+  logged.leaver_flag = send.recipient().leaver_flag();
   for (const std::uint64_t user : send.not_added()) logged.not_added.insert(UserId(user));
   if (send.has_timer_s()) logged.timer_s = send.timer_s();
   client::Payload payload;
@@ -216,6 +218,9 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
     } else if (command.has_apply_retention()) {
       const auto id = ConversationId::parse(command.apply_retention().conversation());
       if (id) entry.commands.emplace_back(LoggedRetention{*id, command.apply_retention().before_ms()});
+    } else if (command.has_flag_leaver()) {
+      const auto id = ConversationId::parse(command.flag_leaver().conversation());
+      if (id) entry.commands.emplace_back(LoggedLeaver{*id, UserId(command.flag_leaver().user())});
     } else if (command.has_change_chat()) {
       entry.commands.emplace_back(decode_chat_change(command.change_chat()));
     } else if (command.has_set_push()) {

@@ -37,13 +37,15 @@ struct LoggedSend {
   std::string nonce;  // of the payload, which is found on no disk once it is erased
   std::optional<client::GroupChange> change = std::nullopt;
   std::vector<UserId> mentions = {};
-  std::optional<LoggedStance> recipient = std::nullopt;  // as the other's shard said when it was asked
-  std::set<UserId> not_added = {};                       // of those whom the change adds
-  Seq known = {};                                        // of a group, as the device said
-  std::uint64_t lasts_ms = 0;                            // what the change sets, from then on
-  std::vector<std::string> blobs = {};                   // hashes of those that it names
-  std::optional<log::SendKey> key = std::nullopt;        // instead of device and number
-  std::string text = {};                                 // only of a send with a key
+  std::optional<LoggedStance> recipient = std::nullopt;       // as the other's shard said when it was asked
+  std::set<UserId> not_added = {};                            // of those whom the change adds
+  Seq known = {};                                             // of a group, as the device said
+  std::uint64_t lasts_ms = 0;                                 // what the change sets, from then on
+  std::vector<std::string> blobs = {};                        // hashes of those that it names
+  std::optional<log::SendKey> key = std::nullopt;             // instead of device and number
+  std::string text = {};                                      // only of a send with a key
+  log::AccountStatus recipient_status = log::ACCOUNT_ACTIVE;  // this and the next: see log.KnownGate
+  std::uint64_t leaver_flag = 0;
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;
@@ -130,6 +132,10 @@ struct LoggedRetention {
   ConversationId conversation;
   std::int64_t before_ms = 0;
 };
+struct LoggedLeaver {
+  ConversationId conversation;
+  UserId user;
+};
 struct LoggedChat {
   UserId user;
   ConversationId conversation;  // the default ID if the change names none
@@ -186,7 +192,7 @@ using LoggedCommand =
     std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked, LoggedDue,
                  LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy, LoggedProfile, LoggedBlob,
                  LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure, LoggedTransaction,
-                 LoggedRetention, LoggedWork, LoggedChat, LoggedSubscription, LoggedPushResult>;
+                 LoggedRetention, LoggedLeaver, LoggedWork, LoggedChat, LoggedSubscription, LoggedPushResult>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

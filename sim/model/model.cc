@@ -47,6 +47,7 @@ void Model::apply(const LoggedEntry& entry, const LoggedSend& send) {
 
 Model::Answer Model::send_direct(const LoggedEntry& entry, const LoggedSend& send) {
   if (send.recipient) learn(send.conversation, send.conversation.other_than(send.sender), *send.recipient);
+  if (send.recipient) learn_status(entry, send);
   Conversation** known = by_id_.find(send.conversation);
   std::uint32_t refusal = refused(known == nullptr ? Conversation() : **known, entry, send, false);
   if (refusal == 0 && lacks_blob(send)) refusal = client::FAILED_PRECONDITION;

@@ -86,8 +86,9 @@ class Model {
   struct Gate {  // of a member of a direct conversation, towards the other
     LoggedStance said;
     bool has_written = false;
-    bool is_held = false;  // the other is told `told`, although the marks may stand higher
-    Marks told;            // as the other has been told the member's marks
+    bool is_held = false;           // the other is told `told`, although the marks may stand higher
+    Marks told;                     // as the other has been told the member's marks
+    std::uint64_t leaver_flag = 0;  // see state.DirectMember
     [[nodiscard]] bool is_blocked() const;
     [[nodiscard]] bool is_open() const;
   };
@@ -148,6 +149,7 @@ class Model {
   // Whether a stranger's answer is due: they never had a part, nor took a number.
   [[nodiscard]] bool is_stranger(const ConversationId& id, UserId user, DeviceId device) const;
   [[nodiscard]] Marks marks(const ConversationId& id, UserId user) const;
+  [[nodiscard]] std::uint64_t leaver_flag(const ConversationId& id, UserId user) const;
   // What another member may have heard of them at most.
   [[nodiscard]] Marks marks_told(const ConversationId& id, UserId user) const;
   [[nodiscard]] Unread unread(const ConversationId& id, UserId user) const;
@@ -205,6 +207,8 @@ class Model {
   client::Code transact(const LoggedEntry& entry, const log::Transaction& transaction);
   void apply(const LoggedEntry& entry, const LoggedTransaction& logged);
   void apply(const LoggedEntry& entry, const LoggedRetention& retention);
+  void apply(const LoggedEntry& entry, const LoggedLeaver& leaver);
+  void learn_status(const LoggedEntry& entry, const LoggedSend& send);
   void apply(const LoggedEntry&, const LoggedWork&) {}
   client::Code change_chat(const LoggedEntry& entry, const LoggedChat& chat);
   void store_chat(const LoggedEntry& entry, UserId user, const ConversationId& id, client::ChatSettings settings);

@@ -23,6 +23,7 @@ Model::Answer Model::send_with_key(const LoggedEntry& entry, const LoggedSend& s
   record.mutable_request()->set_fingerprint(send.key->fingerprint());
   record.mutable_request()->set_seq(result.seq.value());
   record.mutable_request()->set_time_ms(entry.time.ms);
+  record.mutable_request()->set_recipient_is_suspended(level_ >= 12 && send.recipient_status == log::ACCOUNT_SUSPENDED);
   records_[key] = record.SerializeAsString();
   return result;
 }

@@ -164,6 +164,29 @@ def retention(site: Organization) -> None:
 
 
 @scenario
+def retention_on_clients(site: Organization) -> None:
+    site.open("beto")
+    site.cli("ana", "send", "beto", "a secret")
+    journal = site.root / "ana" / "journal"
+    assert b"a secret" in journal.read_bytes()
+    result = site.as_operator("retention", "set", "1s", "--erase-on-clients", "--yes")
+    assert "devices will erase" in result.stderr and "and from clients" in result.stdout
+    wait_for("the home has erased it", lambda: site.cli("ana", "inbox") and b"a secret" not in journal.read_bytes())
+
+
+@scenario
+def leavers(site: Organization) -> None:
+    site.open("beto")
+    site.cli("ana", "send", "beto", "hello")
+    site.as_operator("user", "suspend", "beto", "--yes")
+    wait_for("the sender is warned", lambda: "suspended" in site.cli("ana", "send", "beto", "hello?").stderr)
+    assert "[suspended]" in site.cli("ana", "profile", "beto").stdout
+    site.as_operator("user", "delete", "beto", "--yes")
+    for command in (("send", "beto", "hello?"), ("reply", "beto", "1", "hello?"), ("profile", "beto")):
+        assert "has been deleted" in site.cli("ana", *command, code=1).stderr
+
+
+@scenario
 def audit_export(site: Organization) -> None:
     site.open("beto")
     site.as_admin("user", "suspend", "beto", "--reason", '=HYPERLINK("x", "y")', "--yes")

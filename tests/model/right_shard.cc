@@ -45,7 +45,9 @@ std::vector<shard::Reply> RightShard::apply(const log::Entry& entry) {
   std::vector<shard::Reply> answers;
   for (const log::Command& command : entry.commands()) {
     if (is_old && (command.has_notify() || command.send().has_recipient())) may_have_forgotten_told_ = true;
+    const std::map<UserId, bool> suspensions = suspended_by_user();
     answers.push_back(answer(command));
+    add_leaver_work(suspensions);
     pushes_.follow_subscriptions(model_);
   }
   owed_.end_entry(index_);
@@ -101,6 +103,7 @@ shard::Reply RightShard::answer(const log::Command& command) {
     case log::Command::kForgetBlobs: break;
     case log::Command::kRaiseLevel:
       if (command.raise_level().level() > levels::newest) return refused(client::UNIMPLEMENTED);
+      add_survey(command.raise_level().level());
       break;
     case log::Command::kNameDevice: {
       const log::NameDevice& named = command.name_device();
@@ -126,6 +129,7 @@ shard::Reply RightShard::answer(const log::Command& command) {
       break;
     case log::Command::kTransaction: return transaction(command);
     case log::Command::kFinishWork: finish_work(command.finish_work()); break;
+    case log::Command::kFlagLeaver: return flag_leaver(command);
     case log::Command::kChangeChat: return change_chat(command);
     case log::Command::kSetPush: return set_push(command);
     case log::Command::kFinishPush: pushes_.finish(model_, command.finish_push(), time_); break;
@@ -274,6 +278,7 @@ shard::Reply RightShard::tell(const log::Command& command) {
     }
     auto& notice = std::get<sim::LoggedNotice>(one);
     if (is_member(notice)) add_work(notice);
+    if (is_member(notice)) add_leaver_work(notice);
     if (!has_account(notice.user.value()))
       notice = {notice.user, notice.conversation, {}, {}, false, {}, notice.stance};
     return !is_member(notice);

@@ -94,6 +94,12 @@ class RightShard {
   void add_work(const sim::LoggedNotice& notice);
   void add_departure(UserId user);
   shard::Reply set_push(const log::Command& command);
+  // right_shard_leavers.cc
+  shard::Reply flag_leaver(const log::Command& command);
+  [[nodiscard]] std::map<UserId, bool> suspended_by_user() const;
+  void add_leaver_work(const std::map<UserId, bool>& suspended_before);
+  void add_leaver_work(const sim::LoggedNotice& notice);
+  void add_survey(std::uint32_t next_level);
 
   sim::Model model_;
   AnswersKept answers_;
@@ -103,6 +109,7 @@ class RightShard {
   Stores stores_;
   std::set<ConversationId> tried_with_key_;
   std::map<std::string, records::Pending> pending_;  // by key
+  std::map<std::string, RaftIndex> leaver_work_;     // by key
   std::uint32_t level_ = model_.level(place);
   RaftIndex index_;
   LogTime time_;

@@ -87,6 +87,10 @@ std::map<std::string, std::string> RightShard::record_rows() const {
     *record.mutable_pending() = work;
     rows[key] = record.SerializeAsString();
   }
+  for (const auto& [key, index] : leaver_work_) {
+    record.set_leaver_index(index.value());
+    rows[key] = record.SerializeAsString();
+  }
   for (const auto& [user, was_suspended] : model_.accounts().departed()) {
     record.set_was_suspended(was_suspended);
     rows[shard::deleted_key(here, user)] = record.SerializeAsString();
