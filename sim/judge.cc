@@ -58,11 +58,12 @@
 #include "sim/invariants/i55_continuation.h"
 #include "sim/invariants/i56_grants.h"
 #include "sim/invariants/i57_trust.h"
-#include "sim/invariants/i62_embedded.h"
-#include "sim/invariants/i61_polls.h"
 #include "sim/invariants/i58_managed_groups.h"
-#include "sim/invariants/i63_partial_texts.h"
 #include "sim/invariants/i59_scim.h"
+#include "sim/invariants/i60_leavers.h"
+#include "sim/invariants/i61_polls.h"
+#include "sim/invariants/i62_embedded.h"
+#include "sim/invariants/i63_partial_texts.h"
 
 namespace chasqui::sim {
 
@@ -164,6 +165,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<ManagedGroups>(model_));
   invariants_.push_back(std::make_unique<StreamedAnswers>(model_));
   invariants_.push_back(std::make_unique<ScimAccounts>(model_));
+  invariants_.push_back(std::make_unique<LeaverFlags>(model_));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

@@ -58,7 +58,8 @@ struct AdminAction {
 
   [[nodiscard]] bool is_paged() const {
     return view == AdminView::Users || view == AdminView::Groups || view == AdminView::Invitations ||
-           view == AdminView::Grants || view == AdminView::Reports || view == AdminView::AuditEntries || view == AdminView::Backlog;
+           view == AdminView::Grants || view == AdminView::Reports || view == AdminView::AuditEntries ||
+           view == AdminView::Backlog;
   }
 };
 

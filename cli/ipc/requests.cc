@@ -78,6 +78,7 @@ void Requests::hear(const client::Happening& happening) {
                         {"seq", accepted->seq.value()},
                         {"time_ms", accepted->time.ms}};
       if (!node.mapped().link.empty()) sent["link"] = node.mapped().link;
+      if (accepted->recipient_is_suspended) sent["recipient_is_suspended"] = true;
       reply_({{"id", node.mapped().id}, {"sent", std::move(sent)}});
     }
   } else if (const auto* refused = std::get_if<client::SendRefused>(&happening)) {
@@ -236,7 +237,7 @@ void Requests::keep(std::uint64_t id, const ConversationId& conversation, const 
 void Requests::explain_refusal(const Unanswered& message, const client::SendRefused& refused) {
   const client::About& about = message.about;
   const absl::Status status = refused.status;
-  if (about.kind() == client::About::NOTHING || absl::IsInvalidArgument(status)) {
+  if (about.kind() == client::About::NOTHING || absl::IsInvalidArgument(status) || refused.recipient_is_deleted) {
     return reply_(error_reply(message.id, status));
   }
   ask_event(refused.conversation, Seq(about.seq()),

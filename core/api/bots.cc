@@ -60,7 +60,8 @@ Task<> create_token(Call& call, const CreateTokenRequest& request, Token& respon
   const std::set<std::string> scopes(request.scopes().begin(), request.scopes().end());
   if (scopes.empty() || !std::ranges::all_of(scopes, is_scope)) {
     co_await call.invalid(
-        "scopes must list one or more of messages:read, messages:write, groups, files, profiles, embed, scim and admin");
+        "scopes must list one or more of messages:read, messages:write, groups, files, profiles, embed, scim and "
+        "admin");
   }
   if (scopes.contains(std::string(shard::scim_scope))) co_await require_scim_level(call);
   const StoredAccount bot = co_await resolve_user(call, request.user());

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -61,6 +62,8 @@ struct Context {
   std::function<bool(Call&)> admit_poll = {};
   MonoTime next_push{};  // the earliest time at which another push attempt may begin
   ActiveDevices attention = {};
+  // For each shard that is led here and enforces retention, what its job last found for client.Pong.erase_before_ms.
+  std::map<ShardId, std::int64_t> client_cutoffs_ms = {};
   FailedLogins failed_logins{config.limits.failed_login_entries_max};
 };
 
@@ -101,6 +104,7 @@ class Call {
   };
   // monostate: the call has succeeded. client::Error: it has failed.
   using Wait = std::variant<std::monostate, client::Error, Queries, Sleep, PasswordWork, ExternalWork>;
+  using Recovery = Task<> (*)(Call& call, client::Error failure);
 
   class [[nodiscard]] Suspension : public std::suspend_always {
    public:
@@ -161,8 +165,9 @@ class Call {
   ApiCall input;
   StoredAccount caller;  // the ID is 0 for an anonymous caller and for the operator
   state::Device token;
-  bool is_counted = false;   // against the sender's address
-  bool is_stranger = false;  // see ApiAnswer::is_to_stranger
+  bool is_counted = false;      // against the sender's address
+  bool is_stranger = false;     // see ApiAnswer::is_to_stranger
+  Recovery recovery = nullptr;  // if set, it replaces the handler once when the call fails
 
   // Between the handler and the scheduler.
   std::uint64_t task_id = 0;

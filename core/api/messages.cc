@@ -106,15 +106,14 @@ Task<> send_message(Call& call, const SendRequest& request, Accepted& response) 
   co_await send_text(call, conversation, request.text(), std::move(payload), response);
 }
 
-Task<> post_hook(Call& call, const HookRequest& request, Empty&) {
+Task<> post_hook(Call& call, const HookRequest& request, Accepted& response) {
   CHASQUI_ASSERT(!call.token.hook_conversation().empty(), "only the token of an incoming webhook reaches this route");
   const ConversationId conversation = ConversationId::parse(call.token.hook_conversation()).value_or(ConversationId());
-  Accepted accepted;
   client::Payload payload;
   if (request.mentions_everyone() && conversation.is_group()) payload.set_mentions_everyone(true);
   if (request.mentions_everyone() && conversation.has_direct_member(call.caller.id))
     payload.add_mentions(conversation.other_than(call.caller.id).value());
-  co_await send_text(call, conversation, request.text(), std::move(payload), accepted);
+  co_await send_text(call, conversation, request.text(), std::move(payload), response);
 }
 
 Task<> edit_message(Call& call, const TextRequest& request, Accepted& response) {

@@ -24,13 +24,10 @@
 //  11  grants record their issuer and end with it; device links expire and work once; suspension removes a webhook;
 //      a group invitation can be withdrawn; a removed member's group invitations and links end;
 //      a command can carry an entry of the access log
-//  12  an account can belong to an application;
-//      a message can mention everyone, and a group can restrict that
-//  12  an account can belong to an application, which alone issues its short-lived logins
-//  12  an account can belong to an application; a message from someone who is not a stranger opens its recipient's gate
-//      a bot without a webhook has an event queue, and a delivery accepts a message request
-//      the server changes groups, only active people inherit them, and account changes queue work on groups
-//  12  an account can belong to an application; nodes relay the partial text of bots
+//  12  an account can belong to an application or to a SCIM client; a message from someone who is not a stranger opens
+//      its recipient's gate; a message can mention everyone; the server changes groups, and only active people inherit
+//      them; a direct conversation flags a member who is suspended or deleted; a bot without a webhook has an event
+//      queue; nodes relay the partial text of bots
 #pragma once
 
 #include <cstdint>

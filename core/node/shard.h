@@ -39,6 +39,7 @@ struct Sent {
   UserId sender;
   bool is_first = false;       // it tells the header what was asked: see Gated
   bool is_over_limit = false;  // `content_fault` names a rate limit that it can never fit
+  bool is_to_deleted = false;  // it is proposed as refused, because its recipient is deleted
 };
 
 struct InFlight {
@@ -61,6 +62,7 @@ struct Gated {
   std::size_t asked = 0;                          // shards that have not answered
   bool is_charged = false;                        // its sender's rate has been asked
   bool is_counted = false;                        // that question counts it, so that a retry need not be counted
+  std::uint64_t leaver_flag = 0;                  // of the other member, when the round began
   AccountKind sender_kind = AccountKind::Person;  // until its sender's shard has answered
   std::map<UserId, peer::GateAnswer> answers;
   std::optional<log::KnownGate> known;  // of the other member: what is proposed with it

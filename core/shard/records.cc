@@ -9,6 +9,7 @@
 #include "core/shard/access.h"
 #include "core/shard/effects.h"
 #include "core/shard/group_work.h"
+#include "core/shard/leavers.h"
 #include "core/shard/search_words.h"
 #include "core/shard/view.h"
 #include "core/wire/big_endian.h"
@@ -126,8 +127,10 @@ void index_changed_accounts(const ShardView& view, Effects& effects) {
     CHASQUI_ASSERT(key->shard == view.shard(), "an account's derived records are in its own shard");
     const state::Account* after = change.row ? &std::get<state::Account>(*change.row) : nullptr;
     const std::optional<GroupWorkKind> work = group_work_after(view, view.account(key->user), after);
+    const bool leaves = view.level() >= levels::organizations && becomes_leaver(view.account(key->user), after);
     reindex(view, key->user, view.account(key->user), after, effects);  // invalidates `change` and `after`
     if (work) add_group_work(view, key->user, *work, effects);
+    if (leaves) add_leaver_work(view, leaver_work_key(view.shard(), key->user), effects);
   }
 }
 

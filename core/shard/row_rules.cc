@@ -96,6 +96,7 @@ void check(const state::Header& header) {
                    "a stance comes with its version");
     CHASQUI_ASSERT(!member.trusted() || (header.members_size() == 2 && header.head() > 0),
                    "only another user's message makes that user trusted");
+    CHASQUI_ASSERT(member.leaver_flag() == 0 || header.members_size() == 2, "only another user is warned of a leaver");
     check(member.counts());
     check(member.steps().delivered());
     check(member.steps().read());

@@ -427,7 +427,7 @@ constexpr Canary all_canaries[] = {
      true},
     {228, "restore_undoes_revocations", "a restore ignores later revocations and deletions", {43}, ""},
     {229, "restore_skips_group_index", "a restore does not rebuild the index entries of groups", {43}, ""},
-    {230, "request_key_not_stored", "a retry with the same Idempotency-Key stores a second message", {44}, ""},
+    {230, "request_key_not_stored", "a retry with the same Idempotency-Key stores a second message", {44, 60}, ""},
     {231, "webhook_skips_failed_event", "an event that the endpoint has rejected is not sent again", {45}, ""},
     {232, "suspension_keeps_tokens", "the tokens of a suspended account keep working", {46}, ""},
     {233, "recovery_code_reusable", "a TOTP recovery code works more than once", {47}, ""},
@@ -489,6 +489,8 @@ constexpr Canary all_canaries[] = {
     {361, "poll_confirms_itself", "a poll's events leave the queue before the bot has presented its cursor", {61}, ""},
     {380, "partial_text_repeated", "a part of a streamed answer repeats the text that it extends", {63}, ""},
     {381, "outsider_streams", "a bot streams into a group that it is not a member of", {63}, "", true},
+    {360, "leaver_not_flagged", "existing conversations do not notice a suspension or a deletion", {60}, ""},
+    {362, "retry_not_replayed", "a retry with an Idempotency-Key fails once its recipient is deleted", {60}, ""},
 };
 }  // namespace
 

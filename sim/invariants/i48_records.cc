@@ -86,7 +86,7 @@ void AdminRecords::committed(const LoggedCommand& command, const EntryCommitted&
       continue;
     if (!entries_.insert(keys::parse(write.key()).value().name).second) continue;
     const records::Audit& audit = record.audit();
-    if (audit.actor() == server_handle) continue;  // a job has written it
+    if (audit.actor() == server_handle) continue;       // a job has written it
     if (audit.action().starts_with("scim.")) continue;  // the request names neither the action nor the handle
     const bool is_known_by_detail = audit.action() == "invitation.create" || audit.detail().starts_with("report ");
     const std::string summary =
@@ -154,8 +154,9 @@ void AdminRecords::found_shard(const ShardRowsFound& rows) {
   const std::string replica = absl::StrCat("shard ", rows.shard.value(), " at node ", rows.node);
   check_access_log(rows, replica);
   if (model_.records().empty()) return;
-  for (const Table table : {Table::Audit, Table::Embedded, Table::Invitations, Table::Issued, Table::Identities, Table::Requests,
-                            Table::Reports, Table::ResolvedReports, Table::Settings, Table::GroupRules}) {
+  for (const Table table :
+       {Table::Audit, Table::Embedded, Table::Invitations, Table::Issued, Table::Identities, Table::Requests,
+        Table::Reports, Table::ResolvedReports, Table::Settings, Table::GroupRules}) {
     const std::string prefix = shard::record_key(rows.shard, table, "");
     require(rows_under(rows.store->all(), prefix) == rows_under(model_.records(), prefix),
             absl::StrCat("table ", prefix.substr(3), " of ", replica), "differs from the log");

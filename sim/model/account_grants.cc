@@ -31,7 +31,9 @@ client::Code AccountsModel::add_token(UserId user, const state::Device& token, c
   added.hook_conversation = token.hook_conversation();
   if (actor == nullptr) return client::OK;
   state::Issuer& issuer = added.issuer.emplace(*actor);
-  if (!is_own || std::ranges::count(added.scopes, "admin") + std::ranges::count(added.scopes, "embed") + std::ranges::count(added.scopes, "scim") == 0)
+  if (!is_own || std::ranges::count(added.scopes, "admin") + std::ranges::count(added.scopes, "embed") +
+                         std::ranges::count(added.scopes, "scim") ==
+                     0)
     return client::OK;
   const DeviceId predecessor(actor->device());
   added.rotated_from = series_of(bot, predecessor);

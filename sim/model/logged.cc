@@ -38,6 +38,8 @@ LoggedSend decode_send(const ConversationId& conversation, const log::Send& send
   logged.blobs.assign(send.blobs().begin(), send.blobs().end());
   if (send.has_recipient()) logged.recipient = {send.recipient().stance(), send.recipient().version()};
   logged.is_trusted = send.recipient().trusted();
+  logged.recipient_status = send.recipient().status();
+  logged.leaver_flag = send.recipient().leaver_flag();
   for (const std::uint64_t user : send.not_added()) logged.not_added.insert(UserId(user));
   if (send.has_heirs_checked_seq()) logged.heirs_checked = Seq(send.heirs_checked_seq());
   for (const std::uint64_t user : send.passed_over()) logged.passed_over.insert(UserId(user));
@@ -223,6 +225,9 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
     } else if (command.has_apply_retention()) {
       const auto id = ConversationId::parse(command.apply_retention().conversation());
       if (id) entry.commands.emplace_back(LoggedRetention{*id, command.apply_retention().before_ms()});
+    } else if (command.has_flag_leaver()) {
+      const auto id = ConversationId::parse(command.flag_leaver().conversation());
+      if (id) entry.commands.emplace_back(LoggedLeaver{*id, UserId(command.flag_leaver().user())});
     } else if (command.has_change_chat()) {
       entry.commands.emplace_back(decode_chat_change(command.change_chat()));
     } else if (command.has_set_push()) {

@@ -46,9 +46,11 @@ struct LoggedSend {
   std::string text = {};                                 // only of a send with a key
   bool mentions_everyone = false;
   std::optional<std::uint32_t> everyone_role = std::nullopt;
-  bool is_trusted = false;                               // its sender is not a stranger to its recipient
-  std::optional<Seq> heirs_checked = std::nullopt;       // this and the next: see log.Send.heirs_checked_seq
+  bool is_trusted = false;                          // its sender is not a stranger to its recipient
+  std::optional<Seq> heirs_checked = std::nullopt;  // this and the next: see log.Send.heirs_checked_seq
   std::set<UserId> passed_over = {};
+  log::AccountStatus recipient_status = log::ACCOUNT_ACTIVE;  // this and the next: see log.KnownGate
+  std::uint64_t leaver_flag = 0;
 };
 struct LoggedDue {  // of an Expire
   ConversationId conversation;
@@ -137,6 +139,10 @@ struct LoggedRetention {
   ConversationId conversation;
   std::int64_t before_ms = 0;
 };
+struct LoggedLeaver {
+  ConversationId conversation;
+  UserId user;
+};
 struct LoggedChat {
   UserId user;
   ConversationId conversation;  // the default ID if the change names none
@@ -194,7 +200,7 @@ using LoggedCommand =
     std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked, LoggedDue,
                  LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy, LoggedProfile, LoggedBlob,
                  LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure, LoggedTransaction,
-                 LoggedRetention, LoggedWork, LoggedChat, LoggedSubscription, LoggedPushResult>;
+                 LoggedRetention, LoggedLeaver, LoggedWork, LoggedChat, LoggedSubscription, LoggedPushResult>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

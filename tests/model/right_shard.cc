@@ -47,6 +47,7 @@ std::vector<shard::Reply> RightShard::apply(const log::Entry& entry) {
     if (is_old && (command.has_notify() || command.send().has_recipient())) may_have_forgotten_told_ = true;
     const std::map<UserId, bool> before = suspensions();
     answers.push_back(answer(command));
+    add_leaver_work(before);
     const std::map<UserId, bool> after = suspensions();
     for (const auto& [user, was_suspended] : before) {
       if (!after.contains(user) || after.at(user) != was_suspended) add_review(user);
@@ -106,6 +107,7 @@ shard::Reply RightShard::answer(const log::Command& command) {
     case log::Command::kForgetBlobs: break;
     case log::Command::kRaiseLevel:
       if (command.raise_level().level() > levels::newest) return refused(client::UNIMPLEMENTED);
+      add_survey(command.raise_level().level());
       break;
     case log::Command::kNameDevice: {
       const log::NameDevice& named = command.name_device();
@@ -131,6 +133,7 @@ shard::Reply RightShard::answer(const log::Command& command) {
       break;
     case log::Command::kTransaction: return transaction(command);
     case log::Command::kFinishWork: finish_work(command.finish_work()); break;
+    case log::Command::kFlagLeaver: return flag_leaver(command);
     case log::Command::kChangeChat: return change_chat(command);
     case log::Command::kSetPush: return set_push(command);
     case log::Command::kFinishPush: pushes_.finish(model_, command.finish_push(), time_); break;
@@ -280,6 +283,7 @@ shard::Reply RightShard::tell(const log::Command& command) {
     }
     auto& notice = std::get<sim::LoggedNotice>(one);
     if (is_member(notice)) add_work(notice);
+    if (is_member(notice)) add_leaver_work(notice);
     if (!has_account(notice.user.value()))
       notice = {notice.user, notice.conversation, {}, {}, false, {}, notice.stance};
     return !is_member(notice);

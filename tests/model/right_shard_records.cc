@@ -112,6 +112,10 @@ std::map<std::string, std::string> RightShard::record_rows() const {
     *record.mutable_group_work() = work;
     rows[shard::group_work_key(here, user, shard::GroupWorkKind::Review)] = record.SerializeAsString();
   }
+  for (const auto& [key, index] : leaver_work_) {
+    record.set_leaver_index(index.value());
+    rows[key] = record.SerializeAsString();
+  }
   for (const auto& [user, was_suspended] : model_.accounts().departed()) {
     record.set_was_suspended(was_suspended);
     rows[shard::deleted_key(here, user)] = record.SerializeAsString();

@@ -52,9 +52,11 @@ struct Tell {
     to.set_outbox_seq(h.outbox_seq.value());
     to.set_seq(h.seq.value());
     to.set_time_ms(h.time.ms);
+    to.set_recipient_is_suspended(h.recipient_is_suspended);
   }
   void operator()(const client::SendRefused& h) {
     name(h, *out.mutable_send_refused());
+    out.mutable_send_refused()->set_recipient_is_deleted(h.recipient_is_deleted);
     tell(h.status, *out.mutable_status());
   }
   void operator()(const client::MarksMoved& h) {

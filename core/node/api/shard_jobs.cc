@@ -28,7 +28,7 @@ ShardJobs::ShardJobs(const NodeConfig& config, const Shards& shards, TaskSchedul
 void ShardJobs::start_due(Shard& shard) {
   Leading& leading = *shard.leading;
   if (shard.machine.numbers().has_records() && !std::exchange(leading.has_record_jobs, true)) {
-    for (const Kind kind : {Kind::FindWork, Kind::ExpiredRecords, Kind::Retention, Kind::FindPushes})
+    for (const Kind kind : {Kind::FindWork, Kind::ExpiredRecords, Kind::Retention, Kind::Leavers, Kind::FindPushes})
       trigger(shard.id, {kind});
     if (shard.machine.level() >= levels::organizations) trigger(shard.id, {Kind::FindGroupWork});
   }
@@ -38,6 +38,7 @@ void ShardJobs::start_due(Shard& shard) {
 }
 
 void ShardJobs::stop(ShardId shard) {
+  tasks_.context().client_cutoffs_ms.erase(shard);
   const auto stopped = jobs_.extract(shard);
   if (!stopped) return;
   CHASQUI_ASSERT(job_count_ >= stopped.mapped().size(), "each job is counted");
@@ -54,7 +55,20 @@ void ShardJobs::group_work_pending(UserId user) {
 }
 
 void ShardJobs::retention_changed(ShardId shard) {
+  auto& cutoffs = tasks_.context().client_cutoffs_ms;
+  if (cutoffs.contains(shard)) cutoffs[shard] = 0;  // until the job has read the new setting
   trigger(shard, {Kind::Retention});
+}
+
+// The earliest one, because a shard that has missed a change of the setting may still have a later one.
+std::int64_t ShardJobs::client_cutoff_ms() const {
+  const auto& cutoffs = tasks_.context().client_cutoffs_ms;
+  return cutoffs.empty() ? 0
+                         : std::ranges::min_element(cutoffs, {}, [](const auto& one) { return one.second; })->second;
+}
+
+void ShardJobs::leaver_work(ShardId shard) {
+  trigger(shard, {Kind::Leavers});
 }
 
 void ShardJobs::push_queued(UserId user, DeviceId device) {
@@ -116,6 +130,7 @@ api::Task<> ShardJobs::body_of(api::Call& call, ShardId shard, Key key) {
     case Kind::NameIndex: return api::build_name_index(call, shard);
     case Kind::FindGroupWork: return api::find_group_work(call, shard);
     case Kind::GroupWorker: return api::do_group_work(call, key.user);
+    case Kind::Leavers: return api::flag_leavers(call, shard);
     case Kind::FindPushes: return api::find_due_pushes(call, shard);
     case Kind::Push: return api::deliver_pushes(call, key.user, key.device);
     case Kind::Retention: break;
@@ -156,6 +171,8 @@ void ShardJobs::check_invariants() const {
                      "a job runs once for its shard, or once for a user of that shard");
     }
   }
+  for (const auto& [id, cutoff_ms] : tasks_.context().client_cutoffs_ms)
+    CHASQUI_ASSERT(cutoff_ms >= 0 && shards_.led(id) != nullptr, "only a running job tells clients what to erase");
   CHASQUI_ASSERT(running.size() == job_count_, "the count of jobs equals the jobs that are held");
   for (const Shard* shard : shards_.held()) {
     if (!shard->led() || !shard->leading->has_record_jobs) continue;

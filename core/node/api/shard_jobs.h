@@ -21,10 +21,12 @@ class ShardJobs {
   void work_pending(UserId user);
   void group_work_pending(UserId user);
   void retention_changed(ShardId shard);
+  void leaver_work(ShardId shard);
   void push_queued(UserId user, DeviceId device);
   void set_attention(Now now, UserId user, DeviceId device, bool is_active);
 
-  [[nodiscard]] std::uint64_t workers_most() const;  // of one kind in one shard
+  [[nodiscard]] std::int64_t client_cutoff_ms() const;  // see client.Pong.erase_before_ms
+  [[nodiscard]] std::uint64_t workers_most() const;     // of one kind in one shard
   [[nodiscard]] std::uint64_t push_jobs() const;
   void check_invariants() const;
 
@@ -35,6 +37,7 @@ class ShardJobs {
     ExpiredRecords,
     NameIndex,
     Retention,
+    Leavers,
     FindGroupWork,
     GroupWorker,
     FindPushes,

@@ -26,6 +26,7 @@
 #include "core/shard/gates.h"
 #include "core/shard/group_send.h"
 #include "core/shard/keyed_send.h"
+#include "core/shard/leavers.h"
 #include "core/shard/sender_row.h"
 #include "core/shard/sending.h"
 
@@ -104,7 +105,7 @@ void store(const ShardView& view, const ConversationId& conversation, const log:
   } else if (gains_trust) {
     effects.owe(other, conversation, Owed{.trusted = true});  // the index must agree with the header after an unblock
   }
-  effects.reply = Accepted{seq, view.time(), false};
+  effects.reply = Accepted{seq, view.time(), false, {}, command.recipient().status() == log::ACCOUNT_SUSPENDED};
 }
 
 Effects send_direct(const ShardView& view, const ConversationId& conversation, const log::Send& command) {
@@ -123,6 +124,7 @@ Effects send_direct(const ShardView& view, const ConversationId& conversation, c
   if (command.has_recipient()) {
     learn_stance(view, header, conversation, conversation.other_than(sender), command.recipient().stance(),
                  command.recipient().version(), effects);
+    learn_status(view, command.recipient(), member(header, conversation, conversation.other_than(sender)));
   }
   state::Sent answer;
   answer.set_time_ms(view.time().ms);

@@ -18,6 +18,7 @@ export interface AccountEvents {
   // Its `settings` were changed on any device, `isBlocked` on another one, or an invitation is gone.
   chatSettings: Conversation;
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
+  status: Person; // Their `status` has changed.
   typing: { conversation: Conversation; person: Person; isOver: boolean };
   stream: StreamEvent; // A bot is typing, its answer has grown, or its stream is over.
   connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
@@ -39,6 +40,7 @@ export const accountEvents = [
   'unread',
   'chatSettings',
   'presence',
+  'status',
   'typing',
   'stream',
   'connection',
