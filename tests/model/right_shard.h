@@ -98,7 +98,6 @@ class RightShard {
   shard::Reply set_push(const log::Command& command);
   // right_shard_leavers.cc
   shard::Reply flag_leaver(const log::Command& command);
-  [[nodiscard]] std::map<UserId, bool> suspended_by_user() const;
   void add_leaver_work(const std::map<UserId, bool>& suspended_before);
   void add_leaver_work(const sim::LoggedNotice& notice);
   void add_survey(std::uint32_t next_level);

@@ -14,12 +14,6 @@ shard::Reply RightShard::flag_leaver(const log::Command& command) {
   return shard::Done{};
 }
 
-std::map<UserId, bool> RightShard::suspended_by_user() const {
-  std::map<UserId, bool> suspended;
-  for (const auto& [user, account] : model_.accounts().all()) suspended[user] = account.security.is_suspended();
-  return suspended;
-}
-
 void RightShard::add_leaver_work(const std::map<UserId, bool>& suspended_before) {
   if (level() < levels::organizations) return;
   for (const auto& [user, was_suspended] : suspended_before) {
