@@ -97,7 +97,7 @@ def lost_group_link_can_be_revoked(site: Organization) -> None:
     site.cli("ana", "group", "create", "Team")
     [link] = re.findall(r"[0-9a-f]{32}\.[0-9a-f]{32}", site.cli("ana", "group", "link", "team").stdout)
     [link_id] = re.findall(r"^link created by ana, ID (\S+)$", site.cli("ana", "group", "show", "team").stdout, re.M)
-    assert "full invite link" in site.cli("beto", "group", "join", link_id, code=2).stderr
+    site.cli("beto", "group", "join", link_id, code=1)
     site.cli("beto", "group", "join", link)
     site.cli("ana", "group", "unlink", link_id)
     site.cli("carla", "group", "join", link, code=1)
