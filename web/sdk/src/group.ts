@@ -101,9 +101,11 @@ export class Group extends Conversation {
     return this.#described?.title ?? this.state.title ?? '';
   }
 
-  // True if the user's invitation went away, and no event of the group has arrived.
+  // True if the user's invitation went away, and no event of the group has arrived. This device's own join does not
+  // count as taken.
   get isEndedInvitation(): boolean {
-    return this.state.wasInvitation === true && !this.isInvitation && this.state.taken === 0;
+    const hasEvent = this.state.taken !== 0 || this.lastIncludingHidden !== undefined;
+    return this.state.wasInvitation === true && !this.isInvitation && !hasEvent;
   }
 
   // False if the user is only invited, has left or was removed, or if the group was dissolved. A former member receives

@@ -79,3 +79,15 @@ test('an_invitation_can_be_withdrawn', limits, async () => {
   assert.deepEqual(eva.conversations, []);
   await assert.rejects(eva.join(group.id), { code: 'PERMISSION_DENIED' });
 });
+
+test('an_accepted_invitation_makes_a_member_before_anyone_else_writes', limits, async () => {
+  const fede = await server.register('fede');
+  await fede.setPrivacy({ adds: 'nobody' });
+  const invited = fede.once('request');
+  await group.add('fede');
+  await invited;
+  const used = fede.once('chatSettings', ({ isInvitation }) => !isInvitation);
+  const [joined] = await Promise.all([fede.join(group.id), used]);
+  assert.equal(joined.isMember, true);
+  assert.deepEqual(fede.conversations, [joined]);
+});
