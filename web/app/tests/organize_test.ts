@@ -236,6 +236,7 @@ test('the_list_and_its_dialogs_are_accessible_in_every_language', async () => {
     await checkDialog('mute', 'nav li:last-child .chat-menu-button', 'dialog .icon-muted');
     await checkDialog('starred-list', 'nav .icon-star');
     await checkDialog('new-chat', 'nav .icon-newChat');
-    await checkDialog('settings', 'nav .icon-gear', 'dialog summary', '.password-field button');
+    const sections = ['dialog summary', 'dialog details:has(.password-field) summary'];
+    await checkDialog('settings', 'nav .icon-gear', ...sections, '.password-field button');
   });
 });
