@@ -25,6 +25,7 @@
 //      a group invitation can be withdrawn; a removed member's group invitations and links end;
 //      a command can carry an entry of the access log
 //  12  an account can belong to an application;
+//      a poll cannot be edited;
 //      a message can mention everyone, and a group can restrict that
 #pragma once
 

@@ -46,6 +46,7 @@ std::string not_possible(const About& about, const std::string& message, const H
       return absl::StrCat(message, " can no longer be edited: it was deleted, is older than ", edit_window_min,
                           " minutes, or was edited ", bounds::edits_per_message_max, " times");
     }
+    if (event->poll_options() != 0) return message + " is a poll, which cannot be edited: send a new one";
     if (event->edits() >= bounds::edits_per_message_max) {
       return absl::StrCat(message, " was edited ", event->edits(), " times, which is the limit: send a new message");
     }

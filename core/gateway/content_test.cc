@@ -88,6 +88,8 @@ TEST(Content, what_is_about_an_earlier_event_has_what_its_kind_needs) {
   EXPECT_TRUE(ok(client::About::REACTION, ""));
   EXPECT_TRUE(ok(client::About::REACTION, std::string(64, 'x')));
   EXPECT_FALSE(ok(client::About::REACTION, std::string(65, 'x')));
+  EXPECT_FALSE(ok(client::About::REACTION, "a\nb"));
+  EXPECT_FALSE(ok(client::About::REACTION, "a\u2028b"));
   EXPECT_FALSE(ok(client::About::NOTHING, "x"));
   EXPECT_FALSE(ok(static_cast<client::About::Kind>(9), "x"));
 }

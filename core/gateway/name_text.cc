@@ -37,6 +37,13 @@ bool has_control(std::string_view name) {
                                               [](char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7f; });
 }
 
+bool breaks_line(std::string_view name) {
+  for (std::size_t at = name.find('\xc2'); at != std::string_view::npos; at = name.find('\xc2', at + 1)) {
+    if (at + 1 < name.size() && static_cast<unsigned char>(name[at + 1]) < 0xa0) return true;
+  }
+  return name.find("\u2028") != std::string_view::npos || name.find("\u2029") != std::string_view::npos;
+}
+
 std::string_view without_blanks_around(std::string_view name) {
   const auto* mark = std::begin(unseen);
   const auto begins = [&name](std::string_view one) { return name.starts_with(one); };

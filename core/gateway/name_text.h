@@ -13,6 +13,9 @@ namespace chasqui::gateway {
 // another (design_reference.md, Security).
 [[nodiscard]] bool has_control(std::string_view name);
 
+// Whether the UTF-8 text has a C1 control character, or Unicode's line or paragraph separator.
+[[nodiscard]] bool breaks_line(std::string_view name);
+
 // Without blanks of any width and marks that nobody sees around it: a name of such alone is none.
 [[nodiscard]] std::string_view without_blanks_around(std::string_view name);
 

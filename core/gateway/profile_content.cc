@@ -13,14 +13,6 @@ namespace {
 
 using namespace std::string_view_literals;
 
-// Of a second set (C1), and separators of lines, in UTF-8.
-bool breaks_line(std::string_view name) {
-  for (std::size_t at = name.find('\xc2'); at != std::string_view::npos; at = name.find('\xc2', at + 1)) {
-    if (at + 1 < name.size() && static_cast<unsigned char>(name[at + 1]) < 0xa0) return true;
-  }
-  return name.find("\u2028") != std::string_view::npos || name.find("\u2029") != std::string_view::npos;
-}
-
 absl::Status check_shown_name(std::string_view name) {
   if (!is_utf8(name) || has_control(name) || breaks_line(name)) {
     return absl::InvalidArgumentError("a display name must be one line of UTF-8 without control characters");

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
+#include "core/gateway/name_text.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "google/protobuf/wire_format_lite.h"
 
@@ -33,6 +34,8 @@ absl::Status check_about(const Payload& payload) {
     return is_empty(payload) ? refused("a reply or an edit must have content") : absl::OkStatus();
   }
   if (about.kind() == About::REACTION) {
+    if (has_control(payload.text()) || breaks_line(payload.text()))
+      return refused("a reaction must be one line without control characters: send longer text as a reply");
     const bool fits = payload.text().size() <= bounds::reaction_bytes_max &&
                       payload.sealed().size() <= bounds::sealed_reaction_bytes_max;
     return fits ? absl::OkStatus()

@@ -6,6 +6,7 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/keys.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
 #include "core/shard/blobs.h"
 #include "core/shard/gates.h"
@@ -55,6 +56,8 @@ void erase(const ShardView& view, const ConversationId& conversation, client::Ev
 }
 
 std::optional<std::uint32_t> refuse_edit(const ShardView& view, const client::Event& target) {
+  // An edit cannot contain a poll, so it would leave a text on which people can still vote.
+  if (target.poll_options() != 0 && view.level() >= levels::organizations) return client::FAILED_PRECONDITION;
   const bool is_late = view.time().ms - target.time_ms() > bounds::edit_window_ms;
   if (is_late || target.edits() >= bounds::edits_per_message_max) return client::FAILED_PRECONDITION;
   return std::nullopt;

@@ -1,6 +1,7 @@
 #include "core/shard/keyed_send.h"
 
 #include "absl/strings/str_cat.h"
+#include "core/base/bounds.h"
 #include "core/shard/access.h"
 #include "core/shard/records.h"
 
@@ -13,9 +14,16 @@ std::string explain_rejection(client::Code code, const log::Send& command) {
   const std::string target = absl::StrCat("message ", command.about_seq());
   if (code == client::NOT_FOUND) return target + " was not found in this conversation";
   if (code == client::PERMISSION_DENIED) return target + " is not yours, so you cannot change it";
+  const bool is_vote = command.about_kind() == client::About::VOTE;
+  if (is_vote && code == client::INVALID_ARGUMENT)
+    return "the vote names an option that the poll does not have, or more options than its choices_max";
   if (code != client::FAILED_PRECONDITION) return "this content or change is not valid in this conversation";
   if (command.about_kind() == client::About::EDIT)
     return target + " is erased, older than 15 minutes or has 64 edits: send a new message";
+  if (is_vote) return target + " is erased or is not a poll";
+  if (command.about_kind() == client::About::UNPIN) return target + " is not pinned";
+  if (command.about_kind() == client::About::PIN)
+    return absl::StrCat(target, " is erased or already pinned, or the limit of ", bounds::pins_max, " pins is reached");
   if (command.blobs().empty()) return target + " is already erased";
   return "an attachment was not found: upload it to this conversation first";
 }

@@ -163,7 +163,7 @@ std::int64_t Model::expiry(const Conversation& conversation, const LoggedEntry& 
 // an edit "by its sender, within 15 min, at most 64 times"; a deletion "by its sender"; a reply's message "may have
 // been erased"; pins "at most 3 of a conversation".
 std::uint32_t Model::refused(const Conversation& conversation, const LoggedEntry& entry, const LoggedSend& send,
-                             bool is_admin) {
+                             bool is_admin) const {
   if (send.refused != 0) return send.refused;
   if (send.about_kind == client::About::NOTHING) return 0;
   if (send.about_kind > client::About::VOTE) return client::UNIMPLEMENTED;
@@ -187,6 +187,7 @@ std::uint32_t Model::refused(const Conversation& conversation, const LoggedEntry
     const bool fits = send.votes <= std::max(message.poll_choices_max, 1U) && send.vote_highest < message.poll_options;
     return send.votes == 0 || fits ? 0 : std::uint32_t{client::INVALID_ARGUMENT};
   }
+  if (send.about_kind == client::About::EDIT && message.poll_options != 0 && level_ >= 12) return not_so;
   const bool too_late =
       entry.time.ms > message.time.ms + std::int64_t{15} * 60 * 1'000 || message.edits_at.size() >= 64;
   return send.about_kind == client::About::EDIT && too_late ? not_so : 0;

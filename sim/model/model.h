@@ -219,8 +219,8 @@ class Model {
   void erase_content(Conversation& conversation, Seq seq, LogTime now);
   Seq append(const LoggedEntry& entry, const LoggedSend& send);
   // A client.Code; 0: it may be stored.
-  [[nodiscard]] static std::uint32_t refused(const Conversation& conversation, const LoggedEntry& entry,
-                                             const LoggedSend& send, bool is_admin);
+  [[nodiscard]] std::uint32_t refused(const Conversation& conversation, const LoggedEntry& entry,
+                                      const LoggedSend& send, bool is_admin) const;
   void about(Conversation& conversation, const LoggedSend& send, LogTime now);
   void erase(Conversation& conversation, Seq message, LogTime now);
   void apply(const LoggedEntry& entry, const LoggedDue& due);
