@@ -146,6 +146,15 @@ absl::Status confirm_admin_action(const ApiClient& api, const AdminOptions& admi
   return require_confirmation(absl::StrReplaceAll(admin.action->question, request.placeholders));
 }
 
+// The user has confirmed the period after its preview. Released servers reject confirm_short_period as unknown, so it
+// is sent only to a server that asks for it.
+absl::StatusOr<json::object> send_admin_request(const ApiClient& api, const AdminAction& action, AdminRequest request) {
+  absl::StatusOr<json::object> response = api.call(action.method, request.path, request.members);
+  if (action.view != AdminView::Retention || !absl::IsFailedPrecondition(response.status())) return response;
+  request.members["confirm_short_period"] = true;
+  return api.call(action.method, request.path, request.members);
+}
+
 absl::Status print_admin_list(const ApiClient& api, const Options& options, const AdminRequest& request) {
   const AdminView view = options.admin.action->view;
   Table table = admin_table_for(view);
@@ -180,7 +189,7 @@ absl::Status run_admin_action(const Options& options) {
 
   const absl::StatusOr<json::object> response = action.view == AdminView::RetentionPreview
                                                     ? sum_retention_preview(*api, request->members)
-                                                    : api->call(action.method, request->path, request->members);
+                                                    : send_admin_request(*api, action, *request);
   if (!response.ok()) return response.status();
   if (options.json) {
     print_json_line(*response);

@@ -1,16 +1,17 @@
-// The routes that list conversations and manage groups.
+// The routes that manage groups.
 #include <algorithm>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/chats.h"
 #include "core/api/events.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "core/base/levels.h"
 
 namespace chasqui::api {
 namespace {
@@ -40,78 +41,41 @@ Task<> resolve_members(Call& call, const google::protobuf::RepeatedPtrField<std:
     const UserId user = co_await resolve_id(call, name);
     if (std::ranges::count(users, user.value()) == 0) users.Add(user.value());
   }
-}
-
-// Index updates are committed in batches. Waiting for the current batch lets a caller see what it has just sent.
-Task<client::SyncPage> read_index(Call& call, Version below) {
-  constexpr int attempts_max = 12;
-  client::ClientFrame frame;
-  frame.mutable_sync()->set_below_version(below.value());
-  std::uint64_t first_top = 0;
-  for (int attempt = 1;; ++attempt) {
-    const Result result = co_await call.ask(frame_query(call, shard_of(call.caller.id, call.shards()), frame));
-    const client::SyncPage& page = result.frame.sync();
-    if (attempt == 1) first_top = page.top_version();
-    const bool has_uncommitted = !page.entries().empty() && page.entries().rbegin()->version() == 0;
-    if (!has_uncommitted || page.top_version() != first_top || attempt == attempts_max) co_return page;
-    co_await call.sleep(std::int64_t{20} * attempt);
+  // The group's shard treats an ID without an account like a user who refuses to be added, and would invite it.
+  std::vector<std::string> wanted;
+  for (const std::uint64_t user : users) wanted.push_back(account_key(call, UserId(user)));
+  const RowMap accounts = co_await get_rows(call, wanted);
+  for (const std::uint64_t user : users) {
+    if (accounts.contains(account_key(call, UserId(user)))) continue;
+    co_await call.fail(client::NOT_FOUND, absl::StrCat("the user id:", user,
+                                                       " does not exist or has been deleted: omit it from the list"));
   }
 }
 
-void describe_entry(const ConversationId& id, const client::IndexEntry& entry, UserId self, Conversation& out) {
-  out.set_id(id.str());
-  out.set_is_group(id.is_group());
-  if (!id.is_group()) out.mutable_peer()->set_id(id.other_than(self).value());
-  out.set_last_seq(entry.head());
-  out.set_read_seq(entry.read());
-  out.set_unread(entry.messages() - std::min(entry.messages(), entry.messages_read()));
-  out.set_is_request(entry.gate() == client::REQUEST || entry.is_invitation());
-  out.set_is_blocked(entry.gate() == client::BLOCKED);
+// Only the stored event shows who has become a member.
+Task<> report_invited(Call& call, Accepted& response) {
+  const auto group = ConversationId::parse(response.conversation()).value_or(ConversationId());
+  const Result page = co_await call.try_ask(history_query(call, group, Seq(response.seq() - 1), 1));
+  if (!page.ok() && page.code() != client::PERMISSION_DENIED)
+    co_await call.fail(client::ABORTED, "the change is stored, but its result cannot be read now: get the group");
+  for (const client::Event& event : page.frame.history().events()) {
+    Event change;
+    describe_event(group, event, {}, change);
+    if (event.seq() == response.seq() && change.has_invited()) *response.mutable_invited() = change.invited();
+  }
+  co_await fill_handles(call, response);
+}
+
+void describe_link(const client::GroupLink& link, GroupLink& out) {
+  out.set_id(link.secret_hash());
+  out.set_asks_approval(link.asks_approval());
+  if (link.expires_ms() != 0) out.set_expires_ms(link.expires_ms());
+  if (link.uses_max() != 0) out.set_max_uses(link.uses_max());
+  out.set_uses(link.uses());
+  out.mutable_by()->set_id(link.by());
 }
 
 }  // namespace
-
-// The cursor is the index version and the ID of the last conversation. Several conversations can share a version.
-Task<> list_conversations(Call& call, const PageRequest& request, ConversationPage& response) {
-  co_await check_limit(call, request.limit());
-  const std::string position = co_await decode_cursor(call, request.cursor());
-  if (!position.empty() && position.size() < 8) co_await call.invalid("the cursor belongs to another list");
-  const std::uint64_t version = position.empty() ? 0 : first_8(position);
-  const std::string last_id = position.substr(std::min<std::size_t>(position.size(), 8));
-  const Version below(last_id.empty() ? version : version + 1);
-  const client::SyncPage page = co_await read_index(call, below);
-  if (page.next_below() != 0) response.set_next_cursor(encode_cursor(shard::big_endian_64(page.next_below())));
-  std::vector<Query> groups;
-  std::vector<ChatToDescribe> chats;
-  std::string listed;
-  for (const client::IndexEntry& entry : page.entries()) {
-    const auto id = ConversationId::parse(entry.conversation());
-    const bool has_moved_up = version != 0 && entry.version() > version;
-    if (!id || entry.version() == 0 || has_moved_up || (entry.version() == version && entry.conversation() <= last_id))
-      continue;
-    if (id->is_group() && entry.head() == 0 && !entry.is_invitation()) continue;  // the invitation has ended
-    if (static_cast<std::uint32_t>(response.items_size()) == request.limit()) {
-      response.set_next_cursor(encode_cursor(listed));
-      break;
-    }
-    Conversation& item = *response.add_items();
-    describe_entry(*id, entry, call.caller.id, item);
-    ChatSettings* settings = item.mutable_settings();
-    if (id->is_group()) groups.push_back(group_query(call, *id));
-    if (entry.hides() != 0) chats.push_back({*id, index_marks_of(entry), settings});
-    listed = shard::big_endian_64(entry.version()) + entry.conversation();
-  }
-  const std::vector<Result> described = co_await call.try_ask_all(std::move(groups), 1'000);
-  co_await describe_chats(call, chats);
-  CHASQUI_ASSERT(std::cmp_less_equal(response.items_size(), request.limit()), "a page respects its limit");
-  auto group = described.begin();
-  for (Conversation& item : *response.mutable_items()) {
-    if (!item.is_group()) continue;
-    CHASQUI_ASSERT(group != described.end(), "each listed group was queried");
-    if (group->ok()) item.set_title(group->frame.group().title());
-    ++group;
-  }
-}
 
 Task<> create_group(Call& call, const CreateGroupRequest& request, Accepted& response) {
   client::Payload payload;
@@ -125,7 +89,9 @@ Task<> create_group(Call& call, const CreateGroupRequest& request, Accepted& res
   const ConversationId id =
       ConversationId::group(call.caller.id, key.empty() ? call.random().next_64() : first_8(secret_hash(key)));
   CHASQUI_ASSERT(id.is_group(), "a new group's ID cannot name a direct conversation");
+  const bool has_members = !members.empty();
   co_await append_event(call, id, std::move(payload), response);
+  if (has_members) co_await report_invited(call, response);
 }
 
 Task<> get_group(Call& call, const ConversationRequest& request, Group& response) {
@@ -139,8 +105,13 @@ Task<> get_group(Call& call, const ConversationRequest& request, Group& response
   for (const client::GroupMember& member : group.members()) {
     Member& listed = *response.add_members();
     listed.mutable_user()->set_id(member.user());
-    if (Role_IsValid(member.role())) listed.set_role(static_cast<Role>(member.role()));
+    listed.set_role(api_role(member.role()));
   }
+  describe_permissions(group.permissions(), *response.mutable_permissions());
+  if (group.has_everyone_role()) response.mutable_permissions()->set_mention_everyone(api_role(group.everyone_role()));
+  for (const client::GroupLink& link : group.links()) describe_link(link, *response.add_links());
+  for (const std::uint64_t user : group.requests()) response.add_join_requests()->set_id(user);
+  for (const std::uint64_t user : group.banned()) response.add_banned()->set_id(user);
   for (const std::uint64_t user : group.invited()) {
     GroupInvitation& listed = *response.add_invitations();
     listed.mutable_user()->set_id(user);
@@ -166,10 +137,77 @@ Task<> delete_group(Call& call, const ConversationRequest& request, Accepted& re
   return change_group(call, request.conversation(), std::move(change), response);
 }
 
-Task<> join_group(Call& call, const ConversationRequest& request, Accepted& response) {
+Task<> join_group(Call& call, const JoinGroupRequest& request, Accepted& response) {
   client::GroupChange change;
-  change.mutable_join();
+  change.mutable_join()->set_secret(request.secret());
   return change_group(call, request.conversation(), std::move(change), response);
+}
+
+// The request names all four older permissions. Filling in absent ones could undo another admin's concurrent change.
+Task<> set_group_permissions(Call& call, const SetPermissionsRequest& request, Accepted& response) {
+  const ConversationId group = co_await resolve_group(call, request.conversation());
+  if (request.has_mention_everyone() &&
+      call.context.level < levels::organizations) {  // an older leader would ignore it
+    co_await call.fail(client::UNAVAILABLE,
+                       "mention_everyone needs feature level 12: omit it, or finish the upgrade of all nodes");
+  }
+  client::Payload payload;
+  client::GroupPermissions& permissions = *payload.mutable_change()->mutable_set_permissions();
+  permissions.set_send(static_cast<client::GroupRole>(request.send()));
+  permissions.set_edit(static_cast<client::GroupRole>(request.edit()));
+  permissions.set_add(static_cast<client::GroupRole>(request.add()));
+  permissions.set_history_to_newcomers(request.history_to_newcomers());
+  if (request.has_mention_everyone())
+    payload.set_everyone_role(static_cast<client::GroupRole>(request.mention_everyone()));
+  co_await append_event(call, group, std::move(payload), response);
+}
+
+// Only the secret's hash is stored, so a retry could not return the secret. The route takes no Idempotency-Key.
+Task<> create_group_link(Call& call, const CreateGroupLinkRequest& request, GroupLink& response) {
+  const ConversationId group = co_await resolve_group(call, request.conversation());
+  const std::string secret = call.random().bytes(bounds::group_link_secret_bytes);
+  const std::int64_t lasts_ms = std::int64_t{request.expires_in_s()} * 1'000;
+  client::Payload payload;
+  payload.set_lasts_ms(static_cast<std::uint64_t>(lasts_ms));
+  client::CreateLink& create = *payload.mutable_change()->mutable_create_link();
+  create.set_secret_hash(secret_hash(secret));
+  create.set_asks_approval(request.asks_approval());
+  create.set_uses_max(request.max_uses());
+  Query query = send_query(call, group, payload);
+  const auto frame = decode<client::ClientFrame>(query.body.frame());
+  co_await call.enforce(call.context.request_rates.take_send(call.now().mono, call.requester(), frame.send()));
+  const Result result = co_await call.ask(std::move(query));
+
+  client::GroupLink link;
+  link.set_secret_hash(create.secret_hash());
+  link.set_asks_approval(create.asks_approval());
+  if (lasts_ms != 0) link.set_expires_ms(result.frame.accepted().time_ms() + lasts_ms);
+  link.set_uses_max(create.uses_max());
+  link.set_by(call.caller.id.value());
+  describe_link(link, response);
+  response.set_secret(secret);
+  response.set_url(absl::StrCat(call.input.base_url, "/#join=", group.hex(), ".", absl::BytesToHexString(secret)));
+}
+
+Task<> revoke_group_link(Call& call, const GroupLinkRequest& request, Accepted& response) {
+  client::GroupChange change;
+  change.mutable_revoke_link()->set_secret_hash(request.id());
+  return change_group(call, request.conversation(), std::move(change), response);
+}
+
+Task<> answer_join_request(Call& call, const AnswerJoinRequest& request, Accepted& response) {
+  const UserId user = co_await resolve_id(call, request.user());
+  client::GroupChange change;
+  change.mutable_answer()->set_user(user.value());
+  change.mutable_answer()->set_admit(request.admit());
+  co_await change_group(call, request.conversation(), std::move(change), response);
+}
+
+Task<> lift_ban(Call& call, const LiftBanRequest& request, Accepted& response) {
+  const UserId user = co_await resolve_id(call, request.user());
+  client::GroupChange change;
+  change.mutable_lift_ban()->set_user(user.value());
+  co_await change_group(call, request.conversation(), std::move(change), response);
 }
 
 Task<> add_members(Call& call, const AddMembersRequest& request, Accepted& response) {
@@ -177,6 +215,7 @@ Task<> add_members(Call& call, const AddMembersRequest& request, Accepted& respo
   auto& users = *change.mutable_add()->mutable_users();
   co_await resolve_members(call, request.users(), users);
   co_await change_group(call, request.conversation(), std::move(change), response);
+  co_await report_invited(call, response);
 }
 
 Task<> set_member_role(Call& call, const SetRoleRequest& request, Accepted& response) {

@@ -1,5 +1,6 @@
 #include "core/api/events.h"
 
+#include <algorithm>
 #include <cstdlib>
 
 #include "absl/strings/escaping.h"
@@ -10,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/text.h"
+#include "core/client/reactions.h"
 
 namespace chasqui::api {
 namespace {
@@ -23,19 +25,28 @@ void describe_change(const client::GroupChange& change, Event& out) {
   out.set_type(Event::GROUP_CHANGE);
   if (const auto* kind = client::GroupChange::descriptor()->FindFieldByNumber(change.what_case()))
     out.set_change(kind->name());
-  for (const std::uint64_t user : change.has_create() ? change.create().members() : change.add().users())
-    out.add_users()->set_id(user);
+  const auto& invited = change.has_create() ? change.create().invited() : change.add().invited();
+  for (const std::uint64_t user : change.has_create() ? change.create().members() : change.add().users()) {
+    const bool is_invited = std::ranges::count(invited, user) > 0;
+    (is_invited ? out.mutable_invited()->add_array() : out.add_users())->set_id(user);
+  }
   for (const std::uint64_t user : {change.remove().user(), change.set_role().user(), change.mute().user(),
                                    change.lift_ban().user(), change.answer().user()}) {
     if (user != 0) out.add_users()->set_id(user);
   }
   if (change.has_create()) out.set_text(change.create().title());
   if (change.edit().has_title()) out.set_text(change.edit().title());
+  if (change.has_set_role()) out.set_role(api_role(change.set_role().role()));
+  if (change.new_owner() != 0) out.mutable_new_owner()->set_id(change.new_owner());
+  if (change.has_remove()) out.set_is_ban(change.remove().ban());
+  if (change.has_answer()) out.set_is_admitted(change.answer().admit());
+  if (change.has_set_permissions()) describe_permissions(change.set_permissions(), *out.mutable_permissions());
 }
 
 void describe_content(const ConversationId& conversation, const client::Event& event, Event& out) {
   const auto payload = decode<client::Payload>(event.payload());
-  if (payload.has_text()) out.set_text(payload.text());
+  const bool is_reaction = event.about().kind() == client::About::REACTION;
+  if (payload.has_text()) out.set_text(is_reaction ? client::fold_emoji(payload.text()) : payload.text());
   if (!payload.files().caption().empty()) out.set_text(payload.files().caption());
   if (payload.has_poll()) out.set_text(payload.poll().question());
   if (payload.has_contact()) out.set_text(absl::StrCat(payload.contact().name(), " ", payload.contact().phone()));
@@ -56,7 +67,6 @@ void describe_content(const ConversationId& conversation, const client::Event& e
     if (!stored.description().empty()) preview.set_description(stored.description());
     if (!stored.image().empty()) preview.set_image(absl::Base64Escape(stored.image()));
   }
-  *out.mutable_options() = payload.poll().options();
   *out.mutable_votes() = payload.votes();
   for (const std::uint64_t user : payload.mentions()) out.add_users()->set_id(user);
   for (const client::Attachment& file : payload.files().attachments()) {
@@ -156,6 +166,7 @@ Task<EditedEvent> fetch_event(Call& call, const ConversationId& conversation, Se
 void describe_event(const ConversationId& conversation, const client::Event& event, const client::Event& edit,
                     Event& out) {
   out.set_conversation(conversation.str());
+  out.set_is_group(conversation.is_group());
   out.set_seq(event.seq());
   out.set_time_ms(event.time_ms());
   out.mutable_sender()->set_id(event.sender());
@@ -171,6 +182,23 @@ void describe_event(const ConversationId& conversation, const client::Event& eve
   if (event.withdraws_invitation()) out.set_withdraws_invitation(true);
   if (event.has_change()) return describe_change(event.change(), out);
   describe_content(conversation, edit.seq() != 0 ? edit : event, out);
+  // An edit changes none of these. Below feature level 12, a client could replace a poll's question with a text.
+  const auto original = decode<client::Payload>(event.payload());
+  if (event.expires_ms() != 0) out.set_expires_ms(event.expires_ms());
+  if (original.forwards() != 0) out.set_is_forwarded(true);
+  if (original.has_poll()) out.set_choices_max(event.poll_choices_max());
+  *out.mutable_options() = original.poll().options();
+}
+
+Role api_role(client::GroupRole role) {
+  return Role_IsValid(role) ? static_cast<Role>(role) : MEMBER;
+}
+
+void describe_permissions(const client::GroupPermissions& permissions, GroupPermissions& out) {
+  out.set_send(api_role(permissions.send()));
+  out.set_edit(api_role(permissions.edit()));
+  out.set_add(api_role(permissions.add()));
+  out.set_history_to_newcomers(permissions.history_to_newcomers());
 }
 
 }  // namespace chasqui::api

@@ -37,4 +37,7 @@ Task<EditedEvent> fetch_event(Call& call, const ConversationId& conversation, Se
 void describe_event(const ConversationId& conversation, const client::Event& event, const client::Event& edit,
                     Event& out);
 
+[[nodiscard]] Role api_role(client::GroupRole role);
+void describe_permissions(const client::GroupPermissions& permissions, GroupPermissions& out);
+
 }  // namespace chasqui::api

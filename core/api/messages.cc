@@ -1,5 +1,6 @@
 // The routes that send, change and read messages.
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -15,7 +16,9 @@
 #include "core/base/digest.h"
 #include "core/base/seq_ranges.h"
 #include "core/client/mentions.h"
+#include "core/client/reactions.h"
 #include "core/gateway/link_preview.h"
+#include "core/gateway/name_text.h"
 
 namespace chasqui::api {
 namespace {
@@ -73,6 +76,23 @@ Task<> send_text(Call& call, const ConversationId& conversation, const std::stri
   co_await append_event(call, conversation, std::move(payload), response);
 }
 
+// Readers see the size before they download the file. If the conversation lacks a file, its shard refuses the send.
+Task<> set_uploaded_sizes(Call& call, const ConversationId& conversation, client::Files& files) {
+  const auto key_of = [shard = shard_of(conversation, call.shards()), conversation](const client::Attachment& file) {
+    return keys::blob(shard, file.hash(), conversation);
+  };
+  std::vector<std::string> wanted;
+  for (const client::Attachment& file : files.attachments()) {
+    if (file.hash().size() != bounds::digest_bytes) co_return;  // the shard's leader explains the mistake
+    wanted.push_back(key_of(file));
+  }
+  const RowMap rows = co_await get_rows(call, wanted);
+  for (client::Attachment& file : *files.mutable_attachments()) {
+    if (const auto row = rows.find(key_of(file)); row != rows.end())
+      file.set_size_bytes(decode<state::Blob>(row->second).size_bytes());
+  }
+}
+
 Task<> append_to(Call& call, const std::string& name, client::Payload payload, Accepted& response) {
   const ConversationId conversation = co_await resolve_conversation(call, name, call.caller.id);
   co_await append_event(call, conversation, std::move(payload), response);
@@ -93,6 +113,7 @@ Task<> send_message(Call& call, const SendRequest& request, Accepted& response) 
     file.set_width(attachment.width());
     file.set_height(attachment.height());
   }
+  if (payload.has_files()) co_await set_uploaded_sizes(call, conversation, *payload.mutable_files());
   if (request.has_link_preview()) {
     if (!absl::StrContains(request.text(), request.link_preview().url()))
       co_await call.invalid("the text does not contain the link preview's URL: add the link, or omit the preview");
@@ -117,10 +138,25 @@ Task<> post_hook(Call& call, const HookRequest& request, Empty&) {
   co_await send_text(call, conversation, request.text(), std::move(payload), accepted);
 }
 
+Task<> send_poll(Call& call, const PollRequest& request, Accepted& response) {
+  client::Payload payload =
+      request.has_reply_to() ? payload_about(client::About::REPLY, request.reply_to()) : client::Payload();
+  payload.mutable_poll()->set_question(request.question());
+  *payload.mutable_poll()->mutable_options() = request.options();
+  payload.mutable_poll()->set_choices_max(request.choices_max());
+  return append_to(call, request.to(), std::move(payload), response);
+}
+
 Task<> edit_message(Call& call, const TextRequest& request, Accepted& response) {
   const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
   const EditedEvent target = co_await fetch_event(call, conversation, Seq(request.seq()));
   const auto current = decode<client::Payload>((target.edit.seq() != 0 ? target.edit : target.event).payload());
+  if (current.has_poll() || current.has_location() || current.has_contact() || current.has_timer()) {
+    co_await call.fail(
+        client::FAILED_PRECONDITION,
+        absl::StrCat("message ", request.seq(),
+                     " is a poll, location, contact or timer, which a text cannot replace: send a new one"));
+  }
   client::Payload payload = payload_about(client::About::EDIT, request.seq());
   if (current.has_files()) *payload.mutable_files() = current.files();  // the edit changes only the caption
   if (current.has_link_preview() && absl::StrContains(request.text(), current.link_preview().url()))
@@ -132,14 +168,39 @@ Task<> delete_message(Call& call, const MessageRequest& request, Accepted& respo
   return append_to(call, request.conversation(), payload_about(client::About::DELETION, request.seq()), response);
 }
 
-Task<> set_reaction(Call& call, const TextRequest& request, Accepted& response) {
+Task<> set_reaction(Call& call, const ReactionRequest& request, Accepted& response) {
   client::Payload payload = payload_about(client::About::REACTION, request.seq());
-  payload.set_text(request.text());
+  payload.set_text(client::fold_emoji(gateway::without_blanks_around(request.text())));
   return append_to(call, request.conversation(), std::move(payload), response);
 }
 
 Task<> delete_reaction(Call& call, const MessageRequest& request, Accepted& response) {
   return append_to(call, request.conversation(), payload_about(client::About::REACTION, request.seq()), response);
+}
+
+Task<> set_vote(Call& call, const VoteRequest& request, Accepted& response) {
+  client::Payload payload = payload_about(client::About::VOTE, request.seq());
+  const std::set<std::uint32_t> ascending(request.votes().begin(), request.votes().end());
+  payload.mutable_votes()->Add(ascending.begin(), ascending.end());
+  return append_to(call, request.conversation(), std::move(payload), response);
+}
+
+Task<> delete_vote(Call& call, const MessageRequest& request, Accepted& response) {
+  return append_to(call, request.conversation(), payload_about(client::About::VOTE, request.seq()), response);
+}
+
+Task<> pin_message(Call& call, const MessageRequest& request, Accepted& response) {
+  return append_to(call, request.conversation(), payload_about(client::About::PIN, request.seq()), response);
+}
+
+Task<> unpin_message(Call& call, const MessageRequest& request, Accepted& response) {
+  return append_to(call, request.conversation(), payload_about(client::About::UNPIN, request.seq()), response);
+}
+
+Task<> set_timer(Call& call, const TimerRequest& request, Accepted& response) {
+  client::Payload payload;
+  payload.mutable_timer()->set_seconds(request.timer_s());
+  return append_to(call, request.conversation(), std::move(payload), response);
 }
 
 Task<> preview_link(Call& call, const LinkPreviewRequest& request, LinkPreview& response) {
@@ -168,12 +229,14 @@ Task<> get_message(Call& call, const MessageRequest& request, Event& response) {
 
 // The cursor is "<" or ">" for the direction, and the seq at which the previous page ended.
 Task<> list_messages(Call& call, const HistoryRequest& request, EventPage& response) {
+  if (request.has_after() && request.has_before())
+    co_await call.invalid("after and before read in opposite directions: pass only one of them");
   co_await check_limit(call, request.limit());
   const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
   const std::string position = co_await decode_cursor(call, request.cursor());
   if (!position.empty() && position.size() != 9) co_await call.invalid("the cursor belongs to another list");
   const bool newest = position.empty() ? !request.has_after() : position[0] == '<';
-  const Seq bound(position.empty() ? request.after() : first_8(position.substr(1)));
+  const Seq bound(position.empty() ? std::max(request.after(), request.before()) : first_8(position.substr(1)));
   client::ClientFrame ask_hidden;
   ask_hidden.mutable_ask_hidden()->set_conversation(conversation.str());
   std::vector<Query> queries;

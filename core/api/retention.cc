@@ -67,6 +67,19 @@ Task<bool> sweep_conversation(Call& call, const keys::Parsed& key, std::int64_t 
   }
 }
 
+// Refuses a period that is probably a number of days, unless it is confirmed or erases no more than the current one.
+Task<> check_short_period(Call& call, const Retention& request) {
+  const std::uint32_t period_s = request.period_s();
+  const bool is_suspect = period_s < 3'600 || (period_s < 86'400 && period_s % 60 != 0);
+  if (period_s == 0 || !is_suspect || request.confirm_short_period()) co_return;
+  const std::int64_t current_ms = co_await retention_ms(call);
+  if (current_ms != 0 && current_ms <= std::int64_t{period_s} * 1'000) co_return;
+  co_await call.fail(
+      client::FAILED_PRECONDITION,
+      absl::StrCat("period_s is ", period_s, " seconds, which would erase almost all messages: pass ",
+                   std::uint64_t{period_s} * 86'400, " for as many days, or set confirm_short_period to true"));
+}
+
 void count_erasable(const peer::ApiRows& page, std::int64_t before_ms, Scan& scan, RetentionPreview& counts) {
   for (const peer::StateRow& row : page.rows()) {
     const auto key = keys::parse(row.key());
@@ -92,6 +105,7 @@ Task<> get_retention(Call& call, const Empty&, Retention& response) {
 }
 
 Task<> set_retention(Call& call, const Retention& request, Retention& response) {
+  co_await check_short_period(call, request);
   records::Record record;
   record.set_marker(true);
   if (request.period_s() != 0)
@@ -102,7 +116,7 @@ Task<> set_retention(Call& call, const Retention& request, Retention& response) 
             request.period_s() == 0 ? "off" : absl::StrCat(request.period_s(), " seconds"));
   co_await call.ask(std::move(query));
   if (request.period_s() != 0) co_await call.try_ask_all(wake_sweeps(call, record));  // only so that they start sooner
-  response = request;
+  response.set_period_s(request.period_s());
 }
 
 // The cursor is the key at which the scan continues.

@@ -319,8 +319,9 @@ constexpr std::uint64_t mentions_max = 50;  // in one message
 // Members that @everyone mentions in one group. Beyond that, a message is delivered without the mention.
 constexpr std::uint64_t everyone_members_burst = 10'240;
 constexpr std::uint64_t everyone_members_per_s = 1'024;
-constexpr std::uint64_t forwards_viral = 5;  // from here on a message goes on to one conversation at a time
-constexpr std::uint64_t pins_max = 3;        // of a conversation
+constexpr std::uint64_t forwards_viral = 5;    // from here on a message goes on to one conversation at a time
+constexpr std::uint64_t pins_max = 3;          // of a conversation
+constexpr std::uint64_t tally_pages_max = 25;  // of history, in one HTTP request for reactions or votes
 constexpr std::uint64_t poll_question_bytes_max = 256;
 constexpr std::uint64_t poll_options_min = 2;
 constexpr std::uint64_t poll_options_max = 12;

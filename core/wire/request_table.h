@@ -26,7 +26,7 @@ namespace chasqui::wire {
   X(kAskHidden, ask_hidden, Reads, SessionOrApi, nullptr)                                        \
   X(kSetPrivacy, set_privacy, Stores, Session, nullptr)                                          \
   X(kSetProfile, set_profile, Stores, SessionOrApi, nullptr)                                     \
-  X(kSetGate, set_gate, Stores, Session, nullptr)                                                \
+  X(kSetGate, set_gate, Stores, SessionOrApi, nullptr)                                           \
   X(kAskDevices, ask_devices, Reads, SessionOrApi, nullptr)                                      \
   X(kNameDevice, name_device, Stores, Session, nullptr)                                          \
   X(kEndDevice, end_device, Stores, Session, nullptr)                                            \

@@ -56,6 +56,7 @@ constexpr auto fixed_limits = std::to_array<FixedLimit>({
     {"Unread mentions counted per member", bounds::mentions_unread_kept, "mentions"},
     {"Reaction", bounds::reaction_bytes_max, "bytes"},
     {"Sealed reaction", bounds::sealed_reaction_bytes_max, "bytes"},
+    {"Pages of history that one HTTP request for reactions or votes counts", bounds::tally_pages_max, "pages"},
     {"Poll question", bounds::poll_question_bytes_max, "bytes"},
     {"Poll options (minimum)", bounds::poll_options_min, "options"},
     {"Poll options", bounds::poll_options_max, "options"},

@@ -59,7 +59,7 @@ bool is_textual(const FieldDescriptor& field) {
   return field.cpp_type() == FieldDescriptor::CPPTYPE_STRING || field.enum_type() != nullptr;
 }
 
-// Requests repeat only strings and messages, and their integers are not negative.
+// Requests repeat only strings, messages and uint32, and their integers are not negative.
 absl::Status set_value(const FieldDescriptor& field, const json::value& value, Message& message) {
   const auto& reflection = *message.GetReflection();
   if (is_textual(field))
@@ -83,6 +83,10 @@ absl::Status set_value(const FieldDescriptor& field, const json::value& value, M
     return absl::OkStatus();
   }
   const auto number = static_cast<std::uint64_t>(value.get_int64());
+  if (field.is_repeated()) {
+    reflection.AddUInt32(&message, &field, static_cast<std::uint32_t>(number));
+    return absl::OkStatus();
+  }
   is_narrow ? reflection.SetUInt32(&message, &field, static_cast<std::uint32_t>(number))
             : reflection.SetUInt64(&message, &field, number);
   return absl::OkStatus();

@@ -12,7 +12,9 @@ void ApiWorkload::start(const Item& item) {
   if (item.kind == ItemKind::Retention) {
     ApiExchange exchange;
     exchange.is_operator = true;
-    exchange.prepare<api::Retention>(Operation::set_retention).set_period_s(static_cast<std::uint32_t>(item.size));
+    auto& request = exchange.prepare<api::Retention>(Operation::set_retention);
+    request.set_period_s(static_cast<std::uint32_t>(item.size));
+    request.set_confirm_short_period(true);
     return clients_.call(exchange);
   }
   const bool lacks_accounts = accounts_.size() < 4 && (last_unique_ < 16 || dice_.chance(100'000));

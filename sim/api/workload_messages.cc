@@ -59,7 +59,7 @@ void ApiWorkload::change_message() {
     aim(exchange.prepare<api::MessageRequest>(Operation::delete_message));
   } else {
     exchange.text = unique("sign");
-    auto& request = exchange.prepare<api::TextRequest>(Operation::set_reaction);
+    auto& request = exchange.prepare<api::ReactionRequest>(Operation::set_reaction);
     request.set_text(exchange.text);
     aim(request);
   }
