@@ -166,7 +166,6 @@ Task<> delete_user(Call& call, const UserRequest& request, Empty&) {
 }
 
 Task<> suspend_user(Call& call, const SuspendRequest& request, Empty&) {
-  co_await check_size(call, "reason", request.reason(), 2'000);
   const StoredAccount account = co_await resolve_other_user(call, request.user());
   AccountEdit edit(call, account, "user.suspend", request.reason());
   edit->set_set_suspended(true);

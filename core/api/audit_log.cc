@@ -161,7 +161,6 @@ Task<std::optional<std::string>> add_audit_batch(Call& call, const ListAuditRequ
 Task<> list_audit(Call& call, const ListAuditRequest& request, AuditPage& response) {
   constexpr int filtered_batches_max = 5;
   constexpr std::uint32_t filtered_batch_entries = 200;
-  co_await check_limit(call, request.limit());
   const bool is_reversed = request.has_since_ms() && request.has_until_ms() && request.since_ms() > request.until_ms();
   if (is_reversed) co_await call.invalid("the period ends before it begins: swap since and until");
   const AuditFilter filter = co_await audit_filter(call, request);

@@ -94,7 +94,6 @@ Task<> create_hook(Call& call, const CreateHookRequest& request, Token& response
 
 Task<> set_webhook(Call& call, const SetWebhookRequest& request, Webhook& response) {
   const std::string url(absl::StripAsciiWhitespace(request.url()));
-  co_await check_size(call, "url", url, 2'048);
   const StoredAccount bot = co_await resolve_user(call, request.user());
   ExternalRequest check;
   check.set_check_url(url);

@@ -154,9 +154,8 @@ Task<> get_chat(Call& call, const ConversationRequest& request, ChatSettings& re
 }
 
 Task<> edit_chat(Call& call, const EditChatRequest& request, ChatSettings& response) {
-  if (request.has_mute_for_s() && (request.mute_for_s() == 0 || (request.has_is_muted() && !request.is_muted())))
-    co_await call.invalid(
-        "mute_for_s must be at least 1, and is_muted must not be false: to unmute, pass only is_muted");
+  if (request.has_mute_for_s() && request.has_is_muted() && !request.is_muted())
+    co_await call.invalid("with mute_for_s, is_muted must not be false: to unmute, pass only is_muted");
   co_await charge_setting(call);
   const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
   client::ChangeChat change;

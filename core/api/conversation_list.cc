@@ -106,7 +106,6 @@ void describe_entry(const ConversationId& id, const client::IndexEntry& entry, U
 }  // namespace
 
 Task<> list_conversations(Call& call, const ListConversationsRequest& request, ConversationPage& response) {
-  co_await check_limit(call, request.limit());
   const std::string position = co_await decode_cursor(call, request.cursor());
   const auto read_page = request.order() == ListConversationsRequest::ID ? page_by_id : page_by_recency;
   const IndexPage page = co_await read_page(call, position, request.limit());

@@ -33,10 +33,6 @@ Task<> change_group(Call& call, const std::string& name, client::GroupChange cha
 
 Task<> resolve_members(Call& call, const google::protobuf::RepeatedPtrField<std::string>& names,
                        google::protobuf::RepeatedField<std::uint64_t>& users) {
-  const auto count = static_cast<std::uint64_t>(names.size());
-  if (count >= bounds::group_members_max)
-    co_await call.invalid(
-        absl::StrCat("the request names ", count, " users, but the limit is ", bounds::group_members_max - 1));
   for (const std::string& name : names) {
     const UserId user = co_await resolve_id(call, name);
     if (std::ranges::count(users, user.value()) == 0) users.Add(user.value());
@@ -146,8 +142,8 @@ Task<> join_group(Call& call, const JoinGroupRequest& request, Accepted& respons
 // The request names all four older permissions. Filling in absent ones could undo another admin's concurrent change.
 Task<> set_group_permissions(Call& call, const SetPermissionsRequest& request, Accepted& response) {
   const ConversationId group = co_await resolve_group(call, request.conversation());
-  if (request.has_mention_everyone() &&
-      call.context.level < levels::organizations) {  // an older leader would ignore it
+  // An older leader would ignore the role.
+  if (request.has_mention_everyone() && call.context.level < levels::organizations) {
     co_await call.fail(client::UNAVAILABLE,
                        "mention_everyone needs feature level 12: omit it, or finish the upgrade of all nodes");
   }

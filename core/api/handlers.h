@@ -31,7 +31,7 @@ Task<> reject_stranger(Call& call, const shard::Refused& why);
 // Counts a change of a setting, and any picture that it stores, against the rate limits of the caller's device.
 Task<> charge_setting(Call& call, std::uint64_t picture_bytes = 0);
 
-// Fails the call if the field `name` is too long.
+// Fails the call if `value` is too long. The limits of plain request fields belong in field_limits.cc instead.
 Task<> check_size(Call& call, const char* name, const std::string& value, std::size_t bytes_max);
 
 // A link that carries `bytes` in its fragment, where they reach no server log.

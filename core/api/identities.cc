@@ -146,8 +146,6 @@ Task<bool> reserve_identity(Call& call, const IdentityLookup& lookup, UserId use
 
 // The list of claims is optional here, so that known identities can log in while its shard is down.
 Task<VerifiedIdentity> redeem_code(Call& call, const SsoLoginRequest& request) {
-  co_await check_size(call, "code", request.code(), 4'096);
-  co_await check_size(call, "code_verifier", request.code_verifier(), 128);
   const std::vector<std::string> wanted(1, subject_claims_key(call));
   RowMap rows = co_await get_rows(call, wanted, true);
   VerifiedIdentity verified;

@@ -99,11 +99,6 @@ Task<> create_invitation(Call& call, const CreateInvitationRequest& request, Inv
   constexpr std::int64_t day_s = 86'400;
   const std::int64_t valid_s = request.expires_in_s();
   if (!call.policy().password_login) co_await call.fail(shard::passwords_disabled());
-  if (request.max_uses() < 1 || request.max_uses() > 1'000)
-    co_await call.invalid(absl::StrCat("max_uses is ", request.max_uses(), ", but it must be from 1 to 1000"));
-  if (valid_s < 1 || valid_s > 366 * day_s)
-    co_await call.invalid(absl::StrCat("expires_in_s is ", valid_s, ", but it must be from 1 second to 1 year"));
-  co_await check_size(call, "note", request.note(), 256);
   const std::string id = new_record_id(call);
   const std::string secret = call.random().bytes(16);
   records::Record record;

@@ -17,7 +17,6 @@
 #include "core/base/seq_ranges.h"
 #include "core/client/mentions.h"
 #include "core/client/reactions.h"
-#include "core/gateway/link_preview.h"
 #include "core/gateway/name_text.h"
 
 namespace chasqui::api {
@@ -209,7 +208,6 @@ Task<> preview_link(Call& call, const LinkPreviewRequest& request, LinkPreview& 
                        "link previews are off on this server: ask its operator to set link_previews.enabled");
   ExternalRequest work;
   work.set_link_preview(std::string(absl::StripAsciiWhitespace(request.url())));
-  co_await check_size(call, "url", work.link_preview(), gateway::link_url_bytes_max);
   const auto rate =
       gateway::Rate::per_token_ms(call.limits().link_preview_user_burst, call.limits().link_preview_user_refill_ms);
   co_await call.charge(LimitId::link_preview_user_burst, call.caller.row.handle(), rate, "link previews");
@@ -231,7 +229,6 @@ Task<> get_message(Call& call, const MessageRequest& request, Event& response) {
 Task<> list_messages(Call& call, const HistoryRequest& request, EventPage& response) {
   if (request.has_after() && request.has_before())
     co_await call.invalid("after and before read in opposite directions: pass only one of them");
-  co_await check_limit(call, request.limit());
   const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
   const std::string position = co_await decode_cursor(call, request.cursor());
   if (!position.empty() && position.size() != 9) co_await call.invalid("the cursor belongs to another list");

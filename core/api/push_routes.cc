@@ -2,6 +2,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "core/api/field_limits.h"
 #include "core/api/handlers.h"
 #include "core/api/push.h"
 #include "core/api/rows.h"
@@ -94,11 +95,7 @@ Task<> set_push(Call& call, const SetPushRequest& request, Empty&) {
   wanted.set_previews(request.previews());
   wanted.set_generic_text(request.generic_text());
   wanted.set_origin(request.has_origin() ? request.origin() : call.input.base_url);
-  co_await check_size(call, "endpoint", wanted.endpoint(), 2'048);
-  co_await check_size(call, "p256dh", wanted.p256dh(), 128);
-  co_await check_size(call, "auth", wanted.auth(), 128);
-  co_await check_size(call, "generic_text", wanted.generic_text(), 100);
-  co_await check_size(call, "origin", wanted.origin(), 300);
+  co_await check_size(call, "origin", wanted.origin(), push_origin_bytes_max);  // it may come from a header
   if (is_current(call, wanted)) co_return;
 
   co_await charge_setting(call);

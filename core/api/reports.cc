@@ -72,7 +72,6 @@ Task<> delete_reported_message(Call& call, const records::Report& report, const 
 Task<> create_report(Call& call, const CreateReportRequest& request, Report& response) {
   const bool is_of_message = request.has_conversation() && request.has_seq();
   if (is_of_message == request.has_user()) co_await call.invalid("pass either conversation and seq, or user");
-  co_await check_size(call, "reason", request.reason(), 2'000);
   records::Record record;
   records::Report& report = *record.mutable_report();
   if (is_of_message) {

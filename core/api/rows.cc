@@ -143,7 +143,6 @@ Task<Listing> list_range(Call& call, const std::string& prefix, const std::strin
 }
 
 Task<Listing> list_rows(Call& call, const std::string& prefix, const std::string& cursor, std::uint32_t limit) {
-  co_await check_limit(call, limit);
   const std::string start = co_await decode_cursor(call, cursor);
   Listing listing = co_await list_range(call, prefix, start, "", limit);
   co_return listing;
@@ -166,11 +165,6 @@ Listing merge_listings(Listing first, Listing second, std::uint32_t limit) {
   }
   if (first.next) first.next_cursor = encode_cursor(*first.next);
   return first;
-}
-
-Task<> check_limit(Call& call, std::uint32_t limit) {
-  const bool is_valid = limit >= 1 && limit <= 200;
-  if (!is_valid) co_await call.invalid(absl::StrCat("limit is ", limit, ", but it must be from 1 to 200"));
 }
 
 // A checksum tells a damaged cursor from a position that has no rows after it.

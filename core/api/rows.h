@@ -64,7 +64,6 @@ Task<Listing> list_range(Call& call, const std::string& prefix, const std::strin
 // One page of the union of two listings that were read with the same cursor and limit.
 [[nodiscard]] Listing merge_listings(Listing first, Listing second, std::uint32_t limit);
 
-Task<> check_limit(Call& call, std::uint32_t limit);
 [[nodiscard]] std::string encode_cursor(const std::string& position);
 Task<std::string> decode_cursor(Call& call, const std::string& cursor);
 

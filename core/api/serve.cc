@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/api/entry_points.h"
+#include "core/api/field_limits.h"
 #include "core/api/handlers.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
@@ -156,6 +157,8 @@ Task<> serve(Call& call) {
   if (call.input.body) co_await parse_body(call);
   if (!call.input.request || call.input.request->GetDescriptor() != route->request->GetDescriptor())
     co_await call.fail(client::UNIMPLEMENTED, unsupported);
+  const absl::Status within_limits = check_fields(*call.input.request, call.limits());
+  if (!within_limits.ok()) co_await call.fail(within_limits);
   call.response.reset(route->response->New());
   CHASQUI_ASSERT(static_cast<std::size_t>(route->operation) == call.input.operation,
                  "the route table is in the order of the operations");

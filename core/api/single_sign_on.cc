@@ -11,6 +11,7 @@
 #include "core/api/access_log.h"
 #include "core/api/display_names.h"
 #include "core/api/entry_points.h"
+#include "core/api/field_limits.h"
 #include "core/api/handlers.h"
 #include "core/api/identities.h"
 #include "core/api/issuers.h"
@@ -25,9 +26,9 @@
 namespace chasqui::api {
 namespace {
 
-bool is_base64url(std::string_view text, std::size_t size_min, std::size_t size_max) {
+bool is_base64url(std::string_view text) {
   const auto is_allowed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-' || c == '_'; };
-  return text.size() >= size_min && text.size() <= size_max && std::ranges::all_of(text, is_allowed);
+  return std::ranges::all_of(text, is_allowed);
 }
 
 // The claims only suggest a handle. An existing account with that handle is never used.
@@ -136,10 +137,9 @@ Task<> log_callback_error(Call& call, const SsoCallbackRequest& request) {
 Task<> start_sso(Call& call, const SsoStartRequest& request, Redirect& response) {
   co_await require_sso(call);
   ExternalRequest work;
-  if (!is_base64url(request.code_challenge(), 43, 43))
+  if (!is_base64url(request.code_challenge()))
     co_await call.invalid("code_challenge must be the 43 base64url characters of a SHA-256");
-  if (!is_base64url(request.state(), 16, 128)) co_await call.invalid("state must have 16 to 128 base64url characters");
-  if (request.port() > 65'535) co_await call.invalid("port must be at most 65535");
+  if (!is_base64url(request.state())) co_await call.invalid("state must have only base64url characters");
   *work.mutable_sso_start() = request;
   work.mutable_sso_start()->set_state(absl::StrCat(request.port(), ".", request.state()));
   const ExternalResponse done = co_await external(call, work);
@@ -153,7 +153,9 @@ Task<> sso_callback(Call& call, const SsoCallbackRequest& request, Redirect& res
   const std::size_t dot = request.state().find('.');
   const std::string state = request.state().substr(dot + 1);
   std::uint32_t port = 0;
-  if (!absl::SimpleAtoi(request.state().substr(0, dot), &port) || port > 65'535 || !is_base64url(state, 16, 128)) {
+  const bool is_state =
+      state.size() >= sso_state_characters_min && state.size() <= sso_state_characters_max && is_base64url(state);
+  if (!absl::SimpleAtoi(request.state().substr(0, dot), &port) || port > 65'535 || !is_state) {
     co_await log_sso_refusal(call, client::INVALID_ARGUMENT, "the callback's state does not belong to a login", "");
     co_await call.invalid("the state does not belong to a login: start the login again");
   }
@@ -200,7 +202,7 @@ Task<> sso_login(Call& call, const SsoLoginRequest& request, Login& response) {
 Task<> link_identity(Call& call, const LinkIdentityRequest& request, Empty&) {
   co_await require_sso(call);
   const std::string subject(absl::StripAsciiWhitespace(request.subject()));
-  if (subject.empty() || subject.size() > 255) co_await call.invalid("subject must have 1 to 255 bytes");
+  if (subject.empty()) co_await call.invalid("subject has only whitespace: pass the value of the subject claim");
   const StoredAccount account = co_await resolve_user(call, request.user());
   for (int round = 0; round < identity_rounds_max; ++round) {
     const SignOn target = co_await read_sign_on(call, account.id);

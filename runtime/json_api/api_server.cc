@@ -46,16 +46,6 @@ HttpResponse success_response(const api::Route& route, const api::Message& messa
   return response;
 }
 
-// `allowed` lists the methods of the path, if it has any.
-HttpResponse response_without_route(const ApiRequest& request, std::string allowed) {
-  if (std::string_view(request.target).substr(0, request.target.find('?')) == "/v1/openapi.json") {
-    if (request.method == "GET" || request.method == "HEAD")
-      return {200, "application/json", api::openapi_document(), {}};
-    allowed = "GET";
-  }
-  return allowed.empty() ? http_problem(404, "this path was not found") : method_not_allowed(allowed);
-}
-
 std::optional<DeviceProof> token_of(const api::Route& route, const ApiRequest& request) {
   if (!route.needs_token()) return std::nullopt;
   if (route.access != api::Access::Hook) return proof_of(request.authorization);
@@ -70,6 +60,17 @@ std::optional<std::string_view> idempotency_key_of(const api::Route& route, cons
 }
 
 }  // namespace
+
+HttpResponse ApiServer::response_without_route(const ApiRequest& request, std::string allowed) {
+  if (std::string_view(request.target).substr(0, request.target.find('?')) == "/v1/openapi.json") {
+    if (request.method == "GET" || request.method == "HEAD") {
+      if (openapi_document_.empty()) openapi_document_ = api::openapi_document(config_.limits);
+      return {200, "application/json", openapi_document_, {}};
+    }
+    allowed = "GET";
+  }
+  return allowed.empty() ? http_problem(404, "this path was not found") : method_not_allowed(allowed);
+}
 
 std::optional<HttpResponse> ApiServer::reject(const api::Route& route, const ApiRequest& request) const {
   const std::uint64_t bytes_max =

@@ -41,11 +41,14 @@ class ApiServer {
     std::function<void()> admit_body;
   };
 
+  // `allowed` lists the methods of the path, if it has any.
+  [[nodiscard]] HttpResponse response_without_route(const ApiRequest& request, std::string allowed);
   // Checks what does not depend on the sender or on the content of the body.
   [[nodiscard]] std::optional<HttpResponse> reject(const api::Route& route, const ApiRequest& request) const;
 
   const Config& config_;
   std::map<CallId, Pending> pending_;
+  std::string openapi_document_;  // empty until it is first requested
 };
 
 }  // namespace chasqui

@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "core/api/field_limits.h"
 #include "core/api/routes.h"
 #include "core/base/check.h"
 #include "google/protobuf/descriptor.pb.h"
@@ -24,17 +25,35 @@ json::object single(json::string_view name, json::value value) {
   return object;
 }
 
-std::string default_text(const FieldDescriptor& field) {
+json::value default_of(const FieldDescriptor& field) {
+  if (field.enum_type() != nullptr) return json::string(absl::AsciiStrToLower(field.default_value_enum()->name()));
+  if (field.type() == FieldDescriptor::TYPE_STRING) return json::string(field.default_value_string());
   google::protobuf::FieldDescriptorProto definition;
   field.CopyTo(&definition);
-  const char* quote = field.type() == FieldDescriptor::TYPE_STRING ? "\"" : "";
-  return absl::StrCat(quote, definition.default_value(), quote);
+  return json::parse(definition.default_value());
+}
+
+// JSON Schema counts characters, each of which has 1 to 4 bytes. The extensions give the exact limits in bytes.
+void state_limit(FieldLimit::Measure measure, std::uint64_t least, std::uint64_t most, json::object& schema) {
+  const auto put = [&](const char* min_keyword, const char* max_keyword, std::uint64_t lowest) {
+    if (lowest != 0) schema[min_keyword] = lowest;
+    if (most != FieldLimit::unbounded) schema[max_keyword] = most;
+  };
+  switch (measure) {
+    case FieldLimit::Measure::Value: return put("minimum", "maximum", least);
+    case FieldLimit::Measure::Items: return put("minItems", "maxItems", least);
+    case FieldLimit::Measure::Characters: return put("minLength", "maxLength", least);
+    case FieldLimit::Measure::Bytes:
+      put("minLength", "maxLength", (least + 3) / 4);
+      return put("x-min-bytes", "x-max-bytes", least);
+  }
 }
 
 class OpenApiBuilder {
  public:
   // Generated descriptors have no comments, so the build embeds a copy that has them.
-  OpenApiBuilder() : document_(json::parse(openapi_base_json).as_object()) {
+  explicit OpenApiBuilder(const Limits& limits)
+      : limits_(limits), document_(json::parse(openapi_base_json).as_object()) {
     google::protobuf::FileDescriptorSet files;
     bool is_valid = files.ParseFromString(absl::HexStringToBytes(api_descriptors_hex));
     for (const auto& file : files.file()) is_valid = is_valid && commented_.BuildFile(file) != nullptr;
@@ -156,31 +175,34 @@ class OpenApiBuilder {
       schema["type"] = "boolean";
     } else if (field.type() != FieldDescriptor::TYPE_STRING) {
       schema = json::object{{"type", "integer"}, {"format", "int64"}};
+      if (field.type() != FieldDescriptor::TYPE_INT64) schema["minimum"] = 0;
     }
     if (field.is_repeated()) schema = json::object{{"type", "array"}, {"items", schema}};
+    for (const FieldLimit& limit : field_limits()) {
+      if (limit.field != field.name() || !limit.applies_to(*field.containing_type())) continue;
+      const bool is_of_items = field.is_repeated() && limit.measure != FieldLimit::Measure::Items;
+      state_limit(limit.measure, limit.min.in(limits_), limit.max.in(limits_),
+                  is_of_items ? schema["items"].as_object() : schema);
+    }
+    if (field.has_default_value()) schema["default"] = default_of(field);
     google::protobuf::SourceLocation location;
     commented_.FindFieldByName(field.full_name())->GetSourceLocation(&location);
-    std::string description = absl::StrReplaceAll(location.trailing_comments, {{"\n", ""}});
-    if (field.has_default_value()) absl::StrAppend(&description, " The default is ", default_text(field), ".");
+    const std::string description = absl::StrReplaceAll(location.trailing_comments, {{"\n", ""}});
     if (!description.empty()) schema["description"] = description.substr(1);
     return schema;
   }
 
+  const Limits& limits_;
   json::object document_;
   google::protobuf::DescriptorPool commented_;
 };
 
-std::string build_document() {
-  OpenApiBuilder builder;
-  for (const Route& route : routes()) builder.add(route);
-  return builder.finish();
-}
-
 }  // namespace
 
-const std::string& openapi_document() {
-  static const std::string document = build_document();
-  return document;
+std::string openapi_document(const Limits& limits) {
+  OpenApiBuilder builder(limits);
+  for (const Route& route : routes()) builder.add(route);
+  return builder.finish();
 }
 
 }  // namespace chasqui::api
