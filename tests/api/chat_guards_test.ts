@@ -1,4 +1,5 @@
 // Tries each guard of a conversation over every route that reaches it, first without its condition and then with it.
+// The file is long because its tables have a row for each guard and each route.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
@@ -48,6 +49,7 @@ const about = (kind: About, seq: number, text?: string): Payload => ({
   content: text === undefined ? undefined : { case: 'text', value: text },
 });
 
+const options = ['Now', 'Later'];
 const actions = {
   send: ({ actor, conversation, text }) => ({
     payload: { content: { case: 'text', value: text } },
@@ -70,6 +72,22 @@ const actions = {
     payload: about(About.DELETION, seq),
     http: () => actor.call('delete_message', { conversation, seq }),
   }),
+  poll: ({ actor, conversation, text }) => ({
+    payload: { content: { case: 'poll', value: { question: text, options } } },
+    http: () => actor.call('send_poll', { to: conversation, question: text, options }),
+  }),
+  vote: ({ actor, conversation, seq }) => ({
+    payload: { about: { kind: About.VOTE, seq: BigInt(seq) }, votes: [1] },
+    http: () => actor.call('set_vote', { conversation, seq, votes: [1] }),
+  }),
+  pin: ({ actor, conversation, seq }) => ({
+    payload: about(About.PIN, seq),
+    http: () => actor.call('pin_message', { conversation, seq }),
+  }),
+  timer: ({ actor, conversation }) => ({
+    payload: { content: { case: 'timer', value: { seconds: 86_400 } } },
+    http: () => actor.call('set_timer', { conversation, timer_s: 86_400 }),
+  }),
   upload: ({ actor, conversation }) => ({ http: () => createUpload(actor, conversation, 'x').then(bodyOf) }),
   rename: ({ actor, conversation, text }) => ({
     payload: change({ case: 'edit', value: { title: text } }),
@@ -86,6 +104,25 @@ const actions = {
   promote: ({ actor, conversation }) => ({
     payload: change({ case: 'setRole', value: { user: BigInt(member.id), role: GroupRole.ADMIN } }),
     http: () => actor.call('set_member_role', { conversation, user: member.handle, role: 'admin' }),
+  }),
+  permit: ({ actor, conversation }) => ({
+    payload: change({ case: 'setPermissions', value: { historyToNewcomers: true } }),
+    http: () =>
+      actor.call('set_group_permissions', {
+        conversation,
+        send: 'member',
+        edit: 'member',
+        add: 'member',
+        history_to_newcomers: true,
+      }),
+  }),
+  link: ({ actor, conversation }) => ({
+    payload: change({ case: 'createLink', value: { secretHash: new Uint8Array(32) } }),
+    http: () => actor.call('create_group_link', { conversation }),
+  }),
+  unban: ({ actor, conversation }) => ({
+    payload: change({ case: 'liftBan', value: { user: BigInt(outsider.id) } }),
+    http: () => actor.call('lift_ban', { conversation, user: outsider.handle }),
   }),
   dissolve: ({ actor, conversation }) => ({
     payload: change({ case: 'deleteGroup', value: {} }),
@@ -111,23 +148,40 @@ const muted = byOwner(({ actor }) => ({ case: 'mute', value: { user: BigInt(acto
 const banned = byOwner(() => ({ case: 'remove', value: { user: BigInt(outsider.id), ban: true } }));
 const erased: Condition = ({ conversation, seq }) => owner.call('delete_message', { conversation, seq });
 const foreign: Condition = async (scene) => (scene.seq = (await member.send(scene.conversation, 'theirs')).seq);
+const polled: Condition = async (scene) =>
+  (scene.seq = (await scene.actor.call('send_poll', { to: scene.conversation, question: 'When?', options })).seq);
 const handedBack: Condition = ({ actor, conversation }) =>
   actor.call('set_member_role', { conversation, user: owner.handle, role: 'owner' });
 
 // The columns: the actions that the guard refuses, its code, its condition, and what both attempts need first.
 const writeGuards: Record<string, [(keyof typeof actions)[], CodeName, Condition, ...Condition[]]> = {
-  a_former_member: [['send', 'edit', 'delete', 'upload', 'rename', 'add'], 'PERMISSION_DENIED', removed],
-  a_muted_member: [['send', 'edit', 'react'], 'PERMISSION_DENIED', muted],
+  a_former_member: [
+    ['send', 'edit', 'delete', 'poll', 'pin', 'timer', 'upload', 'rename', 'add'],
+    'PERMISSION_DENIED',
+    removed,
+  ],
+  a_muted_member: [['send', 'edit', 'react', 'poll', 'pin'], 'PERMISSION_DENIED', muted],
+  a_muted_voter: [['vote'], 'PERMISSION_DENIED', muted, polled],
   the_permission_to_send: [['send', 'edit', 'react'], 'PERMISSION_DENIED', onlyAdmins('send')],
-  the_permission_to_edit: [['rename'], 'PERMISSION_DENIED', onlyAdmins('edit')],
+  the_permission_to_edit: [['rename', 'pin', 'timer'], 'PERMISSION_DENIED', onlyAdmins('edit')],
   the_permission_to_add: [['add'], 'PERMISSION_DENIED', onlyAdmins('add')],
   a_ban: [['add'], 'PERMISSION_DENIED', banned],
   an_edit_of_another_author: [['edit'], 'PERMISSION_DENIED', foreign, role('admin')],
-  the_role_of_admin: [['delete', 'remove'], 'PERMISSION_DENIED', role('member'), role('admin'), foreign],
+  the_role_of_admin: [
+    ['delete', 'remove', 'permit', 'link'],
+    'PERMISSION_DENIED',
+    role('member'),
+    role('admin'),
+    foreign,
+  ],
+  the_role_that_lifts_a_ban: [['unban'], 'PERMISSION_DENIED', role('member'), role('admin'), banned],
   a_target_of_equal_role: [['remove'], 'PERMISSION_DENIED', role('admin', member), role('admin')],
   the_role_of_owner: [['promote', 'dissolve'], 'PERMISSION_DENIED', handedBack, role('owner')],
-  a_deleted_message: [['edit', 'react'], 'FAILED_PRECONDITION', erased],
-  an_empty_text: [['send', 'edit', 'rename'], 'INVALID_ARGUMENT', text('')],
+  a_deleted_message: [['edit', 'react', 'pin'], 'FAILED_PRECONDITION', erased],
+  a_deleted_poll: [['vote'], 'FAILED_PRECONDITION', erased, polled],
+  an_edit_of_a_poll: [['edit'], 'FAILED_PRECONDITION', polled],
+  a_line_break: [['react'], 'INVALID_ARGUMENT', text('a\nb')],
+  an_empty_text: [['send', 'edit', 'poll', 'rename'], 'INVALID_ARGUMENT', text('')],
   a_nul_character: [['reply', 'edit', 'rename'], 'INVALID_ARGUMENT', text('a\0b')], // A webhook removes it instead.
 };
 
@@ -188,6 +242,7 @@ const readRoutes: Record<string, (reader: User, message: Message) => Promise<boo
   list_messages: (reader, { conversation }) => shows(reader.texts(conversation).then((all) => all.includes('caption'))),
   get_message: (reader, { conversation, seq }) =>
     shows(reader.call('get_message', { conversation, seq }).then((event) => event.text)),
+  count_reactions: (reader, { conversation, seq }) => succeeds(reader.call('count_reactions', { conversation, seq })),
   create_report: (reader, { conversation, seq }) => succeeds(reader.call('create_report', { conversation, seq })),
 };
 for (const [name, get] of Object.entries(fileRoutes))
@@ -251,6 +306,7 @@ for (const [guard, arrange] of Object.entries(readGuards)) {
 type Privacy = (user: User, other: User) => Promise<unknown>;
 const setPrivacy = (value: object) => (user: User) => frame(user, { case: 'setPrivacy', value }, 'privacySet');
 const block: Privacy = (user, other) => setGate(user, other, Gate.BLOCKED);
+const blockOverHttp: Privacy = (user, other) => user.call('block_user', { conversation: other.handle });
 
 // Each route returns whether something about a new user has reached `other`, who is not their contact.
 function testPrivacy(
@@ -319,7 +375,7 @@ const byFrame = joinsBy(async (other, { id }) => {
 
 testPrivacy(
   'an_addition_to_a_group',
-  { its_privacy_setting: setPrivacy({ adds: Audience.CONTACTS }), a_block: block },
+  { its_privacy_setting: setPrivacy({ adds: Audience.CONTACTS }), a_block: block, a_block_over_http: blockOverHttp },
   {
     send_frame: [person, byFrame],
     create_group: [person, byCreation],
@@ -329,15 +385,20 @@ testPrivacy(
   },
 );
 
+async function inReceiptsFrame(sender: User, conversation: string): Promise<boolean> {
+  const request = { case: 'askReceipts', value: { conversation: idBytes(conversation), seq: 1n } } as const;
+  return (await frame(sender, request, 'receiptsOf')).members.some((receipt) => receipt.read);
+}
+const inReceipts = async (sender: User, conversation: string) =>
+  (await sender.call('get_receipts', { conversation, seq: 1 })).members.some((receipt) => receipt.is_read);
 const receiptBy =
-  (read: (user: User, conversation: string) => Promise<unknown>) =>
+  (read: (user: User, conversation: string) => Promise<unknown>, isShown = inReceiptsFrame) =>
   async (user: User, other: User, impose: () => Promise<unknown>) => {
     const { conversation } = await other.send(user.handle, 'hi');
     await setGate(user, other, Gate.OPEN);
     await impose();
     await read(user, conversation);
-    const request = { case: 'askReceipts', value: { conversation: idBytes(conversation), seq: 1n } } as const;
-    return (await frame(other, request, 'receiptsOf')).members.some((receipt) => receipt.read);
+    return isShown(other, conversation);
   };
 const acknowledge = (user: User, conversation: string) =>
   frame(user, { case: 'ack', value: { conversation: idBytes(conversation), readSeq: 1n } }, 'acked');
@@ -351,6 +412,7 @@ testPrivacy(
   },
   {
     ack_frame: [person, receiptBy(acknowledge)],
+    get_receipts: [person, receiptBy(acknowledge, inReceipts)],
     mark_read: [person, receiptBy((user, conversation) => user.call('mark_read', { conversation, seq: 1 }))],
     clear_chat: [person, receiptBy((user, conversation) => user.call('clear_chat', { conversation }))],
   },

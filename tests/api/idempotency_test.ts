@@ -48,7 +48,12 @@ test('changes_are_replayed_even_if_they_would_now_be_refused', async () => {
   await record('edit_message', { conversation, seq, text: 'edited' });
   await record('set_reaction', { conversation, seq, text: '👍' });
   await record('delete_reaction', { conversation, seq });
+  await record('pin_message', { conversation, seq });
+  await record('unpin_message', { conversation, seq });
   await record('delete_message', { conversation, seq });
+  const poll = await record('send_poll', { to: conversation, question: 'When?', options: ['Now', 'Later'] });
+  await record('set_vote', { conversation, seq: poll.seq, votes: [1] });
+  await record('set_timer', { conversation, timer_s: 60 });
   await record('edit_group', { conversation, title: 'Crew' });
   await record('add_members', { conversation, users: [carla.handle] });
   await record('set_member_role', { conversation, user: beto.handle, role: 'admin' });

@@ -1,5 +1,5 @@
 // Every limit of core/base/bounds.h holds on each route that can reach it. Every frame is sent on a new session, so
-// these tests also show that a reconnection does not reset a limit.
+// these tests also show that a reconnection does not reset a limit. The file is long because it has a row for each.
 import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
 import { test } from 'node:test';
@@ -22,7 +22,17 @@ import {
 import { signOn, startProvider } from './harness/provider.ts';
 import { Server } from './harness/server.ts';
 import { untestedLimits } from './harness/untested_limits.ts';
-import { hashOf, logIn, newAdmin, newHandle, newUser, password, postAccount, register } from './harness/users.ts';
+import {
+  hashOf,
+  logIn,
+  newAdmin,
+  newHandle,
+  newUser,
+  newUserIds,
+  password,
+  postAccount,
+  register,
+} from './harness/users.ts';
 
 const configured: Record<string, number> = {
   handle_bytes_min: 5,
@@ -55,6 +65,7 @@ const createHook = ({ bot, conversation }: Actor, name = '') =>
   admin.call('create_hook', { user: bot.handle, to: conversation, name });
 const about = ({ user, conversation, seq }: Actor, kind: 2 | 4, text: string) =>
   sendFrame(user, conversation, { ...textOf(text), about: { kind, seq: BigInt(seq) } });
+const createLink = ({ user, conversation }: Actor) => user.call('create_group_link', { conversation });
 const at = ({ conversation, seq }: Actor) => ({ conversation, seq });
 
 // ----------------------------------------------------------------------------------------------------------- sizes
@@ -108,7 +119,18 @@ function groupTexts(field: 'title' | 'description'): Routes<[number]> {
   };
 }
 
-const otherMembers = (size: number) => Array.from({ length: size - 1 }, (_, i) => String(i + 1));
+function polls(describe: (n: number) => { question?: string; options?: string[] }): Routes<[number]> {
+  const poll = (n: number) => ({ question: 'When?', options: ['Now', 'Later'], ...describe(n) });
+  return {
+    HTTP: ({ user, conversation }, n) => user.call('send_poll', { to: conversation, ...poll(n) }),
+    WebSocket: ({ user, conversation }, n) =>
+      sendFrame(user, conversation, { content: { case: 'poll', value: poll(n) } }),
+  };
+}
+const pollOptions = polls((length) => ({ options: Array.from({ length }, () => letters(8)) }));
+
+const userIds = await newUserIds(server, valueOf('group_members_max'));
+const otherMembers = (size: number) => userIds.slice(0, size - 1);
 
 // Each route makes something of the given size.
 const sizes: Record<string, Routes<[number]>> = {
@@ -146,6 +168,15 @@ const sizes: Record<string, Routes<[number]>> = {
   reaction_bytes_max: {
     HTTP: (a, n) => a.user.call('set_reaction', { ...at(a), text: letters(n) }),
     WebSocket: (a, n) => about(a, 4, letters(n)),
+  },
+  poll_question_bytes_max: polls((n) => ({ question: letters(n) })),
+  poll_options_min: pollOptions,
+  poll_options_max: pollOptions,
+  poll_option_bytes_max: polls((n) => ({ options: ['Now', letters(n)] })),
+  timer_s_max: {
+    HTTP: ({ user, conversation }, timer_s) => user.call('set_timer', { conversation, timer_s }),
+    WebSocket: ({ user, conversation }, seconds) =>
+      sendFrame(user, conversation, { content: { case: 'timer', value: { seconds } } }),
   },
   attachments_max: attachments((count) => ({ count })),
   file_name_bytes_max: attachments((n) => ({ name: letters(n) })),
@@ -205,6 +236,30 @@ const counts: { limit: string; used: number; code: string; routes: Routes<[]> }[
     used: 0,
     code: 'FAILED_PRECONDITION',
     routes: { HTTP: (a) => a.user.call('edit_message', { ...at(a), text: 'x' }), WebSocket: (a) => about(a, 2, 'x') },
+  },
+  {
+    limit: 'pins_max',
+    used: 0,
+    code: 'FAILED_PRECONDITION',
+    routes: {
+      HTTP: async ({ user, conversation }) => user.call('pin_message', await user.send(conversation, 'x')),
+      WebSocket: async ({ user, conversation }) => {
+        const { seq } = await user.send(conversation, 'x');
+        return sendFrame(user, conversation, { about: { kind: 5, seq: BigInt(seq) } });
+      },
+    },
+  },
+  {
+    limit: 'group_links_max',
+    used: 0,
+    code: 'FAILED_PRECONDITION',
+    routes: {
+      HTTP: createLink,
+      WebSocket: ({ user, conversation }) => {
+        const what = { case: 'createLink', value: { secretHash: randomBytes(32) } } as const;
+        return sendFrame(user, conversation, { content: { case: 'change', value: { what } } });
+      },
+    },
   },
   {
     limit: 'devices_max',
@@ -267,6 +322,8 @@ const rates: { limit: string; burst?: number; routes: Routes<[]>; exempt?: Route
     routes: {
       ...sends,
       edit: (a) => a.user.call('edit_message', { ...at(a), text: 'x' }),
+      timer: ({ user, conversation }) => user.call('set_timer', { conversation, timer_s: 0 }),
+      'invite link': createLink,
       'group change': ({ user, conversation }) => user.call('edit_group', { conversation, title: letters(8) }),
     },
   },
@@ -291,6 +348,7 @@ const rates: { limit: string; burst?: number; routes: Routes<[]>; exempt?: Route
       AddDevice: addDevice,
       profile: ({ user }) => user.call('edit_profile', { name: 'Ana' }),
       chat: ({ user, conversation }) => user.call('edit_chat', { conversation, is_pinned: true }),
+      block: ({ user, bot }) => user.call('block_user', { conversation: bot.handle }),
       star: (a) => a.user.call('star_message', at(a)),
     },
   },

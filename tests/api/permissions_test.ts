@@ -79,10 +79,21 @@ const [reading, writing, groups] = [access('messages:read'), access('messages:wr
 const [files, profiles, unscoped] = [access('files'), access('profiles'), access()];
 const admins = (status: number) => access('admin')(['admin', 'botWithScope'], status);
 
+const poll = { question: 'When?', options: ['Now', 'Later'] };
 const aMessage = () => member.send(conversation, 'hi');
 const aText = async () => ({ ...(await aMessage()), text: '👍' });
 const aGroup = async () => ({ conversation: await owner.createGroup(...members) });
 const aMember = async () => ({ ...(await aGroup()), user: bystander.handle });
+const aPoll = async () => {
+  const { seq } = await member.call('send_poll', { to: conversation, ...poll });
+  return { conversation, seq };
+};
+const aMessageElsewhere = async () => member.send((await aGroup()).conversation, 'hi'); // A group has few pins.
+const aPeer = async () => ({ conversation: (await newUser(server)).handle });
+const aGroupLink = async () => {
+  const group = await aGroup();
+  return { ...group, link: await owner.call('create_group_link', { ...group, asks_approval: true }) };
+};
 const aUser = async () => ({ user: (await newUser(server)).handle });
 const aBot = async () => ({ user: (await operator.call('create_bot', { handle: newHandle() })).handle });
 const aDevice = () => ({ device_name: 'laptop', secret_hash: hashOf(randomBytes(32)) });
@@ -127,13 +138,33 @@ async function confirmTotp(caller: Client): Promise<Response | { code: string }>
 
 const rules: { [Id in OperationId]?: Rule<Id> } = {
   send_message: { ...writing(groupMembers, 201), input: () => ({ to: conversation, text: 'hi' }) },
+  send_poll: { ...writing(groupMembers, 201), input: () => ({ to: conversation, ...poll }) },
   list_conversations: reading(accounts, 200),
+  get_conversation: { ...reading(groupMembers, 200), input: () => ({ conversation }) },
   list_messages: { ...reading(groupMembers, 200), input: () => ({ conversation }) },
   get_message: { ...reading(groupMembers, 200), input: aMessage },
   edit_message: { ...writing(['member'], 200), input: aText },
   delete_message: { ...writing(['member', 'owner'], 200), input: aMessage },
   set_reaction: { ...writing(groupMembers, 200), input: aText },
   delete_reaction: { ...writing(groupMembers, 200), input: aMessage },
+  count_reactions: { ...reading(groupMembers, 200), input: aMessage },
+  set_vote: { ...writing(groupMembers, 200), input: async () => ({ ...(await aPoll()), votes: [0] }) },
+  delete_vote: { ...writing(groupMembers, 200), input: aPoll },
+  count_votes: { ...reading(groupMembers, 200), input: aPoll },
+  pin_message: { ...writing(groupMembers, 200), input: aMessageElsewhere },
+  unpin_message: {
+    ...writing(groupMembers, 200),
+    input: async () => {
+      const message = await aMessageElsewhere();
+      await member.call('pin_message', message);
+      return message;
+    },
+  },
+  get_receipts: { ...reading(groupMembers, 200), input: aMessage },
+  set_timer: { ...writing(groupMembers, 200), input: () => ({ conversation, timer_s: 0 }) },
+  accept_chat: { ...writing(accounts, 200), input: aPeer },
+  block_user: { ...writing(accounts, 200), input: aPeer },
+  unblock_user: { ...writing(accounts, 200), input: aPeer },
   mark_read: { ...reading(groupMembers, 204), input: aMessage },
   post_hook: { ...unscoped(['hook'], 200), input: ({ token = 'none' }) => ({ token, text: 'hi' }) },
 
@@ -154,6 +185,34 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   edit_group: { ...groups(groupMembers, 200), input: () => ({ conversation, title: 'Crew' }) },
   delete_group: { ...groups(['owner'], 200), input: aGroup },
   join_group: { ...groups([], 200), input: async () => ({ conversation: await bystander.createGroup() }) },
+  set_group_permissions: {
+    ...groups(['owner'], 200),
+    input: () => ({ conversation, send: 'member', edit: 'member', add: 'member', history_to_newcomers: false }),
+  },
+  create_group_link: { ...groups(['owner'], 201), input: () => ({ conversation }) },
+  revoke_group_link: {
+    ...groups(['owner'], 200),
+    input: async () => {
+      const { conversation, link } = await aGroupLink();
+      return { conversation, id: link.id };
+    },
+  },
+  answer_join_request: {
+    ...groups(['owner'], 200),
+    input: async () => {
+      const [{ conversation, link }, user] = [await aGroupLink(), await newUser(server)];
+      await fails(user.call('join_group', { conversation, secret: link.secret }), 400);
+      return { conversation, user: user.handle, admit: true };
+    },
+  },
+  lift_ban: {
+    ...groups(['owner'], 200),
+    input: async () => {
+      const target = await aMember();
+      await owner.call('remove_member', { ...target, ban: true });
+      return target;
+    },
+  },
   add_members: { ...groups(groupMembers, 200), input: async () => ({ conversation, users: [(await aUser()).user] }) },
   set_member_role: { ...groups(['owner'], 200), input: async () => ({ ...(await aMember()), role: 'admin' }) },
   remove_member: { ...groups(['owner'], 200), input: aMember },

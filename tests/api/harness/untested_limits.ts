@@ -6,23 +6,22 @@ export const untestedLimits = [
   session_behind_ms_max hello_timeout_ms hello_per_second hello_burst ack_device_burst ack_device_refill_ms
   page_device_burst page_device_refill_ms ephemeral_device_burst ephemeral_device_refill_ms watchers_user_max
   watchers_shard_max ping_interval_ms idle_timeout_ms message_complete_ms control_frame_burst
-  control_frame_refill_ms outbox_window sealed_reaction_bytes_max mentions_max forwards_viral pins_max
+  control_frame_refill_ms outbox_window sealed_reaction_bytes_max mentions_max forwards_viral
   everyone_members_burst everyone_members_per_s
-  poll_question_bytes_max poll_options_min poll_options_max poll_option_bytes_max place_name_bytes_max
-  contact_name_bytes_max contact_phone_bytes_max preview_bytes_max timer_s_max watched_max watch_ms typing_ms
-  marks_asked_max former_listed_max group_picture_bytes group_links_max group_requests_max group_link_secret_bytes
-  gates_max`,
+  place_name_bytes_max
+  contact_name_bytes_max contact_phone_bytes_max preview_bytes_max watched_max watch_ms typing_ms
+  marks_asked_max former_listed_max group_picture_bytes group_link_secret_bytes`,
   // Only one HTTP route, or only the file routes, can reach these.
   `blob_bytes_max upload_user_burst_mib upload_user_refill_ms blobs_gathered_max exchange_idle_ms
   exchange_read_bytes_per_s report_user_burst report_user_refill_ms link_preview_user_burst
-  link_preview_user_refill_ms push_device_burst push_device_refill_ms`,
+  link_preview_user_refill_ms push_device_burst push_device_refill_ms tally_pages_max`,
   // net/ enforces these on a connection or an HTTP request, whatever its route.
   `sockets_before_hello_max connection_address_burst connection_address_refill_ms tls_handshakes_per_s
   socket_read_burst_bytes socket_read_bytes_per_s http_header_bytes_max http_fields_max http_target_bytes_max
   http_body_bytes_max api_body_bytes_max http_bodies_bytes_max http_rejection_burst http_rejections_per_s
   http_rejections_delayed_max http_header_ms http_body_bytes_per_s_min http_body_ms_max http_answer_ms close_ms_max`,
   // The shard's leader or its replicated state enforces these, whatever the route of the request.
-  `page_bytes_max send_conversation_deliveries_per_s edit_window_ms hidden_ranges_max
+  `page_bytes_max send_conversation_deliveries_per_s edit_window_ms hidden_ranges_max gates_max group_requests_max
   group_banned_max group_invited_max member_intervals_max payload_overhead_bytes_max`,
   // passwords_test.ts tries these on every route that takes a password.
   `login_failure_burst login_failure_refill_ms`,

@@ -1,5 +1,9 @@
 // Creates users, administrators, bots and SDK devices, and calls the routes that take a password.
+import assert from 'node:assert/strict';
 import { randomBytes, randomUUID } from 'node:crypto';
+import { createConnection } from 'node:net';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import type { TestContext } from 'node:test';
 
 import { Account } from '@chasqui/client';
@@ -58,6 +62,19 @@ export async function newUser(server: Server, prefix?: string): Promise<User> {
   });
   const [handle = '', ...token] = line.split(' ');
   return new User(server, token.join('.'), handle);
+}
+
+// Creates many users at once, for requests that only name them.
+export async function newUserIds(server: Server, count: number): Promise<string[]> {
+  const socket = createConnection(join(server.data, 'admin.sock'));
+  socket.write(`provision ${count} ${newHandle('m')}_\n`);
+  const ids: string[] = [];
+  for await (const line of createInterface(socket)) {
+    assert(!line.startsWith('error'), line);
+    if (ids.push(line.split(' ')[1] ?? '') === count) break;
+  }
+  socket.destroy();
+  return ids;
 }
 
 export function newUsers(server: Server): Promise<[User, User, User]> {
