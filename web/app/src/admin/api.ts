@@ -9,11 +9,11 @@ import { Servers } from '../../../sdk/src/servers.js';
 import { authorization } from '../../../sdk/src/uploads.js';
 import { errorText } from './format.js';
 import { goToLogin } from './route.js';
-import type { Account, Settings, User } from './types.js';
+import type { Account, ServerSettings, User } from './types.js';
 
 export interface Session {
   me: Account;
-  settings: Settings;
+  settings: ServerSettings;
 }
 type Access =
   { kind: 'checking' | 'logged out' } | { kind: 'failed'; error: string } | ({ kind: 'logged in' } & Session);
@@ -45,7 +45,7 @@ export async function checkAccess(): Promise<void> {
     if (!login) return goToLogin();
     const [me, settings] = await Promise.all([
       sendRequest<Account>(servers, { method: 'GET', path: '/v1/me' }, authorization(login)),
-      sendRequest<Settings>(servers, { method: 'GET', path: '/v1/settings' }),
+      sendRequest<ServerSettings>(servers, { method: 'GET', path: '/v1/settings' }),
     ]);
     access.value = { kind: 'logged in', me, settings };
   } catch (error) {

@@ -29,6 +29,7 @@ export function ReportedFile({ reportId, file }: { reportId: string; file: Attac
     setState({ isBusy: true });
     try {
       await send('POST', `/v1/admin/reports/${reportId}/file-access`);
+      if (!file.url) throw new Error('the server has sent no address for this file: reload the page');
       const content = await (await fetchOnce(file.url, download.signal)).blob();
       const blob = new Blob([content], { type: kind === 'file' ? 'application/octet-stream' : type });
       setState({ url: URL.createObjectURL(blob) });

@@ -5,7 +5,7 @@ import { useRef } from 'preact/hooks';
 import { get, send, type Session } from '../api.js';
 import { actorName, dateTime } from '../format.js';
 import { route } from '../route.js';
-import type { Message, Page, Report } from '../types.js';
+import type { Event, Page, Report } from '../types.js';
 import { ActionButton, type Action } from '../ui/dialogs.js';
 import { Badge, Checkbox, Filter, Heading, UserLink, userName } from '../ui/elements.js';
 import { Paged, refresh, useResource } from '../ui/resource.js';
@@ -54,7 +54,7 @@ function Decisions({ report, canSuspend }: { report: Report; canSuspend: boolean
   );
 }
 
-function ReportedMessage({ report, message }: { report: Report; message: Message }): JSX.Element {
+function ReportedMessage({ report, message }: { report: Report; message: Event }): JSX.Element {
   return (
     <blockquote class="reported">
       <small>Sent on {dateTime(message.time_ms)}</small>
