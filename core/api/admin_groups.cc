@@ -57,7 +57,6 @@ Task<> refuse_non_member(Call& call, const std::string& name, const char* fix) {
 // There is no index of groups. The scan reads one row of each group's conversation and skips the rest, so it also finds
 // the groups of earlier versions. The cursor is the key at which it continues.
 Task<> list_managed_groups(Call& call, const ListGroupsRequest& request, ManagedGroupPage& response) {
-  co_await check_limit(call, request.limit());
   const std::string position = co_await decode_cursor(call, request.cursor());
   UserId member;
   if (request.has_user()) {

@@ -70,7 +70,6 @@ void describe_backlog(UserId bot, const ConversationId& conversation, const reco
 }  // namespace
 
 Task<> list_backlog(Call& call, const BacklogRequest& request, BacklogPage& response) {
-  co_await check_limit(call, request.limit());
   const StoredAccount bot = co_await resolve_backlog_owner(call, request.user());
   const std::string start = co_await decode_cursor(call, request.cursor());
   const std::string prefix = shard::pending_key(shard_of(bot.id, call.shards()), bot.id, "");

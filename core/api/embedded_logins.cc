@@ -21,8 +21,6 @@
 namespace chasqui::api {
 namespace {
 
-constexpr std::size_t external_id_bytes_max = 256;
-
 // A random handle reveals nothing about the application's user, and nobody can register it in advance.
 std::string new_embedded_handle(Call& call, ShardId home) {
   for (;;) {
@@ -63,20 +61,10 @@ Task<StoredAccount> find_or_create_embedded(Call& call, const std::string& exter
   }
 }
 
-Task<> check_embedded_login(Call& call, const EmbeddedLoginRequest& request) {
-  if (request.external_id().empty()) co_await call.invalid("external_id is empty: pass your own ID of the user");
-  co_await check_size(call, "external_id", request.external_id(), external_id_bytes_max);
-  if (request.expires_in_s() == 0 || request.expires_in_s() > shard::embedded_login_s_max) {
-    co_await call.invalid(absl::StrCat("expires_in_s is ", request.expires_in_s(), ", but it must be from 1 to ",
-                                       shard::embedded_login_s_max));
-  }
-}
-
 }  // namespace
 
 Task<> log_in_embedded(Call& call, const EmbeddedLoginRequest& request, EmbeddedLogin& response) {
   CHASQUI_ASSERT(call.is_bot() && shard::has_scope(call.token, shard::embed_scope), "an application is a bot");
-  co_await check_embedded_login(call, request);
   client::SetProfile profile;
   profile.set_name(request.name());
   const absl::Status name_status = gateway::tidy_profile(profile);

@@ -129,10 +129,6 @@ PollCursor add_poll_items(UserId bot, const std::vector<EventBatch>& batches, st
 Task<> check_poll(Call& call, const PollEventsRequest& request) {
   if (!call.is_bot())
     co_await call.fail(client::PERMISSION_DENIED, "only a bot has an event queue: use a bot's token, or the SDK");
-  co_await check_limit(call, request.limit());
-  if (request.wait_s() > bounds::poll_wait_s_max)
-    co_await call.invalid(
-        absl::StrCat("wait_s is ", request.wait_s(), ", but it must be from 0 to ", bounds::poll_wait_s_max));
   if (call.context.level < levels::organizations) co_await call.fail(client::UNAVAILABLE, shard::no_administration_yet);
   if (request.wait_s() > 0 && !call.context.admit_poll(call)) {
     co_await call.fail_at_limit(

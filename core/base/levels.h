@@ -27,7 +27,7 @@
 //  12  an account can belong to an application or to a SCIM client; a message from someone who is not a stranger opens
 //      its recipient's gate; a message can mention everyone; the server changes groups, and only active people inherit
 //      them; a direct conversation flags a member who is suspended or deleted; a bot without a webhook has an event
-//      queue; nodes relay the partial text of bots
+//      queue; nodes relay the partial text of bots; a poll cannot be edited
 #pragma once
 
 #include <cstdint>
