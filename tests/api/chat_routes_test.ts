@@ -4,7 +4,7 @@ import { test } from 'node:test';
 
 import { until } from '../harness/node/until.mjs';
 import { assertHas, pluck } from './harness/assertions.ts';
-import { fails, Operator, type Schemas } from './harness/client.ts';
+import { fails, type Schemas } from './harness/client.ts';
 import { sendFile } from './harness/files.ts';
 import { Audience } from './harness/frames.ts';
 import { frame, sendFrame } from './harness/routes.ts';

@@ -8,14 +8,15 @@ import { Client, fails, Operator } from './harness/client.ts';
 import { Audience } from './harness/frames.ts';
 import { createGroupFrame, directId, frame, outcomeOf, sendFrame, textOf } from './harness/limits.ts';
 import { Server } from './harness/server.ts';
-import { newAdmin, newBot, newUser, newUsers, type User } from './harness/users.ts';
+import { newAdmin, newBot, newUser, newUserIds, newUsers, type User } from './harness/users.ts';
 
 const server = await Server.start({ 'limits.profile': 'default' });
 const operator = new Operator(server);
 const admin = await newAdmin(server);
 const bot = await newBot(operator, ['messages:read', 'messages:write', 'groups', 'profiles']);
 
-const ids = (count: number) => Array.from({ length: count }, (_, i) => String(i + 1));
+const everyone = await newUserIds(server, 1023);
+const ids = (count: number) => everyone.slice(0, count);
 const createGroup = (by: User, count: number) =>
   by.call('create_group', { title: 'All', members: ids(count).map((id) => `id:${id}`) });
 const sendOnSocket = (from: User, to: User) => sendFrame(from, directId(from, to), textOf('hi'));

@@ -1,15 +1,15 @@
 // The changes that an administrator can make to a group.
 import { send, type Session } from '../api.js';
-import type { Group, User } from '../types.js';
+import type { ManagedGroup, User } from '../types.js';
 import type { Action } from '../ui/dialogs.js';
 import { Input, userName } from '../ui/elements.js';
 
 export const groupsPath = '/v1/admin/groups';
 
-const pathOf = ({ id }: Group): string => `${groupsPath}/${id}`;
-const readable = ({ shows_history }: Group): string => (shows_history ? 'earlier and future' : 'future');
+const pathOf = ({ id }: ManagedGroup): string => `${groupsPath}/${id}`;
+const readable = ({ shows_history }: ManagedGroup): string => (shows_history ? 'earlier and future' : 'future');
 
-export const addMembers = (group: Group): Action => ({
+export const addMembers = (group: ManagedGroup): Action => ({
   title: 'Add members',
   text: `They can read the group’s ${readable(group)} messages. The members see that the server has added them.`,
   fields: <Input name="users" label="Usernames" hint="Separate them with spaces or commas." required />,
@@ -19,7 +19,7 @@ export const addMembers = (group: Group): Action => ({
   },
 });
 
-export const removeMember = (group: Group, user: User): Action => ({
+export const removeMember = (group: ManagedGroup, user: User): Action => ({
   title: 'Remove member',
   text: `${userName(user)} will receive no further messages, and their links and invitations to the group will end.`,
   isDestructive: true,
@@ -29,7 +29,7 @@ export const removeMember = (group: Group, user: User): Action => ({
   },
 });
 
-export const makeOwner = (group: Group, user: User): Action => ({
+export const makeOwner = (group: ManagedGroup, user: User): Action => ({
   title: 'Make owner',
   text: `${userName(user)} will own the group, and ${userName(group.owner)} will be one of its admins.`,
   async run() {
@@ -38,7 +38,7 @@ export const makeOwner = (group: Group, user: User): Action => ({
   },
 });
 
-const setDefault = (group: Group): Action => ({
+const setDefault = (group: ManagedGroup): Action => ({
   title: 'Make default',
   text: `Everyone who gets an account from now on will join the group, and can read its ${readable(group)} messages.`,
   async run() {
@@ -47,7 +47,7 @@ const setDefault = (group: Group): Action => ({
   },
 });
 
-const unsetDefault = (group: Group): Action => ({
+const unsetDefault = (group: ManagedGroup): Action => ({
   title: 'Stop adding new accounts',
   text: 'The present members stay.',
   async run() {
@@ -56,7 +56,7 @@ const unsetDefault = (group: Group): Action => ({
   },
 });
 
-const setClaim = (group: Group): Action => ({
+const setClaim = (group: ManagedGroup): Action => ({
   title: 'Follow a claim',
   text: 'At each single sign-on, a person who has gained this value joins the group, and one who has lost it leaves.',
   fields: <Input name="value" label="Value" hint="A value of the claim that oidc.groups_claim names." required />,
@@ -66,7 +66,7 @@ const setClaim = (group: Group): Action => ({
   },
 });
 
-const unsetClaim = (group: Group): Action => ({
+const unsetClaim = (group: ManagedGroup): Action => ({
   title: 'Stop following the claim',
   text: 'The present members stay.',
   async run() {
@@ -76,7 +76,7 @@ const unsetClaim = (group: Group): Action => ({
 });
 
 // Returns the actions that change who joins the group automatically.
-export function ruleActions(group: Group, { settings }: Session): Action[] {
+export function ruleActions(group: ManagedGroup, { settings }: Session): Action[] {
   const actions = [group.is_default ? unsetDefault(group) : setDefault(group)];
   if (group.claim_value) actions.push(unsetClaim(group));
   else if (settings.sso_name) actions.push(setClaim(group));

@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import type { Session } from '../api.js';
 import { dateTime, number } from '../format.js';
 import { hrefOf, route } from '../route.js';
-import type { Group } from '../types.js';
+import type { ManagedGroup } from '../types.js';
 import { ActionButton } from '../ui/dialogs.js';
 import { Badge, Facts, Filter, Heading, Panel, Table, UserLink, userName } from '../ui/elements.js';
 import { Paged, Placeholder, useResource } from '../ui/resource.js';
@@ -13,7 +13,7 @@ import { addMembers, groupsPath, makeOwner, removeMember, ruleActions } from './
 
 const roleNames = { owner: 'Owner', admin: 'Admin', member: 'Member' };
 
-function GroupBadges({ group }: { group: Group }): JSX.Element {
+function GroupBadges({ group }: { group: ManagedGroup }): JSX.Element {
   return (
     <span class="pills">
       {group.needs_owner ? <Badge tone="bad">Needs an owner</Badge> : <Badge tone="good">Active</Badge>}
@@ -24,7 +24,7 @@ function GroupBadges({ group }: { group: Group }): JSX.Element {
   );
 }
 
-function Members({ group }: { group: Group }): JSX.Element {
+function Members({ group }: { group: ManagedGroup }): JSX.Element {
   const rows = group.members
     .map(({ user, role }) => ({ ...user, role }))
     .sort((a, b) => userName(a).localeCompare(userName(b)));
@@ -50,7 +50,7 @@ function Members({ group }: { group: Group }): JSX.Element {
 }
 
 function GroupPage({ id, ...session }: Session & { id: string }): JSX.Element {
-  const { value: group, error } = useResource<Group>(`${groupsPath}/${encodeURIComponent(id)}`);
+  const { value: group, error } = useResource<ManagedGroup>(`${groupsPath}/${encodeURIComponent(id)}`);
   if (!group)
     return (
       <>
@@ -95,7 +95,7 @@ export function Groups(session: Session): JSX.Element {
         <Search label="Search groups" />
         <Filter options={{ '': 'All', automatic: 'Joined automatically' }} />
       </div>
-      <Paged<Group>
+      <Paged<ManagedGroup>
         path={groupsPath}
         query={{ q, user: member, automatic: filter === 'automatic' ? 'true' : undefined }}
         empty="No groups found."
