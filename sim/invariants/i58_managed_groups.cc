@@ -40,7 +40,7 @@ void ManagedGroups::committed(const LoggedCommand& command, const EntryCommitted
 }
 
 void ManagedGroups::note_account(UserId user) {
-  if (accounts_.find(user) == nullptr || !known_.insert(user).second || is_bot(user)) return;
+  if (accounts_.find(user) == nullptr || !known_.insert(user).second || is_bot_or_embedded(user)) return;
   for (const ConversationId& group : defaults_) joins_.emplace(group, user);
 }
 
@@ -61,25 +61,25 @@ void ManagedGroups::check_change(const LoggedSend& send) {
   records::Record record;
   if (send.key && record.ParseFromString(send.key->audit_entry()) && record.audit().actor() == server_handle) {
     for (const std::uint64_t user : send.change->add().users())
-      require(!is_bot(UserId(user)), send.conversation.hex(), "has a bot that joined automatically");
+      require(!is_bot_or_embedded(UserId(user)), send.conversation.hex(), "has a bot that joined automatically");
   }
   const GroupModel::Succession& last = group->last_succession();
   if (!send.change->has_leave() || last.leaver != send.sender) return;
-  require(!is_bot(last.heir) || !active_person(*group, last.seq, last.leaver), event_name(send.conversation, last.seq),
-          "passes the group to a bot although a person remains");
+  require(!is_bot_or_embedded(last.heir) || !active_person(*group, last.seq, last.leaver),
+          event_name(send.conversation, last.seq), "passes the group to a bot although a person remains");
 }
 
 UserId ManagedGroups::active_person(const GroupModel& group, Seq seq, UserId owner) const {
   for (const UserId user : group.who_is_told(seq)) {
-    const bool is_person = accounts_.find(user) != nullptr && !is_bot(user);
+    const bool is_person = accounts_.find(user) != nullptr && !is_bot_or_embedded(user);
     if (user != owner && is_person && !ever_suspended_.contains(user)) return user;
   }
   return {};
 }
 
-bool ManagedGroups::is_bot(UserId user) const {
+bool ManagedGroups::is_bot_or_embedded(UserId user) const {
   const AccountsModel::Account* account = accounts_.find(user);
-  return account != nullptr && account->security.is_bot();
+  return account != nullptr && (account->security.is_bot() || account->security.application() != 0);
 }
 
 bool ManagedGroups::is_due(const ConversationId& id, const Handover& handover) const {

@@ -1,6 +1,6 @@
 // I58. A bot does not inherit a group while a person remains who was never suspended. A group whose owner is suspended
 // eventually passes on if it has an active person. A person whose account is created while a group is a default group
-// eventually joins that group, and a bot is never added to it by a job.
+// eventually joins that group, and no job adds a bot. Embedded accounts count as bots here.
 #pragma once
 
 #include <map>
@@ -31,7 +31,7 @@ class ManagedGroups : public ApiInvariant {
   void check_change(const LoggedSend& send);
   // Returns a person other than `owner` who was a member at `seq` and has never been suspended, or 0.
   [[nodiscard]] UserId active_person(const GroupModel& group, Seq seq, UserId owner) const;
-  [[nodiscard]] bool is_bot(UserId user) const;
+  [[nodiscard]] bool is_bot_or_embedded(UserId user) const;
   [[nodiscard]] bool is_due(const ConversationId& id, const Handover& handover) const;
 
   std::set<UserId> known_;
