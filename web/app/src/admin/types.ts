@@ -11,10 +11,12 @@ export interface components {
       conversation: string;
       invited?: components['schemas']['User'][];
       is_replay: boolean;
+      recipient_is_suspended?: boolean;
       seq: number;
       time_ms: number;
     };
     Account: {
+      application?: components['schemas']['User'];
       created_ms: number;
       devices: components['schemas']['Device'][];
       handle: string;
@@ -32,6 +34,7 @@ export interface components {
       password_reset_by?: string;
       password_reset_ms?: number;
       recovery_codes_left?: number;
+      scim?: components['schemas']['ScimAssignment'];
       sso_linked_by?: components['schemas']['Issuer'];
       webhook?: components['schemas']['Webhook'];
     };
@@ -62,6 +65,19 @@ export interface components {
     };
     AuditPage: {
       items: components['schemas']['AuditEntry'][];
+      next_cursor?: string;
+    };
+    Backlog: {
+      conversation: string;
+      failures: number;
+      last_error?: string;
+      last_error_ms?: number;
+      last_seq: number;
+      next_seq: number;
+      peer?: components['schemas']['User'];
+    };
+    BacklogPage: {
+      items: components['schemas']['Backlog'][];
       next_cursor?: string;
     };
     BlockState: {
@@ -186,6 +202,12 @@ export interface components {
       network?: string;
       scopes: string[];
     };
+    EmbeddedLogin: {
+      expires_in_s: number;
+      handle: string;
+      token: string;
+      user: string;
+    };
     Event: {
       attachments: components['schemas']['Attachment'][];
       by_moderator?: boolean;
@@ -307,6 +329,7 @@ export interface components {
       created_by?: string;
       created_ms: number;
       expires_ms: number;
+      groups: string[];
       has_ended?: boolean;
       id: string;
       issuer?: components['schemas']['Issuer'];
@@ -348,6 +371,24 @@ export interface components {
       device: number;
       handle: string;
       user: string;
+    };
+    ManagedGroup: {
+      claim_value?: string;
+      created_ms: number;
+      description: string;
+      id: string;
+      is_default: boolean;
+      is_full: boolean;
+      member_count: number;
+      members: components['schemas']['Member'][];
+      needs_owner: boolean;
+      owner: components['schemas']['User'];
+      shows_history: boolean;
+      title: string;
+    };
+    ManagedGroupPage: {
+      items: components['schemas']['ManagedGroup'][];
+      next_cursor?: string;
     };
     MapRescue: {
       done: boolean;
@@ -399,6 +440,10 @@ export interface components {
       replaced?: boolean;
       would_replace?: number;
     };
+    PolledEvents: {
+      items: components['schemas']['WebhookEvent'][];
+      next_cursor: string;
+    };
     Problem: {
       code: string;
       crowded?: boolean;
@@ -420,6 +465,7 @@ export interface components {
       handle: string;
       id: string;
       is_bot: boolean;
+      is_suspended?: boolean;
       name?: string;
       picture?: string;
     };
@@ -490,7 +536,8 @@ export interface components {
       next_cursor?: string;
     };
     Retention: {
-      confirm_short_period?: boolean;
+      confirm_erase_on_clients?: boolean;
+      erase_on_clients?: boolean;
       period_s: number;
     };
     RetentionPreview: {
@@ -498,6 +545,62 @@ export interface components {
       files: number;
       messages: number;
       next_cursor?: string;
+    };
+    ScimAssignment: {
+      bot: components['schemas']['User'];
+      external_id?: string;
+      is_active: boolean;
+      user_name?: string;
+    };
+    ScimDocument: {
+      [key: string]: unknown;
+    };
+    ScimError: {
+      detail: string;
+      reason?: string;
+      schemas: string[];
+      scimType?: string;
+      status: string;
+    };
+    ScimPatch: {
+      Operations: {
+        op: string;
+        path?: string;
+        value?: unknown;
+      }[];
+      schemas?: string[];
+    };
+    ScimUser: {
+      active?: boolean;
+      displayName?: string;
+      emails?: {
+        primary?: boolean;
+        type?: string;
+        value?: string;
+      }[];
+      externalId?: string;
+      readonly id?: string;
+      readonly meta?: {
+        [key: string]: string;
+      };
+      name?: {
+        familyName?: string;
+        formatted?: string;
+        givenName?: string;
+      };
+      schemas?: string[];
+      readonly 'urn:chasqui:scim:2.0:User'?: {
+        handle?: string;
+        suspended?: boolean;
+      };
+      userName: string;
+    };
+    ScimUserPage: {
+      itemsPerPage: number;
+      Resources: components['schemas']['ScimUser'][];
+      schemas: string[];
+      startIndex: number;
+      totalResults: number;
     };
     ServerSettings: {
       directory: boolean;
@@ -508,6 +611,7 @@ export interface components {
       registration: 'open' | 'invite' | 'closed';
       require_totp?: string;
       sso_name?: string;
+      trust?: string;
     };
     Tally: {
       next_cursor?: string;
@@ -532,6 +636,8 @@ export interface components {
       handle?: string;
       id: string;
       is_bot?: boolean;
+      is_deleted?: boolean;
+      is_suspended?: boolean;
     };
     VerificationProblem: {
       count?: number;
@@ -549,6 +655,7 @@ export interface components {
       store?: number;
     };
     Webhook: {
+      is_disabled?: boolean;
       issuer?: components['schemas']['Issuer'];
       last_error?: string;
       last_error_ms?: number;
@@ -558,6 +665,7 @@ export interface components {
     };
     WebhookEvent: {
       data: components['schemas']['Event'];
+      id?: string;
       timestamp: string;
       type: string;
     };
@@ -574,6 +682,8 @@ export type AccountPage = components['schemas']['AccountPage'];
 export type Attachment = components['schemas']['Attachment'];
 export type AuditEntry = components['schemas']['AuditEntry'];
 export type AuditPage = components['schemas']['AuditPage'];
+export type Backlog = components['schemas']['Backlog'];
+export type BacklogPage = components['schemas']['BacklogPage'];
 export type BlockState = components['schemas']['BlockState'];
 export type Chat = components['schemas']['Chat'];
 export type ChatSettings = components['schemas']['ChatSettings'];
@@ -588,6 +698,7 @@ export type ConversationPage = components['schemas']['ConversationPage'];
 export type ConversationState = components['schemas']['ConversationState'];
 export type CreatedUser = components['schemas']['CreatedUser'];
 export type Device = components['schemas']['Device'];
+export type EmbeddedLogin = components['schemas']['EmbeddedLogin'];
 export type Event = components['schemas']['Event'];
 export type EventPage = components['schemas']['EventPage'];
 export type Grant = components['schemas']['Grant'];
@@ -605,12 +716,15 @@ export type Keys = components['schemas']['Keys'];
 export type Link = components['schemas']['Link'];
 export type LinkPreview = components['schemas']['LinkPreview'];
 export type Login = components['schemas']['Login'];
+export type ManagedGroup = components['schemas']['ManagedGroup'];
+export type ManagedGroupPage = components['schemas']['ManagedGroupPage'];
 export type MapRescue = components['schemas']['MapRescue'];
 export type Member = components['schemas']['Member'];
 export type NodeBackup = components['schemas']['NodeBackup'];
 export type NodeChange = components['schemas']['NodeChange'];
 export type NodeInvitation = components['schemas']['NodeInvitation'];
 export type NodeReplacement = components['schemas']['NodeReplacement'];
+export type PolledEvents = components['schemas']['PolledEvents'];
 export type Problem = components['schemas']['Problem'];
 export type Profile = components['schemas']['Profile'];
 export type ProfilePage = components['schemas']['ProfilePage'];
@@ -627,6 +741,12 @@ export type Report = components['schemas']['Report'];
 export type ReportPage = components['schemas']['ReportPage'];
 export type Retention = components['schemas']['Retention'];
 export type RetentionPreview = components['schemas']['RetentionPreview'];
+export type ScimAssignment = components['schemas']['ScimAssignment'];
+export type ScimDocument = components['schemas']['ScimDocument'];
+export type ScimError = components['schemas']['ScimError'];
+export type ScimPatch = components['schemas']['ScimPatch'];
+export type ScimUser = components['schemas']['ScimUser'];
+export type ScimUserPage = components['schemas']['ScimUserPage'];
 export type ServerSettings = components['schemas']['ServerSettings'];
 export type Tally = components['schemas']['Tally'];
 export type Token = components['schemas']['Token'];
