@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/gateway/link_preview.h"
@@ -10,6 +11,7 @@
 #include "core/shard/embedded.h"
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/message.h"
+#include "google/protobuf/text_format.h"
 
 namespace chasqui::api {
 namespace fields {
@@ -108,8 +110,14 @@ std::uint64_t measured(const google::protobuf::Message& message, const FieldDesc
   const auto& reflection = *message.GetReflection();
   if (by == Items) return static_cast<std::uint64_t>(reflection.FieldSize(message, &field));
   if (by == Value) {
-    const bool is_narrow = field.type() == FieldDescriptor::TYPE_UINT32;
-    return is_narrow ? reflection.GetUInt32(message, &field) : reflection.GetUInt64(message, &field);
+    // The text form covers 32-bit and 64-bit fields. FieldDescriptor::type() would tell them apart, but it inlines
+    // pthread_once, which the core must not call (ci/checks/symbols).
+    std::string digits;
+    google::protobuf::TextFormat::PrintFieldValueToString(message, &field, -1, &digits);
+    std::uint64_t number = 0;
+    const bool is_unsigned = absl::SimpleAtoi(digits, &number);
+    CHASQUI_ASSERT(is_unsigned, "value limits apply only to unsigned integer fields");
+    return number;
   }
   const std::string value = reflection.GetString(message, &field);
   return by == Bytes ? value.size() : gateway::points_in(value);

@@ -6,10 +6,10 @@ import { test } from 'node:test';
 import { createConfig, lintFromString } from '@redocly/openapi-core';
 
 import { assertHas } from './harness/assertions.ts';
-import { bodyOf, Client, fails } from './harness/client.ts';
+import { bodyOf, Client, fails, Operator } from './harness/client.ts';
 import { documentText, routes, assertDocumented } from './harness/openapi.ts';
 import { Server } from './harness/server.ts';
-import { newAdmin, newUsers } from './harness/users.ts';
+import { newAdmin, newBot, newUsers } from './harness/users.ts';
 
 const origin = 'https://app.example.org';
 const server = await Server.start({ 'http.origins': [origin] });
@@ -136,9 +136,11 @@ test('every_list_rejects_bad_paging_parameters', async () => {
   const lists = routes.filter(({ parameters }) => parameters?.some(({ name }) => name === 'limit'));
   assert(lists.length > 0);
   const accepted = [];
+  const bot = await newBot(new Operator(server), ['messages:read']);
   for (const { path } of lists) {
+    const caller = path === '/v1/events' ? bot : admin;
     for (const query of ['limit=0', 'limit=201', 'limit=-1', 'limit=ten', 'cursor=!', 'cursor=%ff', 'page=2']) {
-      const { status } = await admin.raw('GET', `${path.replace('{conversation}', conversation)}?${query}`);
+      const { status } = await caller.raw('GET', `${path.replace('{conversation}', conversation)}?${query}`);
       if (status !== 400) accepted.push(`${path}?${query}: ${status}`);
     }
   }

@@ -10,7 +10,8 @@ import { createGroupFrame, directId, frame, outcomeOf, sendFrame, textOf } from 
 import { Server } from './harness/server.ts';
 import { newAdmin, newBot, newUser, newUserIds, newUsers, type User } from './harness/users.ts';
 
-const server = await Server.start({ 'limits.profile': 'default' });
+// Each thread has its own WebSocket buckets, so exact counts need a single thread.
+const server = await Server.start({ 'limits.profile': 'default', 'cluster.nodes_per_process': 1 });
 const operator = new Operator(server);
 const admin = await newAdmin(server);
 const bot = await newBot(operator, ['messages:read', 'messages:write', 'groups', 'profiles']);
