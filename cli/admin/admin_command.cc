@@ -115,8 +115,9 @@ absl::StatusOr<ApiClient> open_admin_api(const Options& options) {
 }
 
 // The server counts one page at a time.
-absl::StatusOr<json::object> sum_retention_preview(const ApiClient& api, json::object query) {
-  const std::uint64_t period_s = number_at(query, "period_s");
+absl::StatusOr<json::object> sum_retention_preview(const ApiClient& api, const json::object& arguments) {
+  const std::uint64_t period_s = number_at(arguments, "period_s");
+  json::object query{{"period_s", period_s}};
   json::object totals{{"period_s", period_s}, {"messages", 0}, {"files", 0}, {"file_bytes", 0}};
   for (bool has_more = period_s != 0; has_more;) {
     const absl::StatusOr<json::object> page = api.call("GET", "/v1/admin/retention/preview", query);

@@ -257,7 +257,7 @@ def help_and_completion(site: Organization) -> None:
     assert complete("--home admin --json admin --data-dir bot user res") == ["restore", "reset-password"]
     assert complete("admin bot token alerts --sc") == ["--scope"]
     assert complete("pin") == ["pin", "pin-chat"] and complete("mute beto --ex") == ["--except-mentions"]
-    assert subcommands("admin") == ["user", "invitation", "bot", "grant", "report", "retention", "audit", "health"]
+    assert subcommands("admin") == ["user", "group", "invitation", "bot", "grant", "report", "retention", "audit", "health"]
     for topic in subcommands("admin"):
         for action in subcommands(f"admin {topic}") or [""]:
             example = site.run("chasqui", "help", "admin", topic, action).stdout.split("Example:")[1].split("--data-dir")[0]
