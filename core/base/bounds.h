@@ -1,6 +1,6 @@
-// Every limit of the server: default, value in the profile `bench`, unit, and what happens at it.
-// docs/reference/limits.md is printed from these rows (chasquid --print-limits). A limit is a value at run time, since
-// tests, benches and the simulator set their own; what cannot change without a new format is a constant at the end.
+// Every limit of the server: default, value in the profile `bench`, unit, and effect. Over 400 lines because it is one
+// table, from which `chasquid --print-limits` prints docs/reference/limits.md. Limits are run-time values, since tests,
+// benchmarks and the simulator set their own. Those that cannot change without a new format are constants at the end.
 #pragma once
 
 #include <cstdint>

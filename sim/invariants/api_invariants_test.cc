@@ -1,4 +1,5 @@
-// I44 to I52 accept a correct history, and reject one with a single mistake.
+// The API checkers accept a correct history, and reject one with a single mistake.
+// Over 400 lines because all cases share one fixture that builds the history.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

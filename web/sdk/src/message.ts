@@ -1,4 +1,5 @@
 // A message, and what becomes of it: ticks, edits, reactions, votes.
+// Over 400 lines because it is one public class, whose methods share private state.
 import { create, fromBinary } from '@bufbuild/protobuf';
 
 import type { FileToSend } from './attach.js';

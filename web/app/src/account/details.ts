@@ -23,8 +23,8 @@ export async function refreshAccess(): Promise<void> {
   const loaded = await api.me().catch(() => undefined); // The chat works without them.
   if (!loaded || request !== requests) return;
   details.value = loaded;
-  // During a rolling restart, a node that does not require TOTP yet may have accepted the connection. If the rule covers
-  // chatting, the server refuses this request, and the SDK then ends the account with the cause "totp-setup".
+  // During a rolling restart, a node that does not require TOTP yet may have accepted the connection. If the rule
+  // covers chatting, the server refuses this request, and the SDK then ends the account with the cause "totp-setup".
   if (loaded.mustSetUpTotp) await api.grants().catch(() => undefined);
 }
 
