@@ -86,6 +86,7 @@ class Device {
   void profile_of(UserId user, bool with_picture, WithProfile done);
   // What they call themselves, beside the handle, as it was a minute ago at most; "": nothing, or it is not known.
   void shown_name_of(UserId user, std::function<void(const std::string&)> done);
+  [[nodiscard]] bool may_be_bot(UserId user) const { return names_.may_be_bot(user); }
 
  private:
   static constexpr std::size_t titles_asked_max = 40;    // at once

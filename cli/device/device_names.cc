@@ -106,6 +106,7 @@ void Device::profile_of(UserId user, bool with_picture, WithProfile done) {
 void Device::note_shown_name(const client::Profile& profile) {
   if (shown_names_.size() >= shown_names_max) shown_names_.clear();
   shown_names_[UserId(profile.user())] = {profile.name(), net::now().mono + shown_name_stands};
+  if (!profile.is_bot()) names_.remember_person(UserId(profile.user()), profile.handle());
 }
 
 void Device::shown_name_of(UserId user, std::function<void(const std::string&)> done) {

@@ -8,7 +8,7 @@
 // A message has "edited_by" if there is an edit, with the last one's seq, and its text, but for `log`; "expires_ms" if
 // it is to disappear, and in a history "pinned" if it is. A change of a group has kind "group" and "change"
 // (group_text.h). In a history and in the inbox there is also where it was said: "with", a handle, or "title", of a
-// group; and of who has written and was not answered yet "from_name", what they call themselves.
+// group; and "from_name", the display name of a bot or of the sender of a message request.
 // A deletion by a server administrator has "by_moderator", and its "from" is the author of the deleted message.
 #pragma once
 

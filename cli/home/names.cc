@@ -14,7 +14,9 @@ namespace json = boost::json;
 
 // names.json: {"ana": "USER", "eva": "-SECONDS": nobody was called so then, "#GROUP": "#SEQ TITLE", or "#SEQ- TITLE" if
 // the group was left}. What has no number alone behind it is passed over by a program that does not know it.
+// "@ana": "person" records that ana is not a bot.
 constexpr char group_mark = '#';
+constexpr char person_mark = '@';
 
 std::string fold_handle(std::string_view who) {
   return client::fold_handle(who);
@@ -43,6 +45,8 @@ void Names::read(std::string_view key, std::string_view value) {
     if (absl::SimpleAtoi(text(seq), &number)) {
       titles_[*group] = {Seq(number), std::string(value.substr(space + 1)), is_left};
     }
+  } else if (key.starts_with(person_mark)) {
+    people_.emplace(key.substr(1));
   } else if (value.starts_with('-')) {
     std::int64_t since_s = 0;
     if (absl::SimpleAtoi(text(value.substr(1)), &since_s)) nobodies_[std::string(key)] = since_s;
@@ -67,11 +71,23 @@ void Names::remember(UserId user, std::string_view handle) {
   if (handles_.size() >= names_max) {
     handles_.clear();
     users_.clear();
+    people_.clear();
   }
   handles_[user] = std::string(handle);
   users_[std::string(handle)] = user;
   nobodies_.erase(std::string(handle));
   save();
+}
+
+void Names::remember_person(UserId user, std::string_view handle) {
+  const bool is_new = people_.emplace(handle).second;
+  if (this->handle(user) != std::string(handle)) return remember(user, handle);
+  if (is_new) save();
+}
+
+bool Names::may_be_bot(UserId user) const {
+  const auto known = handles_.find(user);
+  return known == handles_.end() || !people_.contains(known->second);
 }
 
 void Names::remember_nobody(std::string_view folded_handle, std::int64_t now_s) {
@@ -118,6 +134,7 @@ void Names::save() const {
   json::object object;
   for (const auto& [handle, user] : users_) object[handle] = absl::StrCat(user.value());
   for (const auto& [handle, since_s] : nobodies_) object[handle] = absl::StrCat("-", since_s);
+  for (const std::string& handle : people_) object[person_mark + handle] = "person";
   for (const auto& [group, title] : titles_) {
     object[group_mark + group.hex()] = absl::StrCat("#", title.as_of.value(), title.is_left ? "- " : " ", title.title);
   }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -29,6 +30,9 @@ class Names {
   [[nodiscard]] std::optional<std::string> handle(UserId user) const;
   // Remembers it for this run, and for later ones as well as may be.
   void remember(UserId user, std::string_view handle);
+  // Like remember(), for a user whose profile has shown that it is not a bot.
+  void remember_person(UserId user, std::string_view handle);
+  [[nodiscard]] bool may_be_bot(UserId user) const;
 
   // Nobody had that handle when it was asked; whether that was less than `age_s` ago.
   void remember_nobody(std::string_view folded_handle, std::int64_t now_s);
@@ -54,6 +58,7 @@ class Names {
   std::map<UserId, std::string> handles_;
   std::map<std::string, UserId, std::less<>> users_;
   std::map<std::string, std::int64_t, std::less<>> nobodies_;  // since when, in seconds
+  std::set<std::string, std::less<>> people_;                  // handles
   std::map<ConversationId, Title> titles_;
 };
 

@@ -46,6 +46,19 @@ TEST_F(NamesTest, what_was_heard_is_known_in_the_next_run) {
   EXPECT_FALSE(again.user("eva").has_value());
 }
 
+TEST_F(NamesTest, only_a_profile_shows_that_a_user_is_not_a_bot) {
+  Names names(*home);
+  names.remember(UserId(7), "ana");
+  EXPECT_TRUE(names.may_be_bot(UserId(7)));
+  names.remember_person(UserId(7), "ana");
+  names.remember_person(UserId(8), "beto");
+  const Names again(*home);
+  EXPECT_FALSE(again.may_be_bot(UserId(7)));
+  EXPECT_FALSE(again.may_be_bot(UserId(8)));
+  EXPECT_TRUE(again.may_be_bot(UserId(9)));
+  EXPECT_EQ(again.user("beto"), UserId(8));
+}
+
 TEST_F(NamesTest, an_old_title_does_not_come_back) {
   Names names(*home);
   names.remember_title(group, "New", Seq(9));

@@ -225,25 +225,26 @@ void Requests::describe_event(std::uint64_t id, const ConversationId& conversati
   Users users = users_in(event.change());
   users.emplace_back(event.sender());
   if (!conversation.is_group()) users.push_back(other);
-  // Who has written and is not known yet is introduced.
-  const bool is_introduced = !conversation.is_group() && UserId(event.sender()) == other && other != me &&
-                             device_.client().gate(conversation) == client::REQUEST;
+  // The sender of a message request is introduced by name. So is a bot, whose messages are never requests.
+  const bool is_from_other = !conversation.is_group() && UserId(event.sender()) == other && other != me;
+  const bool is_request = is_from_other && device_.client().gate(conversation) == client::REQUEST;
   with_names(std::move(users), {},
-             [weak = weak_from_this(), slot, id, conversation, event, now, is_pinned, other,
-              is_introduced](const NamesOfUsers& names) {
+             [weak = weak_from_this(), slot, id, conversation, event, now, is_pinned, other, is_from_other,
+              is_request](const NamesOfUsers& names) {
                const auto self = weak.lock();
                if (!self) return;
                json::object message = event_object(conversation, event, names.at(UserId(event.sender())), names);
                add_now(now, names, message);
                if (is_pinned) message["pinned"] = true;
                if (!conversation.is_group()) message["with"] = names.at(other);
+               const bool is_introduced = is_request || (is_from_other && self->device_.may_be_bot(other));
                if (!is_introduced) return self->say_with_title(id, conversation, std::move(message), slot);
-               self->device_.shown_name_of(other, [weak, slot, id, conversation,
+               self->device_.shown_name_of(other, [weak, slot, id, conversation, other, is_request,
                                                    message = std::move(message)](const std::string& name) mutable {
-                 if (!name.empty()) message["from_name"] = name;
-                 if (const auto still = weak.lock()) {
-                   still->say_with_title(id, conversation, std::move(message), slot);
-                 }
+                 const auto still = weak.lock();
+                 if (!still) return;
+                 if (!name.empty() && (is_request || still->device_.may_be_bot(other))) message["from_name"] = name;
+                 still->say_with_title(id, conversation, std::move(message), slot);
                });
              });
 }
