@@ -28,7 +28,11 @@ constexpr std::uint64_t page_round_ms = 200;
 // that, since whoever meets a limit waits longer than it takes.
 Time Settling::backlog() const {
   std::uint64_t unsent = 0;
+  Time lockout = 0;
   for (const auto& device : world_.devices) {
+    // Wrong passwords before healing can lock a device out until the limit allows the next attempt.
+    if (!device->has_account && !device->first && plan_.knobs.mistype_ppm != 0)
+      lockout = static_cast<Time>(plan_.limits.login_failure_refill_ms) * millisecond;
     if (device->up()) {
       unsent = std::max(unsent, device->client->unsent());
     } else if (const auto reopened = client::Client::open(device->credentials, {}, {}, device->journal);
@@ -42,7 +46,7 @@ Time Settling::backlog() const {
       unsent * limits.send_device_refill_ms + pages * (limits.page_device_refill_ms + page_round_ms);
   // Hostile people take turns at a busy node, too, and others wait behind them although they have left.
   const Time turn = plan_.knobs.hostile == 0 ? 0 : std::clamp<Time>(course_.last_turn() - now(), 0, Turns::longest.ns);
-  return 2 * static_cast<Time>(ms) * millisecond + turn;
+  return 2 * static_cast<Time>(ms) * millisecond + turn + lockout;
 }
 
 void Settling::heal() {

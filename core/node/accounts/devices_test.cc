@@ -235,7 +235,7 @@ TEST_F(Devices, a_deleted_account_is_gone_and_nobody_gets_its_handle) {
   world.send_frame(other, send(3, both, "are you there?"));
   world.run_for(seconds(2));
   EXPECT_EQ(answer(other, 2).error().code(), client::NOT_FOUND);
-  EXPECT_TRUE(answer(other, 3).has_accepted()) << "as to somebody who never comes back";
+  EXPECT_EQ(answer(other, 3).error().details().reason(), client::ErrorDetails::ACCOUNT_DELETED);
 }
 
 TEST_F(Devices, guesses_that_come_at_once_are_counted_and_right_passwords_are_not) {
