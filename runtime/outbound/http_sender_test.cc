@@ -187,7 +187,7 @@ TEST(HttpSender, a_deadline_ends_both_a_transfer_and_a_wait_in_the_queue) {
   Request request = request_to(server.origin());
   request.deadline = Clock::now() + std::chrono::milliseconds(20);
   EXPECT_TRUE(absl::IsUnavailable(fetch(sender, request).status()));
-  for (int i = 0; i < 4; ++i) sender.send(request_to(server.origin()), [](const auto&) {});
+  for (int i = 0; i < 32; ++i) sender.send(request_to(server.origin()), [](const auto&) {});
   EXPECT_TRUE(absl::IsResourceExhausted(fetch(sender, request).status()));
 }
 
