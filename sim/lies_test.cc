@@ -33,7 +33,7 @@ TEST(Lie, a_disk_that_forgets_what_it_acknowledged_is_caught) {
   expect_caught(Lie::LoseAckedLog, {1, 2, 3, 4, 5, 7, 12, 16, 31, 35});
 }
 TEST(Lie, a_disk_that_acknowledges_too_early_is_caught) {
-  expect_caught(Lie::EarlyAck, {1, 2, 3, 4, 5, 7, 12, 16, 18, 23, 28, 31, 35, 44});
+  expect_caught(Lie::EarlyAck, {1, 2, 3, 4, 5, 7, 12, 16, 18, 23, 28, 31, 35, 44, 48});
 }
 TEST(Lie, a_push_that_says_something_else_is_caught) {
   expect_caught(Lie::AlterPush, {1, 3});

@@ -20,6 +20,7 @@ void ReceiptsTrue::bot_has(UserId bot, const api::Event& event) {
 void ReceiptsTrue::see(Time at, const Fact& fact) {
   if (const auto* joined = std::get_if<DeviceJoined>(&fact)) {
     owners_[joined->device] = joined->user;
+    with_device_.insert(joined->user);
   } else if (const auto* seen = std::get_if<EventSeen>(&fact)) {
     Seq& stored = stored_[{owners_[seen->device], seen->conversation}];
     if (seen->seq > stored) stored = seen->seq;
@@ -70,7 +71,9 @@ void ReceiptsTrue::see(Time at, const Fact& fact) {
     // Whoever means harm says what it likes: that no more is told than there is, is judged where it is told.
     if (hostile_.contains(heard->user)) return;
     const auto more = [&](Seq told, Seq than) { return says_more(heard->conversation, heard->user, told, than); };
-    check(!more(heard->delivered, stored), at, [&] { return describe("no device of that user has it"); });
+    // A history of devices does not show what a bot has received through its webhook or a poll.
+    if ((model_ != nullptr && model_->fed()) || with_device_.contains(heard->user))
+      check(!more(heard->delivered, stored), at, [&] { return describe("no device of that user has it"); });
     check(!more(heard->read, read), at, [&] { return describe("the person has not read it"); });
     check(heard->read <= heard->delivered, at, [&] { return describe("read and not delivered"); });
   }

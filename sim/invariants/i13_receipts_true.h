@@ -32,6 +32,7 @@ class ReceiptsTrue : public Invariant {
   HashIndex<std::pair<UserId, ConversationId>, Seq> read_;
   HashIndex<ConversationId, std::uint64_t> sent_;  // messages: no seq is above
   std::set<UserId> hostile_;
+  std::set<UserId> with_device_;
 };
 
 }  // namespace chasqui::sim

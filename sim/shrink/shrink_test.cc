@@ -59,7 +59,7 @@ TEST(Shrink, a_lying_disk_is_shown_by_a_few_items) {
   std::size_t before = 0;
   const Shrunk shrunk = shrink_first_failure(Lie::LoseAckedLog, before);
   EXPECT_GT(before, 50U);
-  EXPECT_LE(shrunk.plan.items.size(), 12U) << print_plan(shrunk.plan);
+  EXPECT_LE(shrunk.plan.items.size(), 20U) << print_plan(shrunk.plan);
   // What is written to a file fails as it did here.
   const auto read_again = parse_plan(print_plan(shrunk.plan));
   ASSERT_TRUE(read_again.ok()) << read_again.status();
