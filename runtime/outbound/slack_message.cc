@@ -1,6 +1,7 @@
 #include "runtime/outbound/slack_message.h"
 
 #include <array>
+#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <charconv>
 
@@ -38,6 +39,20 @@ std::string link_text(const std::string& label, const std::string& url) {
 void append_line(std::string& output, const std::string& line) {
   const absl::string_view trimmed = absl::StripAsciiWhitespace(line);
   if (!trimmed.empty()) absl::StrAppend(&output, output.empty() ? "" : "\n", trimmed);
+}
+
+// Scripts send these lists as a single object, or as the JSON string that Slack's Web API takes in a form.
+absl::Status normalize_list(json::value& message, std::string_view name) {
+  if (member(message, name).is_null()) return absl::OkStatus();
+  json::value& list = message.at(name);
+  if (list.is_string()) {
+    if (list.get_string().empty()) return absl::OkStatus();
+    boost::system::error_code error;
+    list = json::parse(list.get_string(), error);  // null if it is not JSON
+  }
+  if (list.is_object()) list = json::array(1, list);
+  if (list.is_array()) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat('"' + std::string(name), R"(" is not a list: send a JSON array)"));
 }
 
 // Renders the parts of one message, and notes whether any of them mentions everyone.
@@ -176,8 +191,11 @@ class SlackRenderer {
 }  // namespace
 
 absl::StatusOr<std::string> slack_text(std::string_view body, bool* mentions_everyone) {
-  const absl::StatusOr<json::value> message = parse_hook_body(body);
+  absl::StatusOr<json::value> message = parse_hook_body(body);
   if (!message.ok()) return message.status();
+  for (const std::string_view name : {"blocks", "attachments"}) {
+    if (absl::Status status = normalize_list(*message, name); !status.ok()) return status;
+  }
   if (const std::size_t count = count_values(*message); count > kJsonValuesMax) {
     return absl::InvalidArgumentError(
         absl::StrCat("the message has ", count, " JSON values, but the limit is ", kJsonValuesMax, ": split it"));

@@ -22,6 +22,17 @@ TEST(SlackMessage, json_and_forms_are_recognized_by_their_content) {
   }
 }
 
+TEST(SlackMessage, a_list_of_the_wrong_type_is_repaired_or_refused) {
+  for (const char* list : {R"("[{\"text\":\"real\"}]")", R"({"text":"real"})"}) {
+    EXPECT_EQ(slack_text(absl::StrCat(R"({"text":"top","attachments":)", list, "}")).value_or("error"), "top\nreal");
+    EXPECT_EQ(slack_text(absl::StrCat(R"({"blocks":)", list, "}")).value_or("error"), "real");
+  }
+  for (const char* empty : {"null", R"("")"})
+    EXPECT_EQ(slack_text(absl::StrCat(R"({"text":"top","blocks":)", empty, "}")).value_or("error"), "top");
+  EXPECT_THAT(slack_text(R"({"text":"top","attachments":"real"})").status().message(),
+              ::testing::HasSubstr(R"("attachments" is not a list)"));
+}
+
 TEST(SlackMessage, links_mentions_and_entities_become_plain_text) {
   EXPECT_EQ(rendered("<https://a.invalid/?x&amp;y|a|b>, <https://b.invalid>"),
             "a|b (https://a.invalid/?x&y), https://b.invalid");
