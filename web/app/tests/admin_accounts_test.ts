@@ -219,6 +219,5 @@ test('an_account_is_assigned_to_a_scim_client_and_taken_back', async () => {
   await admin.act('Assign to SCIM', { Bot: '@directory', 'External ID': 'subject-2' });
   await admin.shows('@directory', admin.fact('SCIM client'));
   await admin.act('Unassign from SCIM');
-  await admin.act('Unlink identity');
   await admin.shows('Assign to SCIM');
 });

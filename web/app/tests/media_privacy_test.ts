@@ -175,6 +175,7 @@ test('the_cache_of_a_released_version_keeps_only_photos_of_existing_messages', a
   assert(await isCached('migrated'));
   await message.delete();
   await untilErased('migrated');
+  await page.unroute('**/v1/files/**');
 });
 
 // This is the last test, because it erases all messages.
