@@ -17,6 +17,9 @@ void AddedWillingly::see(Time at, const Fact& fact) {
   for (const LoggedCommand& command : committed->entry.commands) {
     if (const auto* privacy = std::get_if<LoggedPrivacy>(&command)) changed_at_[privacy->user] = at;
     if (const auto* said = std::get_if<LoggedGate>(&command)) changed_at_[said->user] = at;
+  }
+  // The model has applied the whole entry, so a change that follows a send in it has to be known first.
+  for (const LoggedCommand& command : committed->entry.commands) {
     const auto* send = std::get_if<LoggedSend>(&command);
     if (send == nullptr || !send->change || send->sender == server_user) continue;
     for (const std::uint64_t user : send->change->create().members()) added(at, *send, UserId(user));
