@@ -59,7 +59,7 @@ class Report(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             pathlib.Path(folder, "CTestTestfile.cmake").write_text("""
                 add_test(passes true)
-                add_test(fails false)
+                add_test(fails sh -c "seq 100; echo Traceback of the cause; seq 100; exit 1")
                 add_test(missing /no/such/program)
                 add_test(dependent true)
                 add_test(skips sh -c "echo first; echo needs root; exit 77")
@@ -69,6 +69,7 @@ class Report(unittest.TestCase):
             subprocess.run(["ctest", "--output-junit", "junit.xml"], cwd=folder, capture_output=True)
             text = summary(read_results("dev", pathlib.Path(folder, "junit.xml")), [("total", 1)], ["build tsan"])
         self.assertIn("Skipped:\n  dev/skips: needs root\n", text)
+        self.assertIn("Output of dev/fails:\n  Traceback of the cause\n  1\n", text)
         self.assertTrue(text.endswith("\n1 passed, 4 failed, 1 skipped"), text)
 
 
