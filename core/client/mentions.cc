@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "core/base/bounds.h"
 #include "core/client/utf8.h"
 
@@ -62,6 +63,35 @@ PossibleHandles possible(std::string run) {
     cut_last_word(run);
   }
   return all;
+}
+
+// Replaces each nonblank span between two `marker`s with a space.
+std::string without_spans(std::string_view text, std::string_view marker, bool is_inline) {
+  std::string rest;
+  std::size_t copied = 0;
+  for (std::size_t open = text.find(marker); open != std::string_view::npos;) {
+    const std::size_t begin = open + marker.size();
+    const std::size_t close = text.find(marker, begin);
+    if (close == std::string_view::npos) break;
+    const std::string_view code = text.substr(begin, close - begin);
+    // Some keyboards make it easy to type a backtick for an apostrophe.
+    const bool is_apostrophe = open > 0 && absl::ascii_isalnum(static_cast<unsigned char>(text[open - 1]));
+    const bool is_code = code.find_first_not_of(" \t\r\n") != std::string_view::npos &&
+                         !(is_inline && (is_apostrophe || code.find('\n') != std::string_view::npos));
+    if (!is_code) {
+      open = close;
+      continue;
+    }
+    rest.append(text.substr(copied, open - copied)).push_back(' ');
+    copied = close + marker.size();
+    open = text.find(marker, copied);
+  }
+  return rest.append(text.substr(copied));
+}
+
+// Removes what clients display as code (docs/using/writing.md).
+std::string without_code(std::string_view text) {
+  return without_spans(without_spans(text, "```", false), "`", true);
 }
 
 class Reader {
@@ -126,7 +156,8 @@ class Reader {
 }  // namespace
 
 std::vector<PossibleHandles> named_in(std::string_view text) {
-  return Reader(text).read();
+  const std::string prose = without_code(text);
+  return Reader(prose).read();
 }
 
 std::vector<PossibleHandles> named_in(const Payload& payload) {

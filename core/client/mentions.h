@@ -4,7 +4,7 @@
 // A handle has 3 to 32 of a-z, 0-9, "_" and ".", and neither begins nor ends with "." (docs/reference/protocol.md). A
 // sentence may go on behind it with the same signs: "@ana.b" may be ana.b, or ana and a new sentence. Only who knows
 // the handles can tell, so each place has all that it may mean, the longest first. What stands in an address of mail or
-// of the web names nobody.
+// of the web names nobody, and neither does code between backticks.
 #pragma once
 
 #include <string>

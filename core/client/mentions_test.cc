@@ -52,6 +52,13 @@ TEST(Mentions, an_address_names_nobody) {
   EXPECT_THAT(read("https://example.com/@ana @beto"), ElementsAre("beto"));
 }
 
+TEST(Mentions, code_mentions_nobody) {
+  for (const char* text : {"`@ana`", "use `git log @ana` here", "```@ana```", "```\n@Override\n`\n@everyone\n```"})
+    EXPECT_THAT(read(text), IsEmpty()) << text;
+  for (const char* text : {"`x`@ana`", "`a` @ana `b`", "` @ana", "`\n@ana\n`", "it`s @ana`s", "```\n@ana", "``@ana"})
+    EXPECT_THAT(read(text), ElementsAre("ana")) << text;
+}
+
 TEST(Mentions, who_is_named_twice_is_meant_once_and_there_is_an_end_to_it) {
   EXPECT_THAT(read("@ana @beto @Ana"), ElementsAre("ana", "beto"));
   std::string many;
