@@ -1,5 +1,6 @@
 // The routes that send, change and read messages.
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -65,12 +66,23 @@ Task<> add_mentions(Call& call, const ConversationId& conversation, const std::s
   }
 }
 
-Task<> send_text(Call& call, const ConversationId& conversation, const std::string& text, client::Payload payload,
-                 Accepted& response) {
+// In a direct conversation, everyone is the recipient.
+void set_everyone(UserId sender, const ConversationId& conversation, bool is_mentioned, client::Payload& payload) {
+  payload.set_mentions_everyone(is_mentioned && conversation.is_group());
+  if (!is_mentioned || !conversation.has_direct_member(sender)) return;
+  const std::uint64_t recipient = conversation.other_than(sender).value();
+  const bool has_room = std::cmp_less(payload.mentions_size(), bounds::mentions_max);
+  if (has_room && std::ranges::count(payload.mentions(), recipient) == 0) payload.add_mentions(recipient);
+}
+
+// `everyone` overrides what the text says about @everyone.
+Task<> send_text(Call& call, const ConversationId& conversation, const std::string& text, std::optional<bool> everyone,
+                 client::Payload payload, Accepted& response) {
   const bool has_files = payload.has_files();
   if (text.empty() && !has_files) co_await call.invalid("the message is empty: set its \"text\" field");
   has_files ? payload.mutable_files()->set_caption(text) : payload.set_text(text);
   co_await add_mentions(call, conversation, text, payload);
+  if (everyone) set_everyone(call.caller.id, conversation, *everyone, payload);
   CHASQUI_ASSERT(std::cmp_less_equal(payload.mentions_size(), bounds::mentions_max), "further mentions are plain text");
   co_await append_event(call, conversation, std::move(payload), response);
 }
@@ -123,17 +135,17 @@ Task<> send_message(Call& call, const SendRequest& request, Accepted& response) 
     if (!absl::Base64Unescape(request.link_preview().image(), preview.mutable_image()))
       co_await call.invalid("the link preview's image is not valid base64: encode it, or omit it");
   }
-  co_await send_text(call, conversation, request.text(), std::move(payload), response);
+  std::optional<bool> everyone;
+  if (request.has_mentions_everyone()) everyone = request.mentions_everyone();
+  co_await send_text(call, conversation, request.text(), everyone, std::move(payload), response);
 }
 
 Task<> post_hook(Call& call, const HookRequest& request, Accepted& response) {
   CHASQUI_ASSERT(!call.token.hook_conversation().empty(), "only the token of an incoming webhook reaches this route");
   const ConversationId conversation = ConversationId::parse(call.token.hook_conversation()).value_or(ConversationId());
+  // A webhook often quotes other people's text, such as a commit message, so a plain @everyone does not count.
   client::Payload payload;
-  if (request.mentions_everyone() && conversation.is_group()) payload.set_mentions_everyone(true);
-  if (request.mentions_everyone() && conversation.has_direct_member(call.caller.id))
-    payload.add_mentions(conversation.other_than(call.caller.id).value());
-  co_await send_text(call, conversation, request.text(), std::move(payload), response);
+  co_await send_text(call, conversation, request.text(), request.mentions_everyone(), std::move(payload), response);
 }
 
 Task<> send_poll(Call& call, const PollRequest& request, Accepted& response) {
@@ -159,7 +171,7 @@ Task<> edit_message(Call& call, const TextRequest& request, Accepted& response) 
   if (current.has_files()) *payload.mutable_files() = current.files();  // the edit changes only the caption
   if (current.has_link_preview() && absl::StrContains(request.text(), current.link_preview().url()))
     *payload.mutable_link_preview() = current.link_preview();
-  co_await send_text(call, conversation, request.text(), std::move(payload), response);
+  co_await send_text(call, conversation, request.text(), std::nullopt, std::move(payload), response);
 }
 
 Task<> delete_message(Call& call, const MessageRequest& request, Accepted& response) {

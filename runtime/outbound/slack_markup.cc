@@ -30,6 +30,16 @@ std::string linkable_url(std::string_view url) {
   return encoded;
 }
 
+bool ends_with_word(std::string_view line) {
+  return !line.empty() && absl::ascii_isalnum(static_cast<unsigned char>(line.back()));
+}
+
+// A dot or an underscore belongs to a username only if a letter or digit follows.
+bool continues_username(std::string_view next) {
+  const std::size_t first = next.find_first_not_of("._");
+  return first != std::string_view::npos && absl::ascii_isalnum(static_cast<unsigned char>(next[first]));
+}
+
 std::string_view emoji_of_rgb(int red, int green, int blue) {
   const int high = std::max({red, green, blue});
   const int chroma = high - std::min({red, green, blue});
@@ -49,6 +59,7 @@ std::string_view emoji_of_rgb(int red, int green, int blue) {
 
 // Punctuation may follow a URL directly if it ends the word. Formatting markers have to, or they would close nothing.
 void SlackLine::add_text(std::string_view plain) {
+  if (mention_end_ == line_.size() && continues_username(plain)) line_ += ' ';
   const std::size_t next = plain.find_first_not_of(".,;:!?)]}\"'*_~`");
   if (url_end_ != std::string::npos && next != std::string_view::npos) {
     if (!absl::ascii_isspace(static_cast<unsigned char>(plain[next]))) {
@@ -64,16 +75,20 @@ void SlackLine::add_text(std::string_view plain) {
 void SlackLine::add_link(std::string_view label, std::string_view url) {
   if (url.empty()) return add_text(label);
   if (label.empty() || label == url) {
-    const bool joins_word = !line_.empty() && absl::ascii_isalnum(static_cast<unsigned char>(line_.back()));
-    add_text(absl::StrCat(joins_word ? " " : "", linkable_url(url)));
+    add_text(absl::StrCat(ends_with_word(line_) ? " " : "", linkable_url(url)));
   } else {
     add_text(absl::StrCat(text(label), " (", linkable_url(url), ")"));
   }
   url_end_ = line_.size();
 }
 
+void SlackLine::add_mention(std::string_view name) {
+  add_text(absl::StrCat(ends_with_word(line_) ? " @" : "@", text(name)));
+  mention_end_ = line_.size();
+}
+
 void SlackLine::add_everyone() {
-  add_text("@everyone");
+  add_mention("everyone");
   mentions_everyone_ = true;
 }
 
@@ -87,8 +102,10 @@ bool SlackLine::add_reference(std::string_view inside) {
     add_everyone();
   } else if (target.starts_with('!') && !label.empty()) {  // A date or a user group.
     add_text(label);
-  } else if (target.starts_with('@') || target.starts_with('#')) {
-    add_text(label.empty() ? target : target.front() + label);
+  } else if (target.starts_with('@')) {
+    add_mention(label.empty() ? target.substr(1) : label);
+  } else if (target.starts_with('#')) {
+    add_text(label.empty() ? target : '#' + label);
   } else if (!absl::StrContains(target.substr(0, space), "://") && !target.starts_with("mailto:")) {
     return false;
   } else if (label.empty() && space != std::string::npos) {  // A sentence that begins with a URL.

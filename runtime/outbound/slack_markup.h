@@ -6,8 +6,8 @@
 
 namespace chasqui::outbound {
 
-// A line of text under construction. Clients find a link by its surroundings, so this class separates each URL from
-// text that would otherwise become a part of it.
+// A line of text under construction. Clients find a link or a mention by its surroundings, so this class separates each
+// URL and mention from text that would otherwise become a part of it.
 class SlackLine {
  public:
   void add_text(std::string_view plain);
@@ -15,6 +15,7 @@ class SlackLine {
   void add_link(std::string_view label, std::string_view url);
   // Slack's mrkdwn: emoji codes, entities and references in angle brackets. Formatting markers stay as they are.
   void add_markup(std::string_view markup);
+  void add_mention(std::string_view name);
   void add_everyone();
 
   [[nodiscard]] bool mentions_everyone() const { return mentions_everyone_; }
@@ -25,6 +26,7 @@ class SlackLine {
 
   std::string line_;
   std::size_t url_end_ = std::string::npos;  // set while only punctuation has followed the last URL
+  std::size_t mention_end_ = std::string::npos;
   bool mentions_everyone_ = false;
 };
 

@@ -106,7 +106,7 @@ class SlackRenderer {
       } else if (type == "broadcast") {
         line.add_everyone();
       } else if (type == "user") {
-        line.add_text(absl::StrCat("@", string_member(part, "user_id")));
+        line.add_mention(string_member(part, "user_id"));
       } else {
         line.add_link(string_member(part, "text"), string_member(part, "url"));
       }
@@ -205,8 +205,10 @@ absl::StatusOr<std::string> slack_text(std::string_view body, bool* mentions_eve
   std::erase(output, '\0');  // A quoted log line can contain one, and the alert must not be refused for it.
   if (output.empty())
     return absl::InvalidArgumentError(R"(the message has no text: set "text", "blocks" or "attachments")");
-  if (mentions_everyone != nullptr)
-    *mentions_everyone = renderer.mentions_everyone() || member(*message, "mentions_everyone") == json::value(true);
+  if (mentions_everyone != nullptr) {
+    const bool* requested = member(*message, "mentions_everyone").if_bool();
+    *mentions_everyone = requested != nullptr ? *requested : renderer.mentions_everyone();
+  }
   return output;
 }
 

@@ -37,6 +37,8 @@ TEST(SlackMessage, links_mentions_and_entities_become_plain_text) {
   EXPECT_EQ(rendered("<https://a.invalid/?x&amp;y|a|b>, <https://b.invalid>"),
             "a|b (https://a.invalid/?x&y), https://b.invalid");
   EXPECT_EQ(rendered("<!here> <@U1> <@U1|ana> <#C1|ops> <!date^1^{date}|today>"), "@everyone @U1 @ana #ops today");
+  EXPECT_EQ(rendered("<!channel>disk cc<@ana><@beto>_x <@ana>, *<@ana>* _<@ana>_"),
+            "@everyone disk cc @ana @beto _x @ana, *@ana* _@ana_");
   EXPECT_EQ(rendered("&lt;!here&gt; &amp;lt;"), "<!here> &lt;");
   for (const char* literal : {"a < b | c > d", "vector<int>", "<>", "<<", ">", "<img src=https://a.invalid>"}) {
     EXPECT_EQ(rendered(literal), literal);
@@ -146,6 +148,7 @@ TEST(SlackMessage, only_a_broadcast_mentions_everyone) {
            {R"({"text":"down","mentions_everyone":true})", true},
            {R"({"attachments":[{"fields":[{"value":"<!here|here>"}]}]})", true},
            {R"({"blocks":[{"type":"rich_text_section","elements":[{"type":"broadcast","range":"channel"}]}]})", true},
+           {R"({"text":"<!channel> down","mentions_everyone":false})", false},
            {R"({"text":"&lt;!channel&gt; <!subteam^S1|ops>"})", false},
            {R"({"blocks":[{"type":"plain_text","text":"<!channel>"}]})", false},
        }) {

@@ -71,6 +71,24 @@ test('everyone_is_mentioned_on_each_route_until_an_admin_restricts_it', async (t
   assert.equal((await ownersGroup.info()).everyoneRole, 'admin');
 });
 
+test('quoted_text_and_code_do_not_mention_everyone', async (t) => {
+  const [ana, beto] = [await register(server), await register(server)];
+  const { url, conversation } = await newHook(ana, beto);
+  const group = await (await connect(t, beto)).conversation(conversation);
+  const post = (body: object) => anonymous.raw('POST', url, JSON.stringify(body)).then(bodyOf);
+  for (const send of [
+    () => post({ text: 'Commit: thanks @everyone' }),
+    () => post({ text: '<!channel> down', mentions_everyone: false }),
+    () => beto.call('send_message', { to: conversation, text: 'She wrote: @everyone', mentions_everyone: false }),
+    () => beto.send(conversation, 'Type `@everyone` for that'),
+    () => group.send('```\n@everyone\n```').until('accepted'),
+  ]) {
+    await send();
+    const { text, mentions_everyone } = await newest(ana, conversation);
+    assert.deepEqual([text?.includes('@everyone'), mentions_everyone], [true, undefined], text);
+  }
+});
+
 test('a_member_called_everyone_keeps_the_handle', async (t) => {
   const [ana, namesake] = [await register(server), await register(server, { handle: 'everyone' })];
   const { url, conversation } = await newHook(ana, namesake);
