@@ -38,7 +38,7 @@ struct Sent {
   std::string content_fault;  // why its content may not be stored, in words; empty: it may
   UserId sender;
   bool is_first = false;       // it tells the header what was asked: see Gated
-  bool is_over_limit = false;  // `content_fault` names a rate limit that it can never fit
+  bool shows_fault = false;    // clients must show `content_fault`, because they cannot work it out themselves
   bool is_to_deleted = false;  // it is proposed as refused, because its recipient is deleted
 };
 

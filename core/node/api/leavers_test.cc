@@ -7,6 +7,7 @@
 #include "core/base/levels.h"
 #include "core/shard/records.h"
 #include "core/testing/api_calls.h"
+#include "core/testing/club.h"
 #include "core/testing/town.h"
 #include "proto/api.pb.h"
 
@@ -55,6 +56,34 @@ TEST(Leavers, a_session_is_told_of_a_suspension_a_restoration_and_a_deletion) {
   EXPECT_EQ(refusal.code(), client::NOT_FOUND);
   EXPECT_EQ(refusal.details().reason(), client::ErrorDetails::ACCOUNT_DELETED);
   EXPECT_EQ(refusal.next_outbox_seq(), 5U);
+}
+
+TEST(Leavers, a_session_can_neither_add_a_deleted_user_nor_make_a_suspended_one_the_owner) {
+  Town town({1});
+  Nodes& world = town.world;
+  const Login gone = world.provision("gone");
+  world.run_for(seconds(5));
+  const Client phone = world.connect(1, town.ana);
+  const ConversationId club = ConversationId::group(town.ana.user, 1);
+  ASSERT_EQ(response_to(world, phone, change_frame(1, club, create_group("Club", {town.beto.user}))).accepted().seq(),
+            1U);
+  ASSERT_EQ(call(world, nullptr, delete_user, "user: 'gone'").code, 0U);
+  ASSERT_EQ(call(world, nullptr, suspend_user, "user: 'beto'").code, 0U);
+
+  client::GroupChange addition;
+  for (const UserId user : {world.provision("newcomer").user, gone.user})
+    addition.mutable_add()->add_users(user.value());
+  const client::Error refusal = response_to(world, phone, change_frame(2, club, addition)).error();
+  EXPECT_EQ(refusal.message(), "the account of user " + std::to_string(gone.user.value()) +
+                                   " is deleted: repeat the change without that user");
+  EXPECT_EQ(refusal.next_outbox_seq(), 3U);
+
+  client::GroupChange succession;
+  succession.mutable_set_role()->set_user(town.beto.user.value());
+  succession.mutable_set_role()->set_role(client::OWNER);
+  const client::Error other = response_to(world, phone, change_frame(3, club, succession)).error();
+  EXPECT_EQ(other.message(), "a suspended or deleted user cannot own a group: choose another member");
+  EXPECT_FALSE(refusal.has_details() || other.has_details()) << "SEND_REJECTED would make clients hide the message";
 }
 
 TEST(Leavers, an_upgrade_flags_those_who_left_before_it) {

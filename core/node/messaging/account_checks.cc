@@ -1,5 +1,6 @@
 #include "core/node/messaging/account_checks.h"
 
+#include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/levels.h"
@@ -44,7 +45,7 @@ std::vector<UserId> accounts_to_check(shard::Machine& machine, const log::Send& 
   return users;
 }
 
-void note_checked_accounts(const std::map<UserId, peer::GateAnswer>& answers, log::Send& send, std::string& fault) {
+std::string note_checked_accounts(const std::map<UserId, peer::GateAnswer>& answers, log::Send& send) {
   client::GroupChange change;
   const bool is_change = change.ParseFromString(send.change());
   CHASQUI_ASSERT(is_change && !answers.empty(), "accounts are checked only for a change that names some");
@@ -52,12 +53,21 @@ void note_checked_accounts(const std::map<UserId, peer::GateAnswer>& answers, lo
     for (const auto& [user, answer] : answers) {
       if (!answer.may_inherit()) send.add_passed_over(user.value());
     }
-    return;
+    return {};
   }
   CHASQUI_ASSERT(answers.size() == 1, "a join has one issuer, and a group has one owner");
-  if (!answers.begin()->second.is_inactive()) return;
-  send.set_refused(change.has_join() ? client::PERMISSION_DENIED : client::INVALID_ARGUMENT);
-  if (!change.has_join()) fault = "a suspended or deleted user cannot own a group: choose another member";
+  if (!answers.begin()->second.is_inactive()) return {};
+  if (!change.has_join()) return "a suspended or deleted user cannot own a group: choose another member";
+  send.set_refused(client::PERMISSION_DENIED);
+  return {};
+}
+
+std::string fault_of_addition(const std::map<UserId, peer::GateAnswer>& answers) {
+  for (const auto& [user, answer] : answers) {
+    if (answer.status() == log::ACCOUNT_DELETED)
+      return absl::StrCat("the account of user ", user.value(), " is deleted: repeat the change without that user");
+  }
+  return {};
 }
 
 }  // namespace chasqui

@@ -300,8 +300,13 @@ void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs
     return ask_users(now, shard, key, users, out);
   }
   log::Send& send = *gated.sends.front().command.mutable_send();
-  if (added_by(send).empty())
-    note_checked_accounts(std::exchange(gated.answers, {}), send, gated.sends.front().sent.content_fault);
+  std::string fault;
+  if (added_by(send).empty()) {
+    fault = note_checked_accounts(std::exchange(gated.answers, {}), send);
+  } else if (shard.machine.level() >= levels::organizations) {
+    fault = fault_of_addition(gated.answers);
+  }
+  if (!fault.empty()) return reject_first(now, shard, key, fault, out);
   // Only now is it known which of them are embedded accounts, to whom even a colleague is a stranger.
   const auto embedded = std::ranges::count_if(
       gated.answers, [](const auto& one) { return account_kind_from(one.second.kind()) == AccountKind::Embedded; });
@@ -323,7 +328,7 @@ void Sends::group_answered(Now now, Shard& shard, const Gated::Key& key, Outputs
 
 void Sends::reject_first(Now now, Shard& shard, const Gated::Key& key, const std::string& fault, Outputs& out) {
   Gated::Send first = take_first(*shard.leading, shard.leading->gated[key]);
-  mark_over_limit(fault, *first.command.mutable_send(), first.sent);
+  reject_with_reason(fault, *first.command.mutable_send(), first.sent);
   (void)propose(now, shard, first.command, std::move(first.sent), first.deadline, out);
   next_gated(now, shard, key, out);
 }

@@ -35,15 +35,25 @@ peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_
   return answer;
 }
 
-// Only a direct message needs to know whether a missing account was deleted. `only_user` is 0 for other queries.
-void respond_with_status(Service& node, Now now, const Asker& asker, UserId only_user, peer::GateAnswers answers,
-                         Outputs& out) {
-  if (!only_user || answers.answers_size() != 1 || answers.answers(0).status() != log::ACCOUNT_UNKNOWN)
-    return node.respond(now, asker, std::move(answers), out);
+// Finds out which of the missing accounts were deleted. The first answers are about `users`.
+void respond_with_status(Service& node, Now now, const Asker& asker, const std::vector<UserId>& users,
+                         peer::GateAnswers answers, Outputs& out) {
+  std::vector<RangeRead> reads;
+  std::vector<int> answer_of_read;
+  for (int i = 0; i < answers.answers_size() && std::cmp_less(i, users.size()); ++i) {
+    if (answers.answers(i).status() != log::ACCOUNT_UNKNOWN) continue;
+    const UserId user = users[static_cast<std::size_t>(i)];
+    for (RangeRead& read : account_traces(node.router().of_user(user).shard, user)) reads.push_back(std::move(read));
+    answer_of_read.resize(reads.size(), i);
+  }
+  if (reads.empty()) return node.respond(now, asker, std::move(answers), out);
   node.read_for(
-      now, asker, account_traces(node.router().of_user(only_user).shard, only_user),
-      [&node, asker, answers](Now then, ReadDone& traces, Outputs& more) mutable {
-        if (has_traces(traces)) answers.mutable_answers(0)->set_status(log::ACCOUNT_DELETED);
+      now, asker, std::move(reads),
+      [&node, asker, answers, answer_of_read](Now then, ReadDone& traces, Outputs& more) mutable {
+        for (std::size_t at = 0; at < traces.results.size(); ++at) {
+          if (!traces.results[at].rows.empty())
+            answers.mutable_answers(answer_of_read[at])->set_status(log::ACCOUNT_DELETED);
+        }
         node.respond(then, asker, std::move(answers), more);
       },
       out);
@@ -75,15 +85,15 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
   };
   for (const std::uint64_t user : query.users()) ask_rows(UserId(user), who);
   for (const std::uint64_t other : query.others()) ask_rows(who, UserId(other));
-  const UserId only_user(query.users_size() == 1 ? query.users(0) : 0);
+  const std::vector<UserId> users(query.users().begin(), query.users().end());
   node_.read_for(
       now, asker, std::move(rows),
-      [this, asker, only_user, as_of = shard.machine.applied_index()](Now then, ReadDone& done, Outputs& outputs) {
+      [this, asker, users, as_of = shard.machine.applied_index()](Now then, ReadDone& done, Outputs& outputs) {
         peer::GateAnswers answers;
         for (std::size_t at = 0; at + 2 < done.results.size(); at += 3) {
           *answers.add_answers() = answer_from(done, at, as_of);
         }
-        respond_with_status(node_, then, asker, only_user, std::move(answers), outputs);
+        respond_with_status(node_, then, asker, users, std::move(answers), outputs);
       },
       out);
 }

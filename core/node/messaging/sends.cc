@@ -67,7 +67,7 @@ void Sends::send(Now now, Shard& shard, const RequestPtr& request, Outputs& out)
       LimitId::send_bytes_user_burst, node_.limits().send_bytes_user_burst, "bytes sent", send.payload().size());
   if (too_large && content.ok()) {
     out.push_back(limit_reached(too_large->limit));
-    mark_over_limit(too_large->message, entry, sent);
+    reject_with_reason(too_large->message, entry, sent);
   }
   auto proceed = [this, &shard, request, sent = std::move(sent)](Now then, log::Command& ready, Outputs& more) mutable {
     if (!shard.led()) return node_.respond(then, sent.asker, moved_from(router_, shard.id), more);
@@ -121,11 +121,11 @@ void Sends::limit_everyone(Now now, Shard& shard, const ConversationId& conversa
       is_allowed && everyone_.at(conversation).take(now.mono, rate, static_cast<std::uint64_t>(group->members_size())));
 }
 
-void Sends::mark_over_limit(const std::string& fault, log::Send& send, Sent& sent) {
+void Sends::reject_with_reason(const std::string& fault, log::Send& send, Sent& sent) {
   send.set_refused(static_cast<std::uint32_t>(client::INVALID_ARGUMENT));
   send.clear_payload();
   sent.content_fault = fault;
-  sent.is_over_limit = true;
+  sent.shows_fault = true;
 }
 
 bool Sends::propose(Now now, Shard& shard, const log::Command& command, Sent sent, MonoTime deadline, Outputs& out) {
@@ -147,7 +147,7 @@ Proposer Sends::sender_of(Shard& shard, Sent sent) {
         // The log keeps the code of a refused content; only who sent it now can still be told which limit it broke.
         if (refusal->code == client::INVALID_ARGUMENT && !sent.content_fault.empty()) {
           refusal->message = sent.content_fault;
-          if (sent.is_over_limit) refusal->details.clear();  // SEND_REJECTED would make clients hide the message
+          if (sent.shows_fault) refusal->details.clear();  // SEND_REJECTED would make clients hide the message
         }
         if (refusal->code == client::NOT_FOUND && sent.is_to_deleted) {
           shard::Refused deleted = shard::recipient_deleted();

@@ -44,9 +44,9 @@ class Sends {
   bool takes_turn(Now now, Shard& shard, const ConversationId& conversation, const ShardRequest& request, Outputs& out);
   // @everyone writes a row for each member. Over its rate, the mention is removed and the message proceeds.
   void limit_everyone(Now now, Shard& shard, const ConversationId& conversation, log::Send& send);
-  // Makes the log refuse a send that can never fit a rate limit. A refusal outside the log would leave a gap in its
-  // device's numbers.
-  static void mark_over_limit(const std::string& fault, log::Send& send, Sent& sent);
+  // Makes the log refuse a send that no retry would help, such as one that can never fit a rate limit. A refusal
+  // outside the log would leave a gap in its device's numbers.
+  static void reject_with_reason(const std::string& fault, log::Send& send, Sent& sent);
   bool propose(Now now, Shard& shard, const log::Command& command, Sent sent, MonoTime deadline, Outputs& out);
   Proposer sender_of(Shard& shard, Sent sent);
 
