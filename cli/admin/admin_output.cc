@@ -43,6 +43,7 @@ std::string role_cell(const json::object& account) {
 }
 
 std::string status_cell(const json::object& account) {
+  if (flag_at(account, "is_deleted")) return "deleted";
   return flag_at(account, "is_suspended") ? "suspended" : "active";
 }
 
@@ -113,10 +114,11 @@ void print_managed_group(const json::object& group, Table& table) {
   add_field(table, "Created:", time_cell(group, "created_ms"));
   table.flush();
   std::puts("");
-  Table members(Table::Row{"MEMBER", "ROLE", "ACCOUNT"});
+  Table members(Table::Row{"MEMBER", "ROLE", "ACCOUNT", "STATUS"});
   for (const json::object& member : objects_at(group, "members")) {
-    members.add({user_cell(member, "user"), string_at(member, "role"),
-                 flag_at(object_or_empty(member, "user"), "is_bot") ? "bot" : "user"});
+    const json::object user = object_or_empty(member, "user");
+    members.add({user_cell(member, "user"), string_at(member, "role"), flag_at(user, "is_bot") ? "bot" : "user",
+                 status_cell(user)});
   }
   members.flush();
 }

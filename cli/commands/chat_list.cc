@@ -28,12 +28,20 @@ std::string peer_handle(const ListedChat& chat) {
   return peer == nullptr ? "" : string_at(*peer, "handle");
 }
 
+// Empty for a group or an active account.
+std::string peer_status(const ListedChat& chat) {
+  const json::object* peer = object_at(chat.details, "peer");
+  if (peer == nullptr) return "";
+  return flag_at(*peer, "is_deleted") ? "deleted" : flag_at(*peer, "is_suspended") ? "suspended" : "";
+}
+
 // The members that `chasqui conversations` also prints have the same names.
 json::object chat_json(const ListedChat& chat) {
   json::object object{{"conversation", chat.id},
                       {"is_group", flag_at(chat.details, "is_group")},
                       {"unread", number_at(chat.details, "unread")}};
   if (const std::string handle = peer_handle(chat); !handle.empty()) object["with"] = handle;
+  if (const std::string status = peer_status(chat); !status.empty()) object["account_status"] = status;
   if (chat.details.contains("title")) object["title"] = string_at(chat.details, "title");
   if (flag_at(chat.details, "is_request")) object["request"] = true;
   if (flag_at(chat.details, "is_blocked")) object["blocked"] = true;
@@ -45,6 +53,7 @@ Table::Row chat_row(const ListedChat& chat) {
   const bool is_group = flag_at(chat.details, "is_group");
   const std::string name = is_group ? string_at(chat.details, "title") : peer_handle(chat);
   std::vector<std::string> states;
+  if (const std::string status = peer_status(chat); !status.empty()) states.push_back("account " + status);
   if (flag_at(chat.settings, "is_pinned")) states.emplace_back("pinned");
   if (flag_at(chat.settings, "is_marked_unread")) states.emplace_back("marked as unread");
   if (flag_at(chat.settings, "is_muted")) states.push_back(mute_text(chat.settings));

@@ -194,10 +194,16 @@ def retention_on_clients(site: Organization) -> None:
 def leavers(site: Organization) -> None:
     site.open("beto")
     site.cli("ana", "send", "beto", "hello")
+    group = site.cli("ana", "group", "create", "team", "beto").stdout.strip()
     site.as_operator("user", "suspend", "beto", "--yes")
     wait_for("the sender is warned", lambda: "suspended" in site.cli("ana", "send", "beto", "hello?").stderr)
     assert "[suspended]" in site.cli("ana", "profile", "beto").stdout
+    assert "account suspended" in site.cli("ana", "chats").stdout
+    assert re.search(r"beto +member +user +suspended", site.as_admin("group", "show", group).stdout)
+    assert "cannot own a group" in site.cli("ana", "group", "role", group, "beto", "owner", code=None).stderr
     site.as_operator("user", "delete", "beto", "--yes")
+    assert "deleted" in [chat.get("account_status") for chat in site.objects("ana", "chats")]
+    assert "is deleted" in site.cli("ana", "group", "create", "another", "beto", code=None).stderr
     for command in (("send", "beto", "hello?"), ("reply", "beto", "1", "hello?"), ("profile", "beto")):
         assert "has been deleted" in site.cli("ana", *command, code=1).stderr
 
