@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/text.h"
 #include "core/gateway/content.h"
 #include "net/http/account_api.h"
 #include "proto/api.pb.h"
@@ -78,6 +79,8 @@ HttpResponse ApiServer::response_without_route(const ApiRequest& request, std::s
     }
     allowed = "GET";
   }
+  if (request.target.starts_with(absl::StrCat(text(api::scim_path), "v2/Groups")))
+    return http_problem(404, "SCIM groups are not supported: turn off group provisioning, and use oidc.groups_claim");
   return allowed.empty() ? http_problem(404, "this path was not found") : method_not_allowed(allowed);
 }
 

@@ -228,7 +228,9 @@ test('a_refused_request_names_its_fault_and_changes_nothing', async () => {
   for (const filter of ['', 'userName co "a"', 'title eq "a"', 'userName eq "a', 'userName eq "a" or userName eq "b"'])
     await failsAs(scim.find(filter), 400, 'invalidFilter');
   const groups = await fetch(`${server.url}${scimPath}/Groups`);
-  assertHas((await groups.json()) as Schemas['ScimError'], { status: '404' });
+  const refusal = (await groups.json()) as Schemas['ScimError'];
+  assertHas(refusal, { status: '404' });
+  assert.match(refusal.detail, /turn off group provisioning/);
 });
 
 test('discovery_describes_the_user_resource', async () => {
