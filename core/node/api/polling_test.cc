@@ -93,6 +93,15 @@ TEST_F(Polling, a_waiting_poll_follows_its_shard_to_a_new_leader) {
   EXPECT_THAT(texts_of(body<api::PolledEvents>(answer)), ElementsAre("after"));
 }
 
+TEST_F(Polling, a_node_that_restarts_while_another_is_down_still_knows_the_feature_level) {
+  world_.kill(3);
+  world_.kill(1);
+  world_.restart(1);
+  world_.run_for(seconds(15));
+  say("still there?");
+  EXPECT_THAT(texts_of(fetch("wait_s: 5")), ElementsAre("still there?"));
+}
+
 TEST_F(Polling, a_waiting_poll_ends_with_its_token_and_no_other_does) {
   ASSERT_EQ(call(world_, nullptr, set_admin, "user: 'ana' is_admin: true").code, 0U);
   const Login spare = new_token(world_, nullptr, bot_.user, "");

@@ -13,6 +13,7 @@
 // programs apply a level, gathers what they say of their stores, and tells them that it is agreed. Clocks repeat that.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -50,7 +51,8 @@ class FeatureLevel {
   void is_confirmed(std::uint32_t level, Outputs& out);  // by an operator, or by a store that refuses older programs
   void told(NodeId from, const peer::Levels& levels, Outputs& out);
   void is_agreed(std::uint32_t level, Outputs& out);  // as another node says, or a shard's state
-  [[nodiscard]] std::uint32_t agreed() const { return level_agreed_; }
+  // A shard's level proves an earlier agreement, which a restarted node cannot repeat while a peer is down.
+  [[nodiscard]] std::uint32_t agreed() const { return std::max(level_agreed_, level_in_force_); }
   void store_refuses_older(std::uint32_t level);
   [[nodiscard]] std::uint32_t of_store() const { return store_level_; }
   void peer_store_refuses_older(NodeId peer, std::uint32_t level);
