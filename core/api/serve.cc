@@ -29,6 +29,21 @@ Task<> charge_address(Call& call) {
   co_await call.fail_at_limit(LimitId::api_token_burst, refused->message, refused->retry_after_ms);
 }
 
+bool is_single_sign_on(Operation operation) {
+  return operation == Operation::start_sso || operation == Operation::sso_callback || operation == Operation::sso_login;
+}
+
+// A whole office signs on from one address. Older versions applied the general limit, which an operator may have
+// raised.
+Task<> charge_single_sign_on(Call& call) {
+  if (call.input.is_operator || is_loopback(call.input.address)) co_return;
+  const Limits& limits = call.limits();
+  const auto rate = gateway::Rate::per_token_ms(limits.sso_address_burst, limits.sso_address_refill_ms)
+                        .at_least(gateway::Rate::per_token_ms(limits.api_token_burst, limits.api_token_refill_ms));
+  const std::string address(call.input.address.begin(), call.input.address.end());
+  co_await call.charge(LimitId::sso_address_burst, address, rate, "single sign-on requests from this IP address");
+}
+
 Task<> charge_token(Call& call, const Route& route) {
   // An identity provider sends its whole directory in one go.
   if (route.access == Access::Scim && shard::has_scope(call.token, shard::scim_scope)) {
@@ -134,8 +149,12 @@ Task<> authorize(Call& call, const Route& route) {
   if (!route.needs_token()) {
     // Such a route has no large bodies, so the owner is about to reject a request of which it passes only the headers.
     call.is_stranger = call.input.part == ApiCall::Part::Headers;
-    // A well-formed request to an account route has limits of its own, which invalid tokens do not use up.
-    if (!route.is_account_route() || call.is_stranger) co_await charge_address(call);
+    // A well-formed login has limits of its own, which invalid tokens do not use up.
+    if (is_single_sign_on(route.operation) && !call.is_stranger) {
+      co_await charge_single_sign_on(call);
+    } else if (!route.is_account_route() || call.is_stranger) {
+      co_await charge_address(call);
+    }
   } else if (!call.input.is_operator) {
     co_await authenticate(call, route);
     const std::optional<shard::Refused> refused = refuse_access(call, route.access);

@@ -147,8 +147,12 @@
   X(registration_address_refill_ms, 120000, 1, "ms per account", "Refill interval of `registration_address_burst`.")   \
   X(login_address_burst, 1200, 1000000, "logins",                                                                      \
     "Burst of password logins, password changes and account deletions per IP address, except loopback. Excess "        \
-    "requests fail with RESOURCE_EXHAUSTED. Single sign-on and reset links count against `api_token_burst` instead.")  \
+    "requests fail with RESOURCE_EXHAUSTED. Reset links count against `api_token_burst` instead.")                     \
   X(login_address_refill_ms, 5000, 1, "ms per login", "Refill interval of `login_address_burst`.")                     \
+  X(sso_address_burst, 3600, 1000000, "requests",                                                                      \
+    "Burst of single sign-on requests per IP address and node, except loopback. A login takes up to three. Excess "    \
+    "requests get 429. If `api_token_burst` and its refill are higher, they apply instead.")                           \
+  X(sso_address_refill_ms, 50, 1, "ms per request", "Refill interval of `sso_address_burst`.")                         \
   X(login_failure_burst, 5, 1000000, "failures",                                                                       \
     "Burst of wrong passwords per account and IP address on all routes, and per account for all requests with its "    \
     "tokens. Each node counts separately, and so does each thread of a cluster with a static configuration. Further "  \
@@ -234,7 +238,7 @@
   X(api_token_burst, 200, 1000000, "requests",                                                                         \
     "Burst of HTTP API requests per token and node, or per IP address, except loopback, for API and file requests "    \
     "without a valid token. Excess requests get 429. File requests with a valid token, well-formed requests to the "   \
-    "account routes, and the admin socket do not count.")                                                              \
+    "account routes or for single sign-on, and the admin socket do not count.")                                        \
   X(api_token_refill_ms, 50, 1, "ms per request", "Refill interval of `api_token_burst`.")                             \
   X(scim_token_burst, 5000, 1000000, "requests",                                                                       \
     "Burst of SCIM requests per token and node. They do not count against `api_token_burst`. Excess requests get "     \

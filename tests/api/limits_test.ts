@@ -461,6 +461,24 @@ test('rate_limits', async (t) => {
   }
 });
 
+test('an_office_signs_on_within_the_higher_of_two_limits', async () => {
+  const { settings } = server;
+  for (const [sso, general] of [
+    [4, 1],
+    [1, 4],
+  ] as const) {
+    server.settings = {
+      ...settings,
+      'limits.sso_address_refill_ms': 3_600_000,
+      'limits.api_token_refill_ms': 3_600_000,
+    };
+    await server.restart({ 'limits.sso_address_burst': sso, 'limits.api_token_burst': general });
+    const signOnAtOffice = () => outcomeOf(signOnAs(server, { sub: randomUUID() }, 'browser', '198.51.100.7'));
+    for (let i = 0; i < 4; i++) assert.equal((await signOnAtOffice()).code, 'OK');
+    assert.equal((await signOnAtOffice()).status, 429);
+  }
+});
+
 test('every_limit_is_classified_once', () => {
   const rated = rates.flatMap(({ limit }) => [limit, refillOf(limit)]);
   const tested = new Set([...Object.keys(sizes), ...counts.map(({ limit }) => limit), ...rated, 'page_events_max']);

@@ -34,6 +34,8 @@ export const untestedLimits = [
   `partial_text_ms partial_text_repeat_ms`,
   // Only the SCIM routes can reach these, and scim_test.ts tries them.
   `scim_token_burst scim_token_refill_ms`,
+  // The general limit can override these, so limits_test.ts tries them outside its table.
+  `sso_address_burst sso_address_refill_ms`,
   // Clients apply these to themselves.
   `client_unanswered_max outbox_messages_max watch_again_ms typing_again_ms`,
   // These are internal: capacities, timers and formats that are the same for all requests.
