@@ -43,9 +43,9 @@ absl::Status end_status(const client::Ended& ended) {
                      "restore. Run `chasqui login HANDLE` or `chasqui login --sso`; your messages are kept"));
   }
   if (ended.reason == client::GoAway::REVOKED) {
-    return absl::UnauthenticatedError(absl::StrCat("this device is logged out", message.empty() ? "" : " (", message,
-                                                   message.empty() ? "" : ")",
-                                                   ": run `chasqui logout`, then `chasqui login HANDLE`"));
+    const std::string fact = "this device is logged out";
+    const std::string why = message.empty() || message == fact ? "" : absl::StrCat(" (", message, ")");
+    return absl::UnauthenticatedError(absl::StrCat(fact, why, ": run `chasqui logout`, then `chasqui login HANDLE`"));
   }
   return absl::FailedPreconditionError(message.empty() ? "the server permanently closed this device's session"
                                                        : message);

@@ -115,7 +115,9 @@ Task<StoredAccount> resolve_user(Call& call, const std::string& name) {
   const std::string tombstone_key = shard::deleted_key(shard_of(id, call.shards()), id);
   const std::string tombstone = co_await get_row(call, tombstone_key);
   const bool has_existed = !tombstone.empty() || name.find(':') == std::string::npos;  // a handle proves it
-  if (has_existed) co_await call.fail(shard::account_deleted());
+  shard::Refused deleted = shard::account_deleted();
+  deleted.message = "the account of " + std::string(gateway::without_blanks_around(name)) + " has been deleted";
+  if (has_existed) co_await call.fail(deleted);
   co_await call.fail(client::NOT_FOUND, "that user does not exist or has been deleted");
   co_return account;
 }
