@@ -56,6 +56,19 @@ test('a_customer_chats_with_support_in_two_tabs_and_after_a_reload', async () =>
   await first.close();
 });
 
+test('a_message_stays_visible_while_the_server_is_down', async () => {
+  const page = await context.newPage();
+  await page.goto(shopUrl);
+  await shows(page, 'agent: About my refund');
+  await server.kill();
+  await page.getByLabel('Message').fill('anyone?');
+  await page.keyboard.press('Enter');
+  await shows(page, 'Sending: anyone?');
+  await server.start();
+  await shows(page, 'You: anyone?');
+  await page.close();
+});
+
 test('the_page_gets_a_new_login_when_its_login_expires', async () => {
   await agent.close();
   await server.configure({ 'accounts.max_login_age_s': 3 });

@@ -60,7 +60,8 @@ async function answer({ id, data: { conversation, text: question } }) {
   await showing; // An update that arrived after the message would start a new stream.
 
   // With this key, an event that comes again after a crash gets no second answer.
-  const { status, body } = await request('POST', '/messages', { to: conversation, text }, { 'Idempotency-Key': id });
+  const message = { to: conversation, text, mentions_everyone: false }; // The answer may quote "@everyone".
+  const { status, body } = await request('POST', '/messages', message, { 'Idempotency-Key': id });
   if (status !== 201) console.error(`not answered: ${body.detail}`);
   if (status !== 201 || body.is_replay) await attempt('DELETE', stream);
 }

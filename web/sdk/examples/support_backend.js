@@ -9,7 +9,8 @@ import { buildSync } from 'esbuild';
 const { CHASQUI_SERVER: server, CHASQUI_TOKEN: token, SUPPORT_AGENT: agent, PORT: port = 3000 } = process.env;
 const { resolve } = createRequire(import.meta.url);
 const script = buildSync({ entryPoints: [resolve('./support_page.js')], bundle: true, format: 'esm', write: false });
-const html = `<!doctype html><html lang="en"><meta charset="utf-8"><title>Support</title><ul aria-live="polite"></ul>
+const html = `<!doctype html><html lang="en"><meta charset="utf-8"><title>Support</title>
+  <meta name="viewport" content="width=device-width"><ul aria-live="polite"></ul>
   <form><input aria-label="Message" required disabled></form><script type="module" src="/page.js"></script>`;
 const files = new Map([
   ['/', ['text/html', html]],
@@ -30,7 +31,7 @@ async function logIn(request, response) {
   const session = customers.has(cookie) ? cookie : randomUUID();
   const customer = customers.get(session) ?? { id: randomUUID() };
   const login = await post('/v1/embedded/logins', { external_id: customer.id, name: 'Customer' });
-  const group = { title: 'Support', members: [login.handle, agent] };
+  const group = { title: `Support ${customer.id.slice(0, 4)}`, members: [login.handle, agent] };
   customer.conversation ??= (await post('/v1/groups', group, { 'Idempotency-Key': customer.id })).conversation;
   customers.set(session, customer);
   response.setHeader('Set-Cookie', `shop_session=${session}; HttpOnly; SameSite=Strict`);

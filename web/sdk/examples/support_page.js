@@ -13,13 +13,17 @@ async function chat() {
   async function render() {
     const messages = (await support.history({ limit: 100 })).filter(({ text }) => text);
     const nameOf = ({ isMine, from }) => (isMine ? 'You' : from.name || from.handle);
-    list.replaceChildren(...messages.map((message) => item(`${nameOf(message)}: ${message.text}`)));
+    const stored = messages.map((message) => item(`${nameOf(message)}: ${message.text}`));
+    list.replaceChildren(...stored, ...account.sending.map(({ text }) => item(`Sending: ${text}`)));
   }
   for (const event of ['connection', 'message', 'receipt', 'update']) account.on(event, render);
   form.onsubmit = (event) => {
     event.preventDefault();
-    support.send(input.value);
+    const message = support.send(input.value);
+    const report = (error) => message.state === 'failed' && alert(`"${message.text}" was not sent: ${error.message}`);
+    message.until('accepted').catch(report);
     form.reset();
+    render();
   };
   input.disabled = false;
   const { cause, reason } = account.ended ?? (await Promise.all([account.once('ended'), render()]))[0];
