@@ -113,6 +113,20 @@ test('retention_is_set_after_a_preview_of_all_pages', async () => {
   await admin.shows('kept forever');
 });
 
+test('a_new_period_keeps_erasing_on_devices_or_says_that_it_stops', async () => {
+  const path = '/v1/admin/retention';
+  await server.admin('PUT', path, { period_s: 90 * 86_400, erase_on_clients: true, confirm_erase_on_clients: true });
+  await page.reload();
+  await page.getByLabel('Days to keep').fill('60');
+  await admin.act('Preview');
+  assert.deepEqual(await server.admin('GET', path), { period_s: 60 * 86_400, erase_on_clients: true });
+  await page.getByLabel('Also erase').uncheck();
+  await ana.click('Preview');
+  await admin.shows('devices will stop erasing', admin.dialog);
+  await ana.click('Cancel');
+  await admin.act('Turn off retention');
+});
+
 test('a_bot_token_has_the_selected_scopes_until_it_is_revoked', async () => {
   await admin.open('Bots');
   await admin.act('Create bot', { Username: 'alerts', 'Display name': 'Alerts' });

@@ -38,9 +38,14 @@ export const makeOwner = (group: ManagedGroup, user: User): Action => ({
   },
 });
 
-const setDefault = (group: ManagedGroup): Action => ({
+const setDefault = (group: ManagedGroup, { settings }: Session): Action => ({
   title: 'Make default',
-  text: `Everyone who gets an account from now on will join the group, and can read its ${readable(group)} messages.`,
+  text: (
+    <>
+      Everyone who gets an account from now on will join the group, and can read its {readable(group)} messages.
+      {settings.registration === 'open' && <b> Registration is open, so that can be anyone who reaches this server.</b>}
+    </>
+  ),
   async run() {
     await send('PUT', `${pathOf(group)}/default`);
     return 'New accounts now join this group.';
@@ -76,9 +81,9 @@ const unsetClaim = (group: ManagedGroup): Action => ({
 });
 
 // Returns the actions that change who joins the group automatically.
-export function ruleActions(group: ManagedGroup, { settings }: Session): Action[] {
-  const actions = [group.is_default ? unsetDefault(group) : setDefault(group)];
+export function ruleActions(group: ManagedGroup, session: Session): Action[] {
+  const actions = [group.is_default ? unsetDefault(group) : setDefault(group, session)];
   if (group.claim_value) actions.push(unsetClaim(group));
-  else if (settings.sso_name) actions.push(setClaim(group));
+  else if (session.settings.sso_name) actions.push(setClaim(group));
   return actions;
 }

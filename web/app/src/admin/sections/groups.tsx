@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import type { Session } from '../api.js';
 import { dateTime, number } from '../format.js';
 import { hrefOf, route } from '../route.js';
-import type { ManagedGroup } from '../types.js';
+import type { ManagedGroup, User } from '../types.js';
 import { ActionButton } from '../ui/dialogs.js';
 import { Badge, Facts, Filter, Heading, Panel, Table, UserLink, userName } from '../ui/elements.js';
 import { Paged, Placeholder, useResource } from '../ui/resource.js';
@@ -24,6 +24,11 @@ function GroupBadges({ group }: { group: ManagedGroup }): JSX.Element {
   );
 }
 
+function accountBadge({ handle, is_deleted, is_suspended }: User): JSX.Element {
+  if (is_deleted || is_suspended) return <Badge tone="bad">{is_deleted ? 'Deleted' : 'Suspended'}</Badge>;
+  return handle ? <Badge tone="good">Active</Badge> : <Badge>Unknown</Badge>;
+}
+
 function Members({ group }: { group: ManagedGroup }): JSX.Element {
   const rows = group.members
     .map(({ user, role }) => ({ ...user, role }))
@@ -36,10 +41,13 @@ function Members({ group }: { group: ManagedGroup }): JSX.Element {
         columns={{
           Username: (user) => <UserLink user={user} />,
           Role: ({ role }) => roleNames[role],
+          Account: accountBadge,
           Actions: (user) =>
             user.role !== 'owner' && (
               <span class="buttons">
-                {!user.is_bot && <ActionButton action={makeOwner(group, user)} subject={userName(user)} />}
+                {!user.is_bot && !user.is_suspended && (
+                  <ActionButton action={makeOwner(group, user)} subject={userName(user)} />
+                )}
                 <ActionButton action={removeMember(group, user)} label="Remove" subject={userName(user)} />
               </span>
             ),

@@ -3,11 +3,11 @@ import type { JSX } from 'preact';
 
 import { send, type Session } from '../api.js';
 import { actorName, count, dateTime, dayS, issuerName, number } from '../format.js';
-import { hrefOf } from '../route.js';
 import type { Invitation, Link } from '../types.js';
 import { ActionButton, type Action } from '../ui/dialogs.js';
 import { Badge, Heading, Input, Table } from '../ui/elements.js';
 import { Paged } from '../ui/resource.js';
+import { GroupLink, GroupPicker, pickedGroups } from './group_picker.js';
 
 const path = '/v1/admin/invitations';
 
@@ -25,15 +25,16 @@ const create: Action = {
       <Input name="note" label="Note (optional)" hint="Only administrators see the note." />
       <Input name="uses" label="Maximum uses" max={1000} defaultValue="1" required />
       <Input name="days" label="Days until it expires" max={365} defaultValue="7" required />
-      <Input name="groups" label="Groups to join (optional)" hint="Enter IDs from Groups, separated by spaces." />
+      <GroupPicker label="Groups to join (optional)" />
     </>
   ),
-  async run({ note, uses, days, groups }) {
+  async run(values) {
+    const { note, uses, days } = values;
     const body = {
       note,
       max_uses: Number(uses),
       expires_in_s: Number(days) * dayS,
-      groups: groups?.match(/[^\s,]+/g) ?? [],
+      groups: pickedGroups(values),
     };
     const { link } = await send<{ link: Link }>('POST', path, body);
     const text = `This link can create ${count(body.max_uses, 'account')} until ${dateTime(link.expires_ms)}.`;
@@ -75,7 +76,7 @@ export function Invitations({ settings }: Session): JSX.Element {
                   <bdi>{note || 'No note'}</bdi>
                   {groups.map((group) => (
                     <small key={group}>
-                      <a href={hrefOf('groups', { group })}>Joins group {group.slice(0, 8)}</a>
+                      Joins <GroupLink id={group} />
                     </small>
                   ))}
                 </>

@@ -35,12 +35,14 @@ function describe({ messages, files, file_bytes }: Totals): string {
   return `${count(messages, 'message')} and ${count(files, 'file')} (${bytes(file_bytes)})`;
 }
 
-const setPeriod = (periodS: number, erasesOnClients: boolean, totals: Totals): Action => ({
+const setPeriod = (periodS: number, erasesOnClients: boolean, hasErasedOnClients: boolean, totals: Totals): Action => ({
   title: 'Set retention period',
   text: (
     <>
       The server will erase <b>{describe(totals)}</b> now, and all others when they reach the age of {period(periodS)}.
-      {erasesOnClients && <b> The users’ devices will erase their copies too.</b>} This cannot be undone.
+      {erasesOnClients && <b> The users’ devices will erase their copies too.</b>}
+      {!erasesOnClients && hasErasedOnClients && <b> The users’ devices will stop erasing their copies.</b>} This cannot
+      be undone.
     </>
   ),
   isDestructive: true,
@@ -60,7 +62,7 @@ const turnOff: Action = {
   },
 };
 
-function PeriodForm(): JSX.Element {
+function PeriodForm({ hasErasedOnClients }: { hasErasedOnClients: boolean }): JSX.Element {
   const [periodS, setPeriodS] = useState(0); // The period being previewed, or 0.
   const [erasesOnClients, setErasesOnClients] = useState(false);
   const [progress, setProgress] = useState('');
@@ -71,7 +73,7 @@ function PeriodForm(): JSX.Element {
     const run = async (): Promise<void> => {
       for await (const totals of preview(periodS)) {
         if (!isCurrent) return;
-        if (totals.isComplete) showAction(setPeriod(periodS, erasesOnClients, totals));
+        if (totals.isComplete) showAction(setPeriod(periodS, erasesOnClients, hasErasedOnClients, totals));
         else setProgress(`Counting: ${describe(totals)} so far…`);
       }
     };
@@ -95,7 +97,9 @@ function PeriodForm(): JSX.Element {
     >
       <Input name="days" label="Days to keep messages and files" max={daysMax} required />
       <Checkbox
+        key={hasErasedOnClients}
         name="clients"
+        defaultChecked={hasErasedOnClients}
         label="Also erase on the users’ devices"
         hint="Each device does so when it is connected."
       />
@@ -136,7 +140,7 @@ export function Retention(): JSX.Element {
         )}
       </Panel>
       <Panel title="New period" text="The preview changes nothing. You confirm after you have seen its result.">
-        <PeriodForm />
+        {value && <PeriodForm hasErasedOnClients={value.erase_on_clients ?? false} />}
       </Panel>
     </>
   );

@@ -125,7 +125,7 @@ export function Filter({ options }: { options: Record<string, string> }): JSX.El
   );
 }
 
-type InputProps = Pick<InputHTMLAttributes, 'name' | 'required' | 'defaultValue' | 'inputMode'> & {
+type InputProps = Pick<InputHTMLAttributes, 'name' | 'required' | 'defaultValue' | 'inputMode' | 'onInput'> & {
   label: string;
   hint?: string;
   max?: number; // The field takes a whole number from 1 to `max`.
@@ -150,10 +150,16 @@ export function Input({ label, hint, max, ...attributes }: InputProps): JSX.Elem
   );
 }
 
-export function Checkbox({ name, label, hint }: { name: string; label: string; hint?: string }): JSX.Element {
+type CheckboxProps = Pick<InputHTMLAttributes, 'defaultChecked' | 'onChange'> & {
+  name: string;
+  label: string;
+  hint?: string;
+};
+
+export function Checkbox({ label, hint, ...attributes }: CheckboxProps): JSX.Element {
   return (
     <label class="switch">
-      <input type="checkbox" name={name} />
+      <input type="checkbox" {...attributes} />
       <span>
         {label} {hint && <small>{hint}</small>}
       </span>

@@ -53,7 +53,7 @@ export function Placeholder({ error }: { error: string | undefined }): JSX.Eleme
       <p class="trouble" role="alert">
         {error}
       </p>
-      <button class="button" onClick={refresh}>
+      <button type="button" class="button" onClick={refresh}>
         Try again
       </button>
     </div>
@@ -63,7 +63,7 @@ export function Placeholder({ error }: { error: string | undefined }): JSX.Eleme
 export type Query = Record<string, string | undefined>;
 
 // The server may return a short or empty page although more items follow.
-async function loadPage<Item>(
+export async function loadPage<Item>(
   path: string,
   query: Query,
   cursor: string | undefined,
