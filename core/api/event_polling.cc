@@ -126,6 +126,14 @@ PollCursor add_poll_items(UserId bot, const std::vector<EventBatch>& batches, st
   return cursor;
 }
 
+// Long waits end together, up to half a second early. Most of the cost of an idle poll is waking the threads for its
+// renewal, and polls that end together share that.
+MonoTime end_of_wait(MonoTime now, std::uint32_t wait_s) {
+  constexpr std::uint32_t coalesced_wait_s_min = 10;
+  const MonoTime end = now + seconds(std::int64_t{wait_s});
+  return wait_s < coalesced_wait_s_min ? end : MonoTime{end.ns - end.ns % milliseconds(500).ns};
+}
+
 Task<> check_poll(Call& call, const PollEventsRequest& request) {
   if (!call.is_bot())
     co_await call.fail(client::PERMISSION_DENIED, "only a bot has an event queue: use a bot's token, or the SDK");
@@ -141,7 +149,7 @@ Task<> check_poll(Call& call, const PollEventsRequest& request) {
 
 Task<> poll_events(Call& call, const PollEventsRequest& request, PolledEvents& response) {
   const UserId bot = call.caller.id;
-  const MonoTime end = call.now().mono + seconds(std::int64_t{request.wait_s()});
+  const MonoTime end = end_of_wait(call.now().mono, request.wait_s());
   co_await check_poll(call, request);
   const PollCursor previous = co_await decode_poll_cursor(call, request.cursor());
   co_await confirm_events(call, previous);
