@@ -28,6 +28,7 @@
 //      its recipient's gate; a message can mention everyone; the server changes groups, and only active people inherit
 //      them; a direct conversation flags a member who is suspended or deleted; a bot without a webhook has an event
 //      queue; nodes relay the partial text of bots; a poll cannot be edited
+//  13  a reply counts as a mention of the message's author
 #pragma once
 
 #include <cstdint>
@@ -58,6 +59,7 @@ constexpr std::uint32_t older_results = 9;
 constexpr std::uint32_t archive_bundles = 10;
 constexpr std::uint32_t grants = 11;
 constexpr std::uint32_t organizations = 12;
-constexpr std::uint32_t newest = organizations;  // that this program applies
+constexpr std::uint32_t alerts = 13;
+constexpr std::uint32_t newest = alerts;  // that this program applies
 
 }  // namespace chasqui::levels
