@@ -124,7 +124,16 @@ class Run:
                 return False
             return all(p["holds"] or p["standing"] != "serves" for p in self.site.admin(node, "cluster")["processes"])
 
-        wait_for("no shard moves", is_balanced, 180)
+        try:
+            wait_for("no shard moves", is_balanced, 180)
+        except AssertionError as error:
+            raise AssertionError("\n".join([str(error), *map(self.describe_balance, sorted(self.healthy))])) from None
+
+    def describe_balance(self, node):
+        status = self.site.admin(node, "cluster")
+        counts = {name: status.get(name) for name in ("moving", "incomplete", "without_leader")}
+        nodes = " ".join(f"{p['state']}/{p['standing']}/{p['holds']}" for p in status.get("processes", []))
+        return f"node {node}: {counts} {nodes} {[warning['code'] for warning in status.get('warnings', [])]}"
 
     def disturb(self, *faults):
         for fault in self.random.sample(faults, len(faults)):
