@@ -49,6 +49,7 @@ test('a_failed_review_does_not_hide_that_the_suspension_is_done', async () => {
   await page.route('**/v1/admin/grants?*', (route) => route.fulfill({ status: 400, json: { detail: 'no list' } }));
   await Promise.all([beto.once('ended'), admin.act('Suspend')]);
   await ana.reads('@beto was suspended. Its grants could not be checked: no list');
+  await page.getByRole('button', { name: 'Try again' }).waitFor();
   await page.unrouteAll();
   await ana.click('Try again');
   await admin.row('Sales').waitFor();
