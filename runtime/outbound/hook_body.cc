@@ -2,6 +2,7 @@
 
 #include <zlib.h>
 #include <array>
+#include <boost/json/parse.hpp>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -23,15 +24,10 @@ absl::Status no_hook_object() {
       R"(the body has no JSON object: send {"text": "Hello"}, directly or in the form field "payload")");
 }
 
-// `subject` names the text that the position in an error refers to.
-absl::StatusOr<json::value> parse_repaired(absl::string_view source, absl::string_view subject) {
-  source = absl::StripTrailingAsciiWhitespace(absl::StripPrefix(source, "\xEF\xBB\xBF"));
-  if (auto object = parse_object(std_view(source))) return *std::move(object);
-  const absl::StatusOr<std::string> repaired = repair_json(std_view(source));
-  if (!repaired.ok())
-    return absl::InvalidArgumentError(absl::StrCat(subject, " is not JSON at ", repaired.status().message()));
-  if (auto object = parse_object(*repaired)) return *std::move(object);
-  return no_hook_object();
+absl::StatusOr<json::value> parse_hook_object(absl::string_view source, std::string_view subject) {
+  absl::StatusOr<json::value> value = parse_repaired(std_view(source), subject);
+  if (value.ok() && !value->is_object()) return no_hook_object();
+  return value;
 }
 
 bool names_payload(absl::string_view headers) {
@@ -88,22 +84,32 @@ absl::StatusOr<std::string> gunzip(std::string_view body, std::size_t bytes_max)
   }
 }
 
+absl::StatusOr<json::value> parse_repaired(std::string_view source, std::string_view subject) {
+  source = std_view(absl::StripTrailingAsciiWhitespace(absl::StripPrefix(text(source), "\xEF\xBB\xBF")));
+  boost::system::error_code error;
+  if (json::value value = json::parse(source, error); !error) return value;
+  const absl::StatusOr<std::string> repaired = repair_json(source);
+  if (!repaired.ok())
+    return absl::InvalidArgumentError(absl::StrCat(text(subject), " is not JSON at ", repaired.status().message()));
+  return json::parse(*repaired, error);  // null if Boost.JSON still refuses it
+}
+
 absl::StatusOr<json::value> parse_hook_body(std::string_view body) {
   constexpr char form_field[] = R"(the form field "payload")";
   const absl::string_view content = absl::StripAsciiWhitespace(absl::StripPrefix(text(body), "\xEF\xBB\xBF"));
-  if (absl::StartsWith(content, "{")) return parse_repaired(text(body), "the body");
+  if (absl::StartsWith(content, "{")) return parse_hook_object(text(body), "the body");
   if (absl::StartsWith(content, "--")) {
     const std::optional<absl::string_view> payload = multipart_payload(content);
-    if (payload) return parse_repaired(*payload, form_field);
+    if (payload) return parse_hook_object(*payload, form_field);
   }
   // `curl -d 'payload={...}'` does not encode the JSON, so "+" and "&" in it are literal.
   absl::StatusOr<json::value> unencoded = no_hook_object();
   if (absl::string_view rest = content; absl::ConsumePrefix(&rest, "payload="))
-    unencoded = parse_repaired(rest, form_field);
+    unencoded = parse_hook_object(rest, form_field);
   if (unencoded.ok()) return unencoded;
   for (absl::string_view field : absl::StrSplit(content, '&')) {
     if (!absl::ConsumePrefix(&field, "payload=")) continue;
-    absl::StatusOr<json::value> decoded = parse_repaired(form_unescape(std_view(field)), form_field);
+    absl::StatusOr<json::value> decoded = parse_hook_object(form_unescape(std_view(field)), form_field);
     if (decoded.ok() || !absl::StartsWith(content, R"(payload={")")) return decoded;
     break;
   }

@@ -1,9 +1,9 @@
 #include "runtime/outbound/slack_message.h"
 
 #include <array>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 #include <charconv>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -45,14 +45,16 @@ void append_line(std::string& output, const std::string& line) {
 absl::Status normalize_list(json::value& message, std::string_view name) {
   if (member(message, name).is_null()) return absl::OkStatus();
   json::value& list = message.at(name);
+  const std::string problem = absl::StrCat("\"", text(name), "\" is not a list");
   if (list.is_string()) {
     if (list.get_string().empty()) return absl::OkStatus();
-    boost::system::error_code error;
-    list = json::parse(list.get_string(), error);  // null if it is not JSON
+    absl::StatusOr<json::value> inner = parse_repaired(string_member(message, name), problem + ", and its string");
+    if (!inner.ok()) return inner.status();
+    list = *std::move(inner);
   }
   if (list.is_object()) list = json::array(1, list);
   if (list.is_array()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat('"' + std::string(name), R"(" is not a list: send a JSON array)"));
+  return absl::InvalidArgumentError(problem + ": send a JSON array");
 }
 
 // Renders the parts of one message, and notes whether any of them mentions everyone.

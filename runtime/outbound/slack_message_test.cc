@@ -33,6 +33,14 @@ TEST(SlackMessage, a_list_of_the_wrong_type_is_repaired_or_refused) {
               ::testing::HasSubstr(R"("attachments" is not a list)"));
 }
 
+TEST(SlackMessage, a_list_in_a_string_gets_the_same_repairs_as_the_body) {
+  for (const char* list : {R"("[{\"text\":\"a\nb\"}]")", R"("[{text: 'a\\nb'},]")", "\"{'text':'a\nb'} \""})
+    EXPECT_EQ(slack_text(absl::StrCat(R"({"attachments":)", list, "}")).value_or("error"), "a\nb") << list;
+  EXPECT_THAT(slack_text(R"({"blocks":"[1 2]"})").status().message(),
+              ::testing::HasSubstr(R"("blocks" is not a list, and its string is not JSON at line 1, column 4)"));
+  EXPECT_THAT(slack_text(R"({"blocks":"7"})").status().message(), ::testing::HasSubstr("send a JSON array"));
+}
+
 TEST(SlackMessage, links_mentions_and_entities_become_plain_text) {
   EXPECT_EQ(rendered("<https://a.invalid/?x&amp;y|a|b>, <https://b.invalid>"),
             "a|b (https://a.invalid/?x&y), https://b.invalid");
