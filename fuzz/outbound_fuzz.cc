@@ -13,7 +13,7 @@
 #include "core/base/check.h"
 #include "core/base/percent_encoding.h"
 #include "runtime/outbound/encoding.h"
-#include "runtime/outbound/hook_body.h"
+#include "runtime/outbound/gzip.h"
 #include "runtime/outbound/id_token.h"
 #include "runtime/outbound/json_syntax.h"
 #include "runtime/outbound/push_encryption.h"

@@ -136,7 +136,6 @@ void Exchange::set_headers() {
   add_header("Expect:");  // This suppresses libcurl's own Expect. It is last, so that the caller's takes precedence.
   set(CURLOPT_HTTPHEADER, headers_.get());
   if (!request_.user_agent.empty()) set(CURLOPT_USERAGENT, request_.user_agent.c_str());
-  if (request_.accepts_gzip) set(CURLOPT_ACCEPT_ENCODING, "gzip");
 }
 
 void Exchange::set_body() {

@@ -75,9 +75,8 @@ struct Request {
   std::string user_agent = {};
   std::variant<std::monostate, std::string_view, Source> body = {};  // The bytes of a string_view are not copied.
   Connection connection = Connection::Shared;
-  std::size_t response_bytes_max = 64 * 1'024;  // Limits Result::body, after decompression.
-  bool accepts_gzip = false;
-  bool keeps_dot_segments = false;  // Otherwise "." and ".." are removed from the path.
+  std::size_t response_bytes_max = 64 * 1'024;  // Limits Result::body. Content-Encoding is not decoded.
+  bool keeps_dot_segments = false;              // Otherwise "." and ".." are removed from the path.
   bool reports_certificate = false;
 
   // The callbacks are optional. One that returns false ends the request with Failure::Stopped.

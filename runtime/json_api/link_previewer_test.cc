@@ -139,7 +139,8 @@ TEST_F(LinkPreviewing, an_http_link_is_fetched_over_https) {
 TEST_F(LinkPreviewing, an_unsuitable_image_is_left_out) {
   for (const std::string& image :
        {http_response(200, "<svg/>", "Content-Type: image/png\r\n"), http_response(200, "GIF89a"),
-        http_response(404, kPng), http_response(200, kPng + std::string(kMebibyte, 'x'))}) {
+        http_response(404, kPng), http_response(200, kPng + std::string(kMebibyte, 'x')),
+        http_response(200, gzip(kPng + std::string(kMebibyte, 'x')), "Content-Encoding: gzip\r\n")}) {
     start({{"/", page_with_image("image")}, {"/image", image}});
     const api::LinkPreview result = preview("/");
     EXPECT_EQ(result.title(), "Title");
@@ -159,6 +160,18 @@ TEST_F(LinkPreviewing, decompression_is_limited_to_one_layer_and_one_mebibyte) {
   EXPECT_EQ(preview("/early").title(), "Title");
   for (const char* path : {"/late", "/twice", "/list", "/transfer"})
     EXPECT_TRUE(absl::IsNotFound(status(site->origin() + path))) << path;
+}
+
+TEST_F(LinkPreviewing, compression_is_recognized_whatever_the_site_calls_it) {
+  const std::string compressed = gzip(kTitle);
+  const Responses responses{{"/alias", html(compressed, "Content-Encoding: x-gzip\r\n")},
+                            {"/list", html(compressed, "Content-Encoding: UTF-8, gzip\r\n")},
+                            {"/cut", html(compressed.substr(0, compressed.size() - 4), "Content-Encoding: gzip\r\n")},
+                            {"/charset", html(kTitle, "Content-Encoding: UTF-8\r\n")},
+                            {"/empty", html(kTitle, "Content-Encoding:\r\n")},
+                            {"/plain", html(kTitle, "Content-Encoding: gzip\r\n")}};
+  start(responses);
+  for (const auto& [path, response] : responses) EXPECT_EQ(preview(path.c_str()).title(), "Title") << path;
 }
 
 TEST_F(LinkPreviewing, hanging_previews_are_limited_and_delay_no_other_requests) {

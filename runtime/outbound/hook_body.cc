@@ -1,11 +1,7 @@
 #include "runtime/outbound/hook_body.h"
 
-#include <zlib.h>
-#include <array>
 #include <boost/json/parse.hpp>
-#include <memory>
 #include <optional>
-#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -52,37 +48,6 @@ std::optional<absl::string_view> multipart_payload(absl::string_view body) {
 }
 
 }  // namespace
-
-bool is_gzip(std::string_view body) {
-  return body.starts_with("\x1f\x8b");
-}
-
-absl::StatusOr<std::string> gunzip(std::string_view body, std::size_t bytes_max) {
-  constexpr int gzip_window_bits = MAX_WBITS + 16;
-  z_stream stream{};
-  if (inflateInit2_(&stream, gzip_window_bits, ZLIB_VERSION, sizeof stream) != Z_OK)
-    return absl::InvalidArgumentError("the server cannot decompress the body: send it uncompressed");
-  const std::unique_ptr<z_stream, int (*)(z_stream*)> release(&stream, inflateEnd);
-  std::string input(body);  // zlib does not take a pointer to const
-  stream.next_in = writable_bytes(input);
-  stream.avail_in = static_cast<uInt>(input.size());
-  std::string output;
-  std::array<unsigned char, 16'384> chunk{};
-  for (;;) {
-    stream.next_out = chunk.data();
-    stream.avail_out = static_cast<uInt>(chunk.size());
-    int result = inflate(&stream, Z_NO_FLUSH);
-    output.append(chunk.data(), stream.next_out);
-    if (output.size() > bytes_max) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("the body exceeds ", bytes_max, " bytes after decompression: send a shorter message"));
-    }
-    if (result == Z_STREAM_END && stream.avail_in == 0) return output;
-    if (result == Z_STREAM_END) result = inflateReset(&stream);  // Another gzip member follows.
-    if (result != Z_OK)
-      return absl::InvalidArgumentError("the gzip body is damaged or incomplete: with curl, pass it by --data-binary");
-  }
-}
 
 absl::StatusOr<json::value> parse_repaired(std::string_view source, std::string_view subject) {
   source = std_view(absl::StripTrailingAsciiWhitespace(absl::StripPrefix(text(source), "\xEF\xBB\xBF")));

@@ -47,7 +47,7 @@ struct Request {
   std::uint32_t timeout_ms = 10'000;      // Applies separately to the wait in the queue and to the transfer.
   Clock::time_point deadline = Clock::time_point::max();  // Limits the wait and the transfer together.
   Lane lane = Lane::Background;
-  bool accepts_gzip = false;  // response_bytes_max then applies to the decompressed body.
+  bool accepts_gzip = false;  // response_bytes_max then applies both before and after decompression.
   bool is_trusted = false;    // The operator configured this origin: allows any HTTPS address, and HTTP on loopback.
 };
 

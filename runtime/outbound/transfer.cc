@@ -9,11 +9,20 @@
 #include "absl/strings/str_split.h"
 #include "core/base/text.h"
 #include "runtime/outbound/address_guard.h"
+#include "runtime/outbound/gzip.h"
 
 namespace chasqui::outbound {
 namespace {
 
 constexpr std::int64_t kRetryAfterSecondsMax = 24 * 60 * 60;
+
+// Some versions of libcurl unpack several layers of Transfer-Encoding, whose inner ones can expand enormously without
+// producing any output that counts towards the size limit.
+bool is_acceptable_header(std::string_view line) {
+  const std::pair<absl::string_view, absl::string_view> header = absl::StrSplit(text(line), absl::MaxSplits(':', 1));
+  return !absl::EqualsIgnoreCase(header.first, "transfer-encoding") ||
+         absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(header.second), "chunked");
+}
 
 }  // namespace
 
@@ -33,8 +42,8 @@ curl::Request Transfer::request(const SenderConfig& config) {
       .timeouts = {.total = milliseconds(std::clamp<std::int64_t>(remaining.count(), 0, asked.timeout_ms))},
       .user_agent = "Chasqui",
       .response_bytes_max = asked.response_bytes_max,
-      .accepts_gzip = asked.accepts_gzip,
-      .on_header = [this](std::string_view line) { return accept_header(line); }};
+      .on_header = is_acceptable_header};
+  if (asked.accepts_gzip) sent.headers.emplace_back("Accept-Encoding: gzip");
   for (const auto& [name, value] : asked.headers) sent.headers.push_back(absl::StrCat(name, ": ", value));
   if (asked.body) {
     sent.method = "POST";
@@ -55,18 +64,6 @@ bool Transfer::permits_address(const sockaddr* address, socklen_t size) const {
   return ip && is_allowed_address(*ip, cluster_.addresses()) && !is_local_address(unwrap_nat64(*ip));
 }
 
-// Permits one layer of compression. libcurl would unpack several, whose inner ones can expand enormously without
-// producing any output that counts towards the size limit.
-bool Transfer::accept_header(std::string_view line) {
-  const std::pair<absl::string_view, absl::string_view> header = absl::StrSplit(text(line), absl::MaxSplits(':', 1));
-  const std::string name = absl::AsciiStrToLower(header.first);
-  const absl::string_view value = absl::StripAsciiWhitespace(header.second);
-  if (name == "transfer-encoding") return absl::EqualsIgnoreCase(value, "chunked");
-  if (name != "content-encoding" || !job_.request.accepts_gzip || absl::EqualsIgnoreCase(value, "identity"))
-    return true;
-  return absl::EqualsIgnoreCase(value, "gzip") && !std::exchange(is_compressed_, true);
-}
-
 absl::StatusOr<Response> Transfer::response(curl::Result result) const {
   if (result.status < 200) return failure(result);
   Response received;
@@ -77,6 +74,12 @@ absl::StatusOr<Response> Transfer::response(curl::Result result) const {
       static_cast<std::uint32_t>(std::clamp<std::int64_t>(result.retry_after_s, 0, kRetryAfterSecondsMax) * 1000);
   received.is_truncated = !result.is_complete();
   received.body = std::move(result.body);
+  // Content-Encoding is ignored, because sites send aliases such as x-gzip, and values that name no encoding at all.
+  if (job_.request.accepts_gzip && is_gzip(received.body)) {
+    GzipPrefix plain = gunzip_prefix(received.body, job_.request.response_bytes_max);
+    received.body = std::move(plain.bytes);
+    received.is_truncated = received.is_truncated || !plain.status.ok();
+  }
   return received;
 }
 

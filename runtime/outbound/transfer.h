@@ -2,7 +2,6 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "net/curl/request.h"
@@ -30,12 +29,10 @@ class Transfer {
 
  private:
   [[nodiscard]] bool permits_address(const sockaddr* address, socklen_t size) const;
-  [[nodiscard]] bool accept_header(std::string_view line);
   [[nodiscard]] absl::Status failure(const curl::Result& result) const;
 
   Job job_;
   const ClusterAddresses& cluster_;
-  bool is_compressed_ = false;
 };
 
 }  // namespace chasqui::outbound
