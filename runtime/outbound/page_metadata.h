@@ -1,6 +1,5 @@
 // Extracts a link preview from an untrusted HTML page. Open Graph tags take precedence over Twitter's, and those over
-// <title> and the description tag. It builds no tree, loads nothing, and stops early on a page that is nested too
-// deeply or takes too much CPU time.
+// <title> and the description tag. It loads nothing, and takes linear time.
 #pragma once
 
 #include <string>

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <ctime>
+#include <map>
 
 #include "absl/strings/str_cat.h"
 
@@ -50,6 +51,32 @@ TEST(PageMetadata, entities_are_decoded_once_and_the_text_becomes_one_line) {
   EXPECT_EQ(read_page(meta("og:title", input)).title, "a &lt; é'😀— <b> Q&A 1 < 2");
 }
 
+TEST(PageMetadata, the_references_of_html5_are_decoded) {
+  for (const auto& [input, decoded] : std::map<std::string, std::string>{
+           {"50&percnt; &check; &AMP;", "50% ✓ &"},
+           {"&fjlig;&Afr;&zwnj;&CounterClockwiseContourIntegral;", "fj\U0001D504\u200C\u2233"},
+           {"&copy 2026 &amp;percnt; &percnt &unknown; &; &", "© 2026 &percnt; &percnt &unknown; &; &"},
+           {"&#65&#X42;&#0;&#xD800;&#x110000;&#99999999999;&#;&#x;&#", "AB\uFFFD\uFFFD\uFFFD\uFFFD&#;&#x;&#"}}) {
+    EXPECT_EQ(read_page("<title>" + input + "</title>").title, decoded);
+    EXPECT_EQ(read_page(meta("og:title", input)).title, decoded);
+  }
+  EXPECT_EQ(read_page("<title>&notin; &notit; &copy=1</title>").title, "∉ ¬it; ©=1");
+  EXPECT_EQ(read_page(meta("og:image", "/a?b&copy=1&region=2")).image_url, "https://site.invalid/a?b&copy=1&region=2");
+}
+
+TEST(PageMetadata, a_title_is_text_even_if_it_looks_like_markup) {
+  for (const std::string title : {"Vec<T> in std::vec", "<script> and <!-- comments", "a </titles> </b>"})
+    EXPECT_THAT(read_page("<title>" + title + "</TITLE >" + meta("description", "Text")), FieldsAre(title, "Text", ""));
+}
+
+TEST(PageMetadata, unusual_markup_does_not_hide_the_title) {
+  for (const std::string before :
+       {"<?xml version='1.0'?>", "<!-->", "<!--->", "<!-- > <title>Wrong</title> --!>", "<script src='a'/>", "<svg/>",
+        "</svg><svg><svg></svg><title>Icon</title></svg>", "<a b='><title>' =c d=e/ f>", "1 < 2 <> </>",
+        "<textarea><title>Wrong</title></textarea>"})
+    EXPECT_EQ(read_page(before + "<title>Right</title>").title, "Right") << before;
+}
+
 TEST(PageMetadata, long_text_is_shortened_between_characters) {
   EXPECT_EQ(read_page(meta("og:title", repeat("😀", 64))).title, repeat("😀", 64));
   EXPECT_EQ(read_page(meta("og:title", repeat("😀", 65))).title, repeat("😀", 63) + "…");
@@ -90,23 +117,24 @@ TEST(PageMetadata, the_image_url_becomes_absolute_ascii) {
     EXPECT_EQ(image(link), "") << link;
 }
 
-TEST(PageMetadata, tags_are_found_wherever_the_parser_refills_its_buffer) {
-  const std::string title = repeat("ñ😀", 20);
-  const std::string tags =
-      absl::StrCat("</script><!-- ñ --><title>", title, "</title>", meta("description", repeat("ñ&amp;", 100)));
-  for (std::size_t size = 7000; size < 8100; ++size) {
-    ASSERT_THAT(read_page("<script>" + std::string(size, 'x') + tags, "text/html; charset=utf-8"),
-                FieldsAre(title, repeat("ñ&", 100), ""))
-        << size;
-  }
-  EXPECT_EQ(read_page("<script>" + repeat("ñ<", 300'000) + tags).title, title);
+TEST(PageMetadata, tags_are_found_after_a_long_script_and_deep_nesting) {
+  const std::string before = "<script>" + repeat("ñ<", 300'000) + "</script>" + repeat("<div>", 1000);
+  EXPECT_THAT(read_page(before + "<title>ñ</title>" + meta("description", "Text")), FieldsAre("ñ", "Text", ""));
+}
+
+TEST(PageMetadata, a_page_that_is_cut_inside_a_tag_gives_no_part_of_that_tag) {
+  const std::string tag = "<!-- a --></x><meta name = description content='Text' />";
+  for (std::size_t size = 0; size < tag.size(); ++size)
+    EXPECT_THAT(read_page("<title>Found</title>" + tag.substr(0, size)), FieldsAre("Found", "", "")) << size;
+  EXPECT_EQ(read_page(tag).description, "Text");
 }
 
 TEST(PageMetadata, hostile_pages_take_bounded_cpu_time) {
   std::string attributes = "<p";
   for (int i = 0; i < 140'000; ++i) absl::StrAppend(&attributes, " a", i);
   for (const std::string& body :
-       {attributes, repeat("<b>", 150'000) + repeat("</i>", 150'000), repeat("<&", 500'000)}) {
+       {attributes, repeat("<b>", 150'000) + repeat("</i>", 150'000), repeat("<&", 500'000),
+        "<!--" + repeat("->", 500'000), "<script>" + repeat("</scrip", 150'000), meta("a", repeat("&a", 500'000))}) {
     const std::clock_t start = std::clock();
     EXPECT_EQ(read_page("<title>Found</title>" + body).title, "Found");
     EXPECT_LT(std::clock() - start, 2 * CLOCKS_PER_SEC);
