@@ -104,6 +104,8 @@ struct Config {
 
   bool link_previews_enabled = false;
   std::vector<std::string> link_previews_allow;
+  // Some sites serve Open Graph tags only to a "bot", and others send a challenge to every "Mozilla".
+  std::string link_previews_user_agent = "ChasquiBot";
 
   std::vector<std::string> outbound_allow;
   std::string outbound_ca;

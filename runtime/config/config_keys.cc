@@ -380,6 +380,10 @@ const std::vector<KeyRow>& config_key_rows() {
                "\"http://wiki.internal:8000\". Every user can then preview their pages. They bypass outbound.proxy.",
                &Config::link_previews_allow)
           .same_value("link_previews.enabled"),
+      string_row("link_previews.user_agent",
+                 "User-Agent header with which link previews are fetched. Some sites serve a preview only to crawlers "
+                 "that they know.",
+                 &Config::link_previews_user_agent),
       list_row("outbound.allow",
                "Origins that webhooks, push notifications and single sign-on may reach besides public HTTPS servers on "
                "port 443, such as \"http://bot.internal:9000\". Every user can direct push notifications to them. They "

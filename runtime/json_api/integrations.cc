@@ -99,6 +99,7 @@ absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& c
   absl::Status status = outbound::check_sender_config(sender);
   status.Update(outbound::check_oidc_config(oidc));
   status.Update(outbound::check_origins("link_previews.allow", config.link_previews_allow));
+  status.Update(check_preview_user_agent(config.link_previews_user_agent));
   status.Update(outbound::check_vapid_contact(config.push_contact));
   if (!status.ok()) return status;
   return std::make_unique<Integrations>(config, std::move(sender), std::move(oidc));
@@ -108,7 +109,8 @@ Integrations::Integrations(const Config& config, outbound::SenderConfig sender, 
     : sender_(std::move(sender)),
       oidc_(std::move(oidc), sender_),
       push_(sender_, config.push_contact, config.http_public),
-      previewer_({config.link_previews_allow, config.outbound_ca, config.outbound_proxy}),
+      previewer_({config.link_previews_allow, config.outbound_ca, config.outbound_proxy},
+                 config.link_previews_user_agent),
       origins_(config.http_public) {}
 
 void Integrations::set_cluster_hosts(const std::vector<std::string>& host_ports) {

@@ -1,10 +1,13 @@
 #include "runtime/json_api/link_previewer.h"
 
+#include <algorithm>
+
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "core/gateway/profile_content.h"
+#include "runtime/outbound/encoding.h"
 #include "runtime/outbound/page_metadata.h"
 #include "runtime/outbound/url.h"
 
@@ -22,6 +25,12 @@ bool is_html_page(const outbound::Response& response) {
 
 }  // namespace
 
+absl::Status check_preview_user_agent(const std::string& user_agent) {
+  if (!user_agent.empty() && std::ranges::all_of(user_agent, absl::ascii_isprint)) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("link_previews.user_agent is ", outbound::quote_value(user_agent),
+                                                 ": use one line of printable ASCII, such as \"ChasquiBot\""));
+}
+
 // One preview in progress. Its steps run one after another: first the page, and then the image.
 struct LinkPreviewer::Fetch {
   outbound::Clock::time_point deadline;
@@ -31,8 +40,11 @@ struct LinkPreviewer::Fetch {
   [[nodiscard]] bool has_page() const { return preview.has_title(); }
 };
 
-LinkPreviewer::LinkPreviewer(outbound::SenderConfig config, std::chrono::milliseconds timeout)
-    : timeout_(timeout), http_(std::move(config)), worker_(1, kPreviewsInProgressMax) {}
+LinkPreviewer::LinkPreviewer(outbound::SenderConfig config, std::string user_agent, std::chrono::milliseconds timeout)
+    : user_agent_(std::move(user_agent)),
+      timeout_(timeout),
+      http_(std::move(config)),
+      worker_(1, kPreviewsInProgressMax) {}
 
 void LinkPreviewer::fetch(const std::string& link, const Done& done) {
   auto url = outbound::resolve_link(link);
@@ -52,6 +64,7 @@ void LinkPreviewer::download(const std::shared_ptr<Fetch>& fetch, std::string ur
   if (url.starts_with("http:") && !http_.check_url(url).ok()) url = absl::StrCat("https", url.substr(url.find(':')));
   outbound::Request request;
   request.url = url;
+  request.user_agent = user_agent_;
   request.headers = {
       {"Accept", fetch->has_page() ? "image/jpeg, image/png, image/webp" : "text/html, application/xhtml+xml"}};
   request.response_bytes_max = kPreviewDownloadBytesMax;

@@ -17,13 +17,17 @@
 
 namespace chasqui {
 
+// Checks the configuration key link_previews.user_agent.
+[[nodiscard]] absl::Status check_preview_user_agent(const std::string& user_agent);
+
 class LinkPreviewer {
  public:
   // Called once, on any thread, unless the previewer is destroyed first.
   using Done = std::function<void(absl::StatusOr<api::ExternalResponse>)>;
 
   // `timeout` covers a whole preview, including its redirects and its image.
-  explicit LinkPreviewer(outbound::SenderConfig config, std::chrono::milliseconds timeout = std::chrono::seconds(8));
+  LinkPreviewer(outbound::SenderConfig config, std::string user_agent,
+                std::chrono::milliseconds timeout = std::chrono::seconds(8));
   ~LinkPreviewer() { http_.stop(); }
 
   // Fails with INVALID_ARGUMENT if `link` is malformed, and with RESOURCE_EXHAUSTED if too many previews are in
@@ -40,6 +44,7 @@ class LinkPreviewer {
   // Responds with as much as has been fetched.
   void finish(Fetch& fetch);
 
+  const std::string user_agent_;
   const std::chrono::milliseconds timeout_;
   std::atomic<std::size_t> in_progress_{0};
   outbound::HttpSender http_;

@@ -58,8 +58,12 @@ std::string gzip(std::string input) {
 class LinkPreviewing : public ::testing::Test {
  protected:
   void start(const Responses& responses, const std::string& tls_directory = "") {
+    start_site(serve(responses), tls_directory);
+  }
+
+  void start_site(TestServer::Handler handler, const std::string& tls_directory = "") {
     integrations.reset();
-    site.emplace(serve(responses), tls_directory);
+    site.emplace(std::move(handler), tls_directory);
     config.link_previews_allow = {site->origin()};
     config.outbound_allow = {internal.origin()};
     integrations = Integrations::open(config).value();
@@ -90,6 +94,26 @@ TEST_F(LinkPreviewing, follows_redirects_and_reports_the_requested_url) {
   EXPECT_EQ(result.title(), "Title");
   EXPECT_EQ(result.description(), "Text");
   EXPECT_EQ(result.image(), absl::Base64Escape(kPng));
+}
+
+TEST_F(LinkPreviewing, the_user_agent_is_that_of_a_bot_and_can_be_configured) {
+  // As Twitter does, the site wants a bot. As Anubis does, it sends a challenge to what claims to be a browser.
+  const auto choosy = [](const std::string& request) {
+    const std::size_t at = request.find("User-Agent: ");
+    const std::string agent = request.substr(at, request.find('\r', at) - at);
+    if (agent.find("Mozilla") != std::string::npos) return html("<title>Challenge</title>");
+    if (agent.find("Bot") == std::string::npos) return http_response(403);
+    return html("<title>" + agent + "</title>");
+  };
+  start_site(choosy);
+  EXPECT_EQ(preview("/").title(), "User-Agent: ChasquiBot");
+  config.link_previews_user_agent = "ExampleBot/2 (+https://chat.invalid)";
+  start_site(choosy);
+  EXPECT_EQ(preview("/").title(), "User-Agent: ExampleBot/2 (+https://chat.invalid)");
+  for (const char* bad : {"", "Bot\r\nCookie: a"}) {
+    config.link_previews_user_agent = bad;
+    EXPECT_THAT(Integrations::open(config).status().ToString(), ::testing::HasSubstr("link_previews.user_agent"));
+  }
 }
 
 TEST_F(LinkPreviewing, an_origin_that_is_exempt_for_webhooks_stays_unreachable) {
@@ -185,7 +209,7 @@ TEST_F(LinkPreviewing, hanging_previews_are_limited_and_delay_no_other_requests)
 
 TEST_F(LinkPreviewing, a_preview_that_times_out_frees_its_capacity) {
   site.emplace(serve({}));
-  LinkPreviewer previewer({{site->origin()}, "", ""}, std::chrono::milliseconds(2));
+  LinkPreviewer previewer({{site->origin()}, "", ""}, "Test", std::chrono::milliseconds(2));
   for (int i = 0; i < 40; ++i) {
     const auto result =
         outbound::await_result<api::ExternalResponse>([&](auto done) { previewer.fetch(site->origin(), done); });

@@ -42,6 +42,7 @@ enum class Lane : std::uint8_t {
 struct Request {
   std::string url;
   std::vector<std::pair<std::string, std::string>> headers;
+  std::string user_agent = "Chasqui";
   std::optional<std::string> body;        // The method is POST if there is a body, and otherwise GET.
   std::size_t response_bytes_max = 4096;  // A longer response body is truncated.
   std::uint32_t timeout_ms = 10'000;      // Applies separately to the wait in the queue and to the transfer.

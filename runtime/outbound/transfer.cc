@@ -40,7 +40,7 @@ curl::Request Transfer::request(const SenderConfig& config) {
       // The file replaces the system's bundle, so the system's certificates then come from its directory.
       .trust = curl::TrustFiles{.ca_file = config.ca_file, .includes_system_directory = !config.ca_file.empty()},
       .timeouts = {.total = milliseconds(std::clamp<std::int64_t>(remaining.count(), 0, asked.timeout_ms))},
-      .user_agent = "Chasqui",
+      .user_agent = asked.user_agent,
       .response_bytes_max = asked.response_bytes_max,
       .on_header = is_acceptable_header};
   if (asked.accepts_gzip) sent.headers.emplace_back("Accept-Encoding: gzip");
