@@ -56,6 +56,7 @@ absl::StatusOr<json::value> parse_repaired(std::string_view source, std::string_
   const absl::StatusOr<std::string> repaired = repair_json(source);
   if (!repaired.ok())
     return absl::InvalidArgumentError(absl::StrCat(text(subject), " is not JSON at ", repaired.status().message()));
+  error.clear();
   return json::parse(*repaired, error);  // null if Boost.JSON still refuses it
 }
 
