@@ -8,6 +8,7 @@
 #include "core/api/bot_events.h"
 #include "net/clock.h"
 #include "proto/api.pb.h"
+#include "runtime/base/logging.h"
 #include "runtime/config/config_text.h"
 #include "runtime/json_api/json_codec.h"
 #include "runtime/outbound/encoding.h"
@@ -30,6 +31,10 @@ absl::StatusOr<std::string> read_client_secret(const std::string& path) {
   if (!secret.empty() && std::ranges::all_of(secret, absl::ascii_isprint)) return secret;
   return absl::InvalidArgumentError(absl::StrCat("oidc.client_secret_file: ", path,
                                                  " must contain the secret on one line: save it as ASCII or UTF-8"));
+}
+
+std::string configured_push_contact(const Config& config) {
+  return config.push_contact.empty() && !config.http_public.empty() ? config.http_public.front() : config.push_contact;
 }
 
 void deliver_webhook(outbound::HttpSender& sender, const api::ExternalRequest::Delivery& delivery,
@@ -102,13 +107,20 @@ absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& c
   status.Update(check_preview_user_agent(config.link_previews_user_agent));
   status.Update(outbound::check_vapid_contact(config.push_contact));
   if (!status.ok()) return status;
+  const std::string contact = configured_push_contact(config);
+  if (config.push_enabled && !contact.empty() && !outbound::is_public_vapid_contact(contact)) {
+    logging::log(
+        logging::Level::Warn,
+        "Safari and iOS may get no push notifications: set push.contact to a public mailto: or https:// address",
+        {{"contact", contact}});
+  }
   return std::make_unique<Integrations>(config, std::move(sender), std::move(oidc));
 }
 
 Integrations::Integrations(const Config& config, outbound::SenderConfig sender, outbound::OidcConfig oidc)
     : sender_(std::move(sender)),
       oidc_(std::move(oidc), sender_),
-      push_(sender_, config.push_contact, config.http_public),
+      push_(sender_, configured_push_contact(config), config.http_public),
       previewer_({config.link_previews_allow, config.outbound_ca, config.outbound_proxy},
                  config.link_previews_user_agent),
       origins_(config.http_public) {}

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/json_api/json_codec.h"
 #include "runtime/outbound/encoding.h"
-#include "runtime/outbound/push_encryption.h"
 #include "runtime/outbound/url.h"
 
 namespace chasqui {
@@ -34,6 +33,41 @@ boost::json::object push_notification(const api::PushMessage& message, const std
   return notification;
 }
 
+std::string serialize_push(const api::PushMessage& message, const std::string& generic_text,
+                           const std::string& origin) {
+  boost::json::object payload;
+  if (message.chats_size() <= 1 && message.more() == 0) payload["web_push"] = 8030;
+  boost::json::object notification = push_notification(message, generic_text, origin);
+  // Until the summer of 2025, WebKit read these members from the notification.
+  for (boost::json::object* place : {&payload, &notification}) {
+    (*place)["mutable"] = true;
+    (*place)["app_badge"] = message.unread();
+  }
+  payload["notification"] = std::move(notification);
+  return boost::json::serialize(payload);
+}
+
+// Removes the least important part, and returns false if there is none. Read marks go before chats, because the next
+// push repeats them.
+bool shorten_push(api::PushMessage& message) {
+  for (int i = message.chats_size() - 1; i > 0; --i) {
+    if (!message.chats(i).has_text()) continue;
+    message.mutable_chats(i)->clear_text();
+    return true;
+  }
+  if (!message.read().empty()) {
+    message.mutable_read()->DeleteSubrange(0, 1);  // the oldest
+  } else if (message.chats_size() == 1 && message.chats(0).has_text()) {
+    message.mutable_chats(0)->clear_text();
+  } else if (!message.chats().empty()) {
+    message.mutable_chats()->RemoveLast();
+    message.set_more(message.more() + 1);
+  } else {
+    return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> click_origin(const std::string& requested, const std::vector<std::string>& origins) {
@@ -45,16 +79,11 @@ absl::StatusOr<std::string> click_origin(const std::string& requested, const std
       absl::StrCat("origin is ", outbound::quote_value(requested), ": use the form https://chat.example.org"));
 }
 
-std::string push_payload(api::PushMessage message, const std::string& generic_text, const std::string& origin) {
+std::string push_payload(api::PushMessage message, const std::string& generic_text, const std::string& origin,
+                         std::size_t bytes_max) {
   while (true) {
-    std::string payload =
-        boost::json::serialize(boost::json::object{{"web_push", 8030},
-                                                   {"mutable", true},
-                                                   {"app_badge", message.unread()},
-                                                   {"notification", push_notification(message, generic_text, origin)}});
-    if (payload.size() <= outbound::kPushPlaintextBytesMax || message.chats().empty()) return payload;
-    message.mutable_chats()->RemoveLast();
-    message.set_more(message.more() + 1);
+    std::string payload = serialize_push(message, generic_text, origin);
+    if (payload.size() <= bytes_max || !shorten_push(message)) return payload;
   }
 }
 

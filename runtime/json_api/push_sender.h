@@ -1,13 +1,14 @@
 // Encrypts push messages and hands them to push services (RFC 8030). The core decides what to send and when to retry.
 //
 // It is thread-safe, and all cryptography runs on its own thread. Errors never contain an endpoint's path, which is a
-// secret, or a response body.
+// secret. push_response.h describes what they quote of a response.
 #pragma once
 
 #include <array>
 #include <atomic>
 #include <boost/json/object.hpp>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -23,22 +24,26 @@ class PushSender {
   // Called once, on any thread, unless the process stops first.
   using Done = std::function<void(absl::StatusOr<api::ExternalResponse>)>;
 
-  // `http` must outlive this object, and must be stopped before this object is destroyed. `contact` is push.contact,
-  // and `origins` is http.public.
+  // `http` must outlive this object, and must be stopped before this object is destroyed. `contact` is the VAPID
+  // subject; if it is empty, each subscription's origin is used. `origins` is http.public.
   PushSender(outbound::HttpSender& http, std::string contact, std::vector<std::string> origins);
 
   // Responds with a new VAPID key.
   void generate_key(const Done& done);
   // Fails with INVALID_ARGUMENT if the subscription is unusable. It contacts nobody.
   void check(api::SetPushRequest subscription, const Done& done);
-  // Never fails: ExternalResponse.push describes every outcome.
+  // Never fails: ExternalResponse.push describes every outcome. After a 413, it sends a shorter push at once.
   void send(api::ExternalRequest::Push push, const Done& done);
 
   // Returns how often each outcome has occurred.
   [[nodiscard]] boost::json::object attempts() const;
 
  private:
-  [[nodiscard]] absl::StatusOr<outbound::Request> build_request(const api::ExternalRequest::Push& push);
+  struct Attempt;
+
+  void submit(const std::shared_ptr<Attempt>& attempt);
+  [[nodiscard]] absl::StatusOr<outbound::Request> build_request(Attempt& attempt);
+  void finish(const Attempt& attempt, const absl::StatusOr<outbound::Response>& sent);
 
   outbound::HttpSender& http_;
   const std::string contact_;

@@ -25,6 +25,29 @@ std::string status_from_path(const std::string& request) {
   return status == 0 ? "" : http_response(status, "secret body", has_delay ? "Retry-After: 3\r\n" : "");
 }
 
+std::size_t body_bytes(const std::string& request) {
+  return request.size() - request.find("\r\n\r\n") - 4;
+}
+
+boost::json::value vapid_claims(const std::string& request) {
+  const std::size_t at = request.find('.', request.find("Authorization: vapid t=")) + 1;
+  return boost::json::parse(outbound::decode_base64url(request.substr(at, request.find('.', at) - at)).value());
+}
+
+// Refuses a larger body as Mozilla's service does.
+TestServer::Handler limited_to(std::size_t bytes_max) {
+  return [bytes_max](const std::string& request) {
+    return body_bytes(request) <= bytes_max ? http_response(201)
+                                            : http_response(413, R"({"code":413,"errno":104,"message":"secret"})");
+  };
+}
+
+// Refuses a subject on localhost as Apple's service does.
+std::string like_apple(const std::string& request) {
+  const bool is_local = outbound::string_member(vapid_claims(request), "sub").find("localhost") != std::string::npos;
+  return is_local ? http_response(403, R"({"reason":"BadJwtToken"})") : http_response(201);
+}
+
 class PushSending : public ::testing::Test {
  protected:
   void start(TestServer::Handler handler = status_from_path) {
@@ -45,6 +68,18 @@ class PushSending : public ::testing::Test {
   std::future<api::ExternalResponse> push(const std::string& path, const char* host = "127.0.0.1") {
     subscription().set_endpoint(service->origin(host) + path);
     return start_external(*integrations, request);
+  }
+
+  // Makes the message as long as the core can, with characters that JSON must escape.
+  void fill_message() {
+    api::PushMessage& message = *request.mutable_push()->mutable_message();
+    for (int i = 0; i < 5; ++i) {
+      api::PushMessage::Chat& chat = *message.add_chats();
+      chat.set_title(std::string(100, '"'));
+      chat.set_sender(std::string(100, '"'));
+      chat.set_text(std::string(200, '"'));
+    }
+    for (int i = 0; i < 8; ++i) message.add_read()->set_conversation(std::string(16, 'x'));
   }
 
   std::string captured_request() {
@@ -74,10 +109,7 @@ TEST_F(PushSending, the_token_names_the_service_and_the_contact) {
   config.http_public = {"https://chat.invalid"};
   for (const std::string contact : {"", "mailto:a@chat.invalid"}) {
     config.push_contact = contact;
-    const std::string bytes = captured_request();
-    const std::size_t at = bytes.find('.', bytes.find("Authorization: vapid t=")) + 1;
-    const auto claims =
-        boost::json::parse(outbound::decode_base64url(bytes.substr(at, bytes.find('.', at) - at)).value());
+    const boost::json::value claims = vapid_claims(captured_request());
     EXPECT_EQ(outbound::string_member(claims, "aud"), service->origin());
     EXPECT_EQ(outbound::string_member(claims, "sub"), contact.empty() ? "https://chat.invalid" : contact);
   }
@@ -87,7 +119,7 @@ TEST_F(PushSending, each_status_has_an_outcome_that_is_counted) {
   start();
   const std::map<Result::Outcome, std::vector<unsigned>> cases{{Result::ACCEPTED, {200, 201, 202}},
                                                                {Result::GONE, {404, 410}},
-                                                               {Result::RETRY, {408, 429, 500, 507}},
+                                                               {Result::RETRY, {406, 408, 429, 500, 507}},
                                                                {Result::REJECTED, {307, 400, 401, 403, 413}}};
   for (const auto& [outcome, statuses] : cases) {
     for (const unsigned status : statuses) {
@@ -97,11 +129,53 @@ TEST_F(PushSending, each_status_has_an_outcome_that_is_counted) {
       EXPECT_EQ(response.push().status(), status);
       EXPECT_EQ(response.push().has_error(), outcome != Result::ACCEPTED);
       EXPECT_THAT(response.push().error(), Not(HasSubstr("secret")));
-      EXPECT_EQ(response.retry_after_ms(), status == 429 ? 10'000U : 0U);
+      EXPECT_EQ(response.retry_after_ms(), status == 406 || status == 429 ? 10'000U : 0U);
     }
   }
-  EXPECT_EQ(boost::json::serialize(integrations->push_attempts()), R"({"retry":4,"accepted":3,"gone":2,"rejected":5})");
+  EXPECT_EQ(boost::json::serialize(integrations->push_attempts()), R"({"retry":5,"accepted":3,"gone":2,"rejected":5})");
   EXPECT_EQ(push("/429/later").get().retry_after_ms(), 3000U);
+  EXPECT_EQ(push("/406/later").get().retry_after_ms(), 3000U);
+}
+
+TEST_F(PushSending, the_longest_message_fits_through_mozillas_relay_to_android) {
+  start(limited_to(2744));
+  fill_message();
+  EXPECT_EQ(push("/device").get().push().outcome(), Result::ACCEPTED);
+  EXPECT_EQ(service->connections(), 1);
+}
+
+TEST_F(PushSending, a_push_that_is_too_large_is_shortened_once) {
+  start(limited_to(2048));
+  fill_message();
+  EXPECT_EQ(push("/device").get().push().outcome(), Result::ACCEPTED);
+  EXPECT_EQ(service->connections(), 2);
+  EXPECT_EQ(boost::json::serialize(integrations->push_attempts()), R"({"retry":0,"accepted":1,"gone":0,"rejected":0})");
+
+  start(limited_to(1000));
+  fill_message();
+  const Result refused = push("/device").get().push();
+  EXPECT_EQ(refused.outcome(), Result::REJECTED);
+  EXPECT_THAT(refused.error(), AllOf(HasSubstr("HTTP 413 (errno 104)"), Not(HasSubstr("secret"))));
+  EXPECT_EQ(service->connections(), 2);
+}
+
+TEST_F(PushSending, a_refused_local_contact_is_explained_and_push_contact_corrects_it) {
+  start(like_apple);
+  subscription().set_origin("http://localhost:8080");
+  EXPECT_THAT(push("/device").get().push().error(),
+              AllOf(HasSubstr("HTTP 403 (BadJwtToken)"), HasSubstr("\"http://localhost:8080\""),
+                    HasSubstr("set push.contact")));
+  config.push_contact = "mailto:admin@example.org";
+  start(like_apple);
+  subscription().set_origin("http://localhost:8080");
+  EXPECT_EQ(push("/device").get().push().outcome(), Result::ACCEPTED);
+}
+
+TEST_F(PushSending, an_error_quotes_microsofts_description_but_no_text_of_a_body) {
+  start([](const std::string&) { return http_response(401, "", "X-WNS-ERROR-DESCRIPTION: JWT failed\r\n"); });
+  EXPECT_THAT(push("/device").get().push().error(), HasSubstr("HTTP 401 (\"JWT failed\"): "));
+  start([](const std::string&) { return http_response(400, R"({"reason":"a secret text","errno":"secret"})"); });
+  EXPECT_THAT(push("/device").get().push().error(), HasSubstr("HTTP 400: "));
 }
 
 TEST_F(PushSending, a_network_failure_is_retried_but_a_refusal_by_the_guard_is_not) {

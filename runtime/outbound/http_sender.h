@@ -57,6 +57,7 @@ struct Response {
   std::string body;
   std::string content_type;
   std::string location;
+  std::string wns_error;             // The header in which Microsoft's push service explains a refusal.
   std::uint32_t retry_after_ms = 0;  // From Retry-After, and at most a day. It is 0 without that header.
   bool is_truncated = false;         // The body was too long, or did not arrive completely.
 };

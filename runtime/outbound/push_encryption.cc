@@ -25,7 +25,6 @@ constexpr std::size_t kPointBytes = 65;
 constexpr std::size_t kAuthSecretBytes = 16;
 constexpr std::size_t kSaltBytes = 16;
 constexpr std::size_t kTagBytes = 16;
-constexpr std::size_t kPaddingStepBytes = 1024;
 
 using Scalar = std::unique_ptr<BIGNUM, decltype(&BN_clear_free)>;
 using Point = std::unique_ptr<EC_POINT, decltype(&EC_POINT_clear_free)>;
@@ -149,8 +148,8 @@ absl::StatusOr<std::string> encrypt_push(std::string_view plaintext, const Subsc
   CHASQUI_ASSIGN(ephemeral, generate_key_pair());
   std::string salt(kSaltBytes, '\0');
   if (RAND_bytes(writable_bytes(salt), kSaltBytes) != 1) return openssl_failure("generate a salt");
-  const std::size_t steps = (plaintext.size() + kPaddingStepBytes - 1) / kPaddingStepBytes;
-  const std::size_t padded_bytes = std::min(steps * kPaddingStepBytes, kPushPlaintextBytesMax);
+  const std::size_t steps = (plaintext.size() + kPushPaddingStepBytes - 1) / kPushPaddingStepBytes;
+  const std::size_t padded_bytes = std::min(steps * kPushPaddingStepBytes, kPushPlaintextBytesMax);
   return encrypt_push_record(plaintext, padded_bytes - plaintext.size(), device, ephemeral, salt);
 }
 

@@ -9,8 +9,11 @@
 
 namespace chasqui::outbound {
 
-// With its header, delimiter and tag, this much fills the 4,096 bytes that every push service accepts.
-constexpr std::size_t kPushPlaintextBytesMax = 3993;
+constexpr std::size_t kPushOverheadBytes = 103;  // Encryption adds a header, a delimiter and a tag.
+constexpr std::size_t kPushPaddingStepBytes = 1024;
+// RFC 8030 promises 4,096 bytes, but Mozilla documents this limit for the pushes that it relays to Android.
+constexpr std::size_t kPushBodyBytesMax = 2744;
+constexpr std::size_t kPushPlaintextBytesMax = kPushBodyBytesMax - kPushOverheadBytes;
 
 struct KeyPair {
   std::string private_key;  // A P-256 scalar of 32 bytes.
@@ -29,7 +32,7 @@ struct SubscriptionKeys {
 [[nodiscard]] absl::StatusOr<SubscriptionKeys> parse_subscription_keys(std::string_view p256dh, std::string_view auth);
 
 // Returns a request body, encrypted with a new key pair and salt. To hide its length, the plaintext is padded to a
-// multiple of 1,024 bytes or to kPushPlaintextBytesMax. A longer plaintext is INVALID_ARGUMENT.
+// multiple of kPushPaddingStepBytes or to kPushPlaintextBytesMax. A longer plaintext is INVALID_ARGUMENT.
 [[nodiscard]] absl::StatusOr<std::string> encrypt_push(std::string_view plaintext, const SubscriptionKeys& device);
 
 // The deterministic part of encrypt_push(). Neither `ephemeral` nor the 16 bytes of `salt` may be used twice.

@@ -31,15 +31,15 @@ TEST(PushEncryption, reproduces_the_example_of_the_rfc) {
             "pK4Mqgkf1CXztLVBSt2Ks3oZwbuwXPXLWyouBWLVWGNWQexSgSxsj_Qulcy4a-fN");
 }
 
-TEST(PushEncryption, padding_hides_the_length_and_never_exceeds_4096_bytes) {
+TEST(PushEncryption, padding_hides_the_length_and_never_exceeds_2744_bytes) {
   constexpr std::size_t overhead = 103;
   const auto encrypt = [](std::size_t size) { return encrypt_push(std::string(size, 'x'), device()); };
   EXPECT_EQ(encrypt(1).value().size(), 1024 + overhead);
   EXPECT_EQ(encrypt(1024).value().size(), 1024 + overhead);
   EXPECT_EQ(encrypt(1025).value().size(), 2048 + overhead);
-  EXPECT_EQ(encrypt(3073).value().size(), 4096U);
-  EXPECT_EQ(encrypt(3993).value().size(), 4096U);
-  EXPECT_TRUE(absl::IsInvalidArgument(encrypt(3994).status()));
+  EXPECT_EQ(encrypt(2049).value().size(), 2744U);
+  EXPECT_EQ(encrypt(2641).value().size(), 2744U);
+  EXPECT_TRUE(absl::IsInvalidArgument(encrypt(2642).status()));
 }
 
 TEST(PushEncryption, each_message_has_a_new_salt_and_key) {

@@ -70,6 +70,7 @@ absl::StatusOr<Response> Transfer::response(curl::Result result) const {
   received.status = result.status;
   received.content_type = result.header("content-type");
   received.location = result.header("location");
+  received.wns_error = result.header("x-wns-error-description");
   received.retry_after_ms =
       static_cast<std::uint32_t>(std::clamp<std::int64_t>(result.retry_after_s, 0, kRetryAfterSecondsMax) * 1000);
   received.is_truncated = !result.is_complete();

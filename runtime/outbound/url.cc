@@ -88,6 +88,7 @@ absl::StatusOr<Url> parse_url(std::string_view url) {
   const std::string port = parts.get(CURLUPART_PORT);
   const auto ip = parse_ip(host.starts_with('[') ? host.substr(1, host.size() - 2) : host);
   return Url{.origin = absl::StrCat(scheme, "://", host, port.empty() ? "" : ":", port),
+             .host = host,
              .ip = ip,
              .is_https = scheme == "https",
              .is_loopback = ip ? is_loopback(*ip) : host == "localhost",

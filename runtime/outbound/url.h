@@ -12,6 +12,7 @@ namespace chasqui::outbound {
 
 struct Url {
   std::string origin;         // "SCHEME://HOST:PORT" in lower case, without the port if it is the default.
+  std::string host;           // In lower case.
   std::optional<Address> ip;  // Set if the host is an IP literal.
   bool is_https = false;
   bool is_loopback = false;  // The host is "localhost" or a loopback literal.

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 
 #include <algorithm>
+#include <array>
 #include <boost/json/serialize.hpp>
 #include <memory>
 
@@ -48,6 +49,15 @@ absl::Status check_vapid_contact(const std::string& contact) {
     return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat("push.contact is ", quote_value(contact),
                                                  ": use the form mailto:admin@example.org or https://example.org"));
+}
+
+bool is_public_vapid_contact(const std::string& contact) {
+  constexpr std::array reserved{".localhost", ".local",   ".localdomain", ".internal", ".lan",
+                                ".home.arpa", ".invalid", ".test",        ".example"};
+  const auto url =
+      parse_url(contact.starts_with("mailto:") ? "https://" + contact.substr(contact.rfind('@') + 1) : contact);
+  return url.ok() && url->is_https && !url->ip && url->host.find('.') != std::string::npos &&
+         std::ranges::none_of(reserved, [&url](const char* suffix) { return url->host.ends_with(suffix); });
 }
 
 absl::StatusOr<std::string> VapidTokens::authorization(const KeyPair& key, const std::string& origin,

@@ -15,6 +15,10 @@ namespace chasqui::outbound {
 // Checks the configuration key push.contact, which may be empty.
 [[nodiscard]] absl::Status check_vapid_contact(const std::string& contact);
 
+// Whether `contact` is a mailto: or https:// address with a host name that can exist on the internet. Apple's push
+// service is known to refuse localhost, .local and .invalid, with the reason BadJwtToken.
+[[nodiscard]] bool is_public_vapid_contact(const std::string& contact);
+
 // A token is valid for twelve hours and is reused for six. The class is not thread-safe.
 class VapidTokens {
  public:

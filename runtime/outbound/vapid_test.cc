@@ -60,4 +60,13 @@ TEST(Vapid, the_contact_is_a_mailto_or_https_url) {
   }
 }
 
+TEST(Vapid, only_a_contact_with_a_host_name_on_the_internet_is_public) {
+  for (const char* good :
+       {"mailto:a@example.org", "https://chat.example.org:8443/contact", "https://local.example.org"})
+    EXPECT_TRUE(is_public_vapid_contact(good)) << good;
+  for (const char* bad : {"", "http://example.org", "https://localhost", "https://Chat.LOCAL:8443", "https://192.0.2.1",
+                          "mailto:a@localhost", "mailto:a@b.invalid", "mailto:a@"})
+    EXPECT_FALSE(is_public_vapid_contact(bad)) << bad;
+}
+
 }  // namespace chasqui::outbound::vapid_test

@@ -99,7 +99,7 @@ void describe('push', { concurrency: 6 }, () => {
     const chats = [{ ...chat, kind: 'message', sender: 'Beto', text }];
     const data = { user: account.me.id, chats, more: 0, unread: 1, read: message.read, is_test: false };
     const navigate = `${server.url}/#chat=${direct.id}/${sent.number}`;
-    const notification = { title: 'Beto', body: text, tag: direct.id, navigate, data };
+    const notification = { title: 'Beto', body: text, tag: direct.id, navigate, data, mutable: true, app_badge: 1 };
     assert.deepEqual(payload, { web_push: 8030, mutable: true, app_badge: 1, notification });
     assert.equal(contact, server.url);
     assert.equal(sent.state, 'accepted');
@@ -232,6 +232,16 @@ void describe('push', { concurrency: 6 }, () => {
     const { timeMs, message } = await endpoint.next();
     assert(timeMs - refused.timeMs >= 3_900, `retried after ${timeMs - refused.timeMs} ms`);
     assert.deepEqual([message.chats[0]?.text, message.unread], ['second', 2]);
+  });
+
+  test('a_push_about_several_chats_is_not_declarative_so_that_safari_can_show_each', async () => {
+    const { direct, group, endpoint } = await Recipient.create();
+    Object.assign(endpoint, { status: 406, headers: { 'Retry-After': '1' } }); // as Microsoft's service throttles
+    for (const chat of [direct, group]) chat.send('x'.repeat(200));
+    await until(() => endpoint.failed.find(({ message }) => message.chats.length === 2));
+    endpoint.status = 201;
+    const { payload, message } = await endpoint.next();
+    assert.deepEqual([message.chats.length, payload.web_push], [2, undefined]);
   });
 
   test('a_rejection_pauses_pushes_until_a_test_succeeds_and_admin_why_shows_it', async () => {

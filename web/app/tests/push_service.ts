@@ -123,8 +123,9 @@ export class PushService {
   }
 
   // RFC 8291 adds 103 bytes to the padded plaintext. Its header has the salt and the sender's public key.
+  // The largest body has the 2,744 bytes that Mozilla relays to Android.
   #checkBody(body: Buffer): void {
-    assert([1024, 2048, 3072, 3993].includes(body.length - 103), `a body of ${body.length} bytes is not padded`);
+    assert([1024, 2048, 2641].includes(body.length - 103), `a body of ${body.length} bytes is not padded`);
     for (const value of [body.toString('hex', 0, 16), body.toString('hex', 21, 86)]) {
       assert(!this.#singleUse.has(value), 'a salt or a key was used twice');
       this.#singleUse.add(value);

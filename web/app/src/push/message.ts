@@ -23,8 +23,16 @@ export interface PushMessage {
 }
 
 export interface PushPayload {
-  web_push: number;
+  web_push?: number; // absent if the push needs several notifications
   mutable: boolean;
   app_badge: number;
-  notification: { title: string; body: string; tag: string; navigate: string; data: PushMessage };
+  notification: {
+    title: string;
+    body: string;
+    tag: string;
+    navigate: string;
+    mutable: boolean;
+    app_badge: number;
+    data: PushMessage;
+  };
 }

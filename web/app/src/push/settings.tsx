@@ -87,7 +87,7 @@ function PushTest(): JSX.Element {
   };
   const { last_error_ms: failedMs = 0, last_success_ms: succeededMs = 0 } = status ?? {};
   const [summary, detail] = result
-    ? [t.outcomes[result.outcome], result.status ? `HTTP ${String(result.status)}` : result.error]
+    ? [t.outcomes[result.outcome], result.error ?? `HTTP ${String(result.status)}`]
     : [failedMs > succeededMs && t.lastFailure(fullTime(new Date(failedMs))), status?.last_error];
   return (
     <>
