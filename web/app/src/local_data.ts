@@ -1,6 +1,6 @@
 // Everything that the page stores about an account outside the SDK's database, and the one function that erases it.
 import { eraseAllMedia } from './media/cache.js';
-import { setBadge } from './push/display.js';
+import { dismiss, setBadge } from './push/display.js';
 import { eraseNotificationStore, withNotificationLock } from './push/store.js';
 
 export const draftPrefix = 'composer ';
@@ -37,7 +37,7 @@ async function eraseNotifications(): Promise<void> {
   // This may need the network, and the server's subscription ends with the device anyway.
   unsubscribeBrowser().catch(() => undefined);
   await Promise.all([eraseNotificationStore(), setBadge(0)]);
-  for (const notification of await shownNotifications().catch(() => [])) notification.close();
+  for (const notification of await shownNotifications().catch(() => [])) dismiss(notification);
 }
 
 async function eraseDraftFiles(): Promise<void> {

@@ -10,10 +10,21 @@ import { nameOf, titleOf } from './people.js';
 import { open } from './place.js';
 import { plainText } from './plain_text.js';
 import { isPageActive } from './push/attention.js';
-import { appName, display, generalTag, isAboutChat, seqOf, workerChannel } from './push/display.js';
+import {
+  appName,
+  dismiss,
+  display,
+  generalTag,
+  isAboutChat,
+  isWebKit,
+  newestWithTag,
+  seqOf,
+  workerChannel,
+} from './push/display.js';
 import { labelsIn } from './push/labels.js';
 import { notifies, permission, showsPreviews } from './push/preferences.js';
 import { claimAlert, withNotificationLock } from './push/store.js';
+import { isPushWorking } from './push/subscription.js';
 import { updateBadge } from './push/unread_count.js';
 import { connection, session } from './session.js';
 
@@ -34,7 +45,7 @@ function closeIf(isOutdated: (shown: Notification) => boolean): void {
   if (permission.peek() !== 'granted' || closing.push(isOutdated) > 1) return;
   change((visible) => {
     const conditions = closing.splice(0);
-    for (const shown of visible) if (conditions.some((holds) => holds(shown))) shown.close();
+    for (const shown of visible) if (conditions.some((holds) => holds(shown))) dismiss(shown);
   });
 }
 
@@ -51,9 +62,9 @@ function describe(message: Message): { title: string; body: string } {
 async function show(message: Message, alerts: boolean, visible: Notification[]): Promise<void> {
   if (isErased(message) || session.peek().state !== 'in' || !notifies.peek()) return;
   const [tag, seq, timeMs] = [message.conversation.id, message.number ?? 0, message.time.getTime()];
-  const previous = visible.find((one) => one.tag === tag);
+  const previous = newestWithTag(visible, tag);
   if (alerts ? await claimAlert(tag, seq, timeMs) : previous && seqOf(previous) === seq)
-    await display(await navigator.serviceWorker.ready, { ...describe(message), tag, seq, timeMs, alerts }, previous);
+    await display(await navigator.serviceWorker.ready, { ...describe(message), tag, seq, timeMs, alerts }, visible);
 }
 
 function isSilenced({ conversation, from, mentions, mentionsEveryone }: Message): boolean {
@@ -63,7 +74,13 @@ function isSilenced({ conversation, from, mentions, mentionsEveryone }: Message)
   return conversation.isRequest || account.conversations.some((one) => one.isBlocked && one.other?.id === from.id);
 }
 
+// WebKit shows every push, and cannot replace a notification that the page has just shown for the same message.
+function isLeftToPush(): boolean {
+  return isWebKit() && isPushWorking.peek();
+}
+
 function notify(message: Message): void {
+  if (isLeftToPush()) return;
   const { conversation, time } = message;
   if (!notifies.peek() || isPageActive() || Date.now() - time.getTime() > ageMsMax || isSilenced(message)) return;
   const isQueued = latest.has(conversation);

@@ -15,6 +15,7 @@ import { setTestLanguage, switchLanguage } from './languages.js';
 import { openBrowser, until, type Visitor } from './people.js';
 import { PushService, type Endpoint, type Push } from './push_service.js';
 import { stubKey } from './push_stub.js';
+import { claimToBeSafari, imitateWebKit } from './push_webkit.js';
 import { PushWorker, recordBadge, visibleNotifications } from './push_worker.js';
 import { Scene } from './scene.js';
 import { checkScreens } from './screens.js';
@@ -173,12 +174,25 @@ test('a_push_about_several_chats_makes_one_sound', async () => {
   await worker.dismissAll();
 });
 
-test('a_declarative_event_gets_one_replacement_with_a_url', async () => {
+test('a_declarative_event_gets_one_replacement_with_a_url_that_mentions_the_other_chats', async () => {
   const { notification } = (await pushOf(scene.direct.send('_for Safari_'))).payload;
   notification.data.more = 1;
   const calls = await worker.deliverDeclarative(notification);
   const shown = calls.map(([title, { body, navigate }]) => [title, body, navigate]);
-  assert.deepEqual(shown, [['Beto', 'for Safari', notification.navigate]]);
+  assert.deepEqual(shown, [['Beto', 'for Safari\nYou have new messages in other chats.', notification.navigate]]);
+});
+
+test('in_webkit_a_push_closes_all_the_notifications_of_its_chat_that_have_piled_up', async () => {
+  const shows = async (text: string, ...expected: string[]): Promise<void> => {
+    await worker.deliver(await pushOf(scene.direct.send(text)));
+    await until(async () => (await worker.scope.evaluate<string>('webKit.bodies().join()')) === expected.join());
+  };
+  await worker.scope.evaluate(imitateWebKit);
+  await shows('one', 'one');
+  await shows('two', 'one', 'two');
+  await worker.scope.evaluate('webKit.age()');
+  await shows('three', 'three');
+  await worker.scope.evaluate('webKit.restore()');
 });
 
 test('an_unreadable_push_another_users_push_and_a_lost_subscription_show_a_general_text', async () => {
@@ -225,6 +239,19 @@ test('the_page_and_a_late_push_make_one_sound_and_do_not_revive_deleted_text', a
   assert.equal(call?.[1].body, 'New message');
   await readElsewhere(scene.direct);
   await hasCounts('Chasqui', 0);
+});
+
+test('in_safari_the_page_leaves_notifying_to_a_push_that_works', async () => {
+  await page.evaluate(claimToBeSafari, true);
+  const push = await pushOf(scene.direct.send('only once'));
+  await hasCounts('(1) Chasqui', 1);
+  assert.deepEqual(await visibleNotifications(page), []);
+  await worker.deliver(push);
+  await worker.shows('Beto: only once');
+  await page.evaluate(claimToBeSafari, false);
+  await readElsewhere(scene.direct);
+  await hasCounts('Chasqui', 0);
+  await worker.shows();
 });
 
 test('the_notifications_and_counts_of_the_page_honour_mutes_and_blocks', async () => {

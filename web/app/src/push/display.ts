@@ -1,11 +1,13 @@
 // Shows notifications and the app badge, in the same way for the page and the service worker.
 //
-// Each conversation has at most one notification. Its tag is the conversation's ID, and its data is the message's seq.
+// Each conversation has one notification. Its tag is the conversation's ID, and its data is the message's seq. WebKit
+// can have several, because a tag replaces nothing there and a recent notification cannot be closed.
 import type { PushMessage } from './message.js';
 
 export const appName = 'Chasqui';
 export const generalTag = 'more'; // of a notification about no single conversation; the server uses the same tags
 export const testTag = 'test';
+const webKitCloseDelayMs = 31_000; // WebKit ignores close() during a notification's first 30 seconds.
 
 // The worker reports these events to open pages.
 export const workerChannel = 'chasqui push';
@@ -30,20 +32,36 @@ export function seqOf(notification: Notification): number {
   return typeof data === 'number' ? data : (data?.chats[0]?.seq ?? 0);
 }
 
+export function newestWithTag(visible: Notification[], tag: string): Notification | undefined {
+  return visible.filter((one) => one.tag === tag).sort((a, b) => seqOf(b) - seqOf(a))[0];
+}
+
+// True in Safari and in every browser on iOS. No feature reveals how WebKit treats notifications.
+export function isWebKit(): boolean {
+  return navigator.userAgent.includes('AppleWebKit/') && !navigator.userAgent.includes('Chrome/');
+}
+
+// Use this instead of close(). The second attempt is lost if the page or the worker stops before it.
+export function dismiss(notification: Notification): void {
+  notification.close();
+  // Elsewhere, a second attempt could close a later notification with the same tag.
+  if (isWebKit()) setTimeout(() => notification.close(), webKitCloseDelayMs);
+}
+
 // The URL fragment that a click opens, which place.ts parses.
 export function hashOf(tag: string, seq = 0): string {
   return isAboutChat({ tag }) ? `#chat=${tag}/${String(seq)}` : '';
 }
 
-// `previous` is the visible notification with the same tag. `navigate` is a URL that opens without a click event.
+// Replaces those of `visible` that have the same tag. `navigate` is a URL that opens without a click event.
 export function display(
   registration: ServiceWorkerRegistration,
   { title, body, tag, seq, timeMs, alerts }: NotificationContent,
-  previous: Notification | undefined,
+  visible: Notification[],
   navigate?: string,
 ): Promise<void> {
   // Safari and Firefox lack `renotify`, and alert again only after the previous notification is closed.
-  if (!('renotify' in Notification.prototype)) previous?.close();
+  if (!('renotify' in Notification.prototype)) visible.filter((one) => one.tag === tag).forEach(dismiss);
   const options = { body, tag, data: seq, timestamp: timeMs, navigate, icon: '/icon-192.png', badge: '/badge.png' };
   return registration.showNotification(title, { ...options, ...(alerts ? { renotify: true } : { silent: true }) });
 }

@@ -2,7 +2,18 @@
 //
 // Browsers revoke a subscription whose pushes show nothing, so even a duplicate or unreadable push shows something.
 import { stripFormatting } from '../formatting/strip.js';
-import { appName, display, generalTag, hashOf, seqOf, setBadge, testTag, type NotificationContent } from './display.js';
+import {
+  appName,
+  dismiss,
+  display,
+  generalTag,
+  hashOf,
+  newestWithTag,
+  seqOf,
+  setBadge,
+  testTag,
+  type NotificationContent,
+} from './display.js';
 import { labelsIn, type Labels } from './labels.js';
 import type { PushChat, PushMessage, PushPayload } from './message.js';
 import { claimAlert, load, withNotificationLock, type Recipient } from './store.js';
@@ -43,7 +54,7 @@ async function compose(
   // The text of a duplicate is not used, because the message may have been edited or deleted since it alerted.
   const [chat] = message.chats;
   if (!chat) throw new Error('the push names no conversation');
-  const shown = visible.find(({ tag }) => tag === chat.conversation);
+  const shown = newestWithTag(visible, chat.conversation);
   const { title, body } = shown ?? describe(previews ? { ...chat, text: '' } : {}, labels);
   return [{ title, body, tag: chat.conversation, seq: shown ? seqOf(shown) : chat.seq, alerts: false }];
 }
@@ -52,7 +63,7 @@ async function compose(
 function closeRead(visible: Notification[], { read }: PushMessage): Notification[] {
   const isRead = (one: Notification): boolean =>
     read.some(({ conversation, seq }) => conversation === one.tag && seq >= seqOf(one));
-  for (const notification of visible.filter(isRead)) notification.close();
+  visible.filter(isRead).forEach(dismiss);
   return visible.filter((one) => !isRead(one));
 }
 
@@ -60,35 +71,39 @@ async function showAll(
   registration: ServiceWorkerRegistration,
   event: PushEvent,
   contents: NotificationContent[],
-  visible: Notification[] = [],
+  labels: Labels,
 ): Promise<void> {
-  // A declarative event accepts one replacement for its notification, which needs a URL. WebKit may leave that call's
-  // promise pending, and shows the server's version if the call fails.
-  for (const content of event.notification ? contents.slice(0, 1) : contents.toReversed()) {
-    const previous = visible.find(({ tag }) => tag === content.tag);
-    const url = `${location.origin}/${hashOf(content.tag, content.seq)}`;
-    if (event.notification) void display(registration, content, previous, url);
-    else await display(registration, content, previous);
+  const visible = await registration.getNotifications().catch(() => []);
+  const [first] = contents;
+  if (event.notification && first) {
+    // A declarative event accepts one replacement for its notification, which needs a URL. WebKit may leave that call's
+    // promise pending, and shows the server's version if the call fails. Only older servers put several chats into one.
+    const body = contents.length > 1 ? `${first.body}\n${labels.more}` : first.body;
+    void display(registration, { ...first, body }, visible, `${location.origin}/${hashOf(first.tag, first.seq)}`);
+  } else {
+    for (const content of contents.toReversed()) await display(registration, content, visible);
   }
 }
 
 export function receivePush(registration: ServiceWorkerRegistration, event: PushEvent): Promise<void> {
   return withNotificationLock(async () => {
     let recipient: Recipient | undefined;
+    const show = (contents: NotificationContent[]): Promise<void> =>
+      showAll(registration, event, contents, labelsIn(recipient?.language));
     try {
       recipient = await load('recipient');
       const message = (event.notification ?? (event.data?.json() as PushPayload).notification).data as PushMessage;
       if (recipient && recipient.user === message.user) {
         const visible = closeRead(await registration.getNotifications(), message);
         await setBadge(message.unread);
-        await showAll(registration, event, await compose(message, recipient, visible), visible);
+        await show(await compose(message, recipient, visible));
       } else {
         // The push was in flight when its user logged out or turned notifications off.
-        await showAll(registration, event, [general(labelsIn(recipient?.language).openApp, false)]);
+        await show([general(labelsIn(recipient?.language).openApp, false)]);
       }
     } catch (error) {
       console.warn('cannot read a push', error);
-      await showAll(registration, event, [general(labelsIn(recipient?.language).openApp, recipient !== undefined)]);
+      await show([general(labelsIn(recipient?.language).openApp, recipient !== undefined)]);
     }
   });
 }
@@ -96,5 +111,10 @@ export function receivePush(registration: ServiceWorkerRegistration, event: Push
 // Only a page has the credentials to register a new subscription with the server.
 export async function askToRenew(registration: ServiceWorkerRegistration): Promise<void> {
   const recipient = await load('recipient');
-  if (recipient) await display(registration, general(labelsIn(recipient.language).renew, false), undefined);
+  if (!recipient) return;
+  await display(
+    registration,
+    general(labelsIn(recipient.language).renew, false),
+    await registration.getNotifications(),
+  );
 }

@@ -40,6 +40,9 @@ const renewMs = 86_400_000; // The server drops a subscription that is not renew
 
 export const pushState = signal<PushState>({ kind: 'off' });
 const renewals = signal(0);
+// Whether the latest push that this page knows of has succeeded. A subscription alone does not prove that pushes arrive.
+const hasPushSucceeded = signal(false);
+export const isPushWorking = computed(() => pushState.value.kind === 'active' && hasPushSucceeded.value);
 
 export function renewSubscription(): void {
   renewals.value++;
@@ -124,6 +127,7 @@ class Subscriber {
   async #subscribe(): Promise<PushState> {
     const { api } = this.#account;
     const status = await api.call<PushStatus>('GET', pushRoute);
+    hasPushSucceeded.value = (status.last_success_ms ?? 0) > (status.last_error_ms ?? 0);
     const { endpoint, keys } = (await inTime(subscribeBrowser(status))).toJSON();
     const previews = showsPreviews.peek();
     const body = { endpoint, keys, previews, generic_text: labelsIn(language.peek()).message, origin: location.origin };
@@ -153,7 +157,10 @@ export function followSubscription(account: Account): () => void {
   const summary = computed(() => [connection.value.isOnline, ...inputs.map(({ value }) => value)].join());
   const stop = summary.subscribe(() => subscriber.update());
   const worker = new BroadcastChannel(workerChannel);
-  worker.onmessage = ({ data }: MessageEvent<WorkerEvent>) => data === 'subscriptionChanged' && subscriber.update();
+  worker.onmessage = ({ data }: MessageEvent<WorkerEvent>) => {
+    hasPushSucceeded.value = data === 'pushed';
+    if (data === 'subscriptionChanged') subscriber.update();
+  };
   return () => {
     stop();
     worker.close();
