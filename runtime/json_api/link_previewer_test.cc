@@ -58,8 +58,12 @@ std::string gzip(std::string input) {
 class LinkPreviewing : public ::testing::Test {
  protected:
   void start(const Responses& responses, const std::string& tls_directory = "") {
+    start_site(serve(responses), tls_directory);
+  }
+
+  void start_site(TestServer::Handler handler, const std::string& tls_directory = "") {
     integrations.reset();
-    site.emplace(serve(responses), tls_directory);
+    site.emplace(std::move(handler), tls_directory);
     config.link_previews_allow = {site->origin()};
     config.outbound_allow = {internal.origin()};
     integrations = Integrations::open(config).value();
@@ -90,6 +94,26 @@ TEST_F(LinkPreviewing, follows_redirects_and_reports_the_requested_url) {
   EXPECT_EQ(result.title(), "Title");
   EXPECT_EQ(result.description(), "Text");
   EXPECT_EQ(result.image(), absl::Base64Escape(kPng));
+}
+
+TEST_F(LinkPreviewing, the_user_agent_is_that_of_a_bot_and_can_be_configured) {
+  // As Twitter does, the site wants a bot. As Anubis does, it sends a challenge to what claims to be a browser.
+  const auto choosy = [](const std::string& request) {
+    const std::size_t at = request.find("User-Agent: ");
+    const std::string agent = request.substr(at, request.find('\r', at) - at);
+    if (agent.find("Mozilla") != std::string::npos) return html("<title>Challenge</title>");
+    if (agent.find("Bot") == std::string::npos) return http_response(403);
+    return html("<title>" + agent + "</title>");
+  };
+  start_site(choosy);
+  EXPECT_EQ(preview("/").title(), "User-Agent: ChasquiBot");
+  config.link_previews_user_agent = "ExampleBot/2 (+https://chat.invalid)";
+  start_site(choosy);
+  EXPECT_EQ(preview("/").title(), "User-Agent: ExampleBot/2 (+https://chat.invalid)");
+  for (const char* bad : {"", "Bot\r\nCookie: a"}) {
+    config.link_previews_user_agent = bad;
+    EXPECT_THAT(Integrations::open(config).status().ToString(), ::testing::HasSubstr("link_previews.user_agent"));
+  }
 }
 
 TEST_F(LinkPreviewing, an_origin_that_is_exempt_for_webhooks_stays_unreachable) {
@@ -139,7 +163,8 @@ TEST_F(LinkPreviewing, an_http_link_is_fetched_over_https) {
 TEST_F(LinkPreviewing, an_unsuitable_image_is_left_out) {
   for (const std::string& image :
        {http_response(200, "<svg/>", "Content-Type: image/png\r\n"), http_response(200, "GIF89a"),
-        http_response(404, kPng), http_response(200, kPng + std::string(kMebibyte, 'x'))}) {
+        http_response(404, kPng), http_response(200, kPng + std::string(kMebibyte, 'x')),
+        http_response(200, gzip(kPng + std::string(kMebibyte, 'x')), "Content-Encoding: gzip\r\n")}) {
     start({{"/", page_with_image("image")}, {"/image", image}});
     const api::LinkPreview result = preview("/");
     EXPECT_EQ(result.title(), "Title");
@@ -161,6 +186,18 @@ TEST_F(LinkPreviewing, decompression_is_limited_to_one_layer_and_one_mebibyte) {
     EXPECT_TRUE(absl::IsNotFound(status(site->origin() + path))) << path;
 }
 
+TEST_F(LinkPreviewing, compression_is_recognized_whatever_the_site_calls_it) {
+  const std::string compressed = gzip(kTitle);
+  const Responses responses{{"/alias", html(compressed, "Content-Encoding: x-gzip\r\n")},
+                            {"/list", html(compressed, "Content-Encoding: UTF-8, gzip\r\n")},
+                            {"/cut", html(compressed.substr(0, compressed.size() - 4), "Content-Encoding: gzip\r\n")},
+                            {"/charset", html(kTitle, "Content-Encoding: UTF-8\r\n")},
+                            {"/empty", html(kTitle, "Content-Encoding:\r\n")},
+                            {"/plain", html(kTitle, "Content-Encoding: gzip\r\n")}};
+  start(responses);
+  for (const auto& [path, response] : responses) EXPECT_EQ(preview(path.c_str()).title(), "Title") << path;
+}
+
 TEST_F(LinkPreviewing, hanging_previews_are_limited_and_delay_no_other_requests) {
   start({});
   for (int i = 0; i < 32; ++i) (void)fetch(site->origin());
@@ -172,7 +209,7 @@ TEST_F(LinkPreviewing, hanging_previews_are_limited_and_delay_no_other_requests)
 
 TEST_F(LinkPreviewing, a_preview_that_times_out_frees_its_capacity) {
   site.emplace(serve({}));
-  LinkPreviewer previewer({{site->origin()}, "", ""}, std::chrono::milliseconds(2));
+  LinkPreviewer previewer({{site->origin()}, "", ""}, "Test", std::chrono::milliseconds(2));
   for (int i = 0; i < 40; ++i) {
     const auto result =
         outbound::await_result<api::ExternalResponse>([&](auto done) { previewer.fetch(site->origin(), done); });

@@ -42,12 +42,13 @@ enum class Lane : std::uint8_t {
 struct Request {
   std::string url;
   std::vector<std::pair<std::string, std::string>> headers;
+  std::string user_agent = "Chasqui";
   std::optional<std::string> body;        // The method is POST if there is a body, and otherwise GET.
   std::size_t response_bytes_max = 4096;  // A longer response body is truncated.
   std::uint32_t timeout_ms = 10'000;      // Applies separately to the wait in the queue and to the transfer.
   Clock::time_point deadline = Clock::time_point::max();  // Limits the wait and the transfer together.
   Lane lane = Lane::Background;
-  bool accepts_gzip = false;  // response_bytes_max then applies to the decompressed body.
+  bool accepts_gzip = false;  // response_bytes_max then applies both before and after decompression.
   bool is_trusted = false;    // The operator configured this origin: allows any HTTPS address, and HTTP on loopback.
 };
 
@@ -56,6 +57,7 @@ struct Response {
   std::string body;
   std::string content_type;
   std::string location;
+  std::string wns_error;             // The header in which Microsoft's push service explains a refusal.
   std::uint32_t retry_after_ms = 0;  // From Retry-After, and at most a day. It is 0 without that header.
   bool is_truncated = false;         // The body was too long, or did not arrive completely.
 };
