@@ -189,6 +189,7 @@ void describe_event(const ConversationId& conversation, const client::Event& eve
   if (event.by_moderator()) out.set_by_moderator(true);
   if (event.mentions_everyone()) out.set_mentions_everyone(true);
   if (event.about().kind() == client::About::REPLY) out.set_reply_to(event.about().seq());
+  if (event.replied_user() != 0) out.set_replied_user(event.replied_user());
   if (Event::Type type{}; Event::Type_Parse(client::About::Kind_Name(event.about().kind()), &type)) {
     out.set_type(type);
     out.set_target_seq(event.about().seq());

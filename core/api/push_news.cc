@@ -36,6 +36,7 @@ bool is_news(const NewsSearch& search, const client::Event& event, UserId self) 
   if (search.hidden.contains(Seq(event.seq()))) return false;
   if (event.seq() > search.after) return true;
   if (event.seq() <= search.mentions_after) return false;
+  if (UserId(event.replied_user()) == self) return true;
   const auto payload = decode<client::Payload>(event.payload());
   return event.mentions_everyone() || std::ranges::count(payload.mentions(), self.value()) != 0;
 }

@@ -5,6 +5,7 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/few.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
@@ -52,6 +53,15 @@ void keep_unread(const Intervals* intervals, Seq read, Seqs& seqs) {
 bool is_message(const log::Send& command) {
   const bool is_said = command.about_kind() == client::About::NOTHING || command.about_kind() == client::About::REPLY;
   return is_said && command.change().empty();
+}
+
+UserId replied_user(std::uint32_t level, const log::Send& command, const std::optional<client::Event>& target) {
+  if (!target || command.about_kind() != client::About::REPLY || level < levels::alerts) return {};
+  return target->sender() == command.sender() ? UserId() : UserId(target->sender());
+}
+
+bool adds_mention(const client::Event& event, const log::Send& command) {
+  return event.replied_user() != 0 && std::ranges::count(command.mentions(), event.replied_user()) == 0;
 }
 
 Standing standing_of(const ShardView& view, const ConversationId& conversation, const state::Header& header) {

@@ -16,6 +16,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "core/base/ids.h"
 #include "core/base/index_marks.h"
@@ -26,6 +27,13 @@
 namespace chasqui::shard {
 
 [[nodiscard]] bool is_message(const log::Send& command);
+
+// The user whom an accepted `command` mentions by replying to `target`, or 0. In a group, the caller must also check
+// that this user is still a member.
+[[nodiscard]] UserId replied_user(std::uint32_t level, const log::Send& command,
+                                  const std::optional<client::Event>& target);
+// Whether the reply `event` mentions a user whom `command` does not name anyway. A message counts once for each user.
+[[nodiscard]] bool adds_mention(const client::Event& event, const log::Send& command);
 
 // How a conversation stands, with the event that is about to be stored.
 struct Standing {

@@ -90,7 +90,8 @@ Audience audience_of(const state::Group& group, const std::vector<UserId>& gone)
 
 // What of the message at the head is unread for whom: whoever has none to leave out, and is not named, is told with all
 // others.
-void count(const Changer& by, const log::Send& command, bool names_all, const state::Header& header, Effects& effects) {
+void count(const Changer& by, const log::Send& command, const client::Event& event, const state::Header& header,
+           Effects& effects) {
   if (!is_message(command)) return;
   const auto tell = [&](UserId user, state::MemberCounts counts) {
     effects.owe(user, by.conversation, {0, 0, told_counts(counts, header.messages())});
@@ -112,7 +113,7 @@ void count(const Changer& by, const log::Send& command, bool names_all, const st
     count_mention(Seq(header.head()), counts);
     tell(user, std::move(counts));
   };
-  if (names_all) {
+  if (event.mentions_everyone()) {
     for (const state::Member& member : by.group->members()) mention(UserId(member.user()));
     return;
   }
@@ -120,6 +121,7 @@ void count(const Changer& by, const log::Send& command, bool names_all, const st
     const UserId user(named);
     if (find_member(*by.group, user) != nullptr) mention(user);
   }
+  if (adds_mention(event, command)) mention(UserId(event.replied_user()));
 }
 
 void store_message(const Changer& by, const log::Send& command, std::optional<client::Event> target,
@@ -128,7 +130,9 @@ void store_message(const Changer& by, const log::Send& command, std::optional<cl
   CHASQUI_ASSERT(by.group != nullptr && (by.member != nullptr || event.by_moderator()),
                  "only a member writes into a group");
   event.set_mentions_everyone(mentions_everyone(by.view.level(), *by.group, command));
-  count(by, command, event.mentions_everyone(), header, effects);
+  const UserId author = replied_user(by.view.level(), command, target);
+  if (author && find_member(*by.group, author) != nullptr) event.set_replied_user(author.value());
+  count(by, command, event, header, effects);
   carry_out(by.view, by.conversation, command, std::move(target), event, header, effects);
   store_event(by.view, by.conversation, event, audience_of(*by.group, {}), effects);
 }

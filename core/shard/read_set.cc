@@ -26,11 +26,13 @@ class ReadSet {
     const DeviceId device(send.device());
     if (!conversation || !conversation->may_have_member(user)) return;
     const auto* header = find<state::Header>(keys::header(shard_, *conversation));
-    if (send.about_seq() != 0) load(keys::event(shard_, *conversation, Seq(send.about_seq())));
+    const bool has_target = send.about_seq() != 0 && load(keys::event(shard_, *conversation, Seq(send.about_seq())));
     const state::MemberCounts* counts = nullptr;
     if (conversation->is_group()) {
       counts = add_group(*conversation, user);
       if (send.mentions_everyone()) add_all_counts(*conversation, send);
+      if (has_target && send.about_kind() == client::About::REPLY)
+        add_author_counts(*conversation, Seq(send.about_seq()));
       load(keys::sender(shard_, *conversation, user, device));
     } else if (const state::DirectMember* own = member(header, *conversation, user)) {
       counts = &own->counts();
@@ -91,6 +93,13 @@ class ReadSet {
     const auto* group = find<state::Group>(keys::group(shard_, id));
     if (group == nullptr || !mentions_everyone(levels::newest, *group, send)) return;
     for (const UserId user : member_users(*group)) load(keys::member_counts(shard_, id, user));
+  }
+
+  void add_author_counts(const ConversationId& group, Seq seq) {
+    const std::string* bytes = overlay_.find_bytes(keys::event(shard_, group, seq));
+    client::Event event;
+    if (bytes != nullptr && event.ParseFromString(*bytes))
+      load(keys::member_counts(shard_, group, UserId(event.sender())));
   }
 
   // The unread count after `seq` comes from that event, unless the header determines it (counts.cc).

@@ -109,6 +109,7 @@ class Comparison {
     same("number", told_.outbox_seq(), known.number.value());
     same("moderator flag", told_.by_moderator(), known.by_moderator);
     same("mention of everyone", told_.mentions_everyone(), known.mentions_everyone);
+    same("replied user", told_.replied_user(), known.replied_user.value());
     same("log time", told_.time_ms(), known.time.ms);
     same("end", told_.expires_ms(), known.expires_ms);
     same("kind", static_cast<std::uint32_t>(told_.about().kind()), known.about_kind);

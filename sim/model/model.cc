@@ -78,6 +78,14 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
       std::erase_if(event.mentions, [named_in](UserId user) { return !named_in->is_member(user); });
     }
   }
+  if (level_ >= 13 && send.about_kind == client::About::REPLY && is_message(event)) {
+    const UserId author = conversation.events[send.about.value() - 1].sender;
+    const GroupModel* replied_in = group(send.conversation);
+    if (author != send.sender && (replied_in == nullptr || replied_in->is_member(author))) {
+      event.replied_user = author;
+      event.mentions.push_back(author);
+    }
+  }
   if (level_ >= 3) event.blobs = send.blobs;
   if (!send.conversation.is_group()) event.withheld = is_withheld(conversation, send);
   if (send.timer_s) conversation.timer_s = *send.timer_s;

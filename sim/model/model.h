@@ -60,6 +60,7 @@ class Model {
     bool by_moderator = false;
     bool sets_timer = false;
     bool mentions_everyone = false;  // `mentions` then has all members
+    UserId replied_user = {};        // also in `mentions`
   };
   struct Answer {
     client::Code code{};  // OK: it is the event `seq`

@@ -34,13 +34,13 @@ namespace chasqui::shard {
 namespace {
 
 // What of the event at the head is unread for whom. What is withheld is neither unread for the other nor names him.
-void count(const ShardView& view, const ConversationId& conversation, const log::Send& command, bool withheld,
-           state::Header& header) {
+void count(const ShardView& view, const ConversationId& conversation, const log::Send& command,
+           const client::Event& event, state::Header& header) {
   if (!is_message(command)) return;
   const UserId sender(command.sender());
   state::DirectMember& own = member(header, conversation, sender);
   count_own(standing_of(view, conversation, header, sender), nullptr, Seq(own.read()), *own.mutable_counts());
-  if (withheld) {
+  if (event.withheld()) {
     CHASQUI_ASSERT(!conversation.is_with_oneself(), "nothing is withheld from its own sender");
     count_withheld(*member(header, conversation, conversation.other_than(sender)).mutable_counts());
     return;
@@ -50,6 +50,8 @@ void count(const ShardView& view, const ConversationId& conversation, const log:
     if (user == sender || !conversation.has_direct_member(user)) continue;
     count_mention(Seq(header.head()), *member(header, conversation, user).mutable_counts());
   }
+  if (adds_mention(event, command))
+    count_mention(Seq(header.head()), *member(header, conversation, UserId(event.replied_user())).mutable_counts());
 }
 
 // What is said on a message that its reader does not see is not for him either; but for what answers it, which has
@@ -86,10 +88,12 @@ void store(const ShardView& view, const ConversationId& conversation, const log:
   if (event.by_moderator() && target)
     event.set_withheld(target->withheld());  // the reporter may have blocked the author
   if (event.withheld()) CHASQUI_MARK("event_withheld");
+  // A withheld reply has this field too, so that its sender cannot detect the block.
+  event.set_replied_user(replied_user(view.level(), command, target).value());
   note_withheld(conversation, is_message(command), event, header);
   carry_out(view, conversation, command, std::move(target), event, header, effects);
   store_event(view, conversation, event, nullptr, effects);
-  count(view, conversation, command, event.withheld(), header);
+  count(view, conversation, command, event, header);
   const bool is_first = learn_written(header, conversation, sender, view.time(), effects);
   const bool gains_trust = command.recipient().trusted() && view.level() >= levels::organizations &&
                            learn_trusted(header, conversation, other, view.time(), effects);

@@ -229,6 +229,7 @@ export interface components {
       new_owner?: components['schemas']['User'];
       options: string[];
       permissions?: components['schemas']['GroupPermissions'];
+      replied_user?: string;
       reply_to?: number;
       /** @enum {string} */
       role?: 'member' | 'admin' | 'owner';
