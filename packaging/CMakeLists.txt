@@ -78,8 +78,8 @@ set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_SERVER_PACKAGE_NAME chasqui-server)
 set(CPACK_DEBIAN_CLIENT_PACKAGE_NAME chasqui)
 set(CPACK_DEBIAN_SIM_PACKAGE_NAME chasqui-sim)
-# postinst runs systemd-sysusers, and the unit's ExecReload runs /bin/kill from procps.
-set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "systemd-standalone-sysusers | systemd | systemd-sysusers, procps")
+# postinst runs systemd-sysusers, and the unit's ExecReload runs /bin/kill from procps. Quiet hours need tzdata.
+set(CPACK_DEBIAN_SERVER_PACKAGE_DEPENDS "systemd-standalone-sysusers | systemd | systemd-sysusers, procps, tzdata")
 set(CPACK_DEBIAN_SERVER_PACKAGE_RECOMMENDS "ca-certificates, chasqui")  # `chasqui admin` creates the first administrator
 set(CPACK_DEBIAN_CLIENT_PACKAGE_RECOMMENDS ca-certificates)
 set(CPACK_DEBIAN_CLIENT_PACKAGE_SUGGESTS "libvips-tools, ffmpeg, qrencode, xdg-utils")  # for previews, QR codes and `login --sso`

@@ -64,6 +64,7 @@
 #include "sim/invariants/i61_polls.h"
 #include "sim/invariants/i62_embedded.h"
 #include "sim/invariants/i63_partial_texts.h"
+#include "sim/invariants/i64_quiet.h"
 
 namespace chasqui::sim {
 
@@ -155,6 +156,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<RetentionPeriod>(model_));
   invariants_.push_back(std::make_unique<Pushes>(model_, limits));
   invariants_.push_back(std::make_unique<ChatSettingsSync>(model_));
+  invariants_.push_back(std::make_unique<QuietUsers>(model_));
   if (cluster) invariants_.push_back(std::make_unique<Quiescence>());
   invariants_.push_back(std::make_unique<RecoveryPointsRestore>(model_));
   invariants_.push_back(std::make_unique<RestoredClusterServes>());

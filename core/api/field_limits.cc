@@ -9,6 +9,7 @@
 #include "core/gateway/link_preview.h"
 #include "core/gateway/name_text.h"
 #include "core/shard/embedded.h"
+#include "core/wire/quiet.h"
 #include "google/protobuf/descriptor.h"
 #include "google/protobuf/message.h"
 #include "google/protobuf/text_format.h"
@@ -52,6 +53,8 @@ constexpr FieldLimit table[] = {
     {"TimerRequest", "timer_s", Value, none, bounds::timer_s_max, shared},
     {"HistoryRequest", "before", Value, 1, unbounded},
     {"EditChatRequest", "mute_for_s", Value, 1, unbounded},
+    {"DoNotDisturbRequest", "for_s", Value, 1, unbounded},
+    {"QuietHoursRequest", "periods", Items, 1, wire::quiet_periods_max},
 
     {"CreateGroupRequest", "title", Characters, 1, bounds::group_title_points_max, shared},
     {"CreateGroupRequest", "description", Bytes, none, bounds::group_description_bytes_max, shared},

@@ -7,6 +7,7 @@
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
 #include "core/api/push.h"
+#include "core/api/quiet.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
 #include "core/base/check.h"
@@ -72,10 +73,24 @@ DueItems select_due_items(const Call& call, DeviceId device, const records::Push
   return due;
 }
 
+// A message stays silent if the user is quiet now or was quiet when it arrived, so no backlog follows a quiet time.
+Task<> drop_quiet_news(Call& call, const client::Quiet& quiet, std::vector<PushNews>& all) {
+  using enum PushNews::Verdict;
+  if (std::ranges::count(all, Notifies, &PushNews::verdict) == 0) co_return;
+  std::vector<std::int64_t> times_ms(all.size() + 1, call.now().wall.ms);
+  std::ranges::transform(all, times_ms.begin(), [](const PushNews& news) { return news.event.time_ms(); });
+  const std::vector<bool> is_quiet = co_await quiet_at(call, quiet, times_ms);
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    if (all[i].verdict == Notifies && (is_quiet.back() || is_quiet[i])) all[i].verdict = Nothing;
+  }
+}
+
 // Returns whether an item must be retried.
-Task<bool> notify_of(Call& call, std::vector<PushNews>& all, std::uint32_t failures, log::FinishPush& finish) {
+Task<bool> notify_of(Call& call, const client::Quiet& quiet, std::vector<PushNews>& all, std::uint32_t failures,
+                     log::FinishPush& finish) {
   using enum PushNews::Verdict;
   co_await find_push_news(call, all);
+  co_await drop_quiet_news(call, quiet, all);
   if (std::ranges::count(all, Notifies, &PushNews::verdict) != 0) {
     PushMessage message = co_await compose_push(call, all, call.token.push().previews());
     const ExternalResponse response = co_await send_push(call, std::move(message), finish);
@@ -157,8 +172,7 @@ Task<> deliver_pushes(Call& call, UserId user, DeviceId device) {
   const ShardId home = shard_of(user, call.shards());
   const std::string queue_key = shard::push_queue_key(home, user, device);
   const std::string device_key = keys::device(home, user, device);
-  std::vector<std::string> wanted{queue_key, device_key};
-  if (call.policy().require_totp == AccountPolicy::RequireTotp::Everyone) wanted.push_back(account_key(call, user));
+  const std::vector<std::string> wanted{queue_key, device_key, account_key(call, user)};
   for (;;) {
     co_await wait_for_push_turn(call);
     co_await call.throttle(LimitId::push_device_burst, queue_key, push_rate(call));
@@ -176,7 +190,8 @@ Task<> deliver_pushes(Call& call, UserId user, DeviceId device) {
       finish.set_outcome(log::FinishPush::GONE);
     } else if (call.token.has_push() && !needs_retry) {
       due = select_due_items(call, device, queue, finish);
-      const bool is_incomplete = co_await notify_of(call, due.news, queue.failures(), finish);
+      const client::Quiet quiet = quiet_of(call.caller.row);
+      const bool is_incomplete = co_await notify_of(call, quiet, due.news, queue.failures(), finish);
       needs_retry = is_incomplete;
     }
     const bool has_sent = finish.outcome() != log::FinishPush::NOT_SENT;

@@ -241,6 +241,7 @@ struct Outputs {
   // The server's retention cutoff has changed. If it is not 0, an owner that keeps copies of messages erases those that
   // are older. The journal is covered by JournalOutdated.
   std::optional<LogTime> erase_before = {};
+  std::optional<Quiet> quiet = {};  // Client::quiet() has changed
 };
 
 class Client {
@@ -300,6 +301,10 @@ class Client {
     return absl::UnimplementedError("this subclass of Client does not override change_chat()");
   }
   [[nodiscard]] virtual ChatSettings chat_settings(const ConversationId& /*conversation*/) const { return {}; }
+  // The account's do-not-disturb and quiet hours, as the server last reported them.
+  [[nodiscard]] virtual Quiet quiet() const { return {}; }
+  // An estimate that also works offline, by the last known difference between the clocks.
+  [[nodiscard]] virtual WallTime server_time(Now now) const { return now.wall; }
   // Whom to tell of: PresenceHeard and TypingHeard; none: nobody any more.
   virtual void watch(Now now, std::vector<UserId> users, Outputs& out) = 0;
   // The person writes there, or has stopped: said at most each bounds::typing_again_ms, to those who watch.

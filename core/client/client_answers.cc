@@ -83,6 +83,10 @@ bool ClientImpl::on_frame(MonoTime now, const ServerFrame& frame, Outputs& out) 
       (frame.body_case() == ServerFrame::kPresences && frame.request_id() == 0)) {
     return !is_connected() || on_unasked(now, frame, out);  // before Hello is answered: it comes again by sync
   }
+  if (frame.body_case() == ServerFrame::kQuiet) {
+    if (is_connected() && frame.quiet().version() > quiet_.version()) on_quiet(frame.quiet(), out);
+    return true;
+  }
   if (frame.body_case() == ServerFrame::BODY_NOT_SET) return true;  // of a later protocol
   const std::optional<Request> request = requests_.take(frame.request_id());
   if (!request) return true;  // answers what we no longer ask
@@ -262,6 +266,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   identity_.on_greeted();
   out.happenings.emplace_back(Connected{epoch_});
   on_cutoff(now, hello.erase_before_ms(), out);
+  on_quiet(hello.quiet(), out);  // even a lower version, because the server may have been restored
   if (started->restored) {
     inbox_.verify_all(sync_.epoch());
     forget_server_state();
@@ -289,6 +294,15 @@ void ClientImpl::on_cutoff(MonoTime now, std::int64_t erase_before_ms, Outputs& 
   if (erase_before_ms == cutoff_.ms) return;
   cutoff_ = {erase_before_ms};
   out.erase_before = cutoff_;
+}
+
+void ClientImpl::on_quiet(const Quiet& quiet, Outputs& out) {
+  if (quiet.SerializeAsString() == quiet_.SerializeAsString()) return;
+  quiet_ = quiet;
+  out.quiet = quiet;
+  JournalRecord record;
+  *record.mutable_quiet() = quiet;
+  journal_.write(record);
 }
 
 // What the index says: heads to be reached, and what this user has read elsewhere.

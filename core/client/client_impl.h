@@ -73,6 +73,8 @@ class ClientImpl final : public Client {
   [[nodiscard]] ChatSettings chat_settings(const ConversationId& conversation) const override {
     return hidden_.settings(conversation);
   }
+  [[nodiscard]] Quiet quiet() const override { return quiet_; }
+  [[nodiscard]] WallTime server_time(Now now) const override { return clock_.at(now); }
   void watch(Now now, std::vector<UserId> users, Outputs& out) override;
   void type(Now now, const ConversationId& conversation, bool is_over, Outputs& out) override;
   std::uint64_t set_privacy(Now now, const SetPrivacy& settings, Outputs& out) override;
@@ -184,6 +186,7 @@ class ClientImpl final : public Client {
   void on_send_error(MonoTime now, const Request& request, const Error& error, Outputs& out);
   void on_go_away(MonoTime now, const GoAway& go_away, Outputs& out);
   void on_cutoff(MonoTime now, std::int64_t erase_before_ms, Outputs& out);
+  void on_quiet(const Quiet& quiet, Outputs& out);
   void follow(const std::vector<Known>& known, Outputs& out);
   void progress(const ConversationId& conversation);
   void note_gate(const ConversationId& conversation, const Gates::Standing& standing, Version version, Outputs& out);
@@ -234,6 +237,7 @@ class ClientImpl final : public Client {
   bool logging_out_ = false;                                    // log_out() was called
   Timers<std::pair<ConversationId, OutboxSeq>> naming_;         // until when names are waited for
   ServerClock clock_;
+  Quiet quiet_;
   LogTime cutoff_{};            // the last Pong.erase_before_ms
   MonoTime cutoff_due_{};       // when to ask for it, even if the connection is too busy to need a Ping
   MonoTime now_{};              // of the last call: deadlines in the past are no deadlines

@@ -50,6 +50,7 @@ std::string_view conversation_of(const JournalRecord& record) {
     case JournalRecord::kDevice:
     case JournalRecord::kRenewal:
     case JournalRecord::kGeneration:
+    case JournalRecord::kQuiet:
     case JournalRecord::kSynced:
     case JournalRecord::BODY_NOT_SET: return {};
   }
@@ -60,6 +61,10 @@ std::string_view conversation_of(const JournalRecord& record) {
 
 absl::Status ClientImpl::replay(const JournalRecord& record) {
   if (record.body_case() == JournalRecord::BODY_NOT_SET) return absl::OkStatus();  // of a later program: skipped
+  if (record.has_quiet()) {
+    quiet_ = record.quiet();
+    return absl::OkStatus();
+  }
   if (record.has_device()) identity_.replay(record.device());
   if (record.has_renewal()) identity_.replay(record.renewal());
   if (record.has_generation()) link_.replay(record.generation());
@@ -126,6 +131,7 @@ std::vector<std::string> ClientImpl::compacted() const {
   outbox_.compact(records);
   inbox_.compact(records);
   hidden_.compact(records);
+  if (quiet_.version() != 0) *records.emplace_back().mutable_quiet() = quiet_;
   if (!CHASQUI_CANARY("short_journal_lacks_gates")) gates_.compact(records);
   std::set<ConversationId> marked;  // after the positions, which bound them
   for (const ConversationId& conversation : acks_.conversations()) marked.insert(conversation);

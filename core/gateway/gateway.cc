@@ -351,6 +351,10 @@ std::optional<Gateway::OfShard> Gateway::greet(Now now, SessionId id, std::uint6
     session->privacy_changes = hello.privacy_changes();
     session->reads_private = hello.reads_private();
   }
+  if (hello.quiet().version() >= session->quiet_version) {
+    session->quiet_version = hello.quiet().version();
+    session->unsent_quiet.clear();
+  }
   answer(now, id, request_id, answer_frame, out);
   session = find(id);
   if (session != nullptr && session->state == Session::State::Live && !session->behind) tell_missed(now, *session, out);
@@ -457,6 +461,8 @@ void Gateway::writable(Now now, const SessionWritable& input, Outputs& out) {
 
 void Gateway::tell_missed(Now now, Session& session, Outputs& out) {
   CHASQUI_ASSERT(session.state == Session::State::Live, "heads follow the answer to Hello");
+  // It goes first, because it decides whether the missed messages alert.
+  if (!session.unsent_quiet.empty()) send(now, session, std::exchange(session.unsent_quiet, {}), out);
   while (!session.missed.empty() && !session.behind) {
     CHASQUI_MARK("head_told");
     const auto first = session.missed.begin();

@@ -95,6 +95,8 @@ class Gateway {
   // `whole`: nothing below that version is still to come.
   void head_moved(Now now, UserId user, const ConversationId& conversation, const Session::Missed& what, bool whole,
                   Outputs& out);
+  // `quiet` is a client.Quiet. Sessions that already have its version or a later one are skipped.
+  void quiet_changed(Now now, UserId user, const std::string& quiet, Outputs& out);
   // What the sessions of that shard lacked has been told.
   void caught_up(ShardId shard);
   void receipt(Now now, UserId to, const client::Receipt& receipt, Outputs& out);

@@ -145,6 +145,8 @@ struct Session {
   bool is_paging = true;
   bool reads_private = false;  // SetPrivacy.read_receipts is off: nothing of others' reads is told to it
   std::uint64_t privacy_changes = 0;
+  std::uint64_t quiet_version = 0;  // of the newest client.Quiet that it has been sent or will be sent
+  std::string unsent_quiet;         // that setting's frame, while the session cannot take it
   PushedHeads pushed;
   // A new session must synchronize, acknowledge and watch again, so it has these buckets to itself. RequestRates has
   // those that belong to the device.

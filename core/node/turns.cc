@@ -229,6 +229,8 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
       polls_.review(now, shard, work->user, out);
     } else if (auto* groups = std::get_if<shard::GroupWorkPending>(&consequence)) {
       jobs_.group_work_pending(groups->user);
+    } else if (auto* quiet = std::get_if<shard::QuietChanged>(&consequence)) {
+      sessions_.tell_quiet(now, shard, *quiet, out);
     } else if (auto* push = std::get_if<shard::PushQueued>(&consequence)) {
       jobs_.push_queued(push->user, push->device);
     } else if (std::holds_alternative<shard::RetentionChanged>(consequence)) {

@@ -60,6 +60,7 @@ void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& c
       account.set_profile(latest->profile());
       account.set_reads_private(latest->reads_private());
       account.set_privacy_changes(latest->privacy_changes());
+      account.set_quiet(latest->quiet());
       if (!plan.skips_deletions && latest->name().empty()) account.clear_name();
       if (!plan.skips_deletions && latest->picture_hash().empty()) {
         account.clear_picture_hash();

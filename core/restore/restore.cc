@@ -185,7 +185,7 @@ void apply_restrictions(const State& latest, ShardId shard, const log::Entry& en
     const bool is_send = command.send().about_kind() == client::About::DELETION || !command.send().change().empty();
     if (!is_send && !command.has_remove_device() && !command.has_renew_device() && !command.has_set_credential() &&
         !command.has_delete_account() && !command.has_set_gate() && !command.has_set_privacy() && !command.has_hide() &&
-        !command.has_transaction() && !command.has_set_push()) {
+        !command.has_transaction() && !command.has_set_push() && !command.has_set_quiet()) {
       continue;
     }
     drop_preconditions(latest, shard, command);

@@ -151,13 +151,17 @@ struct GroupWorkPending {  // see group_work.h
 };
 struct RetentionChanged {};
 struct LeaverWork {};  // see leavers.h
+struct QuietChanged {  // the user's sessions need it
+  UserId user;
+  std::string quiet;  // a client.Quiet
+};
 struct PushQueued {
   UserId user;
   DeviceId device;
 };
 using Consequence = std::variant<EventStored, FeedOwed, MarksMoved, IndexMoved, GateMoved, DeviceGone, PrivacyMoved,
                                  PresenceMoved, BlobStored, ClusterMapMoved, ScrubApplied, ErasureScheduled,
-                                 WorkPending, GroupWorkPending, RetentionChanged, LeaverWork, PushQueued>;
+                                 WorkPending, GroupWorkPending, RetentionChanged, LeaverWork, QuietChanged, PushQueued>;
 
 // A CheckHash that does not fit: this replica's state is not what the leader's was at that index.
 struct HashDiffers {

@@ -35,6 +35,7 @@
 //   finish NAME CONVERSATION done=N      retain CONVERSATION before=MS      show records
 //   flag NAME CONVERSATION      send ... gate=... [status=NUMBER] [flag=INDEX]: the rest of a log.KnownGate
 //   chat NAME CONVERSATION "a ChangeChat as text"
+//   quiet NAME "a Quiet as text"
 //   subscribe NAME ["endpoint"]      pushed NAME CONVERSATION "a FinishPush as text": both for device 1
 //   login ... [checked=CREDENTIAL]: what its password was verified against
 //   login ... [identity=WORD] [by=DEVICE [link=SECONDS]]: a single sign-on; a device or a link that another one adds
@@ -400,6 +401,7 @@ std::string describe(const Consequence& consequence) {
     }
     std::string operator()(const ErasureScheduled& c) const { return absl::StrCat("erasure at ", c.expires_ms); }
     std::string operator()(const WorkPending& c) const { return absl::StrCat("work for ", name_of(c.user)); }
+    std::string operator()(const QuietChanged& c) const { return absl::StrCat("quiet of ", name_of(c.user)); }
     std::string operator()(const PushQueued& c) const { return absl::StrCat("push for ", name_of(c.user)); }
     std::string operator()(const GroupWorkPending& c) const { return absl::StrCat("group work for ", name_of(c.user)); }
     std::string operator()(const RetentionChanged&) const { return "retention changed"; }
@@ -537,6 +539,11 @@ class World {
       change.set_conversation(conversation_bytes(line.word(2)));
       command.mutable_change_chat()->set_user(user_of(line.word(1)).value());
       command.mutable_change_chat()->set_change(change.SerializeAsString());
+    } else if (what == "quiet") {
+      client::Quiet quiet;
+      EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, &quiet));
+      command.mutable_set_quiet()->set_user(user_of(line.word(1)).value());
+      command.mutable_set_quiet()->set_quiet(quiet.SerializeAsString());
     } else if (what == "subscribe") {
       command.mutable_set_push()->set_user(user_of(line.word(1)).value());
       command.mutable_set_push()->set_device(1);

@@ -12,6 +12,7 @@
 #include "core/shard/group.h"
 #include "core/shard/scim.h"
 #include "core/shard/sender_row.h"
+#include "core/wire/quiet.h"
 
 namespace chasqui::shard {
 namespace {
@@ -170,6 +171,10 @@ void check(const state::Account& account) {
   CHASQUI_ASSERT(!exceeds_embedding(account.security()) && !(is_embedded(account) && has_password(account)),
                  "an embedded account has no role, and no way in but its application");
   CHASQUI_ASSERT(has_consistent_scim(account.security()), "an account that SCIM has deactivated is suspended");
+  if (account.quiet().empty()) return;
+  client::Quiet quiet;
+  const bool is_valid_quiet = quiet.ParseFromString(account.quiet()) && wire::is_well_formed(quiet);
+  CHASQUI_ASSERT(is_valid_quiet, "quiet hours have a time zone, and lie within a week");
 }
 
 void check(const state::Device& device) {

@@ -72,6 +72,13 @@ std::string mute_text(const client::ChatSettings& settings, std::int64_t time_ms
                       settings.allows_mentions() ? ", except for mentions" : "");
 }
 
+std::string quiet_text(const state::Account& account, std::int64_t time_ms) {
+  client::Quiet quiet;
+  if (!quiet.ParseFromString(account.quiet())) return "";
+  if (time_ms < quiet.until_ms()) return "; do-not-disturb covers it";
+  return quiet.periods().empty() ? "" : "; the user has quiet hours";
+}
+
 std::string service_text(const state::PushSubscription& push) {
   std::string text = push.last_success_ms() == 0
                          ? "; the service has accepted no push yet"
@@ -199,13 +206,15 @@ void Why::look_at_pushes(Person& person, const Store& store, ShardId shard) cons
   if (!event_ || event_->sender() == person.user.value() || person.is_withheld) return;
   const auto hidden = row<state::Hidden>(store, keys::hidden(shard, person.user, *conversation_));
   const client::ChatSettings settings = shard::ChatRow::of(hidden ? &*hidden : nullptr).settings;
+  const auto account = row<state::Account>(store, keys::account(shard, person.user)).value_or(state::Account());
   for (const Device& device : person.devices) {
     const auto stored = row<state::Device>(store, keys::device(shard, person.user, DeviceId(device.id)));
     if (!stored || !stored->has_push()) continue;
     const auto record = row<records::Record>(store, shard::push_queue_key(shard, person.user, DeviceId(device.id)));
     absl::StrAppend(&person.pushes, "  push to ", person.handle, "'s device ", device.id, " (", device.name,
                     "): ", queue_text(record.value_or(records::Record()).push_queue(), *conversation_, event_->seq()),
-                    mute_text(settings, event_->time_ms()), service_text(stored->push()), "\n");
+                    mute_text(settings, event_->time_ms()), quiet_text(account, event_->time_ms()),
+                    service_text(stored->push()), "\n");
   }
 }
 

@@ -10,6 +10,7 @@
 #include "proto/api.pb.h"
 #include "runtime/config/config_text.h"
 #include "runtime/json_api/json_codec.h"
+#include "runtime/json_api/time_zones.h"
 #include "runtime/outbound/encoding.h"
 #include "runtime/outbound/webhook_signature.h"
 
@@ -127,6 +128,7 @@ void Integrations::run(const std::string& request, const HealthSource& health, c
   if (work.has_check_push()) return push_.check(std::move(*work.mutable_check_push()), respond);
   if (work.has_push()) return push_.send(std::move(*work.mutable_push()), respond);
   if (work.has_link_preview()) return previewer_.fetch(work.link_preview(), respond);
+  if (work.has_zone_offsets()) return respond(find_zone_offsets(work.zone_offsets()));
   if (work.has_check_url()) {
     const absl::Status status = sender_.check_url(work.check_url());
     return done(with_status(status.ok() ? status : absl::InvalidArgumentError(status.message())));

@@ -1,5 +1,5 @@
 // Carries out the ExternalWork of a process's nodes: webhook deliveries, push notifications, link previews, single
-// sign-on and the health report.
+// sign-on, time zones and the health report.
 #pragma once
 
 #include <functional>

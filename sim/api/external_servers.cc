@@ -11,6 +11,11 @@ void ExternalServers::serve(VirtualNode& node, const ExternalWork& work) {
     return see(ContractBroken{node.index, "its external request does not parse"});
   if (const auto reply = push_service_.serve(node, request))
     return respond(node, work, reply->response, reply->delay_ms);
+  if (request.has_zone_offsets()) {
+    api::ExternalResponse offsets;
+    offsets.mutable_utc_offsets_s()->Resize(request.zone_offsets().times_ms_size(), -5 * 3'600);
+    return respond(node, work, offsets, 1);
+  }
   const bool has_faults = plan_.plan_class != PlanClass::Calm && !healed();
   bool fails = has_faults && !request.has_check_url() && dice_.chance(200'000);
   if (request.has_delivery()) {

@@ -13,6 +13,7 @@ void PushWorkload::start(const Item& item) {
     return subscribe(device, dice_.chance(300'000));
   }
   const std::uint64_t choice = dice_.roll(0, 99);
+  if (dice_.chance(200'000)) change_quiet(device);
   if (choice < 50) return subscribe(device, choice < 20);
   if (choice < 60) return call(device, api::Operation::delete_push);
   if (choice < 70) return call(device, api::Operation::test_push);
@@ -51,6 +52,24 @@ void PushWorkload::subscribe(const Device& device, bool keeps_endpoint) {
 void PushWorkload::call(const Device& device, api::Operation operation) {
   ApiExchange exchange = exchange_of(device);
   exchange.prepare<api::Empty>(operation);
+  clients_.call(exchange);
+}
+
+void PushWorkload::change_quiet(const Device& device) {
+  const std::uint64_t choice = dice_.roll(0, 7);
+  if (choice < 4)
+    return call(device, choice < 2 ? api::Operation::end_do_not_disturb : api::Operation::delete_quiet_hours);
+  ApiExchange exchange = exchange_of(device);
+  if (choice < 7) {
+    auto& request = exchange.prepare<api::DoNotDisturbRequest>(api::Operation::set_do_not_disturb);
+    if (choice == 6) request.set_for_s(5);
+  } else {
+    auto& request = exchange.prepare<api::QuietHoursRequest>(api::Operation::set_quiet_hours);
+    request.set_time_zone("America/Lima");
+    api::QuietPeriod& all_day = *request.add_periods();
+    all_day.set_start("22:00");
+    all_day.set_end("22:00");
+  }
   clients_.call(exchange);
 }
 

@@ -1,5 +1,5 @@
 // What devices do about push notifications: they subscribe, change their endpoints and their previews, unsubscribe,
-// request tests and report attention.
+// request tests, report attention, and change do-not-disturb.
 #pragma once
 
 #include <map>
@@ -20,6 +20,7 @@ class PushWorkload : public Part {
  private:
   void subscribe(const Device& device, bool keeps_endpoint);
   void call(const Device& device, api::Operation operation);
+  void change_quiet(const Device& device);
   void attend(Device& device, std::uint64_t reports_left);
 
   HttpClients& clients_;

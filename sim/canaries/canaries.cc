@@ -473,6 +473,7 @@ constexpr Canary all_canaries[] = {
     {284, "restore_unhides_messages", "a restore shows the messages that a user has hidden", {43}, ""},
     {285, "restore_drops_chat_settings", "a restore loses mutes, pins and stars", {43}, "push"},
     {286, "restore_keeps_later_keys", "after a restore, a retry is acknowledged with a lost event", {43}, ""},
+    {464, "push_ignores_quiet", "a push is sent despite do-not-disturb", {64}, "push"},
     {290, "suspended_owner_stays", "a suspended owner's group is not passed on", {58}, ""},
     {291, "default_groups_forgotten", "a new account joins no default group", {58}, ""},
     {292, "bot_inherits", "a leaving owner's group passes to a bot before a person", {58}, "", true},

@@ -89,6 +89,7 @@ void BoundedTraffic::see(Time at, const Fact& fact) {
     ++happened_;
   } else if (const auto* sent = std::get_if<FrameLeft>(&fact)) {
     if (sent->frame->has_partial_text()) ++happened_;  // I63 checks that a request has caused it.
+    if (sent->frame->has_quiet()) ++happened_;         // I64 checks that it is a change.
   } else if (const auto* tried = std::get_if<ConnectTried>(&fact)) {
     connects(at, *tried);
   } else if (const auto* traffic = std::get_if<TrafficCounted>(&fact)) {

@@ -183,6 +183,7 @@ std::string Theirs::fault(const Reader& reader, const ServerFrame& frame) {
     case ServerFrame::kGroupReceipts: return fault(reader, frame.group_receipts());
     case ServerFrame::kPresences: return fault(reader, frame.presences());
     case ServerFrame::kTyping: return fault(reader, frame.typing());
+    case ServerFrame::kQuiet:                   // I64 checks it.
     case ServerFrame::kPartialText: return {};  // I63 checks it.
     case ServerFrame::kHead: return fault_of_head(reader, frame.head().conversation(), Seq(frame.head().seq()));
     case ServerFrame::kPush: {

@@ -34,6 +34,7 @@ void Restores::check_account(const Key& key) {
   expect(restored.gates() == gates, key.bytes, "an account has the wrong number of gates");
   if (!source->get(key.bytes)) return;
   expect(restored.credential() == latest.credential(), key.bytes, "an old password is back");
+  expect(restored.quiet() == latest.quiet(), key.bytes, "an old do-not-disturb setting is back");
   expect(restored.last_device() > latest.last_device(), key.bytes, "a device ID may be reused");
   expect(restored.presence() == latest.presence() && restored.adds() == latest.adds() &&
              restored.profile() == latest.profile() && restored.reads_private() == latest.reads_private(),

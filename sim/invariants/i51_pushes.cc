@@ -62,6 +62,8 @@ void Pushes::committed(const LoggedCommand& command, const EntryCommitted& entry
 }
 
 void Pushes::follow_preferences(const LoggedCommand& command) {
+  if (const auto* quiet = std::get_if<LoggedQuiet>(&command))
+    cancel(UserId(quiet->command.user()), [](const Due&) { return true; });
   if (const auto* hide = std::get_if<LoggedHide>(&command); hide != nullptr && subscribers_.contains(hide->user))
     subscribers_.at(hide->user).chats[hide->conversation].changed_at = now_;
   if (const auto* chat = std::get_if<LoggedChat>(&command); chat != nullptr && subscribers_.contains(chat->user)) {
@@ -148,6 +150,8 @@ void Pushes::add_due(UserId user, const ConversationId& conversation, Seq seq) {
   if (event == nullptr || accounts_.stance(user, event->sender) == state::BLOCKED ||
       is_muted(user, conversation, seq, Clock::Earliest))
     return;
+  const AccountsModel::Account* account = accounts_.find(user);
+  if (account != nullptr && (account->quiet.until_ms() != 0 || !account->quiet.periods().empty())) return;  // see I64
   for (auto& [id, target] : subscribers_.at(user).targets) {
     const Time report_delay_max = target.is_prompt ? second : 60 * second;
     const bool may_be_active = target.active_at && now_ < *target.active_at + report_delay_max;

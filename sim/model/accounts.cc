@@ -214,6 +214,24 @@ void AccountsModel::apply(const LoggedPrivacy& command) {
   if (command.profile) settings.profile = static_cast<client::Audience>(*command.profile);
 }
 
+client::Code AccountsModel::apply(const log::SetQuiet& command) {
+  constexpr std::int64_t year_9999_ms = 253'402'300'799'000;
+  client::Quiet quiet;
+  if (!quiet.ParseFromString(command.quiet()) || quiet.version() == 0 || quiet.until_ms() < 0 ||
+      quiet.until_ms() > year_9999_ms || quiet.periods_size() > 14 || quiet.time_zone().size() > 64 ||
+      quiet.periods().empty() != quiet.time_zone().empty())
+    return client::INVALID_ARGUMENT;
+  for (const client::QuietPeriod& period : quiet.periods()) {
+    if (period.days() == 0 || period.days() > 127 || std::max(period.start_minute(), period.end_minute()) >= 24 * 60)
+      return client::INVALID_ARGUMENT;
+  }
+  const auto known = accounts_.find(UserId(command.user()));
+  if (known == accounts_.end()) return client::NOT_FOUND;
+  client::Quiet& stored = known->second.quiet;
+  if (quiet.version() > stored.version()) stored = quiet;
+  return stored.SerializeAsString() == command.quiet() ? client::OK : client::ABORTED;
+}
+
 void AccountsModel::apply(const LoggedProfile& command) {
   const auto known = accounts_.find(command.user);
   if (known == accounts_.end()) return;

@@ -62,6 +62,7 @@ class AccountsModel {
     Profile profile;
     state::Security security;       // without TOTP and a webhook's delivery status
     std::uint64_t terms_ended = 0;  // how often a demotion or a suspension has taken the administrator's power away
+    client::Quiet quiet = {};
 
     [[nodiscard]] bool administers() const { return security.is_admin() && !security.is_suspended(); }
     [[nodiscard]] std::vector<DeviceId> logged_in() const;
@@ -79,6 +80,7 @@ class AccountsModel {
   client::Code apply(const log::AccountChange& change, const LoggedEntry& entry, std::uint32_t level);
   void apply(const log::SetPush& command, const LoggedEntry& entry);
   void apply(const log::FinishPush& command, LogTime now);
+  client::Code apply(const log::SetQuiet& command);
   void apply(const LoggedPrivacy& command);
   void apply(const LoggedProfile& command);
   void apply(const LoggedGate& command) { stances_[{command.user, command.other}] = command.stance; }

@@ -148,6 +148,9 @@ struct LoggedChat {
   ConversationId conversation;  // the default ID if the change names none
   client::ChangeChat change;
 };
+struct LoggedQuiet {
+  log::SetQuiet command;
+};
 struct LoggedSubscription {
   log::SetPush command;
 };
@@ -196,11 +199,11 @@ struct LoggedProfile {  // likewise
   std::optional<std::string> name = std::nullopt;
   std::optional<std::string> picture = std::nullopt;  // its bytes; empty: none
 };
-using LoggedCommand =
-    std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked, LoggedDue,
-                 LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy, LoggedProfile, LoggedBlob,
-                 LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure, LoggedTransaction,
-                 LoggedRetention, LoggedLeaver, LoggedWork, LoggedChat, LoggedSubscription, LoggedPushResult>;
+using LoggedCommand = std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked,
+                                   LoggedDue, LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy,
+                                   LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub,
+                                   LoggedGroupErasure, LoggedTransaction, LoggedRetention, LoggedLeaver, LoggedWork,
+                                   LoggedChat, LoggedQuiet, LoggedSubscription, LoggedPushResult>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

@@ -219,6 +219,9 @@ class Model {
   void apply(const LoggedEntry& entry, const LoggedChat& chat) {
     last_result_ = {change_chat(entry, chat), Seq(), entry.time};
   }
+  void apply(const LoggedEntry& entry, const LoggedQuiet& logged) {
+    last_result_ = {level_ >= 13 ? accounts_.apply(logged.command) : client::UNAVAILABLE, Seq(), entry.time};
+  }
   void apply(const LoggedEntry& entry, const LoggedSubscription& logged) {
     if (level_ >= 9) accounts_.apply(logged.command, entry);
   }

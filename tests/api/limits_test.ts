@@ -358,6 +358,7 @@ const rates: { limit: string; burst?: number; routes: Routes<[]>; exempt?: Route
       chat: ({ user, conversation }) => user.call('edit_chat', { conversation, is_pinned: true }),
       block: ({ user, bot }) => user.call('block_user', { conversation: bot.handle }),
       star: (a) => a.user.call('star_message', at(a)),
+      'do-not-disturb': ({ user }) => user.call('end_do_not_disturb'),
     },
   },
   {

@@ -271,6 +271,14 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
       return { id: `push_subscription.${caller.token?.split('.', 2).join('.')}` };
     },
   },
+  get_do_not_disturb: unscoped(people, 200),
+  set_do_not_disturb: unscoped(people, 200),
+  end_do_not_disturb: unscoped(people, 200),
+  set_quiet_hours: {
+    ...unscoped(people, 200),
+    input: () => ({ time_zone: 'America/Lima', periods: [{ start: '22:00', end: '07:00' }] }),
+  },
+  delete_quiet_hours: unscoped(people, 200),
   get_push: unscoped(people, 200),
   set_push: { ...unscoped(people, 204), input: aSubscription },
   delete_push: unscoped(people, 204),

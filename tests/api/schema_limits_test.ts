@@ -71,6 +71,9 @@ const samples: Record<string, () => unknown> = {
   secret_hash: () => letters(64),
   options: () => Array.from({ length: 12 }, () => 'a'),
   votes: () => [0],
+  time_zone: () => 'America/Lima',
+  start: () => '22:00',
+  end: () => '07:00',
   scopes: () => ['files'],
   url: () => url,
 };

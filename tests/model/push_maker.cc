@@ -16,7 +16,7 @@ class PushMaker {
       case 3: fill(*command.mutable_finish_push()); break;
       case 4:
       case 5: fill(*command.mutable_change_chat()); break;
-      case 6: fill_other(command); break;
+      case 6: draw_[7] % 4 == 3 ? fill(*command.mutable_set_quiet()) : fill_other(command); break;
       default: fill(*command.mutable_notify()->add_marks());
     }
     return command;
@@ -72,6 +72,20 @@ class PushMaker {
     if (is_present(7)) change.set_if_hides(flag(7) ? 1 : entry_.hides);
     body.set_user(user_.value());
     body.set_change(change.SerializeAsString());
+  }
+
+  void fill(log::SetQuiet& body) const {
+    client::Quiet quiet;
+    quiet.set_version(draw_[3] % 4);
+    quiet.set_until_ms(draw_[4] >= 250 ? -1 : std::int64_t{1'000} * (draw_[4] % 2));
+    if (draw_[5] % 2 == 1) {
+      quiet.set_time_zone(draw_[5] >= 240 ? "" : "America/Lima");
+      client::QuietPeriod& period = *quiet.add_periods();
+      period.set_days(draw_[6] % 130);
+      period.set_end_minute(draw_[6] * 6);
+    }
+    body.set_user(user_.value());
+    body.set_quiet(quiet.SerializeAsString());
   }
 
   void fill(log::IndexMark& mark) const {

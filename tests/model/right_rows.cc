@@ -86,6 +86,7 @@ class Writer {
     row.set_adds(static_cast<std::uint32_t>(account.settings.adds));
     row.set_reads_private(account.settings.reads_private);
     row.set_profile(static_cast<std::uint32_t>(account.settings.profile));
+    row.set_quiet(account.quiet.SerializeAsString());
     row.set_name(account.profile.name);
     *row.mutable_security() = account.security;
     row.set_picture_hash(sim::hash_of_picture(account.profile.picture));

@@ -135,6 +135,10 @@ shard::Reply RightShard::answer(const log::Command& command) {
     case log::Command::kFinishWork: finish_work(command.finish_work()); break;
     case log::Command::kFlagLeaver: return flag_leaver(command);
     case log::Command::kChangeChat: return change_chat(command);
+    case log::Command::kSetQuiet:
+      go_on(command);
+      if (model_.last_result().code != client::OK) return refused(model_.last_result().code);
+      return shard::Done{};
     case log::Command::kSetPush: return set_push(command);
     case log::Command::kFinishPush: pushes_.finish(model_, command.finish_push(), time_); break;
     case log::Command::kReplaceStores: return replace_stores(command.replace_stores());

@@ -89,6 +89,7 @@ class Run {
       case Call::kCompacted: return compacted();
       case Call::kNotShown: return not_shown();
       case Call::kState: return state();
+      case Call::kQuiet: return *answer_.mutable_quiet() = client_.quiet(), absl::OkStatus();
       case Call::kLeftOver:  // answered by Boundary::call()
       case Call::WHAT_NOT_SET: break;
     }
@@ -270,6 +271,7 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
     lost.set_last(rewind.last.value() + rewind.lost);
   }
   if (out.erase_before) outputs.add_happenings()->set_erase_before_ms(out.erase_before->ms);
+  if (out.quiet) *outputs.add_happenings()->mutable_quiet() = *out.quiet;
   for (const client::Happening& happening : out.happenings) tell(happening, *outputs.add_happenings());
   for (client::ChatChanged& change : out.chat_changes) {
     Happening& happening = *outputs.add_happenings();
@@ -290,6 +292,7 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
   outputs.set_next_deadline_ns(device.client->next_deadline().ns);
   outputs.set_is_connected(device.client->is_connected());
   outputs.set_unsent(device.client->unsent());
+  outputs.set_server_time_ms(device.client->server_time({{call.mono_ns()}, {call.wall_ms()}}).ms);
   outputs.set_unserved_since_ns(device.client->unserved_since().ns);
   answer.clear();
   outputs.AppendToString(&answer);

@@ -92,6 +92,15 @@ void Sessions::tell_head(Now now, Shard& shard, const shard::IndexMoved& moved, 
   }
 }
 
+void Sessions::tell_quiet(Now now, Shard& shard, const shard::QuietChanged& changed, Outputs& out) {
+  for (const NodeId node : shard.leading->registry.nodes_of(changed.user)) tell_quiet(now, shard, node, changed, out);
+}
+
+void Sessions::tell_quiet(Now now, Shard& shard, NodeId node, const shard::QuietChanged& changed, Outputs& out) {
+  if (node == config_.node) return gateway_.quiet_changed(now, changed.user, changed.quiet, out);
+  new_tell(shard, node, changed.user).set_quiet(changed.quiet);
+}
+
 void Sessions::tell_device_gone(Shard& shard, UserId user, DeviceId device, Outputs& out) {
   shard.leading->registry.device_gone(user, device);
   for (const NodeId node : shard.leading->registry.nodes_of(user)) {
@@ -200,9 +209,9 @@ void Sessions::catch_up(Shard& shard, const CatchUpPtr& list, std::vector<peer::
   // In turn: a device that is logged out is served until this is read.
   const bool asked = node_.read_in_turn(
       std::move(ranges),
-      [this, &shard, list, batch = std::move(batch), rest, term](Now, ReadDone& done, Outputs& more) {
+      [this, &shard, list, batch = std::move(batch), rest, term](Now then, ReadDone& done, Outputs& more) {
         if (!shard.led() || shard.replica.term() != term || done.results.size() != 3 * batch.size()) return;
-        caught_up(shard, list, batch, done, more);
+        caught_up(then, shard, list, batch, done, more);
         if (!rest->empty()) catch_up(shard, list, std::move(*rest), more);
         all_told(shard, list);
       },
@@ -218,8 +227,8 @@ void Sessions::count_read(Shard& shard, CatchUp& list, bool is_asked) {
   shard.leading->registry.doubt_round(list.node);
 }
 
-void Sessions::caught_up(Shard& shard, const CatchUpPtr& list, const std::vector<peer::RegisteredSession>& sessions,
-                         ReadDone& done, Outputs& out) {
+void Sessions::caught_up(Now now, Shard& shard, const CatchUpPtr& list,
+                         const std::vector<peer::RegisteredSession>& sessions, ReadDone& done, Outputs& out) {
   CHASQUI_ASSERT(done.results.size() == 3 * sessions.size(), "device, versions and account were read of each");
   const NodeId node = list->node;
   std::vector<Lacking> lacking;
@@ -240,6 +249,7 @@ void Sessions::caught_up(Shard& shard, const CatchUpPtr& list, const std::vector
     if (!accounts.empty() && account.ParseFromString(accounts[0].value) && account.privacy_changes() > 0) {
       tell_privacy(shard, node, {user, account.privacy_changes(), account.reads_private()});
     }
+    if (!account.quiet().empty()) tell_quiet(now, shard, node, {user, account.quiet()}, out);
     const RangeResult& changed = done.results[3 * i + 1];
     for (const Row& row : changed.rows) {
       state::Version version;

@@ -49,6 +49,7 @@ class Sessions {
   // One event for all users of a group who are led here: once for each node at which some of them are.
   void tell_group_push(Now now, Shard& shard, const peer::NotifyItem& item, Outputs& out);
   void tell_head(Now now, Shard& shard, const shard::IndexMoved& moved, Outputs& out);
+  void tell_quiet(Now now, Shard& shard, const shard::QuietChanged& changed, Outputs& out);
   void tell_device_gone(Shard& shard, UserId user, DeviceId device, Outputs& out);
   void tell_privacy(Shard& shard, const shard::PrivacyMoved& moved);
   // Anything else, for the sessions of that user there; 0: of users that it names itself.
@@ -100,13 +101,14 @@ class Sessions {
                      Outputs& out);
   void check_issuer(Now now, Shard& shard, const RequestPtr& request, const state::Device& device, Outputs& out);
   void refuse_hello(Now now, const Shard& shard, const RequestPtr& request, Outputs& out);
+  void tell_quiet(Now now, Shard& shard, NodeId node, const shard::QuietChanged& changed, Outputs& out);
   void tell_replaced(Shard& shard, const std::vector<gateway::Registered>& replaced, Outputs& out);
   void tell_privacy(Shard& shard, NodeId node, const shard::PrivacyMoved& moved);
 
   void catch_up_all(Now now, Shard& shard, const CatchUpPtr& list, std::vector<peer::RegisteredSession> sessions,
                     Outputs& out);
   void catch_up(Shard& shard, const CatchUpPtr& list, std::vector<peer::RegisteredSession> sessions, Outputs& out);
-  void caught_up(Shard& shard, const CatchUpPtr& list, const std::vector<peer::RegisteredSession>& sessions,
+  void caught_up(Now now, Shard& shard, const CatchUpPtr& list, const std::vector<peer::RegisteredSession>& sessions,
                  ReadDone& done, Outputs& out);
   void tell_lacking(Shard& shard, const CatchUpPtr& list, std::vector<Lacking> lacking, Outputs& out);
   static void count_read(Shard& shard, CatchUp& list, bool is_asked);

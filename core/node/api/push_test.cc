@@ -161,6 +161,18 @@ TEST_F(PushOnOneNode, the_end_of_a_mute_announces_nothing_old) {
   EXPECT_EQ(pushes.size(), 1U);
 }
 
+TEST_F(PushOnOneNode, turning_do_not_disturb_off_announces_nothing_old) {
+  ask(beto, set_do_not_disturb, "");
+  write(ana, "old");
+  ask(beto, end_do_not_disturb, "");
+  ask(ana, set_reaction, "conversation: 'beto' seq: 1 text: '+'");
+  world.run_for(seconds(1));
+  EXPECT_EQ(pushes.size(), 0U);
+  write(ana, "new");
+  ASSERT_EQ(pushes.size(), 1U);
+  EXPECT_EQ(pushes[0].unread(), 2U);
+}
+
 TEST_F(PushOnOneNode, a_retry_has_the_current_text_and_no_deleted_text) {
   outcome = api::PushResult::RETRY;
   write(ana, "typo");

@@ -6,6 +6,7 @@
 
 #include "core/base/keys.h"
 #include "core/node/requests/requests.h"
+#include "core/shard/direct.h"
 #include "core/shard/gates.h"
 #include "core/shard/group.h"
 
@@ -224,6 +225,8 @@ void history(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
             if (shard::sees_pin(row, pin, request->user)) page.add_pins(pin);
           }
           page.set_timer_s(row.timer_s());
+          if (request->frame.history().with_gate() && !conversation.is_with_oneself())
+            page.set_gate(shard::gate_of(*shard::member(&row, conversation, request->user)));
           std::vector<Row>& rows = done.results[1].rows;
           if (request->frame.history().newest()) std::reverse(rows.begin(), rows.end());
           for (const Row& row_of_event : rows) {

@@ -139,6 +139,7 @@ void sync_since(Service& node, Now now, Shard& shard, const RequestPtr& request,
           const auto account = parsed_or_empty<state::Account>(done, 2);
           page.hello->set_reads_private(account.reads_private());
           page.hello->set_privacy_changes(account.privacy_changes());
+          if (!account.quiet().empty()) (void)page.hello->mutable_quiet()->ParseFromString(account.quiet());
           page.hello->set_is_rolled_back(done.results.size() > 3 && parsed_or_empty<state::Version>(done, 3).time_ms() >
                                                                         request->frame.hello().synced_time_ms());
         }

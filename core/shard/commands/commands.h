@@ -55,6 +55,7 @@ enum class CommandSource : std::uint8_t {
   X(FlagLeaver, flag_leaver, Api)         \
   X(ApplyRetention, apply_retention, Api) \
   X(ChangeChat, change_chat, Leader)      \
+  X(SetQuiet, set_quiet, Api)             \
   X(SetPush, set_push, Api)               \
   X(FinishPush, finish_push, Api)
 

@@ -498,6 +498,20 @@ export interface components {
       previews?: boolean;
       public_key: string;
     };
+    QuietPeriod: {
+      days: string[];
+      end: string;
+      start: string;
+    };
+    QuietStatus: {
+      is_on: boolean;
+      is_quiet: boolean;
+      periods: components['schemas']['QuietPeriod'][];
+      time_zone?: string;
+      until_ms?: number;
+      utc_offset_s?: number;
+      version: number;
+    };
     Readiness: {
       reasons: string[];
       status: string;
