@@ -64,6 +64,8 @@ int run(int argc, const char* const* argv) {
     case Command::Delete: return options.for_me ? chasqui::cli::run_hide(options) : chasqui::cli::run_send(options);
     case Command::Presence: return chasqui::cli::run_presence(options);
     case Command::Privacy: return chasqui::cli::run_privacy(options);
+    case Command::DoNotDisturb:
+    case Command::QuietHours: return chasqui::cli::run_quiet(options);
     case Command::Profile: return chasqui::cli::run_profile(options);
     case Command::Receipts: return chasqui::cli::run_receipts(options);
     case Command::Conversations: return chasqui::cli::run_conversations(options);

@@ -3,7 +3,9 @@
 
 #include "cli/args/arguments.h"
 #include "cli/args/message_arguments.h"
+#include "cli/args/typed_time.h"
 #include "cli/format/content_json.h"
+#include "net/clock.h"
 
 namespace chasqui::cli {
 namespace {
@@ -16,16 +18,45 @@ CLI::App& add_chat_action(CLI::App& grammar, Options& options, ChatAction action
   return command;
 }
 
-void add_mute_options(CLI::App& mute, ChatOptions& chats) {
-  const auto set_duration = [&chats](const std::string& typed) {
-    chats.mute_for_s = parse_seconds(typed).value_or(0);
-    if (chats.mute_for_s != 0) return;
+CLI::Option* add_silence_duration(CLI::App& command, std::uint32_t& for_s, const char* description) {
+  const auto set_duration = [&for_s](const std::string& typed) {
+    for_s = parse_seconds(typed).value_or(0);
+    if (for_s != 0) return;
     throw CLI::ValidationError("--for",
                                "invalid duration '" + typed + "': use a value such as 30m, 8h or 7d (at most 366d)");
   };
-  mute.add_option_function<std::string>("--for", set_duration, "Duration, such as 8h or 7d (default: until you unmute)")
-      ->type_name("TIME");
-  mute.add_flag("--except-mentions", chats.allows_mentions, "Still notify you of messages that mention you");
+  return command.add_option_function<std::string>("--for", set_duration, description)->type_name("TIME");
+}
+
+void add_mute_options(CLI::App& mute, ChatOptions& chats) {
+  add_silence_duration(mute, chats.mute_for_s, "Duration, such as 8h or 7d (default: until you unmute)");
+  mute.add_flag("--except-mentions", chats.allows_mentions, "Still notify you of mentions and replies to you");
+}
+
+void add_quiet_commands(CLI::App& grammar, Options& options) {
+  QuietOptions& quiet = options.quiet;
+  CLI::App& dnd = *add_command(grammar, options, Command::DoNotDisturb, "dnd",
+                               "Show or change do-not-disturb for all your devices");
+  const auto set_state = [&quiet](const std::string& typed) { quiet.words = {typed}; };
+  dnd.add_option_function<std::string>("STATE", set_state, "Turn it on or off (default: show the settings)")
+      ->check(CLI::IsMember({"on", "off"}));
+  const auto set_end = [&quiet](const std::string& typed) {
+    const std::optional<WallTime> end = parse_typed_time(typed, DayBound::Beginning, now().wall);
+    if (!end || end->ms <= now().wall.ms)
+      throw CLI::ValidationError("--until",
+                                 "'" + typed + "' is not a future time: use a form such as '2031-01-06 09:00'");
+    quiet.until_ms = end->ms;
+  };
+  CLI::Option* duration = add_silence_duration(dnd, quiet.for_s, "Turn it on for this long, such as 30m or 8h");
+  dnd.add_option_function<std::string>("--until", set_end, "Turn it on until this local date and time")
+      ->type_name("DATE")
+      ->excludes(duration);
+
+  CLI::App& hours = *add_command(grammar, options, Command::QuietHours, "quiet-hours",
+                                 "Show or replace the weekly hours without notifications");
+  hours.add_option("PERIOD", quiet.words, "Periods such as 22:00-07:00 or mon-fri/12:00-13:00, or off to remove all");
+  hours.add_option("--time-zone", quiet.time_zone, "IANA time zone, such as America/Lima (default: this machine's)")
+      ->type_name("ZONE");
 }
 
 }  // namespace
@@ -41,6 +72,7 @@ void add_organizing_commands(CLI::App& grammar, Options& options) {
   };
   add_mute_options(add(ChatAction::Mute, "mute", "Turn off a chat's notifications on all your devices"), options.chats);
   add(ChatAction::Unmute, "unmute", "Turn a chat's notifications back on");
+  add_quiet_commands(grammar, options);
   add(ChatAction::Archive, "archive", "Move a chat from your chat list to the archive");
   add(ChatAction::Unarchive, "unarchive", "Move an archived chat back to your chat list");
   add(ChatAction::Pin, "pin-chat", "Keep a chat at the top of your chat list");

@@ -30,6 +30,8 @@ enum class Command {
   Forward,
   Presence,
   Privacy,
+  DoNotDisturb,
+  QuietHours,
   Profile,
   Devices,
   Access,
@@ -88,6 +90,14 @@ struct ChatOptions {
   bool only_unread = false;
   bool only_groups = false;
   bool lists_archived = false;
+};
+
+// `chasqui dnd` and `chasqui quiet-hours`. Without `words`, they only print the settings.
+struct QuietOptions {
+  std::vector<std::string> words;  // "on", "off", or periods
+  std::uint32_t for_s = 0;         // 0: not passed
+  std::optional<std::int64_t> until_ms;
+  std::string time_zone;  // empty: that of this machine
 };
 
 // `chasqui group ACTION ...`; what belongs to which action says arguments_group.cc.
@@ -191,6 +201,7 @@ struct Options {
   std::string request;      // api: a ClientFrame in JSON
 
   ChatOptions chats;
+  QuietOptions quiet;
   AdminOptions admin;
   std::string link;    // an invitation or password reset link, or only its token
   std::string totp;    // a TOTP code or a recovery code

@@ -144,5 +144,25 @@ def link_previews(site: Organization) -> None:
         assert site.objects("ana", "history", "ana")[0]["now"].get("link_preview") == expected
 
 
+@scenario
+def quiet(site: Organization) -> None:
+    site.open()
+    site.cli("laptop", "login", "ana", *PASSWORD)
+    assert site.cli("ana", "dnd").stdout.splitlines() == [
+        "Do-not-disturb is off.",
+        "Quiet hours: none.",
+        "Notifications are not paused now.",
+    ]
+    assert "is on until you turn it off" in site.cli("ana", "dnd", "on").stdout
+    [timed] = site.objects("ana", "dnd", "--for", "8h")
+    assert timed["is_quiet"] and abs(timed["until_ms"] / 1000 - time.time() - 8 * 3600) < 60
+    site.cli("ana", "quiet-hours", "22:00-7:00", "Fri-mon/12:00-13:00", "--time-zone", "America/Lima")
+    assert site.cli("laptop", "dnd", "off").stdout.splitlines()[:2] == [
+        "Do-not-disturb is off.",
+        "Quiet hours: 22:00-07:00 mon,fri,sat,sun/12:00-13:00 in America/Lima.",
+    ]
+    assert site.objects("ana", "quiet-hours", "off")[0]["periods"] == []
+
+
 if __name__ == "__main__":
     main(organization)
