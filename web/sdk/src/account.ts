@@ -26,6 +26,7 @@ import { exportLines, type ExportOptions } from './export.js';
 import { CreateGroupSchema } from './gen/proto/client_pb.js';
 import { Group, parseLink, permissionsMessage, type Permissions } from './group.js';
 import { HttpApi } from './http_api.js';
+import type { HttpRequest } from './http_request.js';
 import { Inbox, type InboxEvent } from './inbox.js';
 import { InterruptedError, Lifetime } from './lifetime.js';
 import { fetchPreview, type LinkPreview } from './link_preview.js';
@@ -45,6 +46,8 @@ import { People } from './people.js';
 import type { Person } from './person.js';
 import type { Holder, Store } from './platform.js';
 import { setPrivacy, type PrivacySettings } from './privacy.js';
+import { doNotDisturbRequest, isQuietAt, quietHoursRequest, quietOf, quietOfResponse } from './quiet.js';
+import type { DoNotDisturbOptions, QuietHours, QuietSettings } from './quiet.js';
 import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './requests.js';
 import { RestoreLog } from './restore_log.js';
 import { Rewinder } from './rewinder.js';
@@ -105,6 +108,8 @@ export class Account extends Emitter<AccountEvents> {
   });
   #connection: AccountEvents['connection'];
   #watched: bigint[] = [];
+  #quiet: QuietSettings;
+  #serverAheadMs: number;
   #refreshing = Promise.resolve();
   #ended: Ended | undefined;
   #isEndObserved = false; // by a listener, or by the call that causes it
@@ -118,6 +123,8 @@ export class Account extends Emitter<AccountEvents> {
     this.userId = BigInt(overview.user);
     this.me = Object.assign(this.person(this.userId), { handle: overview.handle, name: overview.name ?? '' });
     this.#connection = connectionOf(overview);
+    this.#quiet = overview.quiet ?? quietOf();
+    this.#serverAheadMs = overview.serverAheadMs ?? 0;
     for (const restore of overview.restores ?? []) this.restores.add(restore);
     this.#take(overview);
   }
@@ -259,6 +266,10 @@ export class Account extends Emitter<AccountEvents> {
   get isWebSocketBlocked(): boolean {
     return this.#connection.isWebSocketBlocked ?? false;
   }
+  // An estimate that does not depend on this device's clock being right. It is available offline too.
+  get serverTimeMs(): number {
+    return Date.now() + this.#serverAheadMs;
+  }
   async untilSynced(): Promise<void> {
     if (!this.isSynced) await this.once('connection', ({ isSynced }) => isSynced);
   }
@@ -310,6 +321,35 @@ export class Account extends Emitter<AccountEvents> {
     await joined.change({ case: 'join', value: { secret } });
     await joined.describe();
     return joined;
+  }
+
+  // Do-not-disturb and quiet hours, as the server last reported them.
+  get quiet(): QuietSettings {
+    return this.#quiet;
+  }
+  get isQuiet(): boolean {
+    return isQuietAt(this.#quiet, this.serverTimeMs);
+  }
+  // These three need the server, and resolve once it has stored the change and `quiet` shows it.
+  // Without `until` and `seconds`, do-not-disturb lasts until endDoNotDisturb().
+  setDoNotDisturb(options: DoNotDisturbOptions = {}): Promise<void> {
+    return this.#changeQuiet(doNotDisturbRequest(options));
+  }
+  endDoNotDisturb(): Promise<void> {
+    return this.#changeQuiet(doNotDisturbRequest(false));
+  }
+  // Replaces all periods.
+  setQuietHours(hours: QuietHours): Promise<void> {
+    return this.#changeQuiet(quietHoursRequest(hours));
+  }
+  async #changeQuiet(request: HttpRequest): Promise<void> {
+    const stored = quietOfResponse(await this.ask('http', request));
+    if (stored.version > this.#quiet.version) this.#onQuiet(stored);
+  }
+  #onQuiet(quiet: QuietSettings): void {
+    if (JSON.stringify(quiet) === JSON.stringify(this.#quiet)) return;
+    this.#quiet = quiet;
+    void this.emit('quiet', quiet);
   }
 
   // From now on `presence` and `typing` tell of them; of the last 64. Without a handle: of nobody.
@@ -610,6 +650,11 @@ export class Account extends Emitter<AccountEvents> {
         void this.#named(other).then(() => this.emit('request', conversation));
         return;
       }
+      case 'quiet':
+        return this.#onQuiet(news.quiet);
+      case 'clock':
+        this.#serverAheadMs = news.serverAheadMs;
+        return;
       case 'hidden':
         this.#refreshing = this.refresh().catch(() => undefined);
         return;
@@ -671,6 +716,8 @@ export class Account extends Emitter<AccountEvents> {
     const state = await overview;
     this.#hear({ kind: 'connection', ...connectionOf(state) });
     this.#outbox.onMoved(state.sending);
+    this.#serverAheadMs = state.serverAheadMs ?? 0;
+    this.#onQuiet(state.quiet ?? this.#quiet);
     this.#take(state);
     if (this.#watched.length > 0) await this.ask('watch', this.#watched);
   }

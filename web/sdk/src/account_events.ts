@@ -5,6 +5,7 @@ import type { Group } from './group.js';
 import type { Message } from './message.js';
 import type { Ended } from './news.js';
 import type { Person } from './person.js';
+import type { QuietSettings } from './quiet.js';
 import type { StreamEvent } from './streams.js';
 
 export interface AccountEvents {
@@ -17,6 +18,7 @@ export interface AccountEvents {
   unread: Conversation;
   // Its `settings` were changed on any device, `isBlocked` on another one, or an invitation is gone.
   chatSettings: Conversation;
+  quiet: QuietSettings; // Do-not-disturb or the quiet hours were changed on any device.
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
   status: Person; // Their `status` has changed.
   typing: { conversation: Conversation; person: Person; isOver: boolean };
@@ -39,6 +41,7 @@ export const accountEvents = [
   'request',
   'unread',
   'chatSettings',
+  'quiet',
   'presence',
   'status',
   'typing',

@@ -46,8 +46,8 @@ export abstract class ChatControls {
   // A snapshot, which includes changes that the server has not confirmed yet.
   get settings(): ChatSettings {
     const stored = this.state.settings;
-    const untilMs = stored?.mutedUntilMs ?? 0;
-    const isMuted = untilMs > Date.now();
+    const untilMs = this.mutedUntilMs;
+    const isMuted = untilMs > this.host.serverTimeMs;
     return {
       isMuted,
       mutedUntil: isMuted && untilMs < indefinitelyMs ? new Date(untilMs) : undefined,
@@ -59,6 +59,10 @@ export abstract class ChatControls {
       starred: stored?.starred.filter((number) => !this.isHidden(number)) ?? [],
     };
   }
+  // The server time at which the last mute ends or has ended; 0 if there is none.
+  get mutedUntilMs(): number {
+    return this.state.settings?.mutedUntilMs ?? 0;
+  }
   get #isDeleted(): boolean {
     const { settings, isInvitation, lastSeq = 0 } = this.state;
     if (!settings?.deletedSeq || isInvitation) return false;
@@ -69,7 +73,7 @@ export abstract class ChatControls {
   muteNotifications({ until, seconds, exceptMentions = false }: MuteOptions = {}): Promise<void> {
     if (until && seconds !== undefined)
       throw new ChasquiError('INVALID_ARGUMENT', 'muteNotifications(): pass either "until" or "seconds", not both');
-    const untilMs = until?.getTime() ?? Date.now() + Math.round((seconds ?? Infinity) * 1000);
+    const untilMs = until?.getTime() ?? this.host.serverTimeMs + Math.round((seconds ?? Infinity) * 1000);
     return this.changeChat({ mutedUntilMs: BigInt(Math.min(untilMs, indefinitelyMs)), allowsMentions: exceptMentions });
   }
   unmuteNotifications(): Promise<void> {

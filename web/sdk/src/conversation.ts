@@ -43,6 +43,7 @@ export class Conversation extends ChatControls {
   #otherId: bigint | undefined; // once it was asked for, which is often
   #last: Message | undefined; // that has a number
   #lastSent: Message | undefined;
+  #readElsewhere = 0;
 
   constructor(account: Parents['account'], state: ConversationState) {
     super(state);
@@ -84,6 +85,10 @@ export class Conversation extends ChatControls {
   }
   get unreadMentions(): number {
     return this.state.mentions;
+  }
+  // The highest number that another device of this user is known to have read. It can precede the message itself.
+  get readElsewhere(): number {
+    return this.#readElsewhere;
   }
   // Somebody has written whom this user neither answered nor accepted.
   get isRequest(): boolean {
@@ -345,6 +350,7 @@ export class Conversation extends ChatControls {
     const { taken, lastSeq = 0, hidden } = this.state;
     this.update({ taken: Math.min(taken, last), lastSeq: Math.min(lastSeq, last), hidden: hiddenUpTo(hidden, last) });
     this.receipts.rewind(last);
+    this.#readElsewhere = Math.min(this.#readElsewhere, last);
     this.#dropLost([...this.#remarks.keys()].filter((seq) => seq > last));
     return [...this.#remarks].flatMap(([seq, remarks]) => (remarks.rewind(last) && this.messages.has(seq) ? seq : []));
   }
@@ -382,6 +388,7 @@ export class Conversation extends ChatControls {
   }
   onMarks(user: bigint, deliveredSeq: number, readSeq: number): void {
     if (user === this.host.userId) {
+      this.#readElsewhere = Math.max(this.#readElsewhere, readSeq);
       for (const [number, message] of this.messages) {
         if (!message.isMine && number <= readSeq) message.reach('read');
       }

@@ -16,6 +16,7 @@ export interface ConversationHost {
   readonly userId: bigint;
   readonly core: Core;
   readonly isOnline: boolean;
+  readonly serverTimeMs: number;
   readonly lifetime: Lifetime;
   readonly restores: RestoreLog;
 

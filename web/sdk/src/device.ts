@@ -29,6 +29,7 @@ import { bodyOf, endOf, newsOf } from './news_of.js';
 import { Outgoing } from './outgoing.js';
 import { normalizeTotp } from './pasted.js';
 import type { Holder, Login, Platform, Store } from './platform.js';
+import { quietOf } from './quiet.js';
 import { search } from './search.js';
 import { expectResponse, type RequestBody, type ResponseBody } from './requests.js';
 import { Backoff } from './retry.js';
@@ -37,6 +38,7 @@ import { Transport } from './transport.js';
 import { authorization, linkTo } from './uploads.js';
 
 const mentionsMax = 50;
+const clockDriftMsMax = 250;
 
 export class Device implements Operations, Holder {
   readonly #core: Core;
@@ -56,6 +58,7 @@ export class Device implements Operations, Holder {
   readonly #incoming: Incoming;
   readonly #chats: ChatWriter;
   #endCause: EndCause = 'other';
+  #serverAheadMs = 0; // as the listeners know it
   #logouts: (() => void)[] = []; // waiting for the device to end
   #renewals: (() => void)[] = []; // waiting for a new secret
 
@@ -135,6 +138,11 @@ export class Device implements Operations, Holder {
   }
 
   #tell(news: News): void {
+    const { serverAheadMs } = this.#transport;
+    if (Math.abs(serverAheadMs - this.#serverAheadMs) > clockDriftMsMax) {
+      this.#serverAheadMs = serverAheadMs;
+      this.#tell({ kind: 'clock', serverAheadMs });
+    }
     for (const hear of this.#hearers) hear(news);
   }
   #end(why: ChasquiError, cause: EndCause): void {
@@ -264,6 +272,8 @@ export class Device implements Operations, Holder {
       ended: this.#ended && { code: this.#ended.code, reason: this.#ended.message, cause: this.#endCause },
       conversations: this.#incoming.states(lastVisible),
       restores: this.#incoming.restores.entries,
+      quiet: quietOf(this.#transport.call({ case: 'quiet', value: {} }).quiet),
+      serverAheadMs: this.#transport.serverAheadMs,
       sending: this.#outgoing.all,
     };
   }

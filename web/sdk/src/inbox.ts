@@ -5,10 +5,11 @@
 //   - The messages that those listeners sent are on disk.
 //   - The same is true of every earlier event of its conversation.
 // The queues hold only events that the core keeps in memory anyway, so they have no limit of their own.
+import { idBytes } from './bytes.js';
 import type { Conversation } from './conversation.js';
 import type { ConversationHost } from './conversation_host.js';
 import { asError } from './error.js';
-import type { Event } from './gen/proto/client_pb.js';
+import { Gate, type Event } from './gen/proto/client_pb.js';
 import { Group } from './group.js';
 import { loadWithRemarks, peopleIn } from './history.js';
 import type { Message } from './message.js';
@@ -18,6 +19,7 @@ import { within } from './within.js';
 export type InboxEvent = 'message' | 'sent' | 'update' | 'group';
 
 const lookupMs = 2_000; // how long a request to the server may delay the later events of a conversation
+const indexLagMsMax = 60_000; // The index lists an older message, so the conversation's gate is known.
 
 export interface Listeners {
   has(name: InboxEvent, options?: { countsOnce: boolean }): boolean;
@@ -102,6 +104,7 @@ export class Inbox {
       const isParked = event === queue.parked[0];
       const isWanted = this.#isWanted(event, isParked);
       if (isWanted) await this.#loadNames(queue.conversation, event);
+      if (isWanted && event.seq === 1n) await this.#awaitGate(queue.conversation, event);
       // The listeners may have changed meanwhile. Nothing is awaited between this check and the emission of a message.
       if (event !== this.#next(queue) || isWanted !== this.#isWanted(event, isParked)) continue;
       (isParked ? queue.parked : queue.arrived).shift();
@@ -138,6 +141,20 @@ export class Inbox {
     await this.#host.learn(peopleIn(event));
     const lacksTitle = conversation instanceof Group && conversation.name === '' && this.#nameOf(event) === 'message';
     if (lacksTitle && this.#host.isOnline) await within(lookupMs, Promise.allSettled([conversation.describe()]));
+  }
+  // A first message overtakes the index entry that makes its conversation a request. The conversation's shard already
+  // knows, so the message waits while that shard reports a request and the index does not.
+  async #awaitGate(conversation: Conversation, event: Event): Promise<void> {
+    const isRecent = this.#host.serverTimeMs - Number(event.timeMs) < indexLagMsMax;
+    if (!isRecent || conversation.isGroup || this.#nameOf(event) !== 'message' || this.#isSkipped(event)) return;
+    const value = { conversation: idBytes(conversation.id), afterSeq: 1n, limit: 1, newest: true, withGate: true };
+    const isOpen = (): boolean => !conversation.isRequest && !conversation.isBlocked;
+    for (let waitMs = 50; waitMs < 5_000 && isOpen() && this.#host.isOnline; waitMs *= 2) {
+      const asked = this.#host.ask('request', { case: 'history', value }).catch(() => undefined);
+      const response = await within(lookupMs, asked);
+      if (response?.case !== 'history' || response.value.gate !== Gate.REQUEST) return;
+      if (isOpen()) await new Promise((resolve) => setTimeout(resolve, waitMs));
+    }
   }
   #apply(conversation: Conversation, event: Event): Message | undefined {
     try {

@@ -23,6 +23,14 @@ export type { StrippedFile } from './metadata.js';
 export type { EndCause, OwnDevice } from './news.js';
 export type { Person } from './person.js';
 export type { Privacy, PrivacySettings } from './privacy.js';
+export {
+  isQuietAt,
+  type DoNotDisturbOptions,
+  type QuietHours,
+  type QuietPeriod,
+  type QuietSettings,
+  type Weekday,
+} from './quiet.js';
 export type { RequestBody, ResponseKind, ResponseOf } from './requests.js';
 export { SharedFile } from './shared_file.js';
 export type {

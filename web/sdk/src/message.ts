@@ -75,6 +75,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   #recipientIsSuspended = false;
   #withdrawsInvitation = false;
   #mentionsEveryone = false;
+  #repliedUser = 0n;
   #expires: Date | undefined;
   outboxSeq: number | undefined; // internal
   storing: Promise<void> | undefined; // internal: settles when a message from this run has been written to the store
@@ -147,6 +148,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     message.#hasExpired = event.expired;
     message.#withdrawsInvitation = event.withdrawsInvitation;
     message.#mentionsEveryone = event.mentionsEveryone;
+    message.#repliedUser = event.repliedUser;
     if (event.expiresMs !== 0n) message.#expires = new Date(Number(event.expiresMs));
     return message;
   }
@@ -311,6 +313,12 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   // True if the server has counted it as a mention of all members of the group.
   get mentionsEveryone(): boolean {
     return this.#mentionsEveryone;
+  }
+  // True if it counts as a mention of this user: by name, by @everyone, or as a reply to one of their messages. An edit
+  // does not change that.
+  get mentionsMe(): boolean {
+    const me = this.conversation.account.userId;
+    return !this.isMine && (this.#mentionsEveryone || this.#repliedUser === me || this.#payload.mentions.includes(me));
   }
   get reactions(): { from: Person; text: string }[] {
     return this.#remarks.reactions.map(([user, text]) => ({ from: this.#host.person(user), text }));

@@ -14,6 +14,7 @@ import type {
 } from './gen/proto/client_pb.js';
 import type { HttpRequest } from './http_request.js';
 import type { Person } from './person.js';
+import type { QuietSettings } from './quiet.js';
 import type { RequestBody, ResponseBody } from './requests.js';
 
 export interface Place {
@@ -90,6 +91,8 @@ export type News =
   | { kind: 'stream'; conversation: string; user: bigint; text: string; afterSeq: number; isOver: boolean }
   | { kind: 'gate'; conversation: string; gate: Gate; isInvitation: boolean }
   | { kind: 'hidden'; conversation: string }
+  | { kind: 'quiet'; quiet: QuietSettings }
+  | { kind: 'clock'; serverAheadMs: number } // the server's time minus this device's
   | {
       kind: 'chat';
       conversation: string;
@@ -167,6 +170,8 @@ export interface Overview {
   skipsHistory?: boolean | undefined;
   ended?: Ended | undefined;
   restores?: Restore[];
+  quiet?: QuietSettings;
+  serverAheadMs?: number;
   conversations: ConversationState[];
   sending: Sent[]; // without an answer, also from earlier lives
 }

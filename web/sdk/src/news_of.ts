@@ -7,6 +7,7 @@ import { ErrorDetails_Reason, EventSchema, Gate, GoAway_Reason } from './gen/pro
 import type { ChatSettings } from './gen/proto/client_pb.js';
 import type { Conversation, Ended as CoreEnded, Happening } from './gen/web/core/web_pb.js';
 import type { ConversationState, EndCause, KeptConversation, News, StoredChatSettings } from './news.js';
+import { quietOf } from './quiet.js';
 
 function settingsOf(settings: ChatSettings | undefined): StoredChatSettings | undefined {
   if (!settings) return undefined;
@@ -50,6 +51,8 @@ export function newsOf({ body, status }: Happening): News | undefined {
       const { conversation, gate, isInvitation } = body.value;
       return { kind: 'gate', conversation: toHex(conversation), gate, isInvitation };
     }
+    case 'quiet':
+      return { kind: 'quiet', quiet: quietOf(body.value) };
     case 'hiddenMoved':
       return { kind: 'hidden', conversation: toHex(body.value) };
     case 'chatChanged': {

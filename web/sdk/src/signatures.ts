@@ -22,6 +22,7 @@ import {
 import { ClientFrameSchema, ServerFrameSchema } from './gen/proto/client_pb.js';
 import { httpMethods } from './http_request.js';
 import { isWebUrl } from './link_preview.js';
+import { quietPeriod } from './quiet.js';
 
 export const deviceLinkSecondsMax = 600;
 const uint32Max = 2 ** 32 - 1;
@@ -51,6 +52,7 @@ const handles = { '...handles': array(string) };
 const role = oneOf(['member', 'admin', 'owner']);
 const permissions = settings({ send: role, edit: role, add: role, historyToNewcomers: boolean });
 const privacy = oneOf(['everyone', 'contacts', 'nobody']);
+const date = rule('a Date after 1970', (value) => typeName(value) === 'Date' && Number(value) > 0);
 const servers = either(Array.isArray, array(string), string);
 const frameKinds = ({ fields }: typeof ClientFrameSchema | typeof ServerFrameSchema): Check =>
   oneOf(fields.filter(({ oneof }) => oneof).map(({ localName }) => localName));
@@ -121,6 +123,9 @@ export const accountMethods = {
     setPrivacy: {
       settings: optional(settings({ presence: privacy, adds: privacy, profile: privacy, readReceipts: boolean })),
     },
+    setDoNotDisturb: { options: optional(settings({ until: date, seconds: integer(1, uint32Max) })) },
+    endDoNotDisturb: {},
+    setQuietHours: { hours: object({ periods: array(quietPeriod) }, { timeZone: string }, { isExact: true }) },
     profile: { person: object({ id: userId }) },
     setProfile: { profile: object({}, { name: string, picture: bytes }) },
     useServers: { servers },

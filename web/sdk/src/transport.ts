@@ -36,6 +36,7 @@ export interface Hooks {
 
 export class Transport {
   readonly servers: Servers;
+  serverAheadMs = 0; // the server's time minus this device's, as of the last call
   readonly #platform: Platform;
   readonly #store: Store;
   readonly #hooks: Hooks;
@@ -121,6 +122,7 @@ export class Transport {
       this.fail(why, 'other');
       throw why;
     }
+    this.serverAheadMs = Number(out.serverTimeMs - wallMs);
     this.#carryOut(out);
     if (out.status) throw errorOf(out.status);
     return out;

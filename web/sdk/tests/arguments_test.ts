@@ -88,7 +88,13 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
   return [
     {
       target: sdk,
-      calls: { folded: ['x'], matchRanges: ['x', 'x'], useCore: ['x'], stripMetadata: [new Blob(['x'])] },
+      calls: {
+        isQuietAt: [{ untilMs: 1, periods: [] }, 1],
+        folded: ['x'],
+        matchRanges: ['x', 'x'],
+        useCore: ['x'],
+        stripMetadata: [new Blob(['x'])],
+      },
       others: 'Account ChasquiError Conversation Group Message SharedFile',
     },
     {
@@ -116,6 +122,8 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         join: [group.id],
         watch: ['bot', 'bot'],
         setPrivacy: [{ presence: 'nobody', adds: 'nobody', profile: 'nobody', readReceipts: false }],
+        setDoNotDisturb: [{ until: new Date(8e15), seconds: 1 }],
+        setQuietHours: [{ periods: [{ days: ['mon'], start: '22:00', end: '07:00' }], timeZone: 'UTC' }],
         profile: [{ id: account.me.id }],
         setProfile: [{ name: 'x', picture: file.data }],
         useServers: [[server.url]],
@@ -131,7 +139,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         previewLink: [server.url],
         close: [{ timeoutMs: 1 }],
       },
-      others: `${emitter} untilSynced devices logOut
+      others: `${emitter} untilSynced devices logOut endDoNotDisturb
         onListenerAdded ask random person learn user users write report ticked refresh`,
     },
     {

@@ -32,7 +32,7 @@ export function useChatSettings(): void {
   const muteEndMs = all.reduce((ms, { settings }) => Math.min(ms, Number(settings.mutedUntil ?? Infinity)), Infinity);
   useLayoutEffect(() => {
     if (muteEndMs === Infinity) return undefined;
-    const timer = setTimeout(raiseList, Math.min(muteEndMs - Date.now(), muteCheckMsMax));
+    const timer = setTimeout(raiseList, Math.min(muteEndMs - account().serverTimeMs, muteCheckMsMax));
     return () => clearTimeout(timer);
   }, [listVersion.value]);
 }
