@@ -60,6 +60,7 @@ class Model {
     bool by_moderator = false;
     bool sets_timer = false;
     bool mentions_everyone = false;  // `mentions` then has all members
+    UserId replied_user = {};        // also in `mentions`
   };
   struct Answer {
     client::Code code{};  // OK: it is the event `seq`
@@ -217,6 +218,9 @@ class Model {
   void store_chat(const LoggedEntry& entry, UserId user, const ConversationId& id, client::ChatSettings settings);
   void apply(const LoggedEntry& entry, const LoggedChat& chat) {
     last_result_ = {change_chat(entry, chat), Seq(), entry.time};
+  }
+  void apply(const LoggedEntry& entry, const LoggedQuiet& logged) {
+    last_result_ = {level_ >= 13 ? accounts_.apply(logged.command) : client::UNAVAILABLE, Seq(), entry.time};
   }
   void apply(const LoggedEntry& entry, const LoggedSubscription& logged) {
     if (level_ >= 9) accounts_.apply(logged.command, entry);

@@ -229,6 +229,7 @@ export interface components {
       new_owner?: components['schemas']['User'];
       options: string[];
       permissions?: components['schemas']['GroupPermissions'];
+      replied_user?: string;
       reply_to?: number;
       /** @enum {string} */
       role?: 'member' | 'admin' | 'owner';
@@ -496,6 +497,20 @@ export interface components {
       pending: number;
       previews?: boolean;
       public_key: string;
+    };
+    QuietPeriod: {
+      days: string[];
+      end: string;
+      start: string;
+    };
+    QuietStatus: {
+      is_on: boolean;
+      is_quiet: boolean;
+      periods: components['schemas']['QuietPeriod'][];
+      time_zone?: string;
+      until_ms?: number;
+      utc_offset_s?: number;
+      version: number;
     };
     Readiness: {
       reasons: string[];
