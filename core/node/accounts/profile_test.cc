@@ -135,6 +135,24 @@ TEST_P(NodeProfile, what_nobody_could_read_is_refused) {
   EXPECT_EQ(w.look_up(eva, w.ana).name(), "");
 }
 
+TEST_P(NodeProfile, reading_the_privacy_settings_needs_no_log_entry) {
+  client::ClientFrame frame;
+  frame.mutable_set_privacy()->set_presence(client::NOBODY);
+  frame.mutable_set_privacy()->set_profile(client::CONTACTS);
+  frame.mutable_set_privacy()->set_read_receipts(false);
+  const client::PrivacySet changed = w.ask(ana, frame).privacy_set();
+  ASSERT_EQ(changed.presence(), client::NOBODY);
+
+  constexpr std::size_t reads = 8;  // A quiesced shard may write a barrier, and its leader may check the replicas.
+  const ShardId home = shard_of(w.ana.user, w.nodes.shards());
+  const std::size_t before = w.nodes.log_of(1, home).entries.size();
+  frame.mutable_set_privacy()->Clear();
+  for (std::size_t i = 0; i < reads; ++i)
+    EXPECT_EQ(w.ask(ana, frame).privacy_set().SerializeAsString(), changed.SerializeAsString());
+  EXPECT_LT(w.nodes.log_of(1, home).entries.size(), before + reads);
+  EXPECT_TRUE(w.ask(beto, frame).privacy_set().read_receipts());
+}
+
 TEST(NodeProfileLevel, nobody_has_a_name_before_all_nodes_know_of_names) {
   World w(3, {levels::newest, levels::newest, levels::durations});
   const Client ana = w.nodes.connect(1, w.ana);

@@ -68,6 +68,30 @@ void hide_beyond_index(Service& node, Now now, Shard& shard, const RequestPtr& r
   node.ask_shard(now, home, earlier(request->deadline, now.mono + seconds(1)), ShardAsk{std::move(query), check}, out);
 }
 
+client::ServerFrame privacy_response(const shard::PrivacyNow& privacy) {
+  client::ServerFrame frame;
+  frame.mutable_privacy_set()->set_presence(privacy.presence);
+  frame.mutable_privacy_set()->set_adds(privacy.adds);
+  frame.mutable_privacy_set()->set_profile(privacy.profile);
+  frame.mutable_privacy_set()->set_read_receipts(!privacy.reads_private);
+  return frame;
+}
+
+// Clients revalidate their stored copy of the settings, which must not cost a log entry.
+void read_privacy(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
+  node.read_fresh(
+      now, shard, request->asker, {RangeRead::row(keys::account(shard.id, request->user))},
+      [&node, request](Now then, ReadDone& done, Outputs& outputs) {
+        const auto account = parsed<state::Account>(done, 0);
+        if (!account) return node.refuse(then, request->asker, client::NOT_FOUND, "there is no such account", outputs);
+        const shard::PrivacyNow privacy{static_cast<client::Audience>(account->presence()),
+                                        static_cast<client::Audience>(account->adds()),
+                                        static_cast<client::Audience>(account->profile()), account->reads_private()};
+        node.respond(then, request->asker, privacy_response(privacy), outputs);
+      },
+      out);
+}
+
 }  // namespace
 
 void hide(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
@@ -144,6 +168,8 @@ void attention(Service& node, Now now, Shard&, const RequestPtr& request, Output
 
 void set_privacy(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   const client::SetPrivacy& wanted = request->frame.set_privacy();
+  if (!wanted.has_presence() && !wanted.has_adds() && !wanted.has_profile() && !wanted.has_read_receipts())
+    return read_privacy(node, now, shard, request, out);
   const bool is_known = client::Audience_IsValid(wanted.presence()) && client::Audience_IsValid(wanted.adds()) &&
                         client::Audience_IsValid(wanted.profile());
   if (!is_known) {
@@ -166,12 +192,7 @@ void set_privacy(Service& node, Now now, Shard& shard, const RequestPtr& request
   const auto answer = [](const shard::Reply& reply) -> Outcome {
     const auto* privacy = std::get_if<shard::PrivacyNow>(&reply);
     CHASQUI_ASSERT(privacy != nullptr, "a SetPrivacy is answered with what it is now, or refused");
-    client::ServerFrame frame;
-    frame.mutable_privacy_set()->set_presence(privacy->presence);
-    frame.mutable_privacy_set()->set_adds(privacy->adds);
-    frame.mutable_privacy_set()->set_profile(privacy->profile);
-    frame.mutable_privacy_set()->set_read_receipts(!privacy->reads_private);
-    return frame;
+    return privacy_response(*privacy);
   };
   node.propose_for(now, shard, request->asker, command, request->deadline, true, answer, out);
 }
