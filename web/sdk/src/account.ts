@@ -5,6 +5,7 @@ import { create } from '@bufbuild/protobuf';
 
 import { platform } from '#platform';
 import { accountEvents, connectionOf, type AccountEvents } from './account_events.js';
+import { actionOf, directActions, type Action, type Refusal } from './actions.js';
 import {
   resetPassword,
   serverSettings,
@@ -12,7 +13,7 @@ import {
   type ServerOptions,
   type ServerSettings,
 } from './anonymous_api.js';
-import { directId, isGroup, otherOf } from './bytes.js';
+import { directId, isGroup, otherOf, toHex } from './bytes.js';
 import { ChatTracker } from './chat_tracker.js';
 import { guard } from './checks.js';
 import { Conversation } from './conversation.js';
@@ -21,8 +22,10 @@ import { Core } from './core.js';
 import { Device } from './device.js';
 import { EmbeddedLogin, type EmbeddedLoginOptions } from './embedded.js';
 import { Emitter } from './emitter.js';
-import { asError, ChasquiError, closedError, listenerError, totpSetupError } from './error.js';
+import { asError, ChasquiError, closedError, errorFrom, listenerError, totpSetupError } from './error.js';
 import { exportLines, type ExportOptions } from './export.js';
+import { Facts, type Fact } from './facts.js';
+import { findPeople, type FoundPeople } from './find_people.js';
 import { CreateGroupSchema } from './gen/proto/client_pb.js';
 import { Group, parseLink, permissionsMessage, type Permissions } from './group.js';
 import { HttpApi } from './http_api.js';
@@ -38,9 +41,10 @@ import {
   type RegisterOptions,
 } from './login.js';
 import type { Message } from './message.js';
-import type { Ended, Erasure, News, Operations, Overview, OwnDevice } from './news.js';
+import type { Ended, Erasure, FactState, News, Operations, Overview, OwnDevice, StoredRefusal } from './news.js';
 import { emptyState } from './news_of.js';
 import { Outbox } from './outbox.js';
+import { keyOf } from './outgoing.js';
 import { People } from './people.js';
 import type { Person } from './person.js';
 import type { Holder, Store } from './platform.js';
@@ -48,6 +52,7 @@ import { setPrivacy, type PrivacySettings } from './privacy.js';
 import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './requests.js';
 import { RestoreLog } from './restore_log.js';
 import { Rewinder } from './rewinder.js';
+import { cursorOf } from './search.js';
 import { accountMethods, accountStatics, deviceLinkSecondsMax } from './signatures.js';
 import { logInBySso, startSso, type SsoAttempt, type SsoLoginOptions, type StartSsoOptions } from './sso.js';
 import { loadStarred } from './starred.js';
@@ -66,23 +71,36 @@ export interface SearchOptions {
   has?: 'media' | 'files' | 'links' | undefined;
 }
 
+export interface SearchPage {
+  messages: Message[];
+  next: string | undefined; // the `cursor` of the next page; undefined after the last one
+}
+
 const watchedMax = 64;
 const flushMs = 5_000;
 
 export class Account extends Emitter<AccountEvents> {
   readonly me: Person;
   readonly userId: bigint;
-  readonly api: HttpApi = new HttpApi(
-    (request) => this.ask('http', request),
-    () => this.ask('overview'),
-  );
+  readonly api: HttpApi = new HttpApi({
+    http: (request) => this.ask('http', request),
+    overview: () => this.ask('overview'),
+    meet: (people) => this.ask('meet', people),
+  });
+  readonly facts: Facts = new Facts(this, (key, fact) => this.#onFact(key, fact));
   readonly core: Core; // internal
   readonly #store: string;
   readonly #holder: Holder;
-  readonly #people: People = new People((user) => this.ask('person', user));
+  readonly #people: People = new People(
+    (user) => this.facts.profile({ id: String(user) }).value,
+    (user) => this.ask('person', user),
+  );
   readonly #conversations = new Map<string, Conversation>();
   readonly lifetime = new Lifetime(); // internal
-  readonly #outbox: Outbox = new Outbox(this, (message, why) => this.#onFailed(message, why));
+  readonly #outbox: Outbox = new Outbox(this, {
+    find: (id) => this.refusals.find((one) => one.id === id)?.error,
+    onFailed: (message, why) => this.#onFailed(message, why),
+  });
   readonly #inbox: Inbox = new Inbox(this, {
     has: (name, options) => this.hasListener(name, options),
     emit: (name, message) => this.#emitFor(name, message),
@@ -105,17 +123,19 @@ export class Account extends Emitter<AccountEvents> {
   });
   #connection: AccountEvents['connection'];
   #watched: bigint[] = [];
+  #refusals: StoredRefusal[] = [];
   #refreshing = Promise.resolve();
   #ended: Ended | undefined;
   #isEndObserved = false; // by a listener, or by the call that causes it
   #closing: Promise<void> | undefined;
 
-  private constructor(store: string, core: Core, holder: Holder, overview: Overview) {
+  private constructor(store: string, core: Core, holder: Holder, overview: Overview, facts: FactState[]) {
     super(accountEvents);
     this.#store = store;
     this.core = core;
     this.#holder = holder;
     this.userId = BigInt(overview.user);
+    this.facts.replaceAll(facts);
     this.me = Object.assign(this.person(this.userId), { handle: overview.handle, name: overview.name ?? '' });
     this.#connection = connectionOf(overview);
     for (const restore of overview.restores ?? []) this.restores.add(restore);
@@ -224,12 +244,13 @@ export class Account extends Emitter<AccountEvents> {
       hear(news as News);
     });
     const backlog = await (holder.ask('notShown', undefined) as ReturnType<Operations['notShown']>);
+    const facts = (await holder.ask('facts', undefined).catch(() => [])) as FactState[]; // An older tab has none.
     const overview = (await holder.ask('overview', undefined)) as Overview;
     if (early.some(({ kind }) => kind === 'restored')) {
       hear = () => undefined;
       return Account.#start(name, core, holder); // The backlog may contain lost events.
     }
-    const account = new Account(name, core, holder, overview);
+    const account = new Account(name, core, holder, overview, facts);
     for (const { conversation, event } of backlog)
       account.#inbox.add(account.#conversation(conversation), event, { isBacklog: true });
     hear = (news) => account.#hear(news);
@@ -264,11 +285,15 @@ export class Account extends Emitter<AccountEvents> {
   }
 
   // By handle, or by the id of a conversation or group. NOT_FOUND: there is nobody of that name. Who is not known here
-  // yet is asked for once there is a connection.
-  async conversation(who: string): Promise<Conversation> {
-    const id = who.trim().toLowerCase();
+  // yet is asked for once there is a connection. A Person needs no lookup by username.
+  async conversation(who: string | Pick<Person, 'id'>): Promise<Conversation> {
+    const id = typeof who === 'string' ? who.trim().toLowerCase() : '';
     if (/^[0-9a-f]{32}$/.test(id)) return this.#conversation(id);
     return this.#conversation(directId(this.userId, await this.user(who)));
+  }
+  // Returns the people whom each entry of a typed list may mean. With `lookUp: false`, it spends no username lookup.
+  findPeople(text: string, { lookUp = true } = {}): Promise<FoundPeople[]> {
+    return findPeople(this, text, lookUp);
   }
   // All that are known here.
   get conversations(): Conversation[] {
@@ -277,6 +302,25 @@ export class Account extends Emitter<AccountEvents> {
   // What was written and not answered yet, in earlier lives and other tabs too.
   get sending(): Message[] {
     return this.#outbox.messages.filter((message) => !message.isRemark);
+  }
+  // Like `sending`, but it also has the edits, reactions, votes, pins and group changes.
+  get pending(): Action[] {
+    return this.#outbox.messages.map(({ conversation, payload }) => ({ conversation, ...actionOf(payload) }));
+  }
+  // The refused actions of all tabs and runs that have not been dismissed, oldest first.
+  get refusals(): Refusal[] {
+    return this.#refusals.map(({ id, action, conversation, number, timeMs, error }) => ({
+      id,
+      action,
+      conversation: conversation === undefined ? undefined : this.#conversation(conversation),
+      number,
+      time: new Date(timeMs),
+      error: Object.assign(errorFrom(error).during(action), { refusalId: id }),
+    }));
+  }
+  // Call this once the user has seen the refusal.
+  dismissRefusal(id: string): Promise<void> {
+    return this.ask('dismissRefusal', id);
   }
 
   async createGroup({
@@ -287,7 +331,7 @@ export class Account extends Emitter<AccountEvents> {
   }: {
     title: string;
     description?: string;
-    members?: string[];
+    members?: (string | Pick<Person, 'id'>)[];
     permissions?: Partial<Permissions>;
   }): Promise<Group> {
     const usual: Permissions = { send: 'member', edit: 'admin', add: 'admin', historyToNewcomers: false };
@@ -312,31 +356,27 @@ export class Account extends Emitter<AccountEvents> {
     return joined;
   }
 
-  // From now on `presence` and `typing` tell of them; of the last 64. Without a handle: of nobody.
-  async watch(...handles: string[]): Promise<void> {
+  // From now on `presence` and `typing` tell of them; of the last 64. Without a handle: of nobody. Returns the people
+  // who are not watched because of that limit.
+  async watch(...handles: (string | Pick<Person, 'id'>)[]): Promise<Person[]> {
     const users = await this.users(handles);
-    this.#watched = handles.length === 0 ? [] : [...new Set([...this.#watched, ...users])].slice(-watchedMax);
+    this.#watched = handles.length === 0 ? [] : [...new Set([...this.#watched, ...users])];
+    const dropped = this.#watched.splice(0, this.#watched.length - watchedMax);
     await this.ask('watch', this.#watched);
+    return dropped.map((user) => this.person(user));
   }
   // What is not said stays as it is; returns how it is now.
   setPrivacy(settings: Partial<PrivacySettings> = {}): Promise<PrivacySettings> {
     return setPrivacy(this, settings);
   }
-  // What somebody shows of themselves now; nothing tells of a change. The picture is a JPEG, PNG or WebP; empty: none.
+  // Reads a user's profile from the server, and updates its fact. The picture is a JPEG, PNG or WebP; empty: none.
   async profile(who: Person): Promise<{ name: string; picture: Uint8Array }> {
-    const user = BigInt(who.id);
-    const { picture, status, ...person } = await this.ask('profile', user).catch((error: unknown) => {
-      if (asError(error).code === 'NOT_FOUND') this.#setStatus(user, 'deleted');
-      throw error;
-    });
-    Object.assign(this.person(user), person);
-    this.#setStatus(user, status);
-    return { name: person.name, picture };
+    const { name, picture } = await this.ask('profile', BigInt(who.id));
+    return { name, picture };
   }
   // What is not said stays; "" and no bytes: none. A picture has at most 32 KiB.
   async setProfile(set: { name?: string; picture?: Uint8Array }): Promise<void> {
     await this.ask('setProfile', set);
-    if (set.name !== undefined) Object.assign(this.me, { name: set.name });
   }
 
   // Those of its cluster, from now on: whoever does not answer is left for the next one.
@@ -388,17 +428,25 @@ export class Account extends Emitter<AccountEvents> {
   }
 
   // Messages with all these words, the newest first, in a page: among what is kept there, also offline.
-  async search(words: string, { conversation, limit = 100, before, has }: SearchOptions = {}): Promise<Message[]> {
+  async search(words: string, options: SearchOptions = {}): Promise<Message[]> {
+    return options.limit === 0 ? [] : (await this.searchPage(words, { ...options, cursor: undefined })).messages;
+  }
+  // Like search(), but it reports whether there are more results, and continues from a `cursor`.
+  async searchPage(words: string, options: SearchOptions & { cursor?: string | undefined } = {}): Promise<SearchPage> {
+    const { conversation, limit = 100, before, has, cursor } = options;
+    const query = { words, conversation: conversation?.id, limit: limit + 1, before, has, cursor };
     const found = await this.restores.read(async () => {
-      const all = await this.ask('search', { words, conversation: conversation?.id, limit, before, has });
+      const all = await this.ask('search', query);
       await this.learn(all.flatMap(({ events }) => events.map(({ sender }) => sender)));
       return all;
     });
-    const messages = found.map(({ conversation, events }) => {
+    const last = found.length > limit ? found[limit - 1] : undefined;
+    const messages = found.slice(0, limit).flatMap(({ conversation, events }) => {
       const where = this.#conversation(conversation);
-      return events.map((event) => where.take(event))[0];
+      const [message] = events.map((event) => where.take(event));
+      return message && !where.isHidden(message.number ?? 0) ? [message] : [];
     });
-    return messages.filter((message) => message && !message.conversation.isHidden(message.number ?? 0)) as Message[];
+    return { messages, next: last && cursorOf(last) };
   }
   // The starred messages of all chats or of one, the newest first. In a browser, this works offline.
   starredMessages({ conversation }: { conversation?: Conversation | undefined } = {}): Promise<Message[]> {
@@ -464,8 +512,14 @@ export class Account extends Emitter<AccountEvents> {
   // ------------------------------------------------------------------------ internal: for conversations and messages
 
   ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]> {
-    return this.#holder.ask(name, args[0]).catch((error: unknown) => {
-      throw asError(error).during(name);
+    return this.#holder.ask(name, args[0]).catch(async (thrown: unknown) => {
+      const error = asError(thrown).during(name);
+      if (directActions.includes(name))
+        await this.#addRefusal(error, {
+          action: name,
+          conversation: (args[0] as { conversation?: string }).conversation,
+        });
+      throw error;
     }) as ReturnType<Operations[Name]>;
   }
   random(bytes: number): Uint8Array {
@@ -477,12 +531,12 @@ export class Account extends Emitter<AccountEvents> {
   learn(users: bigint[]): Promise<void> {
     return this.#people.learn(users);
   }
-  async user(handle: string): Promise<bigint> {
-    const user = await this.ask('user', handle);
+  async user(who: string | Pick<Person, 'id'>): Promise<bigint> {
+    const user = typeof who === 'string' ? await this.ask('user', who) : BigInt(who.id);
     await this.learn([user]);
     return user;
   }
-  users(handles: string[]): Promise<bigint[]> {
+  users(handles: (string | Pick<Person, 'id'>)[]): Promise<bigint[]> {
     return Promise.all(handles.map((handle) => this.user(handle)));
   }
   write(message: Message, draft: Draft): void {
@@ -510,7 +564,8 @@ export class Account extends Emitter<AccountEvents> {
     }
     return conversation;
   }
-  #take({ conversations, sending, restores = [] }: Overview): void {
+  #take({ conversations, sending, restores = [], refusals = [] }: Overview): void {
+    this.#takeRefusals(refusals);
     for (const restore of restores) this.#rewinder.apply(restore); // A frozen tab may have missed one.
     for (const state of conversations) {
       const conversation = this.#conversation(state.conversation);
@@ -520,6 +575,11 @@ export class Account extends Emitter<AccountEvents> {
       for (const number of visible) if (conversation.isHidden(number)) this.#tellUpdate(conversation, number);
     }
     for (const sent of sending) this.#outbox.onQueued(this.#conversation(sent.conversation), sent);
+  }
+  #takeRefusals(refusals: StoredRefusal[]): void {
+    const isSame = JSON.stringify(refusals) === JSON.stringify(this.#refusals);
+    this.#refusals = refusals;
+    if (!isSame && this.hasListener('refusals')) void this.emit('refusals', this.refusals);
   }
   // Of those with whom there is a conversation.
   async #learnNames(): Promise<void> {
@@ -534,6 +594,7 @@ export class Account extends Emitter<AccountEvents> {
     switch (news.kind) {
       case 'connection':
         this.#connection = connectionOf(news);
+        this.facts.checkSoon();
         void this.emit('connection', this.#connection);
         return;
       case 'event':
@@ -552,7 +613,6 @@ export class Account extends Emitter<AccountEvents> {
         const { about, content } = message.payload;
         if (news.payload) message.adopt(news.payload);
         if (news.recipientIsSuspended) message.markRecipientSuspended();
-        this.#onRecipient(conversation, news.recipientIsSuspended ? 'suspended' : undefined);
         conversation.accepted(message, news.seq, news.timeMs);
         if (conversation instanceof Group) conversation.applyChange(message);
         if (!message.isRemark) this.ticked(message);
@@ -563,10 +623,8 @@ export class Account extends Emitter<AccountEvents> {
       case 'refused': {
         const message = this.#outbox.remove(news);
         const why = new ChasquiError(news.code, news.reason);
-        if (news.recipientIsDeleted) {
-          why.reason = 'ACCOUNT_DELETED';
-          this.#onRecipient(this.#conversation(news.conversation), 'deleted');
-        }
+        if (news.recipientIsDeleted) why.reason = 'ACCOUNT_DELETED';
+        if (news.code !== 'CANCELLED') why.refusalId = keyOf(news);
         if (message) this.#onFailed(message, why);
         return;
       }
@@ -613,6 +671,10 @@ export class Account extends Emitter<AccountEvents> {
       case 'hidden':
         this.#refreshing = this.refresh().catch(() => undefined);
         return;
+      case 'fact':
+        return this.facts.update(news.fact);
+      case 'refusals':
+        return this.#takeRefusals(news.refusals);
       case 'chat':
         return this.#chats.onChanged(this.#conversation(news.conversation), news);
       case 'restored':
@@ -639,13 +701,10 @@ export class Account extends Emitter<AccountEvents> {
         return;
     }
   }
-  // The response to a deletion or a retry says nothing about the recipient, so only the profile can clear a status.
-  #onRecipient({ other }: Conversation, status: Person['status']): void {
-    if (other && status) this.#setStatus(BigInt(other.id), status);
-    else if (other?.status) this.profile(other).catch(() => undefined);
-  }
-  #setStatus(user: bigint, status: Person['status']): void {
-    if (this.#people.setStatus(user, status)) void this.emit('status', this.person(user));
+  #onFact(key: string, fact: Fact): void {
+    const [kind, id = ''] = key.split('/');
+    if (kind === 'profile' && this.#people.update(BigInt(id))) void this.emit('status', this.person(BigInt(id)));
+    void this.emit('fact', fact);
   }
   async #onErased(erasures: Erasure[]): Promise<void> {
     await this.#refreshing; // Listeners must see which messages are hidden.
@@ -668,7 +727,12 @@ export class Account extends Emitter<AccountEvents> {
   async #onMoved(): Promise<void> {
     const [backlog, overview] = [this.ask('notShown'), this.ask('overview')];
     this.#inBackground(backlog.then((all) => all.forEach((one) => this.#hear({ kind: 'event', ...one }))));
+    this.ask('facts').then(
+      (all) => this.facts.replaceAll(all),
+      () => undefined,
+    ); // An older tab has none.
     const state = await overview;
+    this.#takeRefusals(state.refusals ?? []);
     this.#hear({ kind: 'connection', ...connectionOf(state) });
     this.#outbox.onMoved(state.sending);
     this.#take(state);
@@ -687,7 +751,18 @@ export class Account extends Emitter<AccountEvents> {
       if (!this.lifetime.isOver) this.report(asError(error));
     });
   }
+  // Stores a failure that the device has not stored itself. The end of the account is not a refusal of one action.
+  async #addRefusal(why: ChasquiError, action: Omit<StoredRefusal, 'id' | 'timeMs' | 'error'>): Promise<void> {
+    if (this.lifetime.isOver || why.refusalId !== undefined || why.code === 'CANCELLED') return;
+    const { code, message, reason } = why;
+    const id = (why.refusalId = toHex(this.random(16)));
+    // If the store fails too, the caller still gets the original error.
+    await this.ask('addRefusal', { ...action, id, timeMs: Date.now(), error: { code, message, reason } }).catch(
+      () => undefined,
+    );
+  }
   #onFailed(message: Message, why: ChasquiError): void {
+    void this.#addRefusal(why, { conversation: message.conversation.id, ...actionOf(message.payload) });
     const isObserved = message.isObserved || (this.hasListener('receipt') && !this.hasListener('error'));
     message.fail(why);
     if (!message.isRemark) this.ticked(message);
@@ -713,6 +788,7 @@ export class Account extends Emitter<AccountEvents> {
     this.#connection = { isOnline: false, isSynced: false, trouble: why.message };
     this.#inbox.stop();
     this.#streams.stop();
+    this.facts.checkSoon(); // stops its timer, because the account is now offline
     this.lifetime.end(why);
   }
 

@@ -1,6 +1,8 @@
 // The events that an Account emits.
+import type { Refusal } from './actions.js';
 import type { Conversation } from './conversation.js';
 import type { ChasquiError } from './error.js';
+import type { Fact } from './facts.js';
 import type { Group } from './group.js';
 import type { Message } from './message.js';
 import type { Ended } from './news.js';
@@ -19,6 +21,8 @@ export interface AccountEvents {
   chatSettings: Conversation;
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
   status: Person; // Their `status` has changed.
+  fact: Fact; // Its `value` or `error` has changed.
+  refusals: Refusal[]; // An action was refused, or a refusal was dismissed, in any tab.
   typing: { conversation: Conversation; person: Person; isOver: boolean };
   stream: StreamEvent; // A bot is typing, its answer has grown, or its stream is over.
   connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
@@ -41,6 +45,8 @@ export const accountEvents = [
   'chatSettings',
   'presence',
   'status',
+  'fact',
+  'refusals',
   'typing',
   'stream',
   'connection',

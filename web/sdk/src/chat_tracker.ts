@@ -39,8 +39,11 @@ export class ChatTracker {
     else this.#unconfirmed.add(conversation);
     this.update(conversation, { settings });
     if (!refusal) return;
-    const reason = refusal.code === 'UNIMPLEMENTED' ? 'the server is too old: upgrade it' : refusal.reason;
-    const error = new ChasquiError(refusal.code, `cannot change the settings of chat ${conversation.id}: ${reason}`);
+    const error = new ChasquiError(
+      refusal.code,
+      `cannot change the settings of chat ${conversation.id}: ${refusal.reason}`,
+    );
+    if (refusal.id) error.refusalId = refusal.id;
     this.#host.report(error.during('changeChat'));
   }
 }

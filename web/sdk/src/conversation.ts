@@ -269,8 +269,9 @@ export class Conversation extends ChatControls {
   }
   async #setGate(gate: Gate): Promise<void> {
     if (this.isGroup) throw new ChasquiError('INVALID_ARGUMENT', 'a group cannot be blocked: call group.leave()');
-    await this.host.ask('setGate', { user: this.#otherUser, gate });
-    this.state = { ...this.state, gate };
+    // Unblocking a user to whom one has written results in OPEN, not in REQUEST.
+    const result = await this.host.ask('setGate', { conversation: this.id, user: this.#otherUser, gate });
+    this.state = { ...this.state, gate: result ?? gate };
   }
 
   // --------------------------------------------------------------------------------------- internal: for the account

@@ -1,13 +1,17 @@
 // Over 400 lines because all that can be asked of a device has its place here.
 //
 // An account's device at work, for whoever holds its store: client core, transport, names and files in one place.
+import { serverSettings } from './anonymous_api.js';
 import { idBytes, isGroup, otherOf, toHex } from './bytes.js';
+import { applyToChatFacts, chatFactsOf, rewindChatFacts } from './chat_facts.js';
 import { ChatWriter } from './chat_writer.js';
 import { pictureId } from './contents.js';
 import type { Core } from './core.js';
 import { asError, ChasquiError, closedError, totpSetupError } from './error.js';
+import { FactStore } from './fact_store.js';
 import type { GroupDescription } from './gen/proto/client_pb.js';
 import type { Happening, NamesAsked } from './gen/web/core/web_pb.js';
+import { HttpApi } from './http_api.js';
 import { sendRequest, type HttpRequest } from './http_request.js';
 import { Incoming } from './incoming.js';
 import { linkOfDevice, secretBytes } from './login.js';
@@ -24,11 +28,14 @@ import type {
   Place,
   Position,
   Shown,
+  StoredRefusal,
 } from './news.js';
 import { bodyOf, endOf, newsOf } from './news_of.js';
-import { Outgoing } from './outgoing.js';
+import { keyOf, Outgoing } from './outgoing.js';
 import { normalizeTotp } from './pasted.js';
 import type { Holder, Login, Platform, Store } from './platform.js';
+import { privacyOf } from './privacy.js';
+import { RefusalStore } from './refusal_store.js';
 import { search } from './search.js';
 import { expectResponse, type RequestBody, type ResponseBody } from './requests.js';
 import { Backoff } from './retry.js';
@@ -43,6 +50,8 @@ export class Device implements Operations, Holder {
   readonly #platform: Platform;
   readonly #store: Store;
   readonly #transport: Transport;
+  readonly #facts: FactStore;
+  readonly #refusals: RefusalStore;
   readonly #names: Names;
   readonly #outgoing: Outgoing;
   #login: Login;
@@ -83,7 +92,11 @@ export class Device implements Operations, Holder {
       history: (page) => this.history(page),
       isOnline: () => this.#isOnline,
     });
-    this.#names = new Names(core, store, { ask: (what) => this.#transport.ask(what), online: () => this.#online() });
+    this.#facts = new FactStore(store, (key) => this.#fetchFact(key), this.#tell.bind(this));
+    this.#refusals = new RefusalStore(store, this.#tell.bind(this));
+    this.#names = new Names(core, this.#facts, login, async (value) => {
+      return bodyOf(await this.#asked({ case: 'lookUp', value }), 'profile').value;
+    });
     this.#outgoing = new Outgoing({
       core,
       store,
@@ -95,13 +108,15 @@ export class Device implements Operations, Holder {
         this.#tell(news);
       },
       history: (page) => this.history(page),
+      refuse: (refusal) => this.#refuse(refusal),
     });
   }
 
   static async open(core: Core, platform: Platform, store: Store, login: Login): Promise<Device> {
     const device = new Device(core, platform, store, login);
-    await device.#names.load();
-    device.#names.remember(BigInt(login.user), login.handle);
+    await device.#facts.load();
+    await device.#names.migrate(store);
+    await device.#refusals.load();
     await device.#outgoing.load();
     await device.#incoming.load();
     device.#transport.start();
@@ -130,7 +145,8 @@ export class Device implements Operations, Holder {
     await this.#transport.stop();
     await this.#incoming.settled(); // The last journal write may have released more events.
     await this.#savingLogin;
-    await this.#names.save();
+    await this.#facts.close();
+    await this.#refusals.settled();
     await this.#store.close();
   }
 
@@ -165,6 +181,7 @@ export class Device implements Operations, Holder {
     switch (body.case) {
       case 'connected': {
         this.#groups.clear();
+        this.#facts.onConnected();
         this.#tellConnection(true, false);
         for (const go of this.#offline.splice(0)) go();
         return;
@@ -183,6 +200,7 @@ export class Device implements Operations, Holder {
       case 'rewound': {
         const [id, last] = [toHex(body.value.conversation), Number(body.value.first) - 1];
         if (last === 0 && !isGroup(id)) this.#names.forget(otherOf(id, BigInt(this.#login.user)));
+        rewindChatFacts(this.#facts, id, last);
         this.#outgoing.rewind(id, last);
         this.#incoming.rewind(id, last, Number(body.value.last) - last);
         return;
@@ -191,17 +209,22 @@ export class Device implements Operations, Holder {
         const { event } = body.value;
         const conversation = toHex(body.value.conversation);
         if (event?.body.case === 'change') this.#groups.delete(conversation);
+        if (event) applyToChatFacts(this.#facts, conversation, event);
         if (event) this.#incoming.add(conversation, event);
         return;
       }
       case 'sendAccepted': {
         const { conversation, outboxSeq, seq, timeMs, recipientIsSuspended } = body.value;
         const place = { conversation: toHex(conversation), outboxSeq: Number(outboxSeq) };
+        if (!isGroup(place.conversation)) this.#names.onAccepted(this.#otherIn(conversation), recipientIsSuspended);
+        this.#refusals.remove(keyOf(place)).catch(() => undefined); // A crash may have repeated a refused message.
         const payload = this.#outgoing.accepted(place, Number(seq), Number(timeMs), recipientIsSuspended);
         if (payload?.content.case === 'change') this.#groups.delete(place.conversation);
         return;
       }
       case 'sendRefused':
+        if (body.value.recipientIsDeleted)
+          this.#names.update(this.#otherIn(body.value.conversation), { pictureId: '', status: 'deleted' });
         this.#outgoing.refused(body.value, happening.status);
         return;
       case 'ended':
@@ -224,9 +247,41 @@ export class Device implements Operations, Holder {
         const news = newsOf(happening);
         if (news?.kind === 'marks') this.#incoming.saveMarks(news);
         if (news?.kind === 'hidden') this.#incoming.eraseHidden(news.conversation);
+        if (news?.kind === 'chat' && news.refusal) {
+          const id = (news.refusal.id = toHex(this.#platform.random(16)));
+          const error = { code: news.refusal.code, message: news.refusal.reason };
+          this.#refuse({ id, action: 'changeChat', conversation: news.conversation, error });
+        }
         if (news) this.#tell(news);
       }
     }
+  }
+  #otherIn(conversation: Uint8Array): bigint {
+    return otherOf(toHex(conversation), BigInt(this.#login.user));
+  }
+  // The journal keeps the action until its refusal is on disk, so that a crash cannot lose both.
+  #refuse(refusal: Omit<StoredRefusal, 'timeMs'>): void {
+    this.#transport.persistAfter(this.#refusals.add({ ...refusal, timeMs: Date.now() }));
+  }
+
+  // To add a kind of fact, fetch it here and give it an accessor in facts.ts.
+  async #fetchFact(key: string): Promise<unknown> {
+    const [kind, id = ''] = key.split('/');
+    if (kind === 'profile') return this.#names.fetch(BigInt(id));
+    if (kind === 'chat')
+      return chatFactsOf(await this.history({ conversation: id, afterSeq: 0, limit: 1, newest: true }));
+    if (kind === 'privacy') return privacyOf(await this.setPrivacy({}));
+    if (kind === 'devices') return this.#fetchDevices();
+    await this.#online();
+    const api = new HttpApi(this);
+    if (kind === 'details') return api.me();
+    if (kind === 'grants') return api.grants();
+    if (kind === 'server') return serverSettings({ server: this.#transport.servers.current });
+    throw new ChasquiError('UNIMPLEMENTED', `the tab that holds the store does not know the fact "${key}": reload it`);
+  }
+  // Follows a request that may change the ways into the account. Even a failed one may have taken effect.
+  #changesAccess<Result>(request: Promise<Result>): Promise<Result> {
+    return request.finally(() => ['devices', 'details', 'grants'].forEach((key) => this.#facts.renew(key)));
   }
 
   // What was sent names people: who are they?
@@ -259,11 +314,12 @@ export class Device implements Operations, Holder {
       isSynced: this.#isSynced,
       trouble: this.#ended?.message ?? this.#transport.trouble,
       isWebSocketBlocked: this.#transport.isWebSocketBlocked,
-      name: this.#names.shown(BigInt(user)),
+      name: this.#names.stored(BigInt(user)).name,
       skipsHistory: this.#login.skipsHistory,
       ended: this.#ended && { code: this.#ended.code, reason: this.#ended.message, cause: this.#endCause },
       conversations: this.#incoming.states(lastVisible),
       restores: this.#incoming.restores.entries,
+      refusals: this.#refusals.all,
       sending: this.#outgoing.all,
     };
   }
@@ -290,6 +346,22 @@ export class Device implements Operations, Holder {
   }
   confirmRestore(generation: number): Promise<void> {
     return this.#incoming.restores.markHandled(generation);
+  }
+  facts(): ReturnType<Operations['facts']> {
+    return Promise.resolve(this.#facts.all);
+  }
+  readFact(key: string): Promise<unknown> {
+    return this.#facts.refresh(key);
+  }
+  revalidate(wanted: Parameters<Operations['revalidate']>[0]): Promise<void> {
+    if (this.#isOnline) this.#facts.revalidate(wanted);
+    return Promise.resolve();
+  }
+  addRefusal(refusal: StoredRefusal): Promise<void> {
+    return this.#ended ? Promise.reject(this.#ended) : this.#refusals.add(refusal);
+  }
+  dismissRefusal(id: string): Promise<void> {
+    return this.#ended ? Promise.reject(this.#ended) : this.#refusals.remove(id);
   }
   markRead(upTo: Position): Promise<void> {
     const seq = BigInt(this.#incoming.restores.clamp(upTo));
@@ -372,29 +444,34 @@ export class Device implements Operations, Holder {
   drawGroup(): Promise<string> {
     return Promise.resolve(toHex(this.#transport.call({ case: 'drawGroup', value: {} }).group));
   }
-  async setGate({ user, gate }: Parameters<Operations['setGate']>[0]): Promise<void> {
-    await this.#asked({ case: 'setGate', value: { user, gate } });
+  async setGate({ user, gate }: Parameters<Operations['setGate']>[0]): ReturnType<Operations['setGate']> {
+    return bodyOf(await this.#asked({ case: 'setGate', value: { user, gate } }), 'gate').value.gate;
   }
   async setPrivacy(set: Parameters<Operations['setPrivacy']>[0]): ReturnType<Operations['setPrivacy']> {
-    return bodyOf(await this.#asked({ case: 'setPrivacy', value: set }), 'privacy').value;
+    const { value } = bodyOf(await this.#asked({ case: 'setPrivacy', value: set }), 'privacy');
+    if (Object.keys(set).length > 0) this.#facts.set('privacy', privacyOf(value));
+    return value;
   }
   user(handle: string): Promise<bigint> {
     return this.#names.user(handle);
   }
-  async person(user: bigint): ReturnType<Operations['person']> {
-    const handle = await this.#names.handle(user);
-    return { handle, name: this.#names.shown(user), ...(this.#names.isBot(user) && { isBot: true }) };
+  knownUser(handle: string): Promise<bigint | undefined> {
+    const folded = this.#core.foldHandle(handle);
+    return Promise.resolve(folded === undefined ? undefined : this.#names.known(folded));
   }
-  // As they show themselves now: nothing tells of a change.
-  async profile(user: bigint): Promise<Shown> {
-    const answer = await this.#asked({ case: 'lookUp', value: { handle: '', user, picture: true } });
-    const { handle, name, picture, isBot, isSuspended } = bodyOf(answer, 'profile').value;
-    this.#names.remember(user, handle, name, isBot);
-    return { handle, name, picture, ...(isBot && { isBot }), ...(isSuspended && { status: 'suspended' }) };
+  meet(people: Parameters<Operations['meet']>[0]): Promise<void> {
+    for (const person of people) this.#names.meet(person);
+    return Promise.resolve();
+  }
+  person(user: bigint): ReturnType<Operations['person']> {
+    return this.#names.person(user);
+  }
+  profile(user: bigint): Promise<Shown> {
+    return this.#names.withPicture(user);
   }
   async setProfile(set: Parameters<Operations['setProfile']>[0]): Promise<void> {
-    const { name } = expectResponse(await this.request({ case: 'setProfile', value: set }), 'profileSet');
-    this.#names.remember(BigInt(this.#login.user), this.#login.handle, name);
+    const { name, pictureHash } = expectResponse(await this.request({ case: 'setProfile', value: set }), 'profileSet');
+    this.#names.update(BigInt(this.#login.user), { name, pictureId: pictureId(pictureHash) });
   }
   async useServers(servers: string[]): Promise<void> {
     const all = parseServers(servers);
@@ -407,7 +484,10 @@ export class Device implements Operations, Holder {
   }
   async http(request: HttpRequest): Promise<unknown> {
     try {
-      return await sendRequest(this.#transport.servers, request, authorization(this.#login));
+      const response = sendRequest(this.#transport.servers, request, authorization(this.#login));
+      return await (request.method !== 'GET' && /^\/v1\/me\/(grants|identity|totp)/.test(request.path)
+        ? this.#changesAccess(response)
+        : response);
     } catch (error) {
       // The next Hello would be refused too, unless the server requires TOTP only for administration.
       if (asError(error).reason === 'TOTP_SETUP_REQUIRED' && !request.path.startsWith('/v1/admin/'))
@@ -416,6 +496,9 @@ export class Device implements Operations, Holder {
     }
   }
   async devices(): Promise<OwnDevice[]> {
+    return structuredClone(await this.#facts.read<OwnDevice[]>('devices'));
+  }
+  async #fetchDevices(): Promise<OwnDevice[]> {
     const { devices } = expectResponse(await this.request({ case: 'askDevices', value: {} }), 'devices');
     return devices.map(({ device, name, createdMs, lastSeenMs, network, isOnline, linkExpiresMs, fromLink }) => ({
       number: device,
@@ -443,15 +526,15 @@ export class Device implements Operations, Holder {
     return saved;
   }
   async nameDevice({ number, name }: Parameters<Operations['nameDevice']>[0]): Promise<void> {
-    await this.request({ case: 'nameDevice', value: { device: number, name } });
+    await this.#changesAccess(this.request({ case: 'nameDevice', value: { device: number, name } }));
   }
   async endDevice(number: number): Promise<void> {
-    await this.request({ case: 'endDevice', value: { device: number } });
+    await this.#changesAccess(this.request({ case: 'endDevice', value: { device: number } }));
   }
   async addDevice({ name, linkS }: Parameters<Operations['addDevice']>[0]): ReturnType<Operations['addDevice']> {
     const secret = this.#platform.random(secretBytes);
     const value = { secretHash: this.#core.hashOf(secret), name, linkS };
-    const added = expectResponse(await this.request({ case: 'addDevice', value }), 'deviceAdded');
+    const added = expectResponse(await this.#changesAccess(this.request({ case: 'addDevice', value })), 'deviceAdded');
     const { user, handle } = this.#login;
     const link = linkOfDevice(this.#transport.servers.current, { handle, user, device: added.device, secret });
     return { number: added.device, link, linkS: added.linkS };
@@ -466,13 +549,14 @@ export class Device implements Operations, Holder {
     await this.#online();
   }
   async changePassword(to: Parameters<Operations['changePassword']>[0]): Promise<void> {
-    await post(this.#transport.servers, '/v1/password', {
+    const change = post(this.#transport.servers, '/v1/password', {
       handle: this.#login.handle,
       password: to.password,
       new_password: to.newPassword,
       totp: normalizeTotp(to.totp),
       ...(to.endsOthers ? { keeps_device: this.#login.device } : {}),
     });
+    await this.#changesAccess(change);
   }
   async deleteAccount({ password, isTrial, totp }: Parameters<Operations['deleteAccount']>[0]): Promise<void> {
     const by = { handle: this.#login.handle, password, is_trial: isTrial, totp: normalizeTotp(totp) };

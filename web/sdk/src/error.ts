@@ -23,6 +23,8 @@ export class ChasquiError extends Error {
   declare reason?: ErrorReason;
   // The subject of a single sign-on identity that has no account. An administrator needs it to link one.
   declare subject?: string;
+  // The ID of its entry in `account.refusals`, if an action was refused.
+  declare refusalId?: string;
   // If a login exceeds the device limit, these are the account's devices. Pass the number of one as `endsDevice`.
   devices: ListedDevice[] = [];
 
@@ -39,6 +41,13 @@ export class ChasquiError extends Error {
   toJSON(): object {
     return { ...this, message: this.message };
   }
+}
+
+// An error as plain data, which can be stored or sent to another tab.
+export type PlainError = Pick<ChasquiError, 'code' | 'message' | 'reason'>;
+
+export function errorFrom({ code, message, reason }: PlainError): ChasquiError {
+  return Object.assign(new ChasquiError(code, message), reason && { reason });
 }
 
 export function errorOf(status: { code: Code; message: string }): ChasquiError {

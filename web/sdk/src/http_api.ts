@@ -5,6 +5,7 @@ import { grantOf, type Grant, type GrantJson } from './grants.js';
 import { numberIn } from './history.js';
 import type { CallOptions, HttpRequest } from './http_request.js';
 import type { Message } from './message.js';
+import type { Operations } from './news.js';
 import { normalizeTotp } from './pasted.js';
 import type { Person } from './person.js';
 import { httpApiMethods } from './signatures.js';
@@ -29,6 +30,10 @@ export interface AccountDetails {
   // Set if someone else linked the single sign-on identity. `by` is undefined for the local admin socket.
   identityLinked: { time: Date; by: string | undefined } | undefined;
   loginExpires: Date | undefined;
+}
+export interface DirectoryPage {
+  people: Person[];
+  next: string | undefined; // the `cursor` of the next page; undefined after the last one
 }
 export interface TotpSetup {
   secret: string; // Base32
@@ -60,16 +65,14 @@ function linkByOther({ handle, sso_linked_by: issuer }: AccountJson): AccountDet
   return { time: new Date(issuer.time_ms ?? 0), by: issuer.handle };
 }
 
-export class HttpApi {
-  readonly #send: (request: HttpRequest) => Promise<unknown>;
-  readonly #login: () => Promise<{ user: string; device: number }>;
+type Device = Pick<Operations, 'http' | 'overview' | 'meet'>;
 
-  constructor(
-    send: (request: HttpRequest) => Promise<unknown>,
-    login: () => Promise<{ user: string; device: number }>,
-  ) {
-    this.#send = send;
-    this.#login = login;
+export class HttpApi {
+  readonly #device: Device;
+
+  /** @internal */
+  constructor(device: Device) {
+    this.#device = device;
   }
 
   // Calls any route of /v1/openapi.json. Resolves with its JSON, or with undefined if the response has no content.
@@ -80,7 +83,7 @@ export class HttpApi {
   ): Promise<Result> {
     if (method === 'GET' && options.body)
       throw new ChasquiError('INVALID_ARGUMENT', `GET ${path} cannot have a body: pass "query" instead`);
-    return (await this.#send({ ...options, method, path })) as Result;
+    return (await this.#device.http({ ...options, method, path })) as Result;
   }
 
   async me(): Promise<AccountDetails> {
@@ -103,7 +106,7 @@ export class HttpApi {
   // Lists every way into this account. Fails with NOT_FOUND if the server is too old.
   async grants(): Promise<Grant[]> {
     const { items } = await this.call<{ items: GrantJson[] }>('GET', '/v1/me/grants');
-    const { user, device } = await this.#login();
+    const { user, device } = await this.#device.overview();
     return items.map((item) => grantOf(item, `device.${user}.${String(device)}`));
   }
   // Revokes a device, device link, push subscription or reset link.
@@ -112,18 +115,30 @@ export class HttpApi {
   }
 
   // Each word must begin a word of the username or display name. Fails with PERMISSION_DENIED if the directory is off.
-  async searchDirectory(words: string, { limit = 20 } = {}): Promise<Person[]> {
+  // The device stores the results, so that using their usernames needs no lookup.
+  async directoryPage(
+    words: string,
+    options: { limit?: number; cursor?: string | undefined } = {},
+  ): Promise<DirectoryPage> {
+    const { limit = 20 } = options;
     const q = words.trim().replace(/^@/, '');
     const found = new Map<string, Person>();
-    let cursor: string | undefined;
+    let { cursor } = options;
     for (let pages = 0; pages < directoryPagesMax && found.size < limit; pages++) {
-      const page = await this.call<ProfilePageJson>('GET', '/v1/users', { query: { q, limit, cursor } });
+      const query = { q, limit: limit - found.size, cursor };
+      const page = await this.call<ProfilePageJson>('GET', '/v1/users', { query });
       for (const { id, handle, name = '', is_bot: isBot } of page.items)
         found.set(id, { id, handle, name, ...(isBot && { isBot }) });
-      cursor = page.next_cursor;
+      cursor = page.next_cursor || undefined;
       if (!cursor) break;
     }
-    return [...found.values()].slice(0, limit);
+    const people = [...found.values()];
+    await this.#device.meet(people).catch(() => undefined); // An older tab may hold the store.
+    return { people, next: cursor };
+  }
+  // Returns only the first page.
+  async searchDirectory(words: string, { limit = 20 } = {}): Promise<Person[]> {
+    return (await this.directoryPage(words, { limit })).people;
   }
 
   // Gives the server's administrators a copy of the message.

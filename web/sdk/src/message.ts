@@ -2,6 +2,7 @@
 // Over 400 lines because it is one public class, whose methods share private state.
 import { create, fromBinary } from '@bufbuild/protobuf';
 
+import { actOf } from './actions.js';
 import type { FileToSend } from './attach.js';
 import { guard } from './checks.js';
 import { contentOf, searchTextOf, type Content } from './contents.js';
@@ -122,11 +123,6 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     const kind = this.#payload.about?.kind ?? About_Kind.NOTHING;
     return this.#payload.content.case === 'change' || (kind !== About_Kind.NOTHING && kind !== About_Kind.REPLY);
   }
-  get #act(): string {
-    const { about, content } = this.#payload;
-    if (content.case === 'change') return `group ${content.value.what.case ?? 'change'}`;
-    return about && about.kind !== About_Kind.NOTHING ? About_Kind[about.kind].toLowerCase() : 'send';
-  }
   static sending(conversation: Conversation, from: Person, payload: Payload): Message {
     return new Message(conversation, from, true, payload, 'sending');
   }
@@ -215,7 +211,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   }
   fail(why: ChasquiError): void {
     this.#state = 'failed';
-    this.#failure = why.during(this.#act);
+    this.#failure = why.during(actOf(this.#payload));
     this.changed();
   }
   changed(): void {

@@ -1,160 +1,147 @@
-// Who is called what: handles and the users they name, as they were heard. Kept in the store, since look-ups are
-// rationed and a name is also needed offline.
-import type { Call, Core } from './core.js';
+// Resolves usernames and user IDs. The results are the facts "profile/ID", because lookups by username are rationed,
+// and names are also needed offline.
+import { pictureId } from './contents.js';
+import type { Core } from './core.js';
 import { asError, ChasquiError } from './error.js';
-import type { Happening } from './gen/web/core/web_pb.js';
-import type { Store } from './platform.js';
-import { Backoff } from './retry.js';
+import type { FactStore } from './fact_store.js';
+import type { Profile as ProfileFrame } from './gen/proto/client_pb.js';
+import { unknownProfile, type Person, type Profile } from './person.js';
+import type { Login, Store } from './platform.js';
 
-const namesMax = 10_000; // then it starts anew
-const savesAgainMs = 1_000;
+const prefix = 'profile/';
 
 // Texts are full of what looks like a name: 30 of them are looked up at once, then one in ten minutes.
 const lookUpCostsMs = 600_000;
 const lookUpsSpanMs = 30 * lookUpCostsMs;
 const nobodyFreshMs = 600_000;
 
-export interface Asker {
-  ask(what: Call): Promise<Happening>;
-  online(): Promise<void>; // once there is a connection
+// Waits for a connection, and retries temporary failures.
+type LookUp = (who: { handle?: string; user?: bigint; picture?: boolean }) => Promise<ProfileFrame>;
+
+function keyOf(user: bigint | string): string {
+  return prefix + String(user);
+}
+function profileOf({ handle, name, isBot, isSuspended, pictureHash }: ProfileFrame): Profile {
+  const optional = { ...(isBot && { isBot }), ...(isSuspended && { status: 'suspended' as const }) };
+  return { handle, name, pictureId: pictureId(pictureHash), ...optional };
 }
 
 export class Names {
   readonly #core: Core;
-  readonly #store: Store;
-  readonly #asker: Asker;
-  readonly #handles = new Map<bigint, string>();
-  readonly #users = new Map<string, bigint>();
-  readonly #shown = new Map<bigint, string>(); // the names that people show beside their handles
-  readonly #bots = new Set<bigint>();
+  readonly #facts: FactStore;
+  readonly #me: Pick<Login, 'user' | 'handle'>;
+  readonly #lookUp: LookUp;
   readonly #nobodies = new Map<string, number>(); // since when
   readonly #asked = new Map<string, Promise<bigint>>();
-  readonly #named = new Map<bigint, Promise<string>>();
+  readonly #named = new Map<bigint, Promise<Profile>>();
   #spentUntilMs = 0;
-  #saving: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(core: Core, store: Store, asker: Asker) {
+  constructor(core: Core, facts: FactStore, me: Pick<Login, 'user' | 'handle'>, lookUp: LookUp) {
     this.#core = core;
-    this.#store = store;
-    this.#asker = asker;
+    this.#facts = facts;
+    this.#me = me;
+    this.#lookUp = lookUp;
   }
 
-  async load(): Promise<void> {
-    const text = await this.#store.note('names');
+  // Moves the names that older versions have stored into the facts.
+  async migrate(store: Store): Promise<void> {
+    const text = await store.note('names');
+    if (text === undefined || text === '{}') return;
     try {
-      for (const [user, known] of Object.entries(JSON.parse(text ?? '{}') as Record<string, string | string[]>)) {
+      for (const [id, known] of Object.entries(JSON.parse(text) as Record<string, string | string[]>)) {
         const [handle = '', name = '', kind] = typeof known === 'string' ? [known] : known;
-        this.#put(BigInt(user), handle, name, kind === 'bot');
+        this.meet({ id, handle, name, ...(kind === 'bot' && { isBot: true }) });
       }
+      await this.#facts.save();
+      await store.saveNote('names', '{}');
     } catch {
-      // a cache: without it we ask
+      // The next run tries again, and a missing name is fetched.
     }
   }
 
-  remember(user: bigint, handle: string, name = this.shown(user), isBot = false): void {
-    if (this.#handles.get(user) === handle && this.shown(user) === name && this.isBot(user) === isBot) return;
-    if (this.#handles.size >= namesMax) {
-      this.#handles.clear();
-      this.#users.clear();
-      this.#shown.clear();
-      this.#bots.clear();
-    }
-    this.#put(user, handle, name, isBot);
-    this.#saveSoon();
+  // Stores a user of the directory, which reports no pictures.
+  meet({ id, ...person }: Person): void {
+    this.#facts.set(keyOf(id), { ...this.#facts.get<Profile>(keyOf(id)), ...person });
+  }
+  // Stores what the response to a message or to a change has revealed.
+  update(user: bigint, change: Partial<Profile>): void {
+    const profile = { ...this.stored(user), ...change };
+    this.#facts.set(keyOf(user), profile);
+    if (profile.handle.startsWith('#')) this.#facts.renew(keyOf(user));
   }
   // A restored server may have lost this account, in which case its username can be registered again.
   forget(user: bigint): void {
-    this.#users.delete(this.#handles.get(user) ?? '');
-    this.#handles.delete(user);
-    this.#shown.delete(user);
-    this.#saveSoon();
+    this.#facts.invalidate(keyOf(user));
+    this.#facts.set(keyOf(user), undefined);
   }
-  #saveSoon(): void {
-    // A small cache is saved at once, so that a page has its names after a quick offline reload.
-    const delayMs = (savesAgainMs * this.#handles.size) / namesMax;
-    this.#saving ??= setTimeout(() => {
-      void this.save();
-    }, delayMs);
-  }
-  #put(user: bigint, handle: string, name: string, isBot: boolean): void {
-    if (isBot) this.#bots.add(user);
-    else this.#bots.delete(user);
-    this.#handles.set(user, handle);
-    this.#users.set(handle, user);
-    if (name) this.#shown.set(user, name);
-    else this.#shown.delete(user);
-  }
-  async save(): Promise<void> {
-    if (this.#saving === undefined) return;
-    clearTimeout(this.#saving);
-    this.#saving = undefined;
-    const all = Object.fromEntries(
-      [...this.#handles].map(([user, handle]) => [
-        String(user),
-        [handle, this.shown(user), this.isBot(user) ? 'bot' : ''],
-      ]),
-    );
-    await this.#store.saveNote('names', JSON.stringify(all)).catch(() => undefined);
+  // The response to a deletion or a retry omits the status, so only the profile can clear one.
+  onAccepted(recipient: bigint, isSuspended: boolean): void {
+    if (isSuspended) this.update(recipient, { status: 'suspended' });
+    else if (this.stored(recipient).status) this.#facts.renew(keyOf(recipient));
   }
 
+  // Returns the stored profile, or a stand-in.
+  stored(user: bigint): Profile {
+    const own = String(user) === this.#me.user && { handle: this.#me.handle };
+    return this.#facts.get<Profile>(keyOf(user)) ?? { ...unknownProfile(user), ...own };
+  }
+  // After a restore, two stored profiles may have the same username. The newer one counts.
   known(handle: string): bigint | undefined {
-    return this.#users.get(handle);
+    if (handle === this.#me.handle) return BigInt(this.#me.user);
+    const found = this.#facts.all.findLast(({ value }) => (value as Profile | undefined)?.handle === handle);
+    return found?.key.startsWith(prefix) ? BigInt(found.key.slice(prefix.length)) : undefined;
   }
 
   // Of a handle as typed. NOT_FOUND: nobody is called so. Waits for the server if it is not known here.
   user(typed: string): Promise<bigint> {
     const handle = this.#core.foldHandle(typed);
     if (handle === undefined) return Promise.reject(new ChasquiError('NOT_FOUND', `invalid username "${typed}"`));
-    const known = this.#users.get(handle);
+    const known = this.known(handle);
     if (known !== undefined) return Promise.resolve(known);
     let asked = this.#asked.get(handle);
     if (!asked) {
-      asked = this.#lookUp({ handle, user: 0n }).finally(() => this.#asked.delete(handle));
+      asked = this.#lookUpHandle(handle).finally(() => this.#asked.delete(handle));
       this.#asked.set(handle, asked);
     }
     return asked;
   }
+  async #lookUpHandle(handle: string): Promise<bigint> {
+    const frame = await this.#lookUp({ handle }).catch((error: unknown) => {
+      if (asError(error).code === 'NOT_FOUND') this.#rememberNobody(handle);
+      throw error;
+    });
+    await this.#facts.read(keyOf(frame.user), Promise.resolve(profileOf(frame)));
+    return frame.user;
+  }
 
-  // The name that a user shows, as it was heard last; "": none.
-  shown(user: bigint): string {
-    return this.#shown.get(user) ?? '';
-  }
-  isBot(user: bigint): boolean {
-    return this.#bots.has(user);
-  }
-  // Of a user; "#ID" if the server does not tell.
-  handle(user: bigint): Promise<string> {
-    const known = this.#handles.get(user);
-    if (known !== undefined) return Promise.resolve(known);
-    let named = this.#named.get(user);
-    if (!named) {
-      named = this.#lookUp({ handle: '', user })
-        .then(
-          () => this.#handles.get(user) ?? `#${String(user)}`,
-          () => `#${String(user)}`,
-        )
-        .finally(() => this.#named.delete(user));
+  // Fetches the profile if the username is unknown. The handle is "#ID" if the server does not report it.
+  async person(user: bigint): Promise<Omit<Person, 'id'>> {
+    let profile = this.stored(user);
+    if (profile.handle.startsWith('#')) {
+      const named =
+        this.#named.get(user) ?? this.#facts.read<Profile>(keyOf(user)).finally(() => this.#named.delete(user));
       this.#named.set(user, named);
+      profile = await named.catch(() => profile); // The fact has the error.
     }
-    return named;
+    const { handle, name, isBot } = profile;
+    return { handle, name, ...(isBot && { isBot }) };
+  }
+  // Reads and stores the profile, with the bytes of its picture.
+  async withPicture(user: bigint): Promise<Profile & { picture: Uint8Array }> {
+    const frame = this.#lookUp({ user, picture: true });
+    await this.#facts.read(keyOf(user), this.fetch(user, frame));
+    return { ...profileOf(await frame), picture: (await frame).picture };
+  }
+  // A deleted user keeps the last known names, so that old messages still have a sender.
+  async fetch(user: bigint, frame = this.#lookUp({ user })): Promise<Profile> {
+    try {
+      return profileOf(await frame);
+    } catch (error) {
+      if (asError(error).code !== 'NOT_FOUND') throw error;
+      return { ...this.stored(user), pictureId: '', status: 'deleted' };
+    }
   }
 
-  async #lookUp(who: { handle: string; user: bigint }): Promise<bigint> {
-    const backoff = new Backoff();
-    for (;;) {
-      await this.#asker.online();
-      try {
-        const { body } = await this.#asker.ask({ case: 'lookUp', value: who });
-        if (body.case !== 'profile') throw new ChasquiError('INTERNAL', 'the response contains no profile');
-        this.remember(body.value.user, body.value.handle || who.handle, body.value.name, body.value.isBot);
-        return body.value.user;
-      } catch (thrown) {
-        const error = asError(thrown);
-        if (error.code === 'NOT_FOUND' && who.handle) this.#rememberNobody(who.handle);
-        await backoff.wait(error);
-      }
-    }
-  }
   #rememberNobody(handle: string): void {
     if (this.#nobodies.size >= 1_000) this.#nobodies.clear();
     this.#nobodies.set(handle, Date.now());
@@ -171,11 +158,10 @@ export class Names {
     const isThere = (user: bigint | undefined): user is bigint => user !== undefined && (members?.has(user) ?? true);
     for (const { handles } of places) {
       if (found.size >= most) break;
-      let user = members && handles.map((handle) => this.#users.get(handle)).find(isThere);
+      let user = members && handles.map((handle) => this.known(handle)).find(isThere);
       for (const handle of user === undefined ? handles : []) {
         user =
-          this.#users.get(handle) ??
-          (this.#mayLookUp(handle) ? await this.user(handle).catch(() => undefined) : undefined);
+          this.known(handle) ?? (this.#mayLookUp(handle) ? await this.user(handle).catch(() => undefined) : undefined);
         if (isThere(user)) break;
         user = undefined;
       }
@@ -185,7 +171,7 @@ export class Names {
   }
   // True if the text has "@everyone", but only as the handle of one of `users`.
   isEveryoneAmong(places: { handles: string[] }[], users: bigint[]): boolean {
-    const isNamed = (handle: string): boolean => users.includes(this.#users.get(handle) ?? 0n);
+    const isNamed = (handle: string): boolean => users.includes(this.known(handle) ?? 0n);
     const candidates = places.filter(({ handles }) => handles.includes('everyone'));
     return candidates.length > 0 && candidates.every(({ handles }) => handles.some(isNamed));
   }

@@ -1,6 +1,6 @@
 // What the holder of an account (device.ts) and those who use it (account.ts) say to each other: plain data, since they
 // may live in different tabs. Conversations go by 32 hexadecimal digits.
-import type { ErrorCode } from './error.js';
+import type { ErrorCode, PlainError } from './error.js';
 import type {
   ChangeChat,
   Event,
@@ -62,6 +62,32 @@ export interface Position {
   generation?: number;
 }
 
+// See fact_store.ts. `error` belongs to the last read, and is not stored.
+export interface FactState {
+  key: string;
+  value?: unknown;
+  error?: PlainError;
+}
+export interface ChatFacts {
+  timerSeconds: number; // New messages disappear after this time, unless it is 0.
+  pins: number[]; // message numbers, oldest pin first
+  asOf: number; // The values include the events up to this number.
+}
+export interface Wanted {
+  key: string;
+  ageMsMax: number;
+}
+
+// See Refusal in actions.ts.
+export interface StoredRefusal {
+  id: string;
+  action: string;
+  conversation?: string | undefined;
+  number?: number | undefined;
+  timeMs: number;
+  error: PlainError;
+}
+
 // See ChatSettings in client.proto.
 export interface StoredChatSettings {
   mutedUntilMs: number;
@@ -90,12 +116,14 @@ export type News =
   | { kind: 'stream'; conversation: string; user: bigint; text: string; afterSeq: number; isOver: boolean }
   | { kind: 'gate'; conversation: string; gate: Gate; isInvitation: boolean }
   | { kind: 'hidden'; conversation: string }
+  | { kind: 'fact'; fact: FactState }
+  | { kind: 'refusals'; refusals: StoredRefusal[] }
   | {
       kind: 'chat';
       conversation: string;
       settings: StoredChatSettings | undefined;
       isConfirmed: boolean;
-      refusal: { code: ErrorCode; reason: string } | undefined;
+      refusal: { code: ErrorCode; reason: string; id?: string } | undefined;
     }
   | ({ kind: 'progress'; place: number; doneBytes: number; ofBytes: number } & Place)
   | { kind: 'moved' } // another tab holds the account from now on: look at its overview
@@ -167,6 +195,7 @@ export interface Overview {
   skipsHistory?: boolean | undefined;
   ended?: Ended | undefined;
   restores?: Restore[];
+  refusals?: StoredRefusal[];
   conversations: ConversationState[];
   sending: Sent[]; // without an answer, also from earlier lives
 }
@@ -227,6 +256,11 @@ export interface Operations {
   pendingErasures(): Promise<Erasure[]>;
   confirmErasure(erasure: Erasure): Promise<void>;
   confirmRestore(generation: number): Promise<void>;
+  facts(): Promise<FactState[]>;
+  readFact(key: string): Promise<unknown>;
+  revalidate(wanted: Wanted[]): Promise<void>;
+  addRefusal(refusal: StoredRefusal): Promise<void>;
+  dismissRefusal(id: string): Promise<void>;
   markRead(upTo: Position): Promise<void>;
   hide(stretch: { conversation: string; first: number; last: number; generation?: number }): Promise<void>;
   changeChat(request: { conversation: string; change: ChatChange; generation?: number }): Promise<void>;
@@ -243,14 +277,18 @@ export interface Operations {
     limit: number;
     before: number | undefined;
     has: 'media' | 'files' | 'links' | undefined;
+    cursor?: string | undefined;
   }): Promise<Found[]>;
   receipts(of: { conversation: string; seq: number }): Promise<ReceiptsOf>;
   marks(conversation: string): Promise<MarksPage>;
   describe(group: string): Promise<GroupDescription>;
   drawGroup(): Promise<string>;
-  setGate(towards: { user: bigint; gate: Gate }): Promise<void>;
+  // Returns the resulting gate, unless the tab that holds the store runs an older version.
+  setGate(towards: { conversation: string; user: bigint; gate: Gate }): Promise<Gate | undefined>;
   setPrivacy(set: Pick<SetPrivacy, 'presence' | 'adds' | 'profile' | 'readReceipts'>): Promise<PrivacySet>;
   user(handle: string): Promise<bigint>;
+  knownUser(handle: string): Promise<bigint | undefined>; // makes no request
+  meet(people: Person[]): Promise<void>;
   person(user: bigint): Promise<Omit<Person, 'id'>>;
   profile(user: bigint): Promise<Shown>;
   setProfile(set: { name?: string; picture?: Uint8Array }): Promise<void>;

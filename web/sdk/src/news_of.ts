@@ -54,7 +54,9 @@ export function newsOf({ body, status }: Happening): News | undefined {
       return { kind: 'hidden', conversation: toHex(body.value) };
     case 'chatChanged': {
       const { conversation, settings, isConfirmed } = body.value;
-      const refusal = status?.code ? { code: codeName(status.code), reason: status.message } : undefined;
+      const code = codeName(status?.code ?? 0);
+      const reason = code === 'UNIMPLEMENTED' ? 'the server is too old: upgrade it' : (status?.message ?? '');
+      const refusal = status?.code ? { code, reason } : undefined;
       return { kind: 'chat', conversation: toHex(conversation), settings: settingsOf(settings), isConfirmed, refusal };
     }
     default:

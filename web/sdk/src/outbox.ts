@@ -5,24 +5,27 @@ import type { ConversationHost, Draft } from './conversation_host.js';
 import { asError, type ChasquiError } from './error.js';
 import type { Message } from './message.js';
 import type { Place, Sent } from './news.js';
+import { keyOf } from './outgoing.js';
 
 const flushPollMs = 10;
 
-function keyOf({ conversation, outboxSeq }: Place): string {
-  return `${conversation}/${String(outboxSeq)}`;
+interface Failures {
+  // Returns the error of the stored refusal with this ID, if there is one.
+  find(id: string): ChasquiError | undefined;
+  onFailed(message: Message, why: ChasquiError): void;
 }
 
 export class Outbox {
   readonly #host: ConversationHost;
-  readonly #onFailed: (message: Message, why: ChasquiError) => void;
+  readonly #failures: Failures;
   readonly #unqueued = new Map<string, Message>(); // by idempotency key, until the device has queued them
   readonly #queued = new Map<string, Message>(); // by keyOf()
   readonly #storing = new Set<Promise<void>>();
   readonly #turns = new WeakMap<Conversation, Promise<unknown>>();
 
-  constructor(host: ConversationHost, onFailed: (message: Message, why: ChasquiError) => void) {
+  constructor(host: ConversationHost, failures: Failures) {
     this.#host = host;
-    this.#onFailed = onFailed;
+    this.#failures = failures;
   }
 
   get messages(): Message[] {
@@ -46,15 +49,15 @@ export class Outbox {
     const prepared = Promise.resolve(this.#turns.get(conversation)).then(prepareFiles);
     const storing = prepared
       .then((files) => this.#host.ask('send', { ...draft, files, conversation: conversation.id, key, generation }))
-      .then(async () => {
+      .then(async (place) => {
         // A tab that has closed since then queued the message. It is either still in the outbox or has been sent.
         if (this.#unqueued.has(key)) await this.#host.refresh();
-        if (this.#unqueued.delete(key)) message.reach('accepted');
+        if (this.#unqueued.delete(key)) this.#settle(message, keyOf(place));
       })
       .catch((error: unknown) => {
         this.#unqueued.delete(key);
         this.remove({ conversation: conversation.id, outboxSeq: message.outboxSeq ?? 0 });
-        this.#onFailed(message, asError(error));
+        this.#failures.onFailed(message, asError(error));
         throw error;
       });
     this.#turns.set(
@@ -82,8 +85,14 @@ export class Outbox {
     for (const [key, message] of this.#queued) {
       if (keys.has(key)) continue;
       this.#queued.delete(key);
-      message.reach('accepted');
+      this.#settle(message, key);
     }
+  }
+  // Another tab has received the response to this message.
+  #settle(message: Message, id: string): void {
+    const refusal = this.#failures.find(id);
+    if (refusal) this.#failures.onFailed(message, refusal);
+    else message.reach('accepted');
   }
 
   // Resolves once each message that was written before this call is on disk or has failed.

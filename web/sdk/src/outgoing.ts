@@ -1,6 +1,7 @@
 // What a device has sent and heard no answer to: messages, in their order, and the files that they wait for.
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
+import { actionOf } from './actions.js';
 import { fromHex, idBytes, toHex } from './bytes.js';
 import type { Core } from './core.js';
 import { asError, ChasquiError, codeName, lostError } from './error.js';
@@ -15,7 +16,7 @@ import {
 } from './gen/proto/client_pb.js';
 import type { FileWanted, Sent as SentBytes } from './gen/web/core/web_pb.js';
 import type { Names } from './names.js';
-import type { Attached, News, Operations, Original, Place, Sent } from './news.js';
+import type { Attached, News, Operations, Original, Place, Sent, StoredRefusal } from './news.js';
 import { sourceOf, type FileSource, type Login, type Store } from './platform.js';
 import { detachFromLost, type RestoreLog } from './restore_log.js';
 import type { Transport } from './transport.js';
@@ -28,7 +29,8 @@ const copied = 'copy '; // a reference of a file that a message elsewhere names:
 
 type Message = Parameters<Operations['send']>[0];
 
-function keyOf(place: Place): string {
+// Also the ID of the message's refusal.
+export function keyOf(place: Place): string {
   return `${place.conversation}/${String(place.outboxSeq)}`;
 }
 
@@ -51,6 +53,7 @@ export interface Owner {
   login: () => Login;
   tell: (news: News) => void;
   history: Operations['history'];
+  refuse: (refusal: Omit<StoredRefusal, 'timeMs'>) => void;
 }
 
 export class Outgoing {
@@ -203,15 +206,16 @@ export class Outgoing {
   ): void {
     const place = { conversation: toHex(conversation), outboxSeq: Number(outboxSeq) };
     const { code, message } = status ?? { code: Code.UNKNOWN, message: '' };
-    const { kind, seq } = this.#forget(place)?.about ?? { kind: About_Kind.NOTHING, seq: 0n };
-    const reason = this.#owner.core.ask({ case: 'refusal', value: { code, message, about: { kind, seq } } });
-    this.#owner.tell({
-      kind: 'refused',
-      ...place,
-      code: codeName(code),
-      reason: reason || codeName(code),
-      recipientIsDeleted,
-    });
+    const payload = this.#forget(place) ?? create(PayloadSchema);
+    const { kind, seq } = payload.about ?? { kind: About_Kind.NOTHING, seq: 0n };
+    const reason =
+      this.#owner.core.ask({ case: 'refusal', value: { code, message, about: { kind, seq } } }) || codeName(code);
+    if (code !== Code.CANCELLED) {
+      const error = { code: codeName(code), message: reason };
+      if (recipientIsDeleted) Object.assign(error, { reason: 'ACCOUNT_DELETED' });
+      this.#owner.refuse({ id: keyOf(place), conversation: place.conversation, ...actionOf(payload), error });
+    }
+    this.#owner.tell({ kind: 'refused', ...place, code: codeName(code), reason, recipientIsDeleted });
   }
   #forget(place: Place): Payload | undefined {
     const sent = this.#sending.get(keyOf(place));

@@ -5,6 +5,16 @@ export interface Person {
   readonly handle: string; // what people see
   readonly name: string; // what they show beside it, as it was heard last; anybody may take any. "": nothing
   readonly isBot?: true; // Present only for a bot account that an administrator created.
-  // As of the last profile() or message to this user. Absent for an active account, and until one of them has told.
+  // Absent for an active account, and while the user's profile is unknown.
   readonly status?: 'suspended' | 'deleted';
+}
+
+// The stored fact from which a Person is updated.
+export interface Profile extends Omit<Person, 'id'> {
+  readonly pictureId?: string; // changes with the picture; "" if there is none, and absent if that is unknown
+}
+
+// Returns the stand-in for a profile that is unknown.
+export function unknownProfile(user: bigint): Profile {
+  return { handle: `#${String(user)}`, name: '' };
 }

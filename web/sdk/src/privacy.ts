@@ -1,6 +1,6 @@
 // Converts privacy settings to and from the protocol.
 import type { ConversationHost } from './conversation_host.js';
-import { Audience } from './gen/proto/client_pb.js';
+import { Audience, type PrivacySet } from './gen/proto/client_pb.js';
 
 export type Privacy = 'everyone' | 'contacts' | 'nobody';
 export interface PrivacySettings {
@@ -30,6 +30,10 @@ export async function setPrivacy(
     ...(profile === undefined ? {} : { profile: audiences[profile] }),
     ...(readReceipts === undefined ? {} : { readReceipts }),
   });
+  return privacyOf(set);
+}
+
+export function privacyOf(set: PrivacySet): PrivacySettings {
   return {
     presence: audienceName(set.presence),
     adds: audienceName(set.adds),

@@ -1,16 +1,17 @@
 // The device's restore log. It is stored, so that the application learns of a restore even after a crash.
 import type { Restore } from './news.js';
+import { NoteWriter } from './note.js';
 import type { Store } from './platform.js';
 import { RestoreLog } from './restore_log.js';
 
 export class StoredRestoreLog extends RestoreLog {
   readonly #store: Store;
-  #saving = Promise.resolve();
-  #isSaveQueued = false;
+  readonly #note: NoteWriter;
 
   constructor(store: Store) {
     super();
     this.#store = store;
+    this.#note = new NoteWriter(store, 'restores', () => JSON.stringify(this.entries));
   }
 
   async load(): Promise<void> {
@@ -27,16 +28,10 @@ export class StoredRestoreLog extends RestoreLog {
     for (const one of this.entries) one.isHandled ||= one.generation === generation;
     return this.save();
   }
-  // Calls that are made during a write share the next write.
   save(): Promise<void> {
-    if (this.#isSaveQueued) return this.#saving;
-    this.#isSaveQueued = true;
-    return (this.#saving = this.settled().then(() => {
-      this.#isSaveQueued = false;
-      return this.#store.saveNote('restores', JSON.stringify(this.entries));
-    }));
+    return this.#note.save();
   }
   settled(): Promise<void> {
-    return this.#saving.catch(() => undefined);
+    return this.#note.settled();
   }
 }

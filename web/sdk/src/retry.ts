@@ -10,8 +10,10 @@ const retriesMax = 100;
 // How long a transfer is retried without progress. This covers a node's restart and the elections that follow it.
 export const transferRetryMs = 60_000;
 
+export const transientCodes = ['UNAVAILABLE', 'ABORTED', 'DEADLINE_EXCEEDED'];
+
 export function isTransient(error: unknown): error is ChasquiError {
-  return error instanceof ChasquiError && ['UNAVAILABLE', 'ABORTED', 'DEADLINE_EXCEEDED'].includes(error.code);
+  return error instanceof ChasquiError && transientCodes.includes(error.code);
 }
 
 // Returns the delay after `retries` earlier retries. Half of it is random, so that clients do not retry in step.

@@ -21,6 +21,11 @@ function timeOf(found: Found | undefined): bigint {
   return found?.events[0]?.timeMs ?? 0n;
 }
 
+// Identifies a result. Comparing two cursors as strings gives a total order, in which newer messages are greater.
+export function cursorOf({ conversation, events: [event] }: Found): string {
+  return [event?.timeMs, conversation, event?.seq].map((part) => String(part).padStart(20, '0')).join('');
+}
+
 function contains({ content }: Payload, kind: NonNullable<Query['has']>): boolean {
   if (content.case === 'text') return kind === 'links' && addressLike.test(content.value);
   if (content.case !== 'files') return false;
@@ -28,8 +33,9 @@ function contains({ content }: Payload, kind: NonNullable<Query['has']>): boolea
   return content.value.attachments.some(({ type }) => /^(image|video)\//.test(type) === (kind === 'media'));
 }
 
-// Returns the newest `limit` matches of all conversations, the newest first.
-export async function search(archive: Archive, { words, conversation, limit, before, has }: Query): Promise<Found[]> {
+// Returns the newest `limit` matches of all conversations, the newest first, that are older than `cursor`.
+export async function search(archive: Archive, query: Query): Promise<Found[]> {
+  const { words, conversation, limit, before, has, cursor } = query;
   const wanted = searchTerms(words);
   const found: Found[] = [];
   if ((wanted.length === 0 && !has) || limit === 0) return found;
@@ -42,7 +48,7 @@ export async function search(archive: Archive, { words, conversation, limit, bef
     }
     for (const event of events.reverse()) {
       if (isRemark(event)) continue;
-      if (found.length >= limit && event.timeMs <= timeOf(found.at(-1))) return false;
+      if (found.length >= limit && event.timeMs < timeOf(found.at(-1))) return false;
       const payload = payloadOf(event);
       if (!payload || (event.expiresMs !== 0n && event.expiresMs <= Date.now())) continue;
       const edit = edits.get(Number(event.seq));
@@ -50,8 +56,14 @@ export async function search(archive: Archive, { words, conversation, limit, bef
       if (has && !contains(current, has)) continue;
       const text = folded(searchTextOf(current));
       if (!wanted.every((word) => text.includes(word))) continue;
-      const index = found.findLastIndex((other) => timeOf(other) >= event.timeMs) + 1;
-      found.splice(index, 0, { conversation: where, events: edit ? [event, edit] : [event] });
+      const match = { conversation: where, events: edit ? [event, edit] : [event] };
+      const position = cursorOf(match);
+      if (cursor !== undefined && position >= cursor) continue;
+      found.splice(
+        found.findLastIndex((other) => timeOf(other) >= event.timeMs && cursorOf(other) > position) + 1,
+        0,
+        match,
+      );
       if (found.length > limit) found.pop();
     }
     return true;

@@ -46,6 +46,8 @@ const userId = rule(
 );
 const message = rule('a Message', (value) => isObject(value) && 'payloadNow' in value);
 const conversation = rule('a Conversation', (value) => isObject(value) && 'history' in value);
+const person = object({ id: userId });
+const user = either(isObject, person, string);
 const position = either(isObject, message, seq);
 const handles = { '...handles': array(string) };
 const role = oneOf(['member', 'admin', 'owner']);
@@ -110,14 +112,23 @@ export const accountStatics = {
   },
 };
 
+const searchOptions = {
+  conversation: nullable(conversation),
+  limit,
+  before: integer(1, Number.MAX_SAFE_INTEGER),
+  has: oneOf(['media', 'files', 'links']),
+};
+
 export const accountMethods = {
   sync: { export: { options: options({ files: either(isString, path, callback) }) } },
   async: {
     untilSynced: {},
-    conversation: { who: string },
-    createGroup: { group: object({ title: string }, { description: string, members: array(string), permissions }) },
+    conversation: { who: user },
+    findPeople: { text: string, options: optional(settings({ lookUp: boolean })) },
+    dismissRefusal: { id: string },
+    createGroup: { group: object({ title: string }, { description: string, members: array(user), permissions }) },
     join: { link: secret },
-    watch: handles,
+    watch: { '...handles': array(user) },
     setPrivacy: {
       settings: optional(settings({ presence: privacy, adds: privacy, profile: privacy, readReceipts: boolean })),
     },
@@ -137,20 +148,19 @@ export const accountMethods = {
       options: optional(settings({ endsOthers: boolean, totp: secret })),
     },
     unregister: { password: secret, options: options({ totp: secret }) },
-    search: {
-      words: string,
-      options: options({
-        conversation: nullable(conversation),
-        limit,
-        before: integer(1, Number.MAX_SAFE_INTEGER),
-        has: oneOf(['media', 'files', 'links']),
-      }),
-    },
+    search: { words: string, options: options(searchOptions) },
+    searchPage: { words: string, options: options({ ...searchOptions, limit: integer(1, Infinity), cursor: string }) },
     starredMessages: { options: options({ conversation: nullable(conversation) }) },
     previewLink: { url: string },
     // A bound close() is often a signal handler, so an argument that is not an object is ignored.
     close: { options: either(isObject, options({ timeoutMs: number(0, timerMsMax) }), () => undefined) },
   },
+};
+
+export const factsMethods = { sync: { profile: { person }, chat: { conversation } }, async: {} };
+export const factMethods = {
+  sync: { follow: { options: optional(settings({ seconds: number(1, 86_400) })) } },
+  async: { refresh: {} },
 };
 
 const apiPath = rule('a path that starts with "/v1/"', (value) => isString(value) && value.startsWith('/v1/'));
@@ -167,6 +177,7 @@ export const httpApiMethods = {
       options: optional(settings({ body: object({}), query: object({}), idempotencyKey })),
     },
     searchDirectory: { words: string, options: options({ limit: integer(1, 200) }) },
+    directoryPage: { words: string, options: options({ limit: integer(1, 200), cursor: string }) },
     reportMessage: { message, reason: optional(string) },
     reportUser: { person: object({ id: userId }), reason: optional(string) },
     revokeGrant: { id: rule('a grant ID', (value) => isString(value) && /^\w+(\.\w+)+$/.test(value)) },

@@ -153,6 +153,8 @@ export class StoreFolder implements Store {
         'journal',
         'journal.torn',
         'names.json',
+        'facts.json',
+        'refusals.json',
         'uploads.json',
         'group_titles.json',
         'restores.json',

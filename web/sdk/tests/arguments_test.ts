@@ -112,6 +112,8 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
       calls: {
         ...events('message'),
         conversation: ['bot'],
+        findPeople: ['bot', { lookUp: false }],
+        dismissRefusal: ['x'],
         createGroup: [{ title: 'x', description: 'x', members: ['bot'], permissions }],
         join: [group.id],
         watch: ['bot', 'bot'],
@@ -127,6 +129,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         export: [{ files: store }],
         unregister: [password, { totp: '1' }],
         search: ['x', { conversation: group, limit: 1 }],
+        searchPage: ['x', { conversation: group, limit: 1, cursor: 'x' }],
         starredMessages: [{ conversation: group }],
         previewLink: [server.url],
         close: [{ timeoutMs: 1 }],
@@ -135,10 +138,17 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         onListenerAdded ask random person learn user users write report ticked refresh`,
     },
     {
+      target: account.facts,
+      calls: { profile: [{ id: account.me.id }], chat: [group] },
+      others: 'update replaceAll checkSoon',
+    },
+    { target: account.facts.privacy, calls: { follow: [{ seconds: 1 }] }, others: 'refresh' },
+    {
       target: account.api,
       calls: {
         call: ['POST', '/v1/messages', { body: {}, query: {}, idempotencyKey: 'x' }],
         searchDirectory: ['x', { limit: 1 }],
+        directoryPage: ['x', { limit: 1, cursor: 'x' }],
         reportMessage: [message, 'x'],
         reportUser: [{ id: account.me.id }, 'x'],
         revokeGrant: ['device.1.2'],

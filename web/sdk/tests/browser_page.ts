@@ -63,6 +63,19 @@ async function run(log: (line: string) => void): Promise<void> {
   await message.until('delivered');
   log('what one tab sends the other shows, and both hear the answer');
 
+  const changed = ana.once('fact', (fact) => fact === ana.facts.privacy);
+  await again.setPrivacy({ presence: 'nobody' });
+  await changed;
+  const listed = ana.once('refusals');
+  await message.unpin().catch(() => undefined);
+  holds((await listed)[0]?.action === 'unpin', 'the other tab lists the refusal');
+  holds(again.facts.privacy.value?.presence === 'nobody', 'both tabs have the fact');
+  const page = await again.searchPage('o', { limit: 1 });
+  const rest = await again.searchPage('o', { limit: 1, cursor: page.next });
+  const found = [...page.messages, ...rest.messages].map(({ text }) => text).join('|');
+  holds(found === 'hola|from the second tab' && !rest.next, `the search continues to its end: ${found}`);
+  log('tabs share facts and refusals');
+
   first.close();
   const after = hears(beto, 'after the first tab');
   const sent = (await again.conversation('beto')).send('after the first tab');
@@ -85,6 +98,7 @@ async function run(log: (line: string) => void): Promise<void> {
     texts.join('|') === 'from the second tab|hola|after the first tab|',
     `everything is there once: ${texts.join('|')}`,
   );
+  holds(back.facts.privacy.value?.presence === 'nobody' && back.refusals.length === 1, 'facts and refusals are stored');
   const stored = await journalOf('ana');
   const isAlone = ({ length, buffer }: Uint8Array): boolean => length === buffer.byteLength;
   holds(stored.length > 0 && stored.every(isAlone), 'a record is stored without those that came with it');
