@@ -60,7 +60,7 @@ export function startBackground(account: Account, recovered: Message[]): () => v
       ...allEntries().flatMap(({ files }) => files),
     ]),
     account.on('erased', ({ conversation, number }) => eraseCopies(conversation, number)),
-    account.on('status', raiseList),
+    account.on('fact', raiseList),
     followNotifications(account),
     followSubscription(account),
     followUnreadCount(account),

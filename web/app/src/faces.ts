@@ -1,5 +1,5 @@
-// Pictures of people and groups: kept by the browser, and asked for once while the page is open, a few at a time.
-import type { Group, Person } from '@chasqui/client';
+// Pictures of people and groups: kept by the browser, and fetched once per page load and change, a few at a time.
+import type { Fact, Group, Person, Profile } from '@chasqui/client';
 import { signal, type Signal } from '@preact/signals';
 
 import { cacheWriter, eraseCached, readCached } from './media/cache.js';
@@ -16,6 +16,7 @@ interface Wanted {
 }
 
 const faces = new Map<string, Face>();
+const pictureIds = new Map<Person, string>(); // as of the last render
 const wanted: Wanted[] = [];
 const wantedMax = 50; // who scrolls fast wants the last ones
 const failed = new Set<Wanted>(); // at most one per entry of `faces`
@@ -70,6 +71,7 @@ session.subscribe(({ state }) => {
   if (state === 'in') return;
   for (const face of faces.values()) URL.revokeObjectURL(face.peek() ?? '');
   faces.clear();
+  pictureIds.clear();
   failed.clear();
   wanted.length = 0;
 });
@@ -107,7 +109,16 @@ const ofPerson = (person: Person): Wanted => ({
   },
 });
 
+export function profileOf(person: Person): Fact<Profile> | undefined {
+  const current = session.peek();
+  return current.state === 'in' ? current.account.facts.profile(person) : undefined;
+}
 export function faceOf(person: Person): Face {
+  const id = profileOf(person)?.value?.pictureId;
+  if (id !== undefined) {
+    if ((pictureIds.get(person) ?? id) !== id) enqueue(ofPerson(person));
+    pictureIds.set(person, id);
+  }
   return find(ofPerson(person), true);
 }
 export function refreshFace(person: Person): Promise<void> {

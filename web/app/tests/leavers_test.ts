@@ -7,7 +7,6 @@ import { ana, page, server } from './scene_fixture.js';
 test('a_chat_shows_a_suspension_until_it_ends_and_takes_no_message_after_a_deletion', async () => {
   const notice = page.getByText('This account is suspended.');
   await server.admin('POST', '/v1/admin/users/beto/suspend', {});
-  await page.reload();
   await notice.waitFor();
   await page.setViewportSize({ width: 280, height: 600 });
   await page.locator('.head').getByText('Suspended', { exact: true }).waitFor();

@@ -1,9 +1,10 @@
 // Who somebody is, as a picture and in letters.
 import type { Conversation, Group, Person } from '@chasqui/client';
 import type { JSX } from 'preact';
+import { useEffect } from 'preact/hooks';
 
 import { accountTexts } from '../account/texts.js';
-import { faceOf, faceOfGroup } from '../faces.js';
+import { faceOf, faceOfGroup, profileOf } from '../faces.js';
 import { isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
 import { watchNames } from '../watch.js';
 import { Icon } from './icon.js';
@@ -27,6 +28,7 @@ function initials(name: string): string {
 
 export function Face({ person, size = '' }: { person: Person; size?: string }): JSX.Element {
   watchNames();
+  useEffect(() => profileOf(person)?.follow(), [person]);
   const face = faceOf(person).value;
   return (
     <span class={`avatar hue-${String(hueOf(person.id))} ${size}`} aria-hidden="true">

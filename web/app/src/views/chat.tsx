@@ -29,6 +29,7 @@ import { ReadOnly, SuspensionNotice, useRestriction } from './read_only.js';
 import { Unsent } from './unsent.js';
 
 const dialogs = later(async () => (await import('../reading/dialogs.js')).ChatDialog);
+const profileSeconds = 10; // The open chat reads the profile of one of its people this often.
 const pinsDelayMs = 50; // combines a burst of updates into one request
 
 export function Chat({ request }: { request: Open }): JSX.Element {
@@ -142,9 +143,9 @@ function useCondition(conversation: Conversation): string {
       }),
     ];
     const watch = async (): Promise<void> => {
-      const handles = (other ? [other] : await loadMembers()).map(({ handle }) => handle);
+      const people = other ? [other] : await loadMembers();
       await account.watch();
-      await account.watch(...handles.filter((handle) => handle !== account.me.handle).slice(0, 60));
+      await account.watch(...people.filter((person) => person !== account.me).slice(0, 60));
       if (other) await refreshFace(other);
       raiseList();
     };
@@ -153,6 +154,13 @@ function useCondition(conversation: Conversation): string {
       for (const stop of stops) stop();
     };
   }, [conversation, isOnline]);
+  useEffect(() => {
+    const people = other ? [other] : members.filter((person) => person !== account.me);
+    const stops = people.map((person) =>
+      account.facts.profile(person).follow({ seconds: profileSeconds * people.length }),
+    );
+    return () => stops.forEach((stop) => stop());
+  }, [conversation, members]);
   if (!isOnline) return t.waitingForNetwork;
   if (writers.length > 0) return other ? t.isWriting : t.areWriting(writers.join(', '));
   if (!other) return hasLeft(conversation) ? '' : memberLine(members, account.me);
