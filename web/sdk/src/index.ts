@@ -1,6 +1,7 @@
 // @chasqui/client: an account of a Chasqui server, in Node and in pages. docs/reference/sdk.md shows how.
-export { Account, type SearchOptions } from './account.js';
+export { Account, type SearchOptions, type SearchPage } from './account.js';
 export type { AccountEvents } from './account_events.js';
+export type { Action, Refusal } from './actions.js';
 export type { ResetPasswordOptions, ServerSettings } from './anonymous_api.js';
 export type { FileDetails, FileToSend } from './attach.js';
 export type { ChatSettings, MuteOptions } from './chat_controls.js';
@@ -10,18 +11,20 @@ export { useCore } from './core_module.js';
 export type { EmbeddedLoginOptions } from './embedded.js';
 export { ChasquiError, type ErrorCode, type ErrorReason, type ListedDevice } from './error.js';
 export type { ExportOptions } from './export.js';
+export type { Fact, Facts } from './facts.js';
+export type { FoundPeople } from './find_people.js';
 export { folded, matchRanges, type MatchRange } from './folded.js';
 export type { Grant, Issuer } from './grants.js';
 export { Group, type GroupInfo, type GroupInvitation, type LinkOptions, type Permissions, type Role } from './group.js';
 export type { HistoryOptions } from './history.js';
-export type { AccountDetails, HttpApi, TotpSetup } from './http_api.js';
+export type { AccountDetails, DirectoryPage, HttpApi, TotpSetup } from './http_api.js';
 export type { CallOptions } from './http_request.js';
 export type { LinkPreview } from './link_preview.js';
 export type { DeviceLink, DeviceOptions, LoginOptions, RegisterOptions } from './login.js';
 export { Message, type MessageState, type Reach, type SendOptions } from './message.js';
 export type { StrippedFile } from './metadata.js';
-export type { EndCause, OwnDevice } from './news.js';
-export type { Person } from './person.js';
+export type { ChatFacts, EndCause, OwnDevice } from './news.js';
+export type { Person, Profile } from './person.js';
 export type { Privacy, PrivacySettings } from './privacy.js';
 export {
   isQuietAt,
