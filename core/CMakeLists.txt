@@ -10,4 +10,4 @@ endforeach()
 chasqui_library(core_node
   SUBDIRS node node/accounts node/api node/cluster node/integrity node/messaging node/replication node/requests
   DEPS core_api core_gateway core_router core_replica core_shard core_fanout core_meta core_media core_wire proto
-  TEST_DEPS core_testing core_client)
+  TEST_DEPS core_testing core_client core_restore)

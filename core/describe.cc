@@ -245,6 +245,10 @@ std::string describe(const client::ClientFrame& frame) {
     case client::ClientFrame::kSetPrivacy: return absl::StrCat(id, "set_privacy");
     case client::ClientFrame::kSetProfile:
       return absl::StrCat(id, "set_profile picture=", frame.set_profile().picture().size());
+    case client::ClientFrame::kPreviewGroup:
+      return absl::StrCat(id, "preview_group ", short_id(frame.preview_group().conversation()));
+    case client::ClientFrame::kDeclineInvitation:
+      return absl::StrCat(id, "decline_invitation ", short_id(frame.decline_invitation().conversation()));
     case client::ClientFrame::kSetGate:
       return absl::StrCat(id, "set_gate user=", frame.set_gate().user(),
                           " gate=", static_cast<int>(frame.set_gate().gate()));
@@ -336,6 +340,8 @@ std::string describe(const client::ServerFrame& frame) {
       return absl::StrCat(id, "device_added device=", frame.device_added().device(),
                           link_lifetime(frame.device_added().link_s()));
     case client::ServerFrame::kDeviceEnded: return absl::StrCat(id, "device_ended");
+    case client::ServerFrame::kGroupPreview: return absl::StrCat(id, "group_preview");
+    case client::ServerFrame::kInvitationDeclined: return absl::StrCat(id, "invitation_declined");
     case client::ServerFrame::kGateSet:
       return absl::StrCat(id, "gate_set user=", frame.gate_set().user(),
                           " gate=", static_cast<int>(frame.gate_set().gate()),

@@ -64,6 +64,7 @@
 #include "sim/invariants/i61_polls.h"
 #include "sim/invariants/i62_embedded.h"
 #include "sim/invariants/i63_partial_texts.h"
+#include "sim/invariants/i65_joins.h"
 
 namespace chasqui::sim {
 
@@ -164,6 +165,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<BotPolls>(model_));
   invariants_.push_back(std::make_unique<ManagedGroups>(model_));
   invariants_.push_back(std::make_unique<StreamedAnswers>(model_));
+  invariants_.push_back(std::make_unique<JoinsAnnounced>(model_));
   invariants_.push_back(std::make_unique<ScimAccounts>(model_));
   invariants_.push_back(std::make_unique<LeaverFlags>(model_));
   for (const auto& invariant : invariants_) {

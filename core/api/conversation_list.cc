@@ -7,10 +7,12 @@
 
 #include "core/api/chats.h"
 #include "core/api/events.h"
+#include "core/api/group_previews.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "core/base/levels.h"
 #include "core/shard/gates.h"
 
 namespace chasqui::api {
@@ -118,7 +120,8 @@ Task<> list_conversations(Call& call, const ListConversationsRequest& request, C
     Conversation& item = *response.add_items();
     describe_entry(id, entry, call.caller.id, item);
     ChatSettings* settings = item.mutable_settings();
-    if (id.is_group()) groups.push_back(group_query(call, id));
+    const bool has_preview = entry.is_invitation() && call.context.level >= levels::alerts;
+    if (id.is_group()) groups.push_back(has_preview ? group_preview_query(call, id, "") : group_query(call, id));
     if (entry.hides() != 0) chats.push_back({id, index_marks_of(entry), settings});
   }
   const std::vector<Result> described = co_await call.try_ask_all(std::move(groups), 1'000);
@@ -127,7 +130,11 @@ Task<> list_conversations(Call& call, const ListConversationsRequest& request, C
   for (Conversation& item : *response.mutable_items()) {
     if (!item.is_group()) continue;
     CHASQUI_ASSERT(group != described.end(), "each listed group was queried");
-    if (group->ok()) item.set_title(group->frame.group().title());
+    const client::ServerFrame& frame = group->frame;
+    if (frame.has_group()) item.set_title(frame.group().title());
+    if (frame.has_group_preview()) describe_group_preview(frame.group_preview(), *item.mutable_invitation());
+    if (!frame.group().requests().empty())
+      item.set_join_request_count(static_cast<std::uint32_t>(frame.group().requests_size()));
     ++group;
   }
 }

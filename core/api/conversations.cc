@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/api/events.h"
+#include "core/api/group_previews.h"
 #include "core/api/handlers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
@@ -60,6 +61,12 @@ Task<> report_invited(Call& call, Accepted& response) {
     if (event.seq() == response.seq() && change.has_invited()) *response.mutable_invited() = change.invited();
   }
   co_await fill_handles(call, response);
+}
+
+// An older leader would not know these requests.
+Task<> require_group_entry_level(Call& call) {
+  if (call.context.level < levels::alerts)
+    co_await call.fail(client::UNAVAILABLE, "this route needs feature level 13: finish the upgrade of all nodes");
 }
 
 void describe_link(const client::GroupLink& link, GroupLink& out) {
@@ -135,6 +142,22 @@ Task<> join_group(Call& call, const JoinGroupRequest& request, Accepted& respons
   client::GroupChange change;
   change.mutable_join()->set_secret(request.secret());
   return change_group(call, request.conversation(), std::move(change), response);
+}
+
+Task<> preview_group(Call& call, const JoinGroupRequest& request, GroupPreview& response) {
+  const ConversationId id = co_await resolve_group(call, request.conversation());
+  co_await require_group_entry_level(call);
+  const Result result = co_await call.ask(group_preview_query(call, id, request.secret()));
+  describe_group_preview(result.frame.group_preview(), response);
+}
+
+Task<> decline_invitation(Call& call, const ConversationRequest& request, Empty&) {
+  co_await charge_setting(call);
+  const ConversationId id = co_await resolve_group(call, request.conversation());
+  co_await require_group_entry_level(call);
+  client::ClientFrame frame;
+  frame.mutable_decline_invitation()->set_conversation(id.str());
+  co_await call.ask(frame_query(call, shard_of(call.caller.id, call.shards()), frame));
 }
 
 // The request names all four older permissions. Filling in absent ones could undo another admin's concurrent change.

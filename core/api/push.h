@@ -21,6 +21,7 @@ struct PushNews {
   // The rest is set if it notifies.
   client::Event event = {};  // of an invitation, only the seq and the time
   std::string group_title = {};
+  bool is_join_request = false;  // `event` then has only the seq, the time and the sender
 };
 
 [[nodiscard]] inline ConversationId conversation_of(const PushNews& news) {

@@ -57,7 +57,8 @@ Task<> add_preview(Call& call, const PushNews& news, PushMessage::Chat& chat) {
     queries.push_back(history_query(call, conversation_of(news), Seq(event.edited_by() - 1), 1));
   const std::vector<Result> results = co_await call.try_ask_all(std::move(queries), 500);
 
-  const bool is_request = chat.kind() == PushMessage::REQUEST;  // a stranger can choose any display name
+  // A stranger can choose any display name.
+  const bool is_request = chat.kind() == PushMessage::REQUEST || news.is_join_request;
   if (const client::Profile& sender = results[0].frame.profile(); results[0].ok())
     chat.set_sender(is_request || sender.name().empty() ? "@" + sender.handle()
                                                         : excerpt(sender.name(), push_name_bytes_max));
@@ -122,6 +123,7 @@ Task<PushMessage> compose_push(Call& call, const std::vector<PushNews>& all, boo
     chat.set_time_ms(news->event.time_ms());
     chat.set_unread(counts_of(news->entry).unread());
     if (shard::gate_of(news->entry, conversation_of(*news)) == client::REQUEST) chat.set_kind(PushMessage::REQUEST);
+    if (news->is_join_request) chat.set_kind(PushMessage::JOIN_REQUEST);
     if (shard::is_invitation(news->entry)) {
       chat.set_kind(PushMessage::INVITATION);
     } else if (previews) {

@@ -60,6 +60,26 @@ Task<> check_membership(Call& call, const ConversationId& conversation, PushNews
   news.group_title = group.title();
 }
 
+// The newest request that is still waiting notifies, if the user is still an admin and has not blocked its sender.
+Task<> find_join_request(Call& call, RowMap& rows, PushNews& news) {
+  const ConversationId conversation = conversation_of(news);
+  if (wire::is_muted(decode_chat(rows[chat_key(call, conversation)]).settings, call.now().wall.ms)) co_return;
+  const Result result = co_await call.try_ask(group_query(call, conversation));
+  if (!result.ok() && result.code() != client::PERMISSION_DENIED) news.verdict = Verdict::Unavailable;
+  const client::GroupDescription& group = result.frame.group();
+  if (group.requests().empty()) co_return;
+  const UserId requester(*group.requests().rbegin());
+  const bool is_requester_blocked = co_await is_blocked(call, requester);
+  if (is_requester_blocked) co_return;
+  news.verdict = Verdict::Notifies;
+  news.is_join_request = true;
+  news.group_title = group.title();
+  news.event.Clear();
+  news.event.set_seq(news.item.head());
+  news.event.set_time_ms(news.item.queued_ms());
+  news.event.set_sender(requester.value());
+}
+
 // A message request notifies only once.
 Task<> check_first_message(Call& call, const ConversationId& conversation, PushNews& news) {
   if (news.item.after() == 0 || shard::gate_of(news.entry, conversation) != client::REQUEST) co_return;
@@ -144,6 +164,10 @@ Task<> find_push_news(Call& call, std::vector<PushNews>& all) {
   std::vector<Result> pages = co_await call.try_ask_all(std::move(queries), 1'000);
   CHASQUI_ASSERT(pages.size() == searches.size(), "each search has its first page");
   for (std::size_t i = 0; i < searches.size(); ++i) co_await search_history(call, searches[i], std::move(pages[i]));
+  // A conversation has one notification, and a message takes precedence.
+  for (PushNews& news : all) {
+    if (news.item.is_join_requested() && news.verdict == Verdict::Nothing) co_await find_join_request(call, rows, news);
+  }
 }
 
 }  // namespace chasqui::api

@@ -102,6 +102,10 @@ enum class Access : std::uint8_t {
   X(delete_group, "DELETE", "/v1/groups/{conversation}", Groups, ConversationRequest, Accepted, 200, "Delete a group") \
   X(join_group, "POST", "/v1/groups/{conversation}/join", Groups, JoinGroupRequest, Accepted, 200,                     \
     "Join a group by an invitation or an invite link")                                                                 \
+  X(preview_group, "POST", "/v1/groups/{conversation}/preview", Groups, JoinGroupRequest, GroupPreview, 200,           \
+    "Describe the group of an invitation or an invite link without joining it")                                        \
+  X(decline_invitation, "POST", "/v1/groups/{conversation}/decline", Groups, ConversationRequest, Empty, 204,          \
+    "Decline an invitation to a group")                                                                                \
   X(set_group_permissions, "PUT", "/v1/groups/{conversation}/permissions", Groups, SetPermissionsRequest, Accepted,    \
     200, "Set the permissions of a group")                                                                             \
   X(create_group_link, "POST", "/v1/groups/{conversation}/links", Groups, CreateGroupLinkRequest, GroupLink, 201,      \

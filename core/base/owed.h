@@ -23,12 +23,13 @@ struct Owed {
   std::uint64_t invitation_ended = 0;  // the seq at which that invitation ended, or 0
   std::uint32_t stance = 0;            // what the user says of the other member, a state::Stance
   std::uint64_t stance_version = 0;    // > 0: says so; the higher one counts
+  std::uint64_t join_request = 0;      // the Raft index at which a user asked to join the group of this admin, or 0
 
   template <class Row>
   [[nodiscard]] static Owed of(const Row& row) {
-    return {row.head(),          row.read(),    counts_of(row),         row.opened(),
-            row.trusted(),       row.invited(), row.invitation_ended(), row.stance(),
-            row.stance_version()};
+    return {row.head(),           row.read(),        counts_of(row),         row.opened(),
+            row.trusted(),        row.invited(),     row.invitation_ended(), row.stance(),
+            row.stance_version(), row.join_request()};
   }
   template <class Row>
   void put(Row& row) const {
@@ -36,6 +37,7 @@ struct Owed {
     row.set_opened(opened);
     row.set_invited(invited);
     row.set_invitation_ended(invitation_ended);
+    row.set_join_request(join_request);
     row.set_stance(stance);
     row.set_stance_version(stance_version);
     row.set_trusted(trusted);
@@ -52,6 +54,7 @@ struct Owed {
     trusted = trusted || other.trusted;
     invited = std::max(invited, other.invited);
     invitation_ended = std::max(invitation_ended, other.invitation_ended);
+    join_request = std::max(join_request, other.join_request);
     if (other.stance_version > stance_version) {
       stance = other.stance;
       stance_version = other.stance_version;
@@ -61,7 +64,7 @@ struct Owed {
   [[nodiscard]] bool covers(const Owed& other) const {
     return marks().covers(other.marks()) && (opened || !other.opened) && invited >= other.invited &&
            invitation_ended >= other.invitation_ended && stance_version >= other.stance_version &&
-           (trusted || !other.trusted);
+           (trusted || !other.trusted) && join_request >= other.join_request;
   }
   [[nodiscard]] bool says_nothing() const { return Owed{}.covers(*this); }
   [[nodiscard]] bool is_stance() const { return stance_version > 0; }

@@ -55,6 +55,11 @@ class Rebuild {
         .value_or(state::Gate())
         .stance();
   }
+  // Only the user's index records a decline. Call this before the entry is rebuilt.
+  [[nodiscard]] bool has_declined(UserId user, const ConversationId& id) const {
+    const auto entry = state_.get<state::Index>(keys::index(shard_of(user, state_.shards), user, id));
+    return entry && entry->invited() > entry->head() && entry->invitation_ended() == entry->invited();
+  }
   [[nodiscard]] Counts counts(ShardId shard, const ConversationId& id, UserId user, std::uint64_t messages) const {
     return shard::told_counts(
         state_.get<state::MemberCounts>(keys::member_counts(shard, id, user)).value_or(state::MemberCounts()),
@@ -109,6 +114,7 @@ class Rebuild {
       }
       if (old != nullptr && old->version() >= editor_.first_index()) {  // a former member who is invited again
         entry.set_invited(old->invited());
+        entry.set_invitation_ended(old->invitation_ended());
         entry.set_version(old->version());
       } else {
         entry.set_version(view.index().value());
@@ -150,6 +156,7 @@ class Rebuild {
         if (stance(UserId(user), UserId(added.sender())) == state::BLOCKED || invited.erase(user) == 0) continue;
         state::Index entry;
         entry.set_invited(seq);
+        if (has_declined(UserId(user), id)) entry.set_invitation_ended(seq);
         put_entry(UserId(user), id, {}, std::move(entry));
       }
     }

@@ -35,6 +35,7 @@
 //   finish NAME CONVERSATION done=N      retain CONVERSATION before=MS      show records
 //   flag NAME CONVERSATION      send ... gate=... [status=NUMBER] [flag=INDEX]: the rest of a log.KnownGate
 //   chat NAME CONVERSATION "a ChangeChat as text"
+//   decline NAME GROUP seq=N [by=NAME]      notify ... [join_request=INDEX]
 //   subscribe NAME ["endpoint"]      pushed NAME CONVERSATION "a FinishPush as text": both for device 1
 //   login ... [checked=CREDENTIAL]: what its password was verified against
 //   login ... [identity=WORD] [by=DEVICE [link=SECONDS]]: a single sign-on; a device or a link that another one adds
@@ -251,6 +252,7 @@ std::string describe_owed(const Row& row) {
   if (row.opened()) absl::StrAppend(&line, " opened");
   if (row.invited() != 0) absl::StrAppend(&line, " invited=", row.invited());
   if (row.invitation_ended() != 0) absl::StrAppend(&line, " invitation_ended=", row.invitation_ended());
+  if (row.join_request() != 0) absl::StrAppend(&line, " join_request=", row.join_request());
   if (row.stance_version() != 0) {
     absl::StrAppend(&line, " says ", describe_stance(row.stance(), row.stance_version()));
   }
@@ -537,6 +539,12 @@ class World {
       change.set_conversation(conversation_bytes(line.word(2)));
       command.mutable_change_chat()->set_user(user_of(line.word(1)).value());
       command.mutable_change_chat()->set_change(change.SerializeAsString());
+    } else if (what == "decline") {
+      log::Decline& body = *command.mutable_decline();
+      body.set_user(user_of(line.word(1)).value());
+      body.set_conversation(conversation_bytes(line.word(2)));
+      body.set_seq(line.number("seq"));
+      if (line.options.contains("by")) body.set_sender(user_of(line.option("by")).value());
     } else if (what == "subscribe") {
       command.mutable_set_push()->set_user(user_of(line.word(1)).value());
       command.mutable_set_push()->set_device(1);
@@ -712,6 +720,7 @@ class World {
       mark.set_opened(line.number("opened") == 1);
       mark.set_invited(line.number("invited"));
       mark.set_invitation_ended(line.number("invitation_ended"));
+      mark.set_join_request(line.number("join_request"));
       if (!line.options.contains("gate")) continue;
       const auto [stance, version] = known_gate(line);
       mark.set_stance(stance);

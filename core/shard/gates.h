@@ -31,6 +31,7 @@ namespace chasqui::shard {
 [[nodiscard]] client::Gate gate_of(const state::Index& entry, const ConversationId& conversation);
 // Whether the user has an open invitation to the group: one that they have not used, and that has not ended.
 [[nodiscard]] bool is_invitation(const state::Index& entry);
+inline constexpr char no_invitation[] = "you have no invitation to this group: if you are a member, leave it instead";
 
 // Does what `sender` says now pass the other's gate?
 [[nodiscard]] bool is_withheld(const state::Header& header, const ConversationId& conversation, UserId sender);

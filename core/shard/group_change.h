@@ -41,6 +41,8 @@ struct Changer {
 [[nodiscard]] std::optional<UserId> heir_of(const Changer& by);
 
 // A link of that secret that works now, for somebody who may join. nullptr: there is none.
+[[nodiscard]] const state::Link* working_link(const state::Group& group, UserId user, const std::string& secret,
+                                              LogTime time);
 [[nodiscard]] const state::Link* open_link(const Changer& by, const std::string& secret);
 [[nodiscard]] bool is_invited(const Changer& by);
 [[nodiscard]] bool is_request(const state::Group& group, std::uint64_t user);  // to be let in
@@ -49,6 +51,7 @@ struct Changer {
 // By such a link one does not join at once: the request is noted, and the command is refused with
 // FAILED_PRECONDITION.
 [[nodiscard]] bool asks_approval(const Changer& by, const client::GroupChange& change);
+// From level 13 on, it also announces a new request to the indexes of the admins.
 void note_request(const Changer& by, Effects& effects);
 
 // Does it, as the event at the head of `header`. `change` becomes what the event says. The group as it is then, which

@@ -133,6 +133,19 @@ void store_message(const Changer& by, const log::Send& command, std::optional<cl
   store_event(by.view, by.conversation, event, audience_of(*by.group, {}), effects);
 }
 
+client::ChangedPermissions changed_permissions(const state::GroupPermissions& before,
+                                               const state::GroupPermissions& after) {
+  client::ChangedPermissions changed;
+  if (after.send() != before.send()) changed.set_send(static_cast<client::GroupRole>(after.send()));
+  if (after.edit() != before.edit()) changed.set_edit(static_cast<client::GroupRole>(after.edit()));
+  if (after.add() != before.add()) changed.set_add(static_cast<client::GroupRole>(after.add()));
+  if (after.history_to_newcomers() != before.history_to_newcomers())
+    changed.set_history_to_newcomers(after.history_to_newcomers());
+  if (after.mention_everyone() != before.mention_everyone())
+    changed.set_everyone_role(static_cast<client::GroupRole>(after.mention_everyone()));
+  return changed;
+}
+
 void store_change(const Changer& by, const log::Send& command, client::GroupChange change, state::Header& header,
                   Effects& effects) {
   client::Event event = next_event(by.view, command, header);
@@ -140,6 +153,8 @@ void store_change(const Changer& by, const log::Send& command, client::GroupChan
   std::vector<UserId> gone;
   state::Group group = carry_out_change(by, change, header, gone, effects);
   if (change.has_set_permissions()) set_everyone_role(by.view.level(), command, group);
+  if (change.has_set_permissions() && by.view.level() >= levels::alerts)
+    *event.mutable_changed_permissions() = changed_permissions(by.group->permissions(), group.permissions());
   if (change.has_delete_group() && by.view.level() >= levels::group_erasure) {
     schedule_erasure(by.view, by.conversation, group, effects);
   }

@@ -20,6 +20,9 @@ std::string refusal_words(std::uint32_t code, const client::GroupChange* change)
     return "that user or invite link was not found in this group: check the group's details";
   if (code == client::FAILED_PRECONDITION) {
     if (joins) return "your join request is waiting for an admin's approval, or you are already a member";
+    if (change->has_create_link())
+      return absl::StrCat("a group can have at most ", bounds::group_links_max,
+                          " different invite links, including expired ones: revoke one first");
     if (change->edit().has_picture()) return "the picture was not found on the server: upload it again";
     return absl::StrCat("the change is already in effect, or the group is full: at most ", bounds::group_members_max,
                         " members, ", bounds::group_links_max, " invite links and ", bounds::group_banned_max,

@@ -30,6 +30,7 @@ void append_push_item(records::PushQueue::Item item, bool is_muted, records::Pus
   if (earlier != items.end()) {
     if (!is_muted) item.set_after(earlier->after());
     item.set_mentions_after(std::min(item.mentions_after(), earlier->mentions_after()));
+    if (earlier->is_join_requested()) item.set_is_join_requested(true);
     items.erase(earlier);
   }
   if (items.size() == push_queue_items_max) items.erase(items.begin());
@@ -48,17 +49,21 @@ std::int64_t retry_wait_ms(const records::PushQueue& queue, std::int64_t now_ms)
   return std::max<std::int64_t>(0, queue.failed_ms() + queue.retry_after_ms() - now_ms);
 }
 
-void PushUpdate::add(const ConversationId& conversation, const state::Index& before, const state::Index& after) {
-  if (account_.push_devices().empty() || !may_notify(conversation, before, after)) return;
+void PushUpdate::add(const ConversationId& conversation, const state::Index& before, const state::Index& after,
+                     bool is_join_requested) {
+  if (account_.push_devices().empty()) return;
+  const bool has_news = may_notify(conversation, before, after);
+  if (!has_news && !is_join_requested) return;
   const ChatRow chat = ChatRow::of(after.hides() == 0 ? nullptr : view_.hidden(user_, conversation));
   const bool is_muted = wire::is_muted(chat.settings, view_.time().ms);
-  if (is_muted && (!chat.settings.allows_mentions() || counts_of(after).unread_mentions() == 0)) return;
+  if (is_muted && (!has_news || !chat.settings.allows_mentions() || counts_of(after).unread_mentions() == 0)) return;
 
   records::PushQueue::Item item;
   item.set_conversation(conversation.str());
   item.set_version(view_.index().value());
   item.set_queued_ms(view_.time().ms);
   item.set_head(after.head());
+  item.set_is_join_requested(is_join_requested && !is_muted);
   item.set_after(is_muted ? after.head() : before.head());
   // The count of a mention can arrive after its head.
   item.set_mentions_after(is_muted && after.mentions() > before.mentions() ? after.read() : before.head());

@@ -36,7 +36,8 @@ class PushUpdate {
       : view_(view), user_(user), account_(account) {}
 
   // Adds the conversation if this change of its index entry may need a notification.
-  void add(const ConversationId& conversation, const state::Index& before, const state::Index& after);
+  void add(const ConversationId& conversation, const state::Index& before, const state::Index& after,
+           bool is_join_requested);
   void store(Effects& effects) const;
 
  private:

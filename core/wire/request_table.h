@@ -18,6 +18,8 @@ namespace chasqui::wire {
   X(kHistory, history, Reads, SessionOrApi, &frame.history().conversation())                     \
   X(kLookup, look_up, Reads, SessionOrApi, nullptr)                                              \
   X(kDescribeGroup, describe_group, Reads, SessionOrApi, &frame.describe_group().conversation()) \
+  X(kPreviewGroup, preview_group, Reads, SessionOrApi, nullptr)                                  \
+  X(kDeclineInvitation, decline_invitation, Stores, SessionOrApi, nullptr)                       \
   X(kMarks, marks, Reads, SessionOrApi, nullptr)                                                 \
   X(kAskReceipts, receipts_of, Reads, SessionOrApi, &frame.ask_receipts().conversation())        \
   X(kRenewDevice, renew_device, Stores, Session, nullptr)                                        \

@@ -47,6 +47,8 @@ std::string conversation_of(const ClientFrame& frame) {
     case ClientFrame::kSetPrivacy:
     case ClientFrame::kSetProfile:
     case ClientFrame::kSetGate:
+    case ClientFrame::kPreviewGroup:
+    case ClientFrame::kDeclineInvitation:
     case ClientFrame::kAskDevices:
     case ClientFrame::kNameDevice:
     case ClientFrame::kEndDevice:
@@ -183,6 +185,7 @@ std::string Theirs::fault(const Reader& reader, const ServerFrame& frame) {
     case ServerFrame::kGroupReceipts: return fault(reader, frame.group_receipts());
     case ServerFrame::kPresences: return fault(reader, frame.presences());
     case ServerFrame::kTyping: return fault(reader, frame.typing());
+    case ServerFrame::kGroupPreview:            // I65 checks it.
     case ServerFrame::kPartialText: return {};  // I63 checks it.
     case ServerFrame::kHead: return fault_of_head(reader, frame.head().conversation(), Seq(frame.head().seq()));
     case ServerFrame::kPush: {
@@ -212,6 +215,7 @@ std::string Theirs::fault(const Reader& reader, const ServerFrame& frame) {
     case ServerFrame::kPrivacySet:
     case ServerFrame::kProfileSet:
     case ServerFrame::kGateSet:
+    case ServerFrame::kInvitationDeclined:
     case ServerFrame::kDeviceNamed:
     case ServerFrame::kDeviceEnded:
     case ServerFrame::kDeviceAdded:

@@ -46,6 +46,7 @@ void Pushes::check_rate(Sender& sender, const std::string& subject) {
 
 void Pushes::check_chat(UserId user, const Target& target, const api::SetPushRequest& used,
                         const api::PushMessage::Chat& chat, Moment previous) {
+  if (chat.kind() == api::PushMessage::JOIN_REQUEST) return;  // I65 checks it.
   const auto conversation = ConversationId::parse(chat.conversation()).value_or(ConversationId());
   const Seq seq(chat.seq());
   const std::string subject = absl::StrCat("user ", user.value(), " was notified of ", event_name(conversation, seq));

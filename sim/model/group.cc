@@ -76,10 +76,11 @@ bool GroupModel::must_be_let_in(UserId user, LogTime now, const GroupChange& cha
   return link != nullptr && link->asks_approval;
 }
 
-void GroupModel::ask(UserId user) {
-  if (std::find(requests_.begin(), requests_.end(), user) != requests_.end()) return;
+bool GroupModel::ask(UserId user) {
+  if (std::find(requests_.begin(), requests_.end(), user) != requests_.end()) return false;
   requests_.push_back(user);
   if (requests_.size() > requests_most) requests_.pop_front();
+  return true;
 }
 
 std::uint32_t GroupModel::refuses(std::uint32_t level, UserId user, LogTime now, const GroupChange& change) const {

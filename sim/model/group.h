@@ -47,7 +47,7 @@ class GroupModel {
   }
   // By a link that asks for approval: the request stands.
   [[nodiscard]] bool must_be_let_in(UserId user, LogTime now, const client::GroupChange& change) const;
-  void ask(UserId user);
+  bool ask(UserId user);  // false: the request was already waiting
   // The event at `seq` does this, at this feature level.
   void apply(std::uint32_t level, const LoggedSend& send, LogTime now, Seq seq, const client::GroupChange& change);
   // Whether the event at `seq` removed or banned a user who was only invited.

@@ -163,6 +163,11 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
     } else if (command.has_set_gate()) {
       const log::SetGate& said = command.set_gate();
       entry.commands.emplace_back(LoggedGate{UserId(said.user()), UserId(said.other()), said.stance()});
+    } else if (command.has_decline()) {
+      const log::Decline& decline = command.decline();
+      const ConversationId group = ConversationId::parse(decline.conversation()).value_or(ConversationId());
+      entry.commands.emplace_back(
+          LoggedDecline{UserId(decline.user()), group, Seq(decline.seq()), UserId(decline.sender())});
     } else if (command.has_mark()) {
       const log::Mark& mark = command.mark();
       const auto conversation = ConversationId::parse(mark.conversation());
@@ -183,6 +188,7 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
         notice.counts = {mark.messages(), mark.messages_read(), mark.mentions(), mark.mentions_read()};
         notice.invitation_ended = Seq(mark.invitation_ended());
         notice.trusted = mark.trusted();
+        notice.join_request = RaftIndex(mark.join_request());
         entry.commands.emplace_back(notice);
       }
     } else if (command.has_park()) {

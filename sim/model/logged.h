@@ -100,6 +100,13 @@ struct LoggedNotice {  // another shard tells a user's index
   LoggedCounts counts = {};
   Seq invitation_ended = {};
   bool trusted = false;
+  RaftIndex join_request = {};  // of the entry of the group's shard in which a user asked to join
+};
+struct LoggedDecline {
+  UserId user;
+  ConversationId conversation;  // the default ID if the command names none
+  Seq seq;
+  UserId sender;
 };
 struct LoggedGate {  // a user says something of another
   UserId user;
@@ -196,11 +203,11 @@ struct LoggedProfile {  // likewise
   std::optional<std::string> name = std::nullopt;
   std::optional<std::string> picture = std::nullopt;  // its bytes; empty: none
 };
-using LoggedCommand =
-    std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked, LoggedDue,
-                 LoggedHide, LoggedGate, LoggedLevel, LoggedAccount, LoggedPrivacy, LoggedProfile, LoggedBlob,
-                 LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure, LoggedTransaction,
-                 LoggedRetention, LoggedLeaver, LoggedWork, LoggedChat, LoggedSubscription, LoggedPushResult>;
+using LoggedCommand = std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked,
+                                   LoggedDue, LoggedHide, LoggedGate, LoggedDecline, LoggedLevel, LoggedAccount,
+                                   LoggedPrivacy, LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores,
+                                   LoggedScrub, LoggedGroupErasure, LoggedTransaction, LoggedRetention, LoggedLeaver,
+                                   LoggedWork, LoggedChat, LoggedSubscription, LoggedPushResult>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

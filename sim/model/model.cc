@@ -140,7 +140,7 @@ Model::Answer Model::send_to_group(const LoggedEntry& entry, const LoggedSend& s
     refusal = client::FAILED_PRECONDITION;
   }
   if (refusal == 0 && change != nullptr && group.must_be_let_in(send.sender, entry.time, *change)) {
-    group.ask(send.sender);
+    ask_to_join(entry, send);
     refusal = client::FAILED_PRECONDITION;
   }
   if (refusal == 0 && change == nullptr) {

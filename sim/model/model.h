@@ -16,6 +16,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -165,6 +166,12 @@ class Model {
   // As they were when IndexEntry::hides had the given value; by default, as they are now.
   [[nodiscard]] const client::ChatSettings& chat_settings(UserId user, const ConversationId& id,
                                                           std::uint64_t hides = UINT64_MAX) const;
+  // Each admin who must be told of a join request, with the entry of the group's shard that stored it.
+  using JoinRequests = std::set<std::tuple<UserId, ConversationId, RaftIndex>>;
+  [[nodiscard]] const JoinRequests& join_requests() const { return join_requests_; }
+  // By user and sender: the log time until which that sender's invitations are not announced.
+  using Declines = std::map<std::pair<UserId, UserId>, std::int64_t>;
+  [[nodiscard]] const Declines& declines() const { return declines_; }
   [[nodiscard]] std::uint64_t erased() const { return erased_; }  // payloads
   // A server without peers withholds disappearing messages by its unconfirmed clock, although it does not erase them.
   void allow_hiding() { may_hide_ = true; }
@@ -193,7 +200,7 @@ class Model {
   // For each device that a login has added from level 11 on, the access entry that it stored. Empty: it stored none.
   using Logins = std::map<std::pair<UserId, DeviceId>, std::string>;
   [[nodiscard]] const Logins& logins() const { return logins_; }
-  // The result of the last transaction, send with a key, or chat change. A conflict is ABORTED.
+  // The result of the last transaction, send with a key, chat change or decline. A conflict is ABORTED.
   [[nodiscard]] const Answer& last_result() const { return last_result_; }
   // Of the last apply(): what its cursors or unparks said to be done although it is not.
   [[nodiscard]] const std::vector<Untold>& untold() const { return untold_; }
@@ -239,6 +246,12 @@ class Model {
   [[nodiscard]] std::int64_t day_after(const LoggedEntry& entry) const;
   [[nodiscard]] bool lacks_blob(const LoggedSend& send) const;
   void apply(const LoggedEntry& entry, const LoggedGate& gate);
+  void ask_to_join(const LoggedEntry& entry, const LoggedSend& send);
+  void announce_join_request(const LoggedEntry& entry, const LoggedNotice& notice);
+  client::Code decline(const LoggedEntry& entry, const LoggedDecline& command);
+  void apply(const LoggedEntry& entry, const LoggedDecline& command) {
+    last_result_ = {decline(entry, command), Seq(), entry.time};
+  }
   Conversation& conversation_at(const ConversationId& id);
   void learn(const ConversationId& id, UserId user, const LoggedStance& said);
   [[nodiscard]] static bool tells_marks(Conversation& conversation, const ConversationId& id, UserId user);
@@ -271,6 +284,8 @@ class Model {
   HashIndex<std::tuple<ConversationId, UserId, DeviceId>, std::vector<Answer>> answers_;  // by number - 1
   std::map<ConversationId, GroupModel> groups_;
   std::map<UserId, Index> indexes_;
+  JoinRequests join_requests_;
+  Declines declines_;
   AccountsModel accounts_;
   std::map<std::string, std::string> records_;
   std::map<std::string, std::string> possible_records_;

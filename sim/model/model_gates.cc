@@ -45,6 +45,7 @@ void Model::apply(const LoggedEntry& entry, const LoggedGate& gate) {
   if (!is_valid(gate.user) || !is_valid(gate.other) || gate.user == gate.other) return;
   if (accounts_.stance(gate.user, gate.other) == gate.stance) return;  // as it was
   accounts_.apply(gate);
+  declines_.erase({gate.user, gate.other});
   indexes_[gate.user][ConversationId::direct(gate.user, gate.other)].changed = entry.index;
 }
 

@@ -15,6 +15,7 @@ constexpr std::size_t hidden_ranges_most = 256;  // state.proto, Hidden
 // "Never clamped at the user's index, which may lag": merged by max; the version is the Raft index of the change.
 void Model::apply(const LoggedEntry& entry, const LoggedNotice& notice) {
   if (notice.stance) learn(notice.conversation, notice.user, *notice.stance);
+  announce_join_request(entry, notice);
   const IndexEntry before = index_entry(notice.user, notice.conversation);
   IndexEntry after = before;
   after.head = std::max(before.head, notice.head);

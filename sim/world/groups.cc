@@ -188,6 +188,22 @@ void Groups::begin_grant_trial(Device& guest, std::uint64_t bits) {
   send_change_as(owner, trial_->group, change);
 }
 
+// The guest previews the invitation and the link. A decline does not prevent a later join.
+void Groups::consider_grants(const GrantTrial& trial, bool declines) {
+  Device* guest = device_of(trial.guest);
+  if (guest == nullptr) return;
+  std::vector<client::ClientFrame> frames(2);
+  for (client::ClientFrame& frame : frames) frame.mutable_preview_group()->set_conversation(trial.group.str());
+  frames.back().mutable_preview_group()->set_secret(trial.secret);
+  if (declines) frames.emplace_back().mutable_decline_invitation()->set_conversation(trial.group.str());
+  client::Outputs outputs;
+  for (const client::ClientFrame& frame : frames) {
+    (void)guest->client->request(guest->now(now()), frame, outputs);
+    world_.traffic.asked();
+  }
+  world_.devices.carry_out(*guest, outputs);
+}
+
 void Groups::try_ended_grants(Device& device, const Item& item) {
   std::uint64_t bits = noise(Concern::Groups, item.object, (std::uint64_t{1} << 34) + item.subject);
   if (!trial_) return begin_grant_trial(device, bits);
@@ -204,6 +220,7 @@ void Groups::try_ended_grants(Device& device, const Item& item) {
       trial_->next = GrantTrial::Step::Join;
       const std::uint64_t kind = below(more(bits), 100);
       change.mutable_remove()->set_user((kind < 45 ? trial.guest : trial.admin).value());
+      consider_grants(trial, kind >= 80);
       if (kind >= 90) change.mutable_leave();  // this ends neither grant
       return send_change_as(kind < 20 || kind >= 90 ? trial.admin : trial.owner, trial.group, change);
     }

@@ -55,6 +55,7 @@ class Groups : public Part, public Many<CreatedGroup> {
 
   [[nodiscard]] Device* device_of(UserId user);  // nullptr: none of the user's devices is up
   void begin_grant_trial(Device& guest, std::uint64_t bits);
+  void consider_grants(const GrantTrial& trial, bool declines);
   void send_change_as(UserId user, const ConversationId& group, client::GroupChange change);
   [[nodiscard]] CreatedGroup* near(const Device& device, std::uint64_t bits);
   void send_change(Device& device, const ConversationId& group, client::GroupChange change);

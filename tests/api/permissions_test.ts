@@ -206,6 +206,18 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
   edit_group: { ...groups(groupMembers, 200), input: () => ({ conversation, title: 'Crew' }) },
   delete_group: { ...groups(['owner'], 200), input: aGroup },
   join_group: { ...groups([], 200), input: async () => ({ conversation: await bystander.createGroup() }) },
+  preview_group: {
+    ...groups(accounts, 200),
+    input: async () => {
+      const { conversation, link } = await aGroupLink();
+      return { conversation, secret: link.secret };
+    },
+  },
+  decline_invitation: {
+    ...groups([], 204),
+    refusals: { nonMember: 404, admin: 404, member: 404, owner: 404, botWithScope: 404 },
+    input: () => ({ conversation }),
+  },
   set_group_permissions: {
     ...groups(['owner'], 200),
     input: () => ({ conversation, send: 'member', edit: 'member', add: 'member', history_to_newcomers: false }),

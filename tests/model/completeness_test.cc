@@ -143,7 +143,7 @@ TEST(Completeness, only_the_intended_requests_store_data_without_a_session) {
     if (wire::source_of(frame) != wire::RequestSource::SessionOrApi) continue;
     if (wire::effect_of(frame) == wire::RequestEffect::Stores) storing.insert(kinds.field(i)->name());
   }
-  EXPECT_EQ(storing, (std::set<std::string>{"change_chat", "hide", "set_gate", "set_profile"}));
+  EXPECT_EQ(storing, (std::set<std::string>{"change_chat", "decline_invitation", "hide", "set_gate", "set_profile"}));
 }
 
 // Once a command is known, its number must never mean another: old log entries are read for ever.

@@ -19,6 +19,10 @@ void OwedRows::owe_stance(UserId user, const ConversationId& conversation, std::
   now_[{user, conversation.str(), true}].set_stance(stance);
 }
 
+void OwedRows::owe_join_request(UserId admin, const ConversationId& group, RaftIndex index) {
+  now_[{admin, group.str(), false}].set_join_request(index.value());
+}
+
 // "Not past the entry before its own."
 void OwedRows::move_cursor(RaftIndex to, RaftIndex now) {
   const std::uint64_t most = std::min(now.value() - 1, cursor_.value() + cursor_step_most);
@@ -41,13 +45,14 @@ void OwedRows::end_entry(RaftIndex index) {
 state::Feed OwedRows::known_part(const state::Feed& row) {
   state::Feed known;
   for (const state::FeedItem& item : row.items()) {
-    if (item.head() == 0 && item.read() == 0 && item.stance_version() == 0) continue;
+    if (item.head() == 0 && item.read() == 0 && item.stance_version() == 0 && item.join_request() == 0) continue;
     state::FeedItem& part = *known.add_items();
     part.set_user(item.user());
     part.set_conversation(item.conversation());
     part.set_head(item.head());
     part.set_read(item.read());
     part.set_stance(item.stance());
+    part.set_join_request(item.join_request());
   }
   return known;
 }

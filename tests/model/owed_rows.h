@@ -17,12 +17,13 @@ class OwedRows {
   void owe(UserId user, const ConversationId& conversation, Seq head, Seq read);
   // To the conversation's shard: what the user says of the other.
   void owe_stance(UserId user, const ConversationId& conversation, std::uint32_t stance);
+  void owe_join_request(UserId admin, const ConversationId& group, RaftIndex index);
   void move_cursor(RaftIndex to, RaftIndex now);
   void end_entry(RaftIndex index);
 
   [[nodiscard]] RaftIndex cursor() const { return cursor_; }
   [[nodiscard]] const std::map<RaftIndex, state::Feed>& rows() const { return rows_; }
-  // Of a stored row, what is known here: whose index is owed which head and read mark, and stances.
+  // Of a stored row, what is known here: whose index is owed which head and read mark, join requests and stances.
   [[nodiscard]] static state::Feed known_part(const state::Feed& row);
 
  private:

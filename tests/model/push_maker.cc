@@ -17,6 +17,12 @@ class PushMaker {
       case 4:
       case 5: fill(*command.mutable_change_chat()); break;
       case 6: fill_other(command); break;
+      case 7:
+        if (conversation_.is_group()) {
+          fill(*command.mutable_decline());
+          break;
+        }
+        [[fallthrough]];
       default: fill(*command.mutable_notify()->add_marks());
     }
     return command;
@@ -74,6 +80,13 @@ class PushMaker {
     body.set_change(change.SerializeAsString());
   }
 
+  void fill(log::Decline& body) const {
+    body.set_user(user_.value());
+    body.set_conversation(conversation_.str());
+    body.set_seq(entry_.invited.value() + draw_[3] % 4 / 3);
+    body.set_sender(draw_[4] % 4);
+  }
+
   void fill(log::IndexMark& mark) const {
     mark.set_user(user_.value());
     mark.set_conversation(conversation_.str());
@@ -82,6 +95,7 @@ class PushMaker {
     mark.set_mentions(entry_.counts.mentions + draw_[4] % 3 / 2);
     mark.set_opened(draw_[5] % 8 == 7);
     if (conversation_.is_group() && draw_[5] % 8 == 6) mark.set_invited(mark.head() + 1);
+    if (conversation_.is_group() && draw_[5] % 8 == 5) mark.set_join_request(1 + draw_[4] % 16);
     if (draw_[6] % 4 != 3) return;
     mark.set_read(entry_.head.value());
     mark.set_messages_read(entry_.counts.messages);

@@ -24,11 +24,15 @@ bool needs_queue_item(const sim::Model& model, UserId user, const ConversationId
 
 void PushQueues::add(const sim::Model& model, UserId user, const ConversationId& id,
                      const sim::Model::IndexEntry& before, LogTime now) {
-  if (!needs_queue_item(model, user, id, before)) return;
   const sim::Model::IndexEntry after = model.index_entry(user, id);
+  const bool has_news = needs_queue_item(model, user, id, before);
+  const bool is_join_requested =
+      after.hides != before.hides;  // no other update from the feed changes a chat's settings
+  if (!has_news && !is_join_requested) return;
   const client::ChatSettings& settings = model.chat_settings(user, id);
   const bool is_muted = now.ms < settings.muted_until_ms();
-  if (is_muted && !(settings.allows_mentions() && after.counts.mentions > after.counts.mentions_read)) return;
+  if (is_muted && !(has_news && settings.allows_mentions() && after.counts.mentions > after.counts.mentions_read))
+    return;
   const Seq mentions_after = is_muted && after.counts.mentions != before.counts.mentions ? after.read : before.head;
   for (const DeviceId device : model.accounts().find(user)->logged_in()) {
     if (model.accounts().subscription(user, device) == nullptr) continue;
@@ -45,6 +49,7 @@ void PushQueues::add(const sim::Model& model, UserId user, const ConversationId&
     item.set_queued_ms(now.ms);
     item.set_head(after.head.value());
     if (is_muted) item.set_after(item.head());
+    if (is_join_requested && !is_muted) item.set_is_join_requested(true);
     item.set_mentions_after(std::min(item.mentions_after(), mentions_after.value()));
   }
 }

@@ -36,6 +36,12 @@ class Writer {
       row.set_stance(stance);
       put(keys::gate(here, users.first, users.second), row);
     }
+    for (const auto& [users, until_ms] : model_.declines()) {
+      state::Gate row;
+      row.set_stance(model_.accounts().stance(users.first, users.second));
+      row.set_declined_until_ms(until_ms);
+      put(keys::gate(here, users.first, users.second), row);
+    }
     for (const auto& [user, hashes] : model_.accounts().revocations()) rows_[keys::revocations(here, user)] = hashes;
     for (const auto& [key, value] : shard_.record_rows()) rows_[key] = value;
     write_senders();

@@ -54,6 +54,9 @@ std::vector<shard::Reply> RightShard::apply(const log::Entry& entry) {
     }
     pushes_.follow_subscriptions(model_);
   }
+  for (const auto& [admin, group, index] : model_.join_requests()) {
+    if (index == index_) owed_.owe_join_request(admin, group, index);
+  }
   owed_.end_entry(index_);
   level_ = model_.level(place);
   return answers;
@@ -91,6 +94,10 @@ shard::Reply RightShard::answer(const log::Command& command) {
     case log::Command::kSetPrivacy: return set_privacy(command);
     case log::Command::kSetProfile: return set_profile(command);
     case log::Command::kSetGate: return set_gate(command);
+    case log::Command::kDecline:
+      go_on(command);
+      if (model_.last_result().code != client::OK) return refused(model_.last_result().code);
+      return shard::Done{};
     case log::Command::kStoreBlob: {
       const log::StoreBlob& blob = command.store_blob();
       const auto conversation = ConversationId::parse(blob.conversation());

@@ -14,7 +14,7 @@ namespace chasqui {
 namespace {
 
 // From the rows: account, gate towards who asks, index entry of their conversation.
-peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_of) {
+peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_of, WallTime now) {
   peer::GateAnswer answer;
   const auto account = parsed<state::Account>(done, at);
   const auto gate = parsed<state::Gate>(done, at + 1);
@@ -28,6 +28,7 @@ peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_
   const bool is_blocked = answer.stance() == state::BLOCKED;
   const bool is_contact = answer.stance() == state::ACCEPTED || (entry && entry->opened());
   answer.set_may_invite(account && !is_blocked);
+  if (gate && now.ms < gate->declined_until_ms() && !is_contact) answer.set_may_invite(false);
   const bool by_setting = account && (account->adds() == static_cast<std::uint32_t>(client::EVERYONE) ||
                                       (account->adds() == static_cast<std::uint32_t>(client::CONTACTS) && is_contact));
   answer.set_may_add(answer.may_invite() && by_setting);
@@ -91,7 +92,7 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
       [this, asker, users, as_of = shard.machine.applied_index()](Now then, ReadDone& done, Outputs& outputs) {
         peer::GateAnswers answers;
         for (std::size_t at = 0; at + 2 < done.results.size(); at += 3) {
-          *answers.add_answers() = answer_from(done, at, as_of);
+          *answers.add_answers() = answer_from(done, at, as_of, then.wall);
         }
         respond_with_status(node_, then, asker, users, std::move(answers), outputs);
       },
@@ -142,7 +143,7 @@ bool Gates::is_stance(const log::Command& command, ShardId shard, NodeId from) c
   const log::IndexMark& mark = command.notify().marks(0);
   const auto conversation = ConversationId::parse(mark.conversation());
   const bool is_alone = mark.head() == 0 && mark.read() == 0 && !mark.opened() && !mark.trusted() &&
-                        mark.invited() == 0 && mark.invitation_ended() == 0;
+                        mark.invited() == 0 && mark.invitation_ended() == 0 && mark.join_request() == 0;
   if (!conversation || !is_alone || mark.stance_version() == 0) return false;
   // It counts only from the leader of the user's shard (R8).
   return router_.of_conversation(*conversation).shard == shard && router_.of_user(UserId(mark.user())).leader == from;

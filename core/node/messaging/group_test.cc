@@ -196,6 +196,11 @@ std::optional<client::ClientFrame> request_about(const std::string& kind, const 
     frame.mutable_marks()->add_conversations(id.str());
   } else if (kind == "describe_group") {
     frame.mutable_describe_group()->set_conversation(id.str());
+  } else if (kind == "preview_group") {
+    frame.mutable_preview_group()->set_conversation(id.str());
+    frame.mutable_preview_group()->set_secret(std::string(16, 's'));
+  } else if (kind == "decline_invitation") {
+    frame.mutable_decline_invitation()->set_conversation(id.str());
   } else if (kind == "sync") {
     frame.mutable_sync();
   } else if (kind == "hide") {

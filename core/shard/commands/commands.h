@@ -43,6 +43,7 @@ enum class CommandSource : std::uint8_t {
   X(SetPrivacy, set_privacy, Leader)      \
   X(SetProfile, set_profile, Leader)      \
   X(SetGate, set_gate, Leader)            \
+  X(Decline, decline, Leader)             \
   X(StoreBlob, store_blob, Leader)        \
   X(ForgetBlobs, forget_blobs, Leader)    \
   X(ChangeMap, change_map, Leader)        \

@@ -16,6 +16,7 @@
 #include "core/base/keys.h"
 #include "core/base/owed.h"
 #include "core/shard/access.h"
+#include "core/shard/chat_row.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
@@ -52,6 +53,19 @@ client::Gate gate_before(const state::Index* entry, const ConversationId& conver
   return entry == nullptr ? client::OPEN : gate_of(*entry, conversation);
 }
 
+// A join request is recorded among the admin's chat settings, which every device already follows. Returns whether it is
+// new, in which case the caller counts the change in the index entry. Only a shard at level 13 sends one, so no older
+// node is left.
+bool store_join_request(const ShardView& view, UserId user, const ConversationId& conversation, const Owed& owed,
+                        Effects& effects) {
+  if (owed.join_request == 0) return false;
+  ChatRow chat = ChatRow::of(view.hidden(user, conversation));
+  if (owed.join_request <= chat.settings.join_request()) return false;
+  chat.settings.set_join_request(owed.join_request);
+  effects.put(keys::hidden(view.shard(), user, conversation), chat.encode());
+  return true;
+}
+
 void merge_into_index(const ShardView& view, UserId user, const state::Account& account, const ByConversation& told,
                       Effects& effects) {
   const Version now = version_of(view);
@@ -65,7 +79,8 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
     const bool is_news = !now_known.covers(owed.marks()) || (owed.opened && !before.opened()) ||
                          owed.invited > before.invited() || owed.invitation_ended > before.invitation_ended() ||
                          (owed.trusted && !before.trusted());
-    if (!is_news) continue;
+    const bool is_join_requested = store_join_request(view, user, conversation, owed, effects);
+    if (!is_news && !is_join_requested) continue;
     IndexMarks of_events = now_known;
     now_known.merge(owed.marks());
     of_events.merge({now_known.head, 0, {now_known.counts.messages, 0, 0, 0}});
@@ -79,6 +94,7 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
     after.set_invited(std::max(before.invited(), owed.invited));
     // This does not wait for this shard's level. Only a group's shard at level 11 sends it, so no older node is left.
     after.set_invitation_ended(std::max(before.invitation_ended(), owed.invitation_ended));
+    if (is_join_requested) after.set_hides(before.hides() + 1);
     put_index_marks(now_known, after);
     CHASQUI_ASSERT(index_marks_of(after).covers(owed.marks()), "an index entry holds all that is acknowledged");
     after.set_version(now.value());
@@ -95,7 +111,7 @@ void merge_into_index(const ShardView& view, UserId user, const state::Account& 
     // The review that followed the suspension could not find this group in the index.
     if (before.head() == 0 && after.head() != 0 && conversation.is_group() && account.security().is_suspended())
       add_group_work(view, user, GroupWorkKind::Review, effects);
-    pushes.add(conversation, before, after);
+    pushes.add(conversation, before, after, is_join_requested);
     effects.put(keys::index(view.shard(), user, conversation), std::move(after));
   }
   if (!joining.empty()) move_versions(view, user, now, leaving, joining, effects);

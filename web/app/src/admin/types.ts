@@ -167,9 +167,11 @@ export interface components {
     };
     Conversation: {
       id: string;
+      invitation?: components['schemas']['GroupPreview'];
       is_blocked: boolean;
       is_group: boolean;
       is_request: boolean;
+      join_request_count?: number;
       last_seq: number;
       peer?: components['schemas']['User'];
       read_seq: number;
@@ -313,6 +315,14 @@ export interface components {
       mention_everyone?: 'member' | 'admin' | 'owner';
       /** @enum {string} */
       send: 'member' | 'admin' | 'owner';
+    };
+    GroupPreview: {
+      asks_approval?: boolean;
+      has_requested?: boolean;
+      invited_by?: components['schemas']['User'];
+      is_member?: boolean;
+      member_count?: number;
+      title: string;
     };
     Health: {
       cluster: {

@@ -1,6 +1,16 @@
 // The JSON of a decrypted push message: Declarative Web Push, with PushMessage of proto/api.proto as its data.
 export type PushKind =
-  'message' | 'photo' | 'video' | 'audio' | 'file' | 'location' | 'contact' | 'poll' | 'request' | 'invitation';
+  | 'message'
+  | 'photo'
+  | 'video'
+  | 'audio'
+  | 'file'
+  | 'location'
+  | 'contact'
+  | 'poll'
+  | 'request'
+  | 'invitation'
+  | 'join_request';
 
 export interface PushChat {
   conversation: string;
