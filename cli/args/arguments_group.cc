@@ -76,10 +76,16 @@ void add_link_actions(CLI::App& group, Options& options) {
         action(group, options, name,
                name[0] == 'j' ? "Join a group with an invite link, or accept an invitation" : "Revoke an invite link");
     sub->add_option("LINK", options.group.group,
-                    name[0] == 'j' ? "Invite link from `chasqui group link`. To accept an invitation, pass the group ID"
+                    name[0] == 'j' ? "Invite link or its web address. To accept an invitation, pass the group ID"
                                    : "Invite link, or its ID from `chasqui group show`")
         ->required();
   }
+  action(group, options, "preview", "Show the group of an invite link or invitation without joining it")
+      ->add_option("LINK", options.group.group, "Invite link or its web address. For an invitation, pass the group ID")
+      ->required();
+  action(group, options, "decline", "Decline an invitation, without telling its sender")
+      ->add_option("GROUP", options.group.group, "Group ID from `chasqui requests`, or a prefix of it")
+      ->required();
 }
 
 }  // namespace

@@ -23,6 +23,7 @@
 #include "absl/strings/strip.h"
 #include "cli/chat/chat_days.h"
 #include "cli/chat/chat_files.h"
+#include "cli/chat/chat_joins.h"
 #include "cli/chat/chat_streams.h"
 #include "cli/chat/chat_words.h"
 #include "cli/chat/chat_writers.h"
@@ -71,6 +72,9 @@ class Chat {
     device_.follow_uploads([this](const UploadProgress& progress) { on_upload(progress); });
     device_.set_rewind_listener(
         [this](const client::Rewind& rewind, const std::string& notice) { on_rewind(rewind, notice); });
+    device_.set_chat_listener([this, alive = std::weak_ptr<int>(alive_)](const client::ChatChanged& changed) {
+      if (!alive.expired()) joins_.on_chat_changed(changed);
+    });
     session_.on_interrupt([this] { end(); });
     session_.channel().listen([this](const json::object& reply) { on_reply(reply); }, [](const absl::Status&) {});
     device_.find(options_.who, [this](absl::StatusOr<ConversationId> found) {
@@ -421,6 +425,7 @@ class Chat {
       if (UserId(member.user()) != device_.me().user) others.emplace_back(member.user());
     }
     device_.watch(others);
+    joins_.show(described.description);
   }
 
   void on_received(const client::Received& received) {
@@ -704,6 +709,7 @@ class Chat {
   bool is_online_ = false;  // the peer, as told last
   ChatWriters writers_;
   ChatStreams streams_;
+  ChatJoins joins_{device_, screen_};
   ChatDays days_{net::now().wall.ms};
   std::uint64_t last_key_ = 0;
   std::deque<OwnMessage> own_;

@@ -3,10 +3,12 @@
 #include <cstdio>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/file_command.h"
 #include "cli/format/group_text.h"
 #include "cli/format/outcome.h"
+#include "cli/format/printable.h"
 #include "cli/ipc/channel.h"
 #include "cli/ipc/session.h"
 #include "core/base/bounds.h"
@@ -28,6 +30,21 @@ json::object permissions(const GroupOptions& group) {
   return may;
 }
 
+bool takes_link(const GroupOptions& group) {
+  return group.action == "unlink" || group.action == "join" || group.action == "preview";
+}
+
+// An invitation has no member count.
+std::string preview_words(const json::object& preview) {
+  std::string words = absl::StrCat(printable(string_at(preview, "title"), " "), "\n");
+  if (preview.contains("invited_by"))
+    absl::StrAppend(&words, "invited by ", printable(string_at(preview, "invited_by")), "\n");
+  if (preview.contains("members")) absl::StrAppend(&words, "members: ", number_at(preview, "members"), "\n");
+  if (flag_at(preview, "is_member")) return words + "you are a member\n";
+  if (flag_at(preview, "has_requested")) return words + "your join request is waiting for an admin's approval\n";
+  return flag_at(preview, "approval") ? words + "an admin must approve your join request\n" : words;
+}
+
 json::object request_of(const GroupOptions& group) {
   const auto in_ms = [](std::uint64_t seconds) {
     return net::now().wall.ms + static_cast<std::int64_t>(seconds) * 1000;
@@ -35,7 +52,7 @@ json::object request_of(const GroupOptions& group) {
   json::array who;
   for (const std::string& handle : group.people) who.emplace_back(handle);
   json::object body{{"action", group.action}, {"group", group.group}, {"who", std::move(who)}, {"text", group.text}};
-  if (group.action == "unlink" || group.action == "join") {
+  if (takes_link(group)) {
     body["link"] = group.group;
     body["group"] = group.group.substr(0, group.group.find('.'));
   }
@@ -81,6 +98,12 @@ class GroupAsker {
       is_kept_ = true;
     } else if (const json::object* sent = object_at(reply, "sent")) {
       print(*sent);
+      session_.finish(absl::OkStatus());
+    } else if (const json::object* preview = object_at(reply, "preview")) {
+      std::printf("%s", (options_.json ? json::serialize(*preview) + "\n" : preview_words(*preview)).c_str());
+      session_.finish(absl::OkStatus());
+    } else if (const json::object* declined = object_at(reply, "declined")) {
+      std::printf("%s\n", options_.json ? json::serialize(*declined).c_str() : "the invitation is declined");
       session_.finish(absl::OkStatus());
     } else if (const json::object* group = object_at(reply, "group")) {
       options_.json ? std::printf("%s\n", json::serialize(*group).c_str())
@@ -133,6 +156,13 @@ int run_picture(Options options) {
 }  // namespace
 
 int run_group(const Options& options) {
+  const auto link = takes_link(options.group) ? unwrap_link(options.group.group) : options.group.group;
+  if (!link) return finish_command(absl::InvalidArgumentError("the invite link is incomplete: copy the whole address"));
+  if (*link != options.group.group) {
+    Options unwrapped = options;
+    unwrapped.group.group = *link;
+    return run_group(unwrapped);
+  }
   const bool names_file = !options.group.text.empty() && !is_hash(options.group.text);
   if (options.group.action == "picture" && (names_file || !options.out.empty())) return run_picture(options);
   auto session = Session::open(options, Session::Holding::Any);

@@ -84,6 +84,10 @@ class Asker {
       if (user.empty()) {
         std::printf("you are invited into group %s: chasqui group join %s\n",
                     string_at(request, "conversation").c_str(), string_at(request, "conversation").c_str());
+        if (!request.contains("title")) continue;
+        std::printf("  \"%s\", from %s; to decline: chasqui group decline %s\n",
+                    printable(string_at(request, "title"), " ").c_str(),
+                    printable(string_at(request, "invited_by")).c_str(), string_at(request, "conversation").c_str());
       } else {
         std::printf("%s wrote to you: chasqui accept, block or reply\n",
                     introduced(string_at(request, "name"), user).c_str());

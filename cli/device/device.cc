@@ -92,7 +92,10 @@ absl::StatusOr<std::unique_ptr<Device>> Device::open(boost::asio::io_context& io
       net::Transport::Hooks{[self](const std::vector<std::string>& written) { return self->persist(written); },
                             [self](client::Happening&& happening) { self->hear(std::move(happening)); },
                             [self](const absl::Status& why) { self->give_up(why); }, chasqui::now,
-                            [self](const client::Rewind& rewind) { self->on_rewind(rewind); }});
+                            [self](const client::Rewind& rewind) { self->on_rewind(rewind); },
+                            [self](const client::ChatChanged& changed) {
+                              if (self->chat_listener_) self->chat_listener_(changed);
+                            }});
   return device;
 }
 
@@ -108,6 +111,7 @@ void Device::forget_hearers() {
   hearers_.clear();
   upload_hearers_.clear();
   rewind_listener_ = nullptr;
+  chat_listener_ = nullptr;
   offline_.clear();
   asked_.clear();
   handles_asked_.clear();

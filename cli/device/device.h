@@ -48,6 +48,8 @@ class Device {
   // Replaces the warning on stderr about a restored server.
   using RewindListener = std::function<void(const client::Rewind&, const std::string& notice)>;
   void set_rewind_listener(RewindListener listener) { rewind_listener_ = std::move(listener); }
+  using ChatListener = std::function<void(const client::ChatChanged&)>;
+  void set_chat_listener(ChatListener listener) { chat_listener_ = std::move(listener); }
   // Best guess at why nothing works just now, for a message at a time-out.
   [[nodiscard]] std::string trouble() const;
 
@@ -131,6 +133,7 @@ class Device {
   bool is_outdated_ = false;  // the journal holds what was erased
   bool is_revoked_ = false;
   RewindListener rewind_listener_;
+  ChatListener chat_listener_;
   bool synced_ = false;
   absl::Status end_;
   int last_id_ = 0;

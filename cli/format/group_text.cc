@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "cli/format/json_members.h"
@@ -312,6 +313,24 @@ std::optional<Link> parse_link(std::string_view text) {
   auto secret = unhex(text.substr(dot + 1), bounds::group_link_secret_bytes);
   if (!group || !secret) return std::nullopt;
   return Link{*group, *std::move(secret)};
+}
+
+std::optional<std::string> unwrap_link(std::string_view pasted) {
+  const std::string lower = absl::AsciiStrToLower(std::string(pasted));
+  const auto is_word = [](char c) { return absl::ascii_isalnum(static_cast<unsigned char>(c)); };
+  auto begin = std::ranges::find_if(lower, is_word);
+  bool is_url = false;
+  for (const std::string_view marker : {"#join=", "%23join=", "%23join%3d"}) {
+    const std::size_t at = lower.rfind(marker);
+    if (at == std::string::npos) continue;
+    begin = lower.begin() + static_cast<std::ptrdiff_t>(at + marker.size());
+    is_url = true;
+  }
+  const auto end = std::find_if(begin, lower.end(), [&](char c) { return c != '.' && !is_word(c); });
+  std::string link(begin, end);
+  while (link.ends_with('.')) link.pop_back();
+  if (is_url) return parse_link(link) || group_of(link) ? std::optional(link) : std::nullopt;
+  return parse_link(link) && std::none_of(end, lower.end(), is_word) ? link : std::string(pasted);
 }
 
 std::optional<std::string> parse_link_id(std::string_view text) {

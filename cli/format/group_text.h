@@ -43,6 +43,9 @@ struct Link {
 };
 [[nodiscard]] std::string link_text(const Link& link);
 [[nodiscard]] std::optional<Link> parse_link(std::string_view text);
+// Reduces an invite link as people paste it, such as the web client's URL within a sentence, to "GROUP.SECRET". Any
+// other text is returned unchanged. Returns nullopt for a URL whose link is incomplete.
+[[nodiscard]] std::optional<std::string> unwrap_link(std::string_view pasted);
 // Returns the hash in the ID that `group show` prints for a link. That ID cannot be used to join.
 [[nodiscard]] std::optional<std::string> parse_link_id(std::string_view text);
 

@@ -97,6 +97,14 @@ class Requests : public std::enable_shared_from_this<Requests> {
   void change_group(std::uint64_t id, const ConversationId& conversation, const GroupAsk& ask);
   void describe_group(std::uint64_t id, const ConversationId& conversation, bool is_for_permissions,
                       const boost::json::object& body);
+  // requests_invitations.cc
+  void ask_server(const client::ClientFrame& frame, std::function<void(Requests&, const client::Response&)> then);
+  void preview_object(const client::GroupPreview& preview, std::function<void(Requests&, boost::json::object)> then);
+  void preview_group(std::uint64_t id, const ConversationId& group, const std::string& link);
+  void decline_invitation(std::uint64_t id, const ConversationId& group);
+  // Adds the titles and senders of the invitations from `at` on, and then replies.
+  void say_invitations(std::uint64_t id, boost::json::array requests, std::size_t at);
+  // requests_group.cc
   using Users = std::vector<UserId>;
   void with_users(std::vector<std::string> handles, Users found, std::function<void(absl::StatusOr<Users>)> done);
   void with_names(Users users, NamesOfUsers names, std::function<void(const NamesOfUsers&)> done);

@@ -36,6 +36,8 @@ void Requests::group_named(std::uint64_t id, const json::object& body, std::opti
   device_.when_online([weak = weak_from_this(), id, body, action, conversation, handles] {
     const auto self = weak.lock();
     if (!self) return;
+    if (action == "preview") return self->preview_group(id, *conversation, string_at(body, "link"));
+    if (action == "decline") return self->decline_invitation(id, *conversation);
     if (action == "show" || action == "permissions" || action == "permissions_with_everyone") {
       return self->describe_group(id, *conversation, action != "show", body);
     }

@@ -231,7 +231,7 @@ void Requests::say_requests(std::uint64_t id, const std::vector<ConversationId>&
     one["seq"] = device_.client().taken(conversation).value();
     all.push_back(std::move(one));
   }
-  reply_({{"id", id}, {"requests", json::object{{"requests", std::move(all)}}}});
+  say_invitations(id, std::move(all), 0);
 }
 
 }  // namespace chasqui::cli

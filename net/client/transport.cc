@@ -122,6 +122,12 @@ void Transport::carry_out(client::Outputs& out) {
   for (const client::Rewind& rewind : out.rewinds) {
     if (hooks_.rewound) hooks_.rewound(rewind);
   }
+  for (client::ChatChanged& changed : out.chat_changes) {
+    if (!hooks_.chat_changed) break;
+    boost::asio::post(io_, [this, alive = std::weak_ptr<int>(alive_), changed = std::move(changed)] {
+      if (!alive.expired()) hooks_.chat_changed(changed);
+    });
+  }
   for (client::Response& response : out.responses) {
     boost::asio::post(io_, [this, alive = std::weak_ptr<int>(alive_), response = std::move(response)] {
       if (alive.expired()) return;

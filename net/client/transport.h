@@ -54,6 +54,7 @@ class Transport final : private WebSocketListener {
     std::function<void(const absl::Status&)> failed;
     std::function<Now()> clock = chasqui::now;
     std::function<void(const client::Rewind&)> rewound = {};
+    std::function<void(const client::ChatChanged&)> chat_changed = {};  // never from within a call
   };
 
   // With several servers: whoever does not answer, or ends the connection, is left for the next one. Who answers that
