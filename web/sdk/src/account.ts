@@ -12,7 +12,7 @@ import {
   type ServerOptions,
   type ServerSettings,
 } from './anonymous_api.js';
-import { directId, isGroup, otherOf } from './bytes.js';
+import { directId, idBytes, isGroup, otherOf } from './bytes.js';
 import { ChatTracker } from './chat_tracker.js';
 import { guard } from './checks.js';
 import { Conversation } from './conversation.js';
@@ -24,7 +24,9 @@ import { Emitter } from './emitter.js';
 import { asError, ChasquiError, closedError, listenerError, totpSetupError } from './error.js';
 import { exportLines, type ExportOptions } from './export.js';
 import { CreateGroupSchema } from './gen/proto/client_pb.js';
-import { Group, parseLink, permissionsMessage, type Permissions } from './group.js';
+import { Group } from './group.js';
+import { permissionsMessage, type GroupPreview, type Permissions } from './group_info.js';
+import { splitLink } from './group_link.js';
 import { HttpApi } from './http_api.js';
 import { Inbox, type InboxEvent } from './inbox.js';
 import { InterruptedError, Lifetime } from './lifetime.js';
@@ -305,11 +307,20 @@ export class Account extends Emitter<AccountEvents> {
   }
   // By an invite link, or the id of a group that one is invited to. FAILED_PRECONDITION: an admin is asked first.
   async join(link: string): Promise<Group> {
-    const { group, secret } = parseLink(link);
+    const { group, secret } = splitLink(link);
     const joined = this.#conversation(group) as Group;
     await joined.change({ case: 'join', value: { secret } });
     await joined.describe();
     return joined;
+  }
+  // Takes the same argument as join(). PERMISSION_DENIED: the link or invitation does not admit this user.
+  async previewGroup(link: string): Promise<GroupPreview> {
+    const { group: id, secret } = splitLink(link);
+    const value = { conversation: idBytes(id), secret };
+    const preview = await this.request({ case: 'previewGroup', value }, 'groupPreview');
+    const { title, invitedBy, memberCount, asksApproval, isMember, hasRequested } = preview;
+    if (secret.length > 0) return { id, title, memberCount, asksApproval, isMember, hasRequested };
+    return { id, title, ...(invitedBy !== 0n && { invitedBy: await this.#named(invitedBy) }) };
   }
 
   // From now on `presence` and `typing` tell of them; of the last 64. Without a handle: of nobody.
@@ -526,6 +537,7 @@ export class Account extends Emitter<AccountEvents> {
     const direct = this.conversations.filter((conversation) => !conversation.isGroup);
     const others = direct.map(({ id }) => otherOf(id, this.userId));
     others.push(...this.conversations.map(({ last }) => BigInt(last?.from.id ?? 0)));
+    for (const one of this.conversations) if (one instanceof Group) others.push(BigInt(one.invitation?.by?.id ?? 0));
     if (this.isOnline) await this.learn(others);
     else void this.learn(others);
   }
@@ -610,6 +622,10 @@ export class Account extends Emitter<AccountEvents> {
         void this.#named(other).then(() => this.emit('request', conversation));
         return;
       }
+      case 'group':
+        return this.#inBackground(this.#onGroupStored(news));
+      case 'ownChange':
+        return this.#conversation(news.conversation).messages.get(Number(news.event.seq))?.complete(news.event);
       case 'hidden':
         this.#refreshing = this.refresh().catch(() => undefined);
         return;
@@ -638,6 +654,14 @@ export class Account extends Emitter<AccountEvents> {
         }
         return;
     }
+  }
+  async #onGroupStored({ conversation, group: stored, requesters }: Extract<News, { kind: 'group' }>): Promise<void> {
+    if (!stored && !this.#conversations.has(conversation)) return;
+    const group = this.#conversation(conversation) as Group;
+    group.update({ group: stored });
+    await this.learn([...requesters, stored?.invitation?.by ?? '0'].map(BigInt));
+    void this.emit('groupInfo', group);
+    for (const user of requesters) void this.emit('joinRequest', { group, person: this.person(BigInt(user)) });
   }
   // The response to a deletion or a retry says nothing about the recipient, so only the profile can clear a status.
   #onRecipient({ other }: Conversation, status: Person['status']): void {

@@ -13,6 +13,8 @@ export interface AccountEvents {
   receipt: Message; // one's own message has got further: see its state
   update: Message; // it was edited, deleted, reacted to or voted on
   group: { group: Group; by: Person; what: string; change: Message | undefined }; // e.g. "add", "leave", "edit"
+  groupInfo: Group; // What the device has stored about the group or invitation has changed.
+  joinRequest: { group: Group; person: Person }; // only for admins
   request: Conversation; // of somebody new, or an invitation to a group
   unread: Conversation;
   // Its `settings` were changed on any device, `isBlocked` on another one, or an invitation is gone.
@@ -36,6 +38,8 @@ export const accountEvents = [
   'receipt',
   'update',
   'group',
+  'groupInfo',
+  'joinRequest',
   'request',
   'unread',
   'chatSettings',

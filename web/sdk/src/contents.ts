@@ -11,6 +11,7 @@ import {
   type GroupChange,
   type Payload,
 } from './gen/proto/client_pb.js';
+import { detailsOf, type ChangeDetails } from './group_change.js';
 import type { Person } from './person.js';
 
 export interface Place {
@@ -38,7 +39,14 @@ export type Content =
   | ({ kind: 'poll' } & Poll)
   // Of a group, if history() was asked for them: what, e.g. "add", whom it is about, and how the group shows itself
   // from then on (Group.pictureId). `withdrawsInvitation`: the user of a "remove" was invited, and not a member.
-  | { kind: 'change'; what: string; people: Person[]; title?: string; picture?: string; withdrawsInvitation?: true }
+  | ({
+      kind: 'change';
+      what: string;
+      people: Person[];
+      title?: string;
+      picture?: string;
+      withdrawsInvitation?: true;
+    } & ChangeDetails)
   | { kind: 'timer'; seconds: number } // what is sent after it disappears after so long; 0: it stays
   | { kind: 'sealed'; bytes: Uint8Array } // encrypted end to end
   | { kind: 'deleted'; byModerator?: true } // A server administrator removed it.
@@ -89,7 +97,13 @@ export function contentOf(payload: Payload, links: FileLinks, person: (user: big
     case 'change': {
       const { what } = content.value;
       const people = peopleOf(content.value).map(person);
-      return { kind: 'change', what: what.case ?? 'unknown', people, ...shownBy(content.value) };
+      return {
+        kind: 'change',
+        what: what.case ?? 'unknown',
+        people,
+        ...shownBy(content.value),
+        ...detailsOf(content.value, person),
+      };
     }
     case 'text':
       return { kind: 'text', text: content.value };

@@ -8,6 +8,7 @@ import type { Core } from './core.js';
 import { asError, ChasquiError, closedError, totpSetupError } from './error.js';
 import type { GroupDescription } from './gen/proto/client_pb.js';
 import type { Happening, NamesAsked } from './gen/web/core/web_pb.js';
+import { GroupStore } from './group_store.js';
 import { sendRequest, type HttpRequest } from './http_request.js';
 import { Incoming } from './incoming.js';
 import { linkOfDevice, secretBytes } from './login.js';
@@ -54,6 +55,7 @@ export class Device implements Operations, Holder {
   #offline: (() => void)[] = []; // waiting for the connection
   readonly #groups = new Map<string, Promise<GroupDescription>>(); // as of this connection
   readonly #incoming: Incoming;
+  readonly #groupStore: GroupStore;
   readonly #chats: ChatWriter;
   #endCause: EndCause = 'other';
   #logouts: (() => void)[] = []; // waiting for the device to end
@@ -76,6 +78,7 @@ export class Device implements Operations, Holder {
       },
     });
     this.#incoming = new Incoming(store, this.#transport, () => this.#login, this.#tell.bind(this));
+    this.#groupStore = new GroupStore(store, this.#transport, (news) => this.#tell(news));
     this.#chats = new ChatWriter({
       transport: this.#transport,
       incoming: this.#incoming,
@@ -104,6 +107,7 @@ export class Device implements Operations, Holder {
     device.#names.remember(BigInt(login.user), login.handle);
     await device.#outgoing.load();
     await device.#incoming.load();
+    await device.#groupStore.load(device.#incoming.coreStates());
     device.#transport.start();
     device.#revokeReplacedDevice().catch(() => undefined); // The next run tries again.
     return device;
@@ -131,6 +135,7 @@ export class Device implements Operations, Holder {
     await this.#incoming.settled(); // The last journal write may have released more events.
     await this.#savingLogin;
     await this.#names.save();
+    await this.#groupStore.close();
     await this.#store.close();
   }
 
@@ -143,6 +148,7 @@ export class Device implements Operations, Holder {
     this.#endCause = cause;
     this.#isOnline = this.#isSynced = false;
     this.#outgoing.stopUploads();
+    this.#groupStore.pause();
     this.#transport.rejectRequests(why);
     this.#tell({ kind: 'ended', code: why.code, reason: why.message, cause });
     for (const wake of [...this.#offline.splice(0), ...this.#logouts.splice(0), ...this.#renewals.splice(0)]) wake();
@@ -165,32 +171,38 @@ export class Device implements Operations, Holder {
     switch (body.case) {
       case 'connected': {
         this.#groups.clear();
+        this.#groupStore.onConnected(body.value);
         this.#tellConnection(true, false);
         for (const go of this.#offline.splice(0)) go();
         return;
       }
       case 'disconnected':
+        this.#groupStore.pause();
         this.#tellConnection(false, false);
         return;
       case 'eraseBeforeMs':
         this.#incoming.setCutoff(Number(body.value));
         return;
-      case 'synced':
+      case 'synced': {
         this.#incoming.applyRetention();
-        this.#tell({ kind: 'synced', conversations: this.#incoming.coreStates() });
+        const conversations = this.#incoming.coreStates();
+        this.#tell({ kind: 'synced', conversations });
+        this.#groupStore.onSynced(conversations);
         this.#tellConnection(true, true);
         return;
+      }
       case 'rewound': {
         const [id, last] = [toHex(body.value.conversation), Number(body.value.first) - 1];
         if (last === 0 && !isGroup(id)) this.#names.forget(otherOf(id, BigInt(this.#login.user)));
         this.#outgoing.rewind(id, last);
+        this.#groupStore.onRewind(id, last);
         this.#incoming.rewind(id, last, Number(body.value.last) - last);
         return;
       }
       case 'received': {
         const { event } = body.value;
         const conversation = toHex(body.value.conversation);
-        if (event?.body.case === 'change') this.#groups.delete(conversation);
+        if (event?.body.case === 'change') this.#onGroupChange(conversation, event.seq, false);
         if (event) this.#incoming.add(conversation, event);
         return;
       }
@@ -198,7 +210,7 @@ export class Device implements Operations, Holder {
         const { conversation, outboxSeq, seq, timeMs, recipientIsSuspended } = body.value;
         const place = { conversation: toHex(conversation), outboxSeq: Number(outboxSeq) };
         const payload = this.#outgoing.accepted(place, Number(seq), Number(timeMs), recipientIsSuspended);
-        if (payload?.content.case === 'change') this.#groups.delete(place.conversation);
+        if (payload?.content.case === 'change') this.#onGroupChange(place.conversation, seq, true);
         return;
       }
       case 'sendRefused':
@@ -224,9 +236,15 @@ export class Device implements Operations, Holder {
         const news = newsOf(happening);
         if (news?.kind === 'marks') this.#incoming.saveMarks(news);
         if (news?.kind === 'hidden') this.#incoming.eraseHidden(news.conversation);
-        if (news) this.#tell(news);
+        if (!news) return;
+        this.#tell(news);
+        this.#groupStore.onNews(news);
       }
     }
+  }
+  #onGroupChange(group: string, seq: bigint, isOwn: boolean): void {
+    this.#groups.delete(group);
+    this.#groupStore.onChange(group, Number(seq), isOwn);
   }
 
   // What was sent names people: who are they?
@@ -262,7 +280,9 @@ export class Device implements Operations, Holder {
       name: this.#names.shown(BigInt(user)),
       skipsHistory: this.#login.skipsHistory,
       ended: this.#ended && { code: this.#ended.code, reason: this.#ended.message, cause: this.#endCause },
-      conversations: this.#incoming.states(lastVisible),
+      conversations: this.#incoming
+        .states(lastVisible)
+        .map((state) => ({ ...state, group: this.#groupStore.get(state.conversation) })),
       restores: this.#incoming.restores.entries,
       sending: this.#outgoing.all,
     };
@@ -345,15 +365,19 @@ export class Device implements Operations, Holder {
   #described(group: string): Promise<GroupDescription> {
     let described = this.#groups.get(group);
     if (!described) {
-      described = this.#asked({ case: 'describeGroup', value: idBytes(group) }).then((answer) => {
+      const response = this.#asked({ case: 'describeGroup', value: idBytes(group) }).then((answer) => {
         const { value } = bodyOf(answer, 'group');
         this.#incoming.saveGroup(group, { title: value.title, picture: pictureId(value.picture) });
         return value;
       });
+      described = this.#groupStore.observe(group, response);
       described.catch(() => this.#groups.delete(group));
       this.#groups.set(group, described);
     }
     return described;
+  }
+  keepLink(link: Parameters<Operations['keepLink']>[0]): Promise<void> {
+    return this.#groupStore.keepLink(link);
   }
   // Asked again if the connection breaks before the answer.
   async #asked(what: Parameters<Transport['ask']>[0]): Promise<Happening> {

@@ -1,8 +1,8 @@
 // A group: who is in it, what they may do, and how people get in. Each change is an event of the conversation; what is
 // asked for here resolves once the server has taken it, and rejects if it does not.
-import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import { create, fromBinary, type MessageInitShape } from '@bufbuild/protobuf';
 
-import { fromHex, toHex } from './bytes.js';
+import { fromHex, idBytes, toHex } from './bytes.js';
 import { guard } from './checks.js';
 import { pictureId } from './contents.js';
 import { Conversation } from './conversation.js';
@@ -10,96 +10,36 @@ import { download } from './download.js';
 import { ChasquiError } from './error.js';
 import {
   GroupChangeSchema,
-  GroupPermissionsSchema,
-  GroupRole,
+  GroupDescriptionSchema,
   PayloadSchema,
   type GroupChange,
   type GroupDescription,
-  type GroupPermissions,
 } from './gen/proto/client_pb.js';
+import { infoOf, linksOf, mayDo, peopleInGroup, permissionsMessage, permissionsOf, roles } from './group_info.js';
+import type { GroupAction, GroupInfo, GroupLink, Permissions, Role } from './group_info.js';
+import { splitLink } from './group_link.js';
 import type { Message } from './message.js';
 import type { Person } from './person.js';
 import { groupMethods } from './signatures.js';
 
-export type Role = 'member' | 'admin' | 'owner';
-// The least role that may do it.
-export interface Permissions {
-  send: Role;
-  edit: Role; // title, description, picture
-  add: Role; // members
-  historyToNewcomers: boolean;
-}
-// `by` and `time` are missing if the invitation is older than version 0.2.0 of the server.
-export interface GroupInvitation {
-  person: Person;
-  by?: Person;
-  time?: Date;
-}
-export interface GroupInfo {
-  title: string;
-  description: string;
-  members: { person: Person; role: Role; mutedUntil?: Date }[];
-  permissions: Permissions;
-  everyoneRole?: Role; // the least role that may mention @everyone; missing if the server does not support it
-  // For admins alone; empty to others.
-  requests: Person[]; // who wait to be let in
-  invited: Person[];
-  invitations: GroupInvitation[]; // one for each of `invited`
-  banned: Person[];
-}
 export interface LinkOptions {
   asksApproval?: boolean;
   lastsSeconds?: number; // for ever, if it is not said
   usesMax?: number;
 }
 
-const roles: Record<Role, GroupRole> = { member: GroupRole.MEMBER, admin: GroupRole.ADMIN, owner: GroupRole.OWNER };
 const linkSecretBytes = 16;
 const pictureBytesMax = 16 * 1024 * 1024;
-
-function roleName(role: GroupRole): Role {
-  return role === GroupRole.OWNER ? 'owner' : role === GroupRole.ADMIN ? 'admin' : 'member';
-}
-function permissionsOf(may: GroupPermissions | undefined): Permissions {
-  return {
-    send: roleName(may?.send ?? GroupRole.MEMBER),
-    edit: roleName(may?.edit ?? GroupRole.MEMBER),
-    add: roleName(may?.add ?? GroupRole.MEMBER),
-    historyToNewcomers: may?.historyToNewcomers ?? false,
-  };
-}
-// A permission that is missing or undefined in `changes` keeps its value from `base`.
-export function permissionsMessage(base: Permissions, changes: Partial<Permissions>): GroupPermissions {
-  return create(GroupPermissionsSchema, {
-    send: roles[changes.send ?? base.send],
-    edit: roles[changes.edit ?? base.edit],
-    add: roles[changes.add ?? base.add],
-    historyToNewcomers: changes.historyToNewcomers ?? base.historyToNewcomers,
-  });
-}
-
-// "ID.SECRET", as the command line prints it or at the end of the page's address; or the id alone of a group that one
-// is invited to.
-export function parseLink(link: string): { group: string; secret: Uint8Array } {
-  const [group = '', hex = ''] = link
-    .trim()
-    .replace(/^.*#join=/, '')
-    .toLowerCase()
-    .split('.');
-  const secret = fromHex(hex);
-  if (!/^[89a-f][0-9a-f]{31}$/.test(group) || !secret || ![0, linkSecretBytes].includes(secret.length)) {
-    throw new ChasquiError('INVALID_ARGUMENT', 'invalid invite link: copy the full link').during('group join');
-  }
-  return { group, secret };
-}
 
 export class Group extends Conversation {
   #lastEdit = 0; // the number of the newest change of the title or picture
   #described: GroupDescription | undefined;
   #describing: Promise<GroupDescription> | undefined;
+  #decoded: { hex: string; group: GroupDescription } | undefined;
+  #sharing: Promise<unknown> = Promise.resolve();
 
   override get name(): string {
-    return this.#described?.title ?? this.state.title ?? '';
+    return this.invitation?.title ?? this.#described?.title ?? this.state.title ?? this.#stored?.title ?? '';
   }
 
   // True if the user's invitation went away, and no event of the group has arrived. This device's own join does not
@@ -124,7 +64,9 @@ export class Group extends Conversation {
 
   // Changes with its picture; "": there is none; undefined: not known here yet, and info() asks.
   get pictureId(): string | undefined {
-    return this.#described ? pictureId(this.#described.picture) : this.state.picture;
+    if (this.#described) return pictureId(this.#described.picture);
+    const stored = this.#stored;
+    return this.state.picture ?? (stored && pictureId(stored.picture));
   }
   // Whatever picture its members have set, of at most 16 MiB; empty: none.
   async picture(): Promise<Uint8Array> {
@@ -142,31 +84,67 @@ export class Group extends Conversation {
   }
 
   async info(): Promise<GroupInfo> {
-    if (this.host.isOnline && this.#described) this.forget(); // no event tells of who asks to be let in
-    const group = await this.describe();
-    const people = [...group.members.map(({ user }) => user), ...group.requests, ...group.invited, ...group.banned];
-    await this.host.learn([...people, ...group.invitations.map(({ by }) => by)]);
-    return {
-      title: group.title,
-      description: group.description,
-      members: group.members.map(({ user, role, mutedUntilMs }) => ({
-        person: this.person(user),
-        role: roleName(role),
-        ...(Number(mutedUntilMs) > Date.now() ? { mutedUntil: new Date(Number(mutedUntilMs)) } : {}),
-      })),
-      permissions: permissionsOf(group.permissions),
-      ...(group.everyoneRole === undefined ? {} : { everyoneRole: roleName(group.everyoneRole) }),
-      requests: group.requests.map((user) => this.person(user)),
-      invited: group.invited.map((user) => this.person(user)),
-      invitations: group.invited.map((user) => {
-        const known = group.invitations.find((invitation) => invitation.user === user);
-        const sent = known && { by: this.person(known.by), time: new Date(Number(known.timeMs)) };
-        return { person: this.person(user), ...sent };
-      }),
-      banned: group.banned.map((user) => this.person(user)),
-    };
+    const group = await this.#describeAgain();
+    await this.host.learn(peopleInGroup(group));
+    return infoOf(group, (user) => this.person(user));
+  }
+  #describeAgain(): Promise<GroupDescription> {
+    if (this.host.isOnline && this.#described) this.forget();
+    return this.describe();
   }
 
+  // ----------------------------------------------- what the device has stored; the `groupInfo` event reports changes
+
+  // Undefined for a non-member, and until the device has fetched it.
+  get #stored(): GroupDescription | undefined {
+    const hex = this.state.group?.description;
+    if (hex === undefined || !this.isMember) return undefined;
+    if (this.#decoded?.hex !== hex)
+      this.#decoded = { hex, group: fromBinary(GroupDescriptionSchema, fromHex(hex) ?? new Uint8Array()) };
+    return this.#decoded.group;
+  }
+  // Like info(), but it needs no connection.
+  async storedInfo(): Promise<GroupInfo | undefined> {
+    const before = this.#stored;
+    if (before) await this.host.learn(peopleInGroup(before));
+    const group = this.#stored; // It may have changed meanwhile.
+    return group && infoOf(group, (user) => this.person(user));
+  }
+  get joinRequestCount(): number | undefined {
+    return this.#stored?.requests.length;
+  }
+  // Empty unless the user is an admin.
+  get inviteLinks(): GroupLink[] | undefined {
+    const group = this.#stored;
+    return group && this.#linksOf(group);
+  }
+  #linksOf(group: GroupDescription): GroupLink[] {
+    return linksOf(group, this.state.group?.links ?? {}, (user) => this.person(user));
+  }
+  // The links with which `person` could join, or ask to join, after being removed without a ban. A removal ends the
+  // links that the member has created.
+  linksOpenTo({ id }: Person): GroupLink[] | undefined {
+    const isBanned = this.#stored?.banned.includes(BigInt(id));
+    const isMember = this.#stored?.members.some(({ user }) => user === BigInt(id));
+    return this.inviteLinks?.filter(({ works, by }) => works && !isBanned && !(isMember && by.id === id));
+  }
+  // Whether the user's role and mute allow the action. Undefined while the group's description is unknown.
+  may(action: GroupAction, person?: Person): boolean | undefined {
+    const group = this.#stored;
+    if (!group) return this.isMember && !this.state.group?.isRefused ? undefined : false;
+    return mayDo(group, this.host.userId, action, person && BigInt(person.id));
+  }
+  get invitation(): { title: string; by: Person | undefined } | undefined {
+    const known = this.isInvitation ? this.state.group?.invitation : undefined;
+    return known && { title: known.title, by: known.by === '0' ? undefined : this.person(BigInt(known.by)) };
+  }
+
+  // --------------------------------------------------------------------------------------------------------- changes
+
+  // The sender is not told, and cannot invite the user again for 30 days unless the user writes to them.
+  async declineInvitation(): Promise<void> {
+    await this.host.ask('request', { case: 'declineInvitation', value: { conversation: idBytes(this.id) } });
+  }
   // Who does not want to be added is invited instead.
   async add(...handles: string[]): Promise<void> {
     await this.change({ case: 'add', value: { users: await this.host.users(handles) } });
@@ -225,11 +203,31 @@ export class Group extends Conversation {
     const secret = this.host.random(linkSecretBytes);
     const expiresMs = lastsSeconds === 0 ? 0n : BigInt(Date.now() + Math.ceil(lastsSeconds * 1_000));
     const secretHash = this.host.core.hashOf(secret);
+    const link = `${this.id}.${toHex(secret)}`;
+    // It is stored first, because a queued change outlives this run. A link that is not stored still works.
+    await this.host.ask('keepLink', { group: this.id, id: toHex(secretHash), link }).catch(() => undefined);
     await this.change({ case: 'createLink', value: { secretHash, asksApproval, expiresMs, usesMax } }, lastsSeconds);
-    return `${this.id}.${toHex(secret)}`;
+    return link;
   }
+  // Returns this device's link without limits, and creates it if there is none.
+  shareLink({ asksApproval = false } = {}): Promise<string> {
+    const find = async (): Promise<string> => {
+      const group = (this.host.isOnline ? undefined : this.#stored) ?? (await this.#describeAgain());
+      const fits = (one: GroupLink): boolean =>
+        one.link !== undefined && one.asksApproval === asksApproval && !one.expires && one.usesMax === 0;
+      return this.#linksOf(group).find(fits)?.link ?? this.createLink({ asksApproval });
+    };
+    const shared = this.#sharing.then(find, find); // Concurrent calls must not create a link each.
+    this.#sharing = shared;
+    return shared;
+  }
+  // Takes the link, or its `id`.
   revokeLink(link: string): Promise<void> {
-    return this.change({ case: 'revokeLink', value: { secretHash: this.host.core.hashOf(parseLink(link).secret) } });
+    const id = link.length === 64 ? fromHex(link) : undefined;
+    return this.change({
+      case: 'revokeLink',
+      value: { secretHash: id ?? this.host.core.hashOf(splitLink(link).secret) },
+    });
   }
 
   // Internal.

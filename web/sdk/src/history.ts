@@ -3,6 +3,7 @@ import { peopleOf } from './contents.js';
 import type { ConversationHost } from './conversation_host.js';
 import { ChasquiError, lostError } from './error.js';
 import type { Event } from './gen/proto/client_pb.js';
+import { peopleInDetails } from './group_change.js';
 import type { Message } from './message.js';
 import { isRemark } from './remarks.js';
 
@@ -33,7 +34,7 @@ export function numberIn(conversation: string, message: Message | number | undef
   );
 }
 export function peopleIn({ sender, body }: Event): bigint[] {
-  return body.case === 'change' ? [sender, ...peopleOf(body.value)] : [sender];
+  return body.case === 'change' ? [sender, ...peopleOf(body.value), ...peopleInDetails(body.value)] : [sender];
 }
 
 // Below `at`, or above it if `isUpwards`.

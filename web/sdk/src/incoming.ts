@@ -103,6 +103,7 @@ export class Incoming {
       return;
     }
     if (event.expiresMs !== 0n) this.#tell({ kind: 'expires', conversation, seq, timeMs: Number(event.expiresMs) });
+    if (event.body.case === 'change') this.#tell({ kind: 'ownChange', conversation, event });
     this.#lastOwn.set(conversation, seq);
     if (!this.#lastUnhandled.has(conversation)) this.markHandled(conversation, seq);
   }

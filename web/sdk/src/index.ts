@@ -12,7 +12,18 @@ export { ChasquiError, type ErrorCode, type ErrorReason, type ListedDevice } fro
 export type { ExportOptions } from './export.js';
 export { folded, matchRanges, type MatchRange } from './folded.js';
 export type { Grant, Issuer } from './grants.js';
-export { Group, type GroupInfo, type GroupInvitation, type LinkOptions, type Permissions, type Role } from './group.js';
+export { Group, type LinkOptions } from './group.js';
+export type { ChangeDetails } from './group_change.js';
+export type {
+  GroupAction,
+  GroupInfo,
+  GroupInvitation,
+  GroupLink,
+  GroupPreview,
+  Permissions,
+  Role,
+} from './group_info.js';
+export { parseGroupLink } from './group_link.js';
 export type { HistoryOptions } from './history.js';
 export type { AccountDetails, HttpApi, TotpSetup } from './http_api.js';
 export type { CallOptions } from './http_request.js';

@@ -8,6 +8,7 @@ import { contentOf, searchTextOf, type Content } from './contents.js';
 import { Emitter } from './emitter.js';
 import { ChasquiError, listenerError, lostError } from './error.js';
 import { About_Kind, AboutSchema, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
+import { changedPermissionsOf, type ChangeDetails } from './group_change.js';
 import { InterruptedError, type Lifetime } from './lifetime.js';
 import { decodePreview, encodePreview, previewAfterEdit, type LinkPreview } from './link_preview.js';
 import type { ChatChange, Sent } from './news.js';
@@ -73,7 +74,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   #isErased = false;
   #hasExpired = false;
   #recipientIsSuspended = false;
-  #withdrawsInvitation = false;
+  #changeFacts: (ChangeDetails & { withdrawsInvitation?: true }) | undefined; // known only from the event
   #mentionsEveryone = false;
   #expires: Date | undefined;
   outboxSeq: number | undefined; // internal
@@ -145,7 +146,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     message.place(Number(event.seq), Number(event.timeMs), remarks);
     message.#isErased = event.erasedBy !== 0n;
     message.#hasExpired = event.expired;
-    message.#withdrawsInvitation = event.withdrawsInvitation;
+    message.#takeChange(event);
     message.#mentionsEveryone = event.mentionsEveryone;
     if (event.expiresMs !== 0n) message.#expires = new Date(Number(event.expiresMs));
     return message;
@@ -155,14 +156,12 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     this.#payload = fromBinary(PayloadSchema, payload);
   }
   // Takes what a later copy of the message's event adds: its time, its erasure, or the hashes of its files.
-  complete({ body, erasedBy, expired, timeMs, withdrawsInvitation, mentionsEveryone }: Event): void {
+  complete(event: Event): void {
+    const { body, erasedBy, expired, timeMs, mentionsEveryone } = event;
     if (!this.#hasServerTime) this.#setTime(Number(timeMs));
     this.#isErased ||= erasedBy !== 0n;
     this.#hasExpired ||= expired;
-    if (withdrawsInvitation && !this.#withdrawsInvitation) {
-      this.#withdrawsInvitation = true;
-      this.changed();
-    }
+    if (this.#takeChange(event)) this.changed();
     if (mentionsEveryone && !this.#mentionsEveryone) {
       this.#mentionsEveryone = true;
       this.changed();
@@ -170,6 +169,16 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     if (this.#payload.content.case !== 'files' || body.case !== 'payload') return;
     if (this.#payload.content.value.attachments.some(({ hash }) => hash.length === 0))
       this.#payload = fromBinary(PayloadSchema, body.value);
+  }
+  // The server adds to a change of a group, for example who was invited. Returns false if there is nothing to take.
+  #takeChange({ body, withdrawsInvitation, changedPermissions }: Event): boolean {
+    if (body.case !== 'change' || this.#changeFacts) return false;
+    this.#payload = create(PayloadSchema, { content: body });
+    this.#changeFacts = {
+      ...(withdrawsInvitation && { withdrawsInvitation }),
+      ...(changedPermissions && { changedPermissions: changedPermissionsOf(changedPermissions) }),
+    };
+    return true;
   }
   place(number: number, timeMs: number, remarks: Remarks): void {
     this.#number = number;
@@ -270,7 +279,7 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     if (this.#isErased || this.#remarks.erasedBy !== 0) return { kind: 'deleted' };
     if (this.#hasExpired || (this.#expires && this.#expires.getTime() <= Date.now())) return { kind: 'expired' };
     const content = contentOf(this.payloadNow, this.#host.links(this.#number ?? 0), (user) => this.#host.person(user));
-    return content.kind === 'change' && this.#withdrawsInvitation ? { ...content, withdrawsInvitation: true } : content;
+    return content.kind === 'change' ? { ...content, ...this.#changeFacts } : content;
   }
   // Of a text, an edit, or the caption of files; else "".
   get text(): string {

@@ -71,8 +71,17 @@ export interface StoredChatSettings {
   isMarkedUnread: boolean;
   deletedSeq: number;
   starred: number[];
+  joinRequest?: bigint;
 }
 export type ChatChange = Partial<Omit<ChangeChat, '$typeName' | '$unknown' | 'conversation' | 'ifHides'>>;
+
+// What the device has stored about a group (group_store.ts).
+export interface StoredGroup {
+  description?: string; // a GroupDescription, in hexadecimal
+  isRefused?: boolean; // The server does not describe the group to this user.
+  invitation?: { title: string; by: string };
+  links?: Record<string, string>; // those that this device has created, by their IDs
+}
 
 export type News =
   | { kind: 'connection'; isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean }
@@ -90,6 +99,8 @@ export type News =
   | { kind: 'stream'; conversation: string; user: bigint; text: string; afterSeq: number; isOver: boolean }
   | { kind: 'gate'; conversation: string; gate: Gate; isInvitation: boolean }
   | { kind: 'hidden'; conversation: string }
+  | { kind: 'group'; conversation: string; group: StoredGroup | undefined; requesters: string[] } // who are new
+  | { kind: 'ownChange'; conversation: string; event: Event } // The server has added to what this device has sent.
   | {
       kind: 'chat';
       conversation: string;
@@ -145,6 +156,7 @@ export interface ConversationState {
   // As far as it is kept here.
   title?: string | undefined;
   picture?: string | undefined;
+  group?: StoredGroup | undefined;
   last?: Event[];
   marks?: KeptConversation['marks'];
 }
@@ -247,6 +259,7 @@ export interface Operations {
   receipts(of: { conversation: string; seq: number }): Promise<ReceiptsOf>;
   marks(conversation: string): Promise<MarksPage>;
   describe(group: string): Promise<GroupDescription>;
+  keepLink(link: { group: string; id: string; link: string }): Promise<void>;
   drawGroup(): Promise<string>;
   setGate(towards: { user: bigint; gate: Gate }): Promise<void>;
   setPrivacy(set: Pick<SetPrivacy, 'presence' | 'adds' | 'profile' | 'readReceipts'>): Promise<PrivacySet>;

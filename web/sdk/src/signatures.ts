@@ -20,6 +20,7 @@ import {
   type Check,
 } from './checks.js';
 import { ClientFrameSchema, ServerFrameSchema } from './gen/proto/client_pb.js';
+import { groupActions } from './group_info.js';
 import { httpMethods } from './http_request.js';
 import { isWebUrl } from './link_preview.js';
 
@@ -117,6 +118,7 @@ export const accountMethods = {
     conversation: { who: string },
     createGroup: { group: object({ title: string }, { description: string, members: array(string), permissions }) },
     join: { link: secret },
+    previewGroup: { link: secret },
     watch: handles,
     setPrivacy: {
       settings: optional(settings({ presence: privacy, adds: privacy, profile: privacy, readReceipts: boolean })),
@@ -216,6 +218,10 @@ export const chatControlMethods = {
 };
 
 export const groupMethods = {
+  sync: {
+    may: { action: oneOf(groupActions), person: optional(object({ id: userId })) },
+    linksOpenTo: { person: object({ id: userId }) },
+  },
   async: {
     add: handles,
     remove: { handle: string, options: optional(settings({ ban: boolean })) },
@@ -230,6 +236,8 @@ export const groupMethods = {
     answer: { handle: string, isAdmitted: boolean },
     createLink: { options: optional(settings({ asksApproval: boolean, lastsSeconds: measure, usesMax: uint32 })) },
     revokeLink: { link: secret },
+    shareLink: { options: optional(settings({ asksApproval: boolean })) },
+    declineInvitation: {},
   },
 };
 

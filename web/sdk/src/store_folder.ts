@@ -155,6 +155,7 @@ export class StoreFolder implements Store {
         'names.json',
         'uploads.json',
         'group_titles.json',
+        'groups.json',
         'restores.json',
       ]) {
         await rm(join(folder, file), { force: true });

@@ -88,7 +88,13 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
   return [
     {
       target: sdk,
-      calls: { folded: ['x'], matchRanges: ['x', 'x'], useCore: ['x'], stripMetadata: [new Blob(['x'])] },
+      calls: {
+        parseGroupLink: ['x'],
+        folded: ['x'],
+        matchRanges: ['x', 'x'],
+        useCore: ['x'],
+        stripMetadata: [new Blob(['x'])],
+      },
       others: 'Account ChasquiError Conversation Group Message SharedFile',
     },
     {
@@ -114,6 +120,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         conversation: ['bot'],
         createGroup: [{ title: 'x', description: 'x', members: ['bot'], permissions }],
         join: [group.id],
+        previewGroup: [group.id],
         watch: ['bot', 'bot'],
         setPrivacy: [{ presence: 'nobody', adds: 'nobody', profile: 'nobody', readReceipts: false }],
         profile: [{ id: account.me.id }],
@@ -179,9 +186,13 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         answer: ['bot', true],
         createLink: [{ asksApproval: true, lastsSeconds: 1, usesMax: 1 }],
         revokeLink: [group.id],
+        shareLink: [{ asksApproval: true }],
+        may: ['mute', { id: account.me.id }],
+        linksOpenTo: [{ id: account.me.id }],
       },
       others: `toJSON standing firstUnread accept block unblock picture info leave dissolve say isHidden person links
         receiptsOf update take accepted left othersAt rewind onMarks change applyChange forget describe
+        storedInfo declineInvitation
         unmuteNotifications archive unarchive pinChat unpinChat clearChat deleteChat hasStar changeChat`,
     },
     {
