@@ -36,6 +36,7 @@
 //   flag NAME CONVERSATION      send ... gate=... [status=NUMBER] [flag=INDEX]: the rest of a log.KnownGate
 //   chat NAME CONVERSATION "a ChangeChat as text"
 //   quiet NAME "a Quiet as text"
+//   decline NAME GROUP seq=N [by=NAME]      notify ... [join_request=INDEX]
 //   subscribe NAME ["endpoint"]      pushed NAME CONVERSATION "a FinishPush as text": both for device 1
 //   login ... [checked=CREDENTIAL]: what its password was verified against
 //   login ... [identity=WORD] [by=DEVICE [link=SECONDS]]: a single sign-on; a device or a link that another one adds
@@ -252,6 +253,7 @@ std::string describe_owed(const Row& row) {
   if (row.opened()) absl::StrAppend(&line, " opened");
   if (row.invited() != 0) absl::StrAppend(&line, " invited=", row.invited());
   if (row.invitation_ended() != 0) absl::StrAppend(&line, " invitation_ended=", row.invitation_ended());
+  if (row.join_request() != 0) absl::StrAppend(&line, " join_request=", row.join_request());
   if (row.stance_version() != 0) {
     absl::StrAppend(&line, " says ", describe_stance(row.stance(), row.stance_version()));
   }
@@ -544,6 +546,12 @@ class World {
       EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(line.quoted, &quiet));
       command.mutable_set_quiet()->set_user(user_of(line.word(1)).value());
       command.mutable_set_quiet()->set_quiet(quiet.SerializeAsString());
+    } else if (what == "decline") {
+      log::Decline& body = *command.mutable_decline();
+      body.set_user(user_of(line.word(1)).value());
+      body.set_conversation(conversation_bytes(line.word(2)));
+      body.set_seq(line.number("seq"));
+      if (line.options.contains("by")) body.set_sender(user_of(line.option("by")).value());
     } else if (what == "subscribe") {
       command.mutable_set_push()->set_user(user_of(line.word(1)).value());
       command.mutable_set_push()->set_device(1);
@@ -719,6 +727,7 @@ class World {
       mark.set_opened(line.number("opened") == 1);
       mark.set_invited(line.number("invited"));
       mark.set_invitation_ended(line.number("invitation_ended"));
+      mark.set_join_request(line.number("join_request"));
       if (!line.options.contains("gate")) continue;
       const auto [stance, version] = known_gate(line);
       mark.set_stance(stance);

@@ -11,6 +11,7 @@ import { asError, ChasquiError, closedError, totpSetupError } from './error.js';
 import { FactStore } from './fact_store.js';
 import type { GroupDescription } from './gen/proto/client_pb.js';
 import type { Happening, NamesAsked } from './gen/web/core/web_pb.js';
+import { GroupStore } from './group_store.js';
 import { HttpApi } from './http_api.js';
 import { sendRequest, type HttpRequest } from './http_request.js';
 import { Incoming } from './incoming.js';
@@ -65,6 +66,7 @@ export class Device implements Operations, Holder {
   #offline: (() => void)[] = []; // waiting for the connection
   readonly #groups = new Map<string, Promise<GroupDescription>>(); // as of this connection
   readonly #incoming: Incoming;
+  readonly #groupStore: GroupStore;
   readonly #chats: ChatWriter;
   #endCause: EndCause = 'other';
   #serverAheadMs = 0; // as the listeners know it
@@ -88,6 +90,7 @@ export class Device implements Operations, Holder {
       },
     });
     this.#incoming = new Incoming(store, this.#transport, () => this.#login, this.#tell.bind(this));
+    this.#groupStore = new GroupStore(store, this.#transport, (news) => this.#tell(news));
     this.#chats = new ChatWriter({
       transport: this.#transport,
       incoming: this.#incoming,
@@ -122,6 +125,7 @@ export class Device implements Operations, Holder {
     await device.#refusals.load();
     await device.#outgoing.load();
     await device.#incoming.load();
+    await device.#groupStore.load(device.#incoming.coreStates());
     device.#transport.start();
     device.#revokeReplacedDevice().catch(() => undefined); // The next run tries again.
     return device;
@@ -150,6 +154,7 @@ export class Device implements Operations, Holder {
     await this.#savingLogin;
     await this.#facts.close();
     await this.#refusals.settled();
+    await this.#groupStore.close();
     await this.#store.close();
   }
 
@@ -167,6 +172,7 @@ export class Device implements Operations, Holder {
     this.#endCause = cause;
     this.#isOnline = this.#isSynced = false;
     this.#outgoing.stopUploads();
+    this.#groupStore.pause();
     this.#transport.rejectRequests(why);
     this.#tell({ kind: 'ended', code: why.code, reason: why.message, cause });
     for (const wake of [...this.#offline.splice(0), ...this.#logouts.splice(0), ...this.#renewals.splice(0)]) wake();
@@ -190,34 +196,40 @@ export class Device implements Operations, Holder {
       case 'connected': {
         this.#groups.clear();
         this.#facts.onConnected();
+        this.#groupStore.onConnected(body.value);
         this.#tellConnection(true, false);
         for (const go of this.#offline.splice(0)) go();
         return;
       }
       case 'disconnected':
+        this.#groupStore.pause();
         this.#tellConnection(false, false);
         return;
       case 'eraseBeforeMs':
         this.#incoming.setCutoff(Number(body.value));
         return;
-      case 'synced':
+      case 'synced': {
         this.#incoming.applyRetention();
-        this.#tell({ kind: 'synced', conversations: this.#incoming.coreStates() });
+        const conversations = this.#incoming.coreStates();
+        this.#tell({ kind: 'synced', conversations });
+        this.#groupStore.onSynced(conversations);
         this.#tellConnection(true, true);
         return;
+      }
       case 'rewound': {
         const [id, last] = [toHex(body.value.conversation), Number(body.value.first) - 1];
         if (last === 0 && !isGroup(id)) this.#names.forget(otherOf(id, BigInt(this.#login.user)));
         rewindChatFacts(this.#facts, id, last);
         this.#outgoing.rewind(id, last);
+        this.#groupStore.onRewind(id, last);
         this.#incoming.rewind(id, last, Number(body.value.last) - last);
         return;
       }
       case 'received': {
         const { event } = body.value;
         const conversation = toHex(body.value.conversation);
-        if (event?.body.case === 'change') this.#groups.delete(conversation);
         if (event) applyToChatFacts(this.#facts, conversation, event);
+        if (event?.body.case === 'change') this.#onGroupChange(conversation, event.seq, false);
         if (event) this.#incoming.add(conversation, event);
         return;
       }
@@ -227,7 +239,7 @@ export class Device implements Operations, Holder {
         if (!isGroup(place.conversation)) this.#names.onAccepted(this.#otherIn(conversation), recipientIsSuspended);
         this.#refusals.remove(keyOf(place)).catch(() => undefined); // A crash may have repeated a refused message.
         const payload = this.#outgoing.accepted(place, Number(seq), Number(timeMs), recipientIsSuspended);
-        if (payload?.content.case === 'change') this.#groups.delete(place.conversation);
+        if (payload?.content.case === 'change') this.#onGroupChange(place.conversation, seq, true);
         return;
       }
       case 'sendRefused':
@@ -260,7 +272,9 @@ export class Device implements Operations, Holder {
           const error = { code: news.refusal.code, message: news.refusal.reason };
           this.#refuse({ id, action: 'changeChat', conversation: news.conversation, error });
         }
-        if (news) this.#tell(news);
+        if (!news) return;
+        this.#tell(news);
+        this.#groupStore.onNews(news);
       }
     }
   }
@@ -290,6 +304,10 @@ export class Device implements Operations, Holder {
   // Follows a request that may change the ways into the account. Even a failed one may have taken effect.
   #changesAccess<Result>(request: Promise<Result>): Promise<Result> {
     return request.finally(() => ['devices', 'details', 'grants'].forEach((key) => this.#facts.renew(key)));
+  }
+  #onGroupChange(group: string, seq: bigint, isOwn: boolean): void {
+    this.#groups.delete(group);
+    this.#groupStore.onChange(group, Number(seq), isOwn);
   }
 
   // What was sent names people: who are they?
@@ -325,7 +343,9 @@ export class Device implements Operations, Holder {
       name: this.#names.stored(BigInt(user)).name,
       skipsHistory: this.#login.skipsHistory,
       ended: this.#ended && { code: this.#ended.code, reason: this.#ended.message, cause: this.#endCause },
-      conversations: this.#incoming.states(lastVisible),
+      conversations: this.#incoming
+        .states(lastVisible)
+        .map((state) => ({ ...state, group: this.#groupStore.get(state.conversation) })),
       restores: this.#incoming.restores.entries,
       quiet: quietOf(this.#transport.call({ case: 'quiet', value: {} }).quiet),
       serverAheadMs: this.#transport.serverAheadMs,
@@ -427,15 +447,19 @@ export class Device implements Operations, Holder {
   #described(group: string): Promise<GroupDescription> {
     let described = this.#groups.get(group);
     if (!described) {
-      described = this.#asked({ case: 'describeGroup', value: idBytes(group) }).then((answer) => {
+      const response = this.#asked({ case: 'describeGroup', value: idBytes(group) }).then((answer) => {
         const { value } = bodyOf(answer, 'group');
         this.#incoming.saveGroup(group, { title: value.title, picture: pictureId(value.picture) });
         return value;
       });
+      described = this.#groupStore.observe(group, response);
       described.catch(() => this.#groups.delete(group));
       this.#groups.set(group, described);
     }
     return described;
+  }
+  keepLink(link: Parameters<Operations['keepLink']>[0]): Promise<void> {
+    return this.#groupStore.keepLink(link);
   }
   // Asked again if the connection breaks before the answer.
   async #asked(what: Parameters<Transport['ask']>[0]): Promise<Happening> {

@@ -98,8 +98,17 @@ export interface StoredChatSettings {
   isMarkedUnread: boolean;
   deletedSeq: number;
   starred: number[];
+  joinRequest?: bigint;
 }
 export type ChatChange = Partial<Omit<ChangeChat, '$typeName' | '$unknown' | 'conversation' | 'ifHides'>>;
+
+// What the device has stored about a group (group_store.ts).
+export interface StoredGroup {
+  description?: string; // a GroupDescription, in hexadecimal
+  isRefused?: boolean; // The server does not describe the group to this user.
+  invitation?: { title: string; by: string };
+  links?: Record<string, string>; // those that this device has created, by their IDs
+}
 
 export type News =
   | { kind: 'connection'; isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean }
@@ -121,6 +130,8 @@ export type News =
   | { kind: 'clock'; serverAheadMs: number } // the server's time minus this device's
   | { kind: 'fact'; fact: FactState }
   | { kind: 'refusals'; refusals: StoredRefusal[] }
+  | { kind: 'group'; conversation: string; group: StoredGroup | undefined; requesters: string[] } // who are new
+  | { kind: 'ownChange'; conversation: string; event: Event } // The server has added to what this device has sent.
   | {
       kind: 'chat';
       conversation: string;
@@ -176,6 +187,7 @@ export interface ConversationState {
   // As far as it is kept here.
   title?: string | undefined;
   picture?: string | undefined;
+  group?: StoredGroup | undefined;
   last?: Event[];
   marks?: KeptConversation['marks'];
 }
@@ -287,6 +299,7 @@ export interface Operations {
   receipts(of: { conversation: string; seq: number }): Promise<ReceiptsOf>;
   marks(conversation: string): Promise<MarksPage>;
   describe(group: string): Promise<GroupDescription>;
+  keepLink(link: { group: string; id: string; link: string }): Promise<void>;
   drawGroup(): Promise<string>;
   // Returns the resulting gate, unless the tab that holds the store runs an older version.
   setGate(towards: { conversation: string; user: bigint; gate: Gate }): Promise<Gate | undefined>;

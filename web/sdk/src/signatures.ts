@@ -20,6 +20,7 @@ import {
   type Check,
 } from './checks.js';
 import { ClientFrameSchema, ServerFrameSchema } from './gen/proto/client_pb.js';
+import { groupActions } from './group_info.js';
 import { httpMethods } from './http_request.js';
 import { isWebUrl } from './link_preview.js';
 import { quietPeriod } from './quiet.js';
@@ -131,6 +132,7 @@ export const accountMethods = {
     createGroup: { group: object({ title: string }, { description: string, members: array(user), permissions }) },
     join: { link: secret },
     watch: { '...handles': array(user) },
+    previewGroup: { link: secret },
     setPrivacy: {
       settings: optional(settings({ presence: privacy, adds: privacy, profile: privacy, readReceipts: boolean })),
     },
@@ -232,6 +234,10 @@ export const chatControlMethods = {
 };
 
 export const groupMethods = {
+  sync: {
+    may: { action: oneOf(groupActions), person: optional(object({ id: userId })) },
+    linksOpenTo: { person: object({ id: userId }) },
+  },
   async: {
     add: handles,
     remove: { handle: string, options: optional(settings({ ban: boolean })) },
@@ -246,6 +252,8 @@ export const groupMethods = {
     answer: { handle: string, isAdmitted: boolean },
     createLink: { options: optional(settings({ asksApproval: boolean, lastsSeconds: measure, usesMax: uint32 })) },
     revokeLink: { link: secret },
+    shareLink: { options: optional(settings({ asksApproval: boolean })) },
+    declineInvitation: {},
   },
 };
 

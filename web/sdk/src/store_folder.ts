@@ -157,6 +157,7 @@ export class StoreFolder implements Store {
         'refusals.json',
         'uploads.json',
         'group_titles.json',
+        'groups.json',
         'restores.json',
       ]) {
         await rm(join(folder, file), { force: true });

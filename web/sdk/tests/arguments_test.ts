@@ -90,6 +90,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
       target: sdk,
       calls: {
         isQuietAt: [{ untilMs: 1, periods: [] }, 1],
+        parseGroupLink: ['x'],
         folded: ['x'],
         matchRanges: ['x', 'x'],
         useCore: ['x'],
@@ -122,6 +123,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         dismissRefusal: ['x'],
         createGroup: [{ title: 'x', description: 'x', members: ['bot'], permissions }],
         join: [group.id],
+        previewGroup: [group.id],
         watch: ['bot', 'bot'],
         setPrivacy: [{ presence: 'nobody', adds: 'nobody', profile: 'nobody', readReceipts: false }],
         setDoNotDisturb: [{ until: new Date(8e15), seconds: 1 }],
@@ -197,9 +199,13 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         answer: ['bot', true],
         createLink: [{ asksApproval: true, lastsSeconds: 1, usesMax: 1 }],
         revokeLink: [group.id],
+        shareLink: [{ asksApproval: true }],
+        may: ['mute', { id: account.me.id }],
+        linksOpenTo: [{ id: account.me.id }],
       },
       others: `toJSON standing firstUnread accept block unblock picture info leave dissolve say isHidden person links
         receiptsOf update take accepted left othersAt rewind onMarks change applyChange forget describe
+        storedInfo declineInvitation
         unmuteNotifications archive unarchive pinChat unpinChat clearChat deleteChat hasStar changeChat`,
     },
     {
