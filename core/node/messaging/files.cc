@@ -211,6 +211,8 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
 }
 
 void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out) {
+  // The leadership can end while a group's members are read.
+  if (!shard.led()) return node_.respond(now, asker, moved_from(node_.router(), shard.id), out);
   const Key key{shard.id, ask.query.hash(), *ConversationId::parse(ask.query.conversation())};
   if (!gathered_.contains(key)) {
     forget_old(now);
