@@ -65,7 +65,9 @@ TEST(Leavers, a_session_can_neither_add_a_deleted_user_nor_make_a_suspended_one_
   world.run_for(seconds(5));
   const Client phone = world.connect(1, town.ana);
   const ConversationId club = ConversationId::group(town.ana.user, 1);
-  ASSERT_EQ(response_to(world, phone, change_frame(1, club, create_group("Club", {town.beto.user}))).accepted().seq(),
+  ASSERT_EQ(response_to(world, phone, change_frame(1, club, testing::create_group("Club", {town.beto.user})))
+                .accepted()
+                .seq(),
             1U);
   ASSERT_EQ(call(world, nullptr, delete_user, "user: 'gone'").code, 0U);
   ASSERT_EQ(call(world, nullptr, suspend_user, "user: 'beto'").code, 0U);
