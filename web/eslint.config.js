@@ -14,6 +14,7 @@ export default tseslint.config(
         'Buffer',
         'Option',
         'URL',
+        'alert',
         'clearInterval',
         'console',
         'document',
