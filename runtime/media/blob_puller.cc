@@ -21,7 +21,6 @@ constexpr std::uint64_t piece_bytes = 256 * 1'024;
 constexpr std::uint64_t window_bytes = 2 * piece_bytes;  // Raft's messages share the link
 constexpr std::size_t running_max = 2;
 constexpr std::size_t pull_jobs_max = 100'000;
-constexpr auto piece_patience = std::chrono::seconds(5);
 constexpr unsigned pause_shift_max = 6;         // a minute, about
 constexpr std::size_t rounds_before_error = 5;  // at least 15 s
 
@@ -68,10 +67,17 @@ void BlobPuller::begin_next() {
   while (running_ < running_max && !queue_.empty()) {
     const std::string hash = std::move(queue_.front());
     queue_.pop_front();
-    if (!pulls_.contains(hash)) continue;
+    const auto pull = pulls_.find(hash);
+    if (pull == pulls_.end() || std::exchange(pull->second.is_running, true)) continue;
     ++running_;
     begin(hash);
   }
+}
+
+// A pull can end twice: by its timeout, and by the write that was in progress then.
+void BlobPuller::end_turn(Pull& pull) {
+  pull.part = nullptr;
+  if (std::exchange(pull.is_running, false)) --running_;
 }
 
 void BlobPuller::begin(const std::string& hash) {
@@ -101,7 +107,7 @@ void BlobPuller::ask(Pull& pull) {
 }
 
 void BlobPuller::watch(Pull& pull) {
-  pull.timer.expires_after(piece_patience);
+  pull.timer.expires_after(owner_.piece_timeout);
   pull.timer.async_wait([this, hash = pull.wanted.hash](boost::system::error_code cancelled) {
     const auto it = pulls_.find(hash);
     if (!cancelled && it != pulls_.end()) fail(it->second);
@@ -151,8 +157,8 @@ void BlobPuller::finish(Pull& pull) {
         const auto it = pulls_.find(hash);
         if (it == pulls_.end()) return;
         if (!is_kept) return fail(it->second);
+        end_turn(it->second);
         pulls_.erase(it);
-        --running_;
         owner_.here(hash);
         begin_next();
       });
@@ -160,7 +166,7 @@ void BlobPuller::finish(Pull& pull) {
 
 // The next one is asked; once all have been, after a pause in which others have their turn.
 void BlobPuller::fail(Pull& pull) {
-  if (std::exchange(pull.part, nullptr)) --running_;
+  end_turn(pull);
   pull.early.reset();
   ++pull.asks_of;
   const std::size_t round = ++pull.failures / pull.wanted.at.size();

@@ -7,6 +7,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <chrono>
 #include <deque>
 #include <functional>
 #include <map>
@@ -27,6 +28,7 @@ class BlobPuller {
     NodeId node;
     std::function<void(PeerSend)> send;
     std::function<void(const std::string& hash)> here;
+    std::chrono::milliseconds piece_timeout = std::chrono::seconds(5);
   };
   BlobPuller(boost::asio::io_context& io, FileStore& files, Owner owner);
   void stop() { disk_.stop(); }
@@ -45,6 +47,7 @@ class BlobPuller {
     std::optional<peer::BlobPiece> early;  // the window's second piece, if it has overtaken the first
     std::size_t asks_of = 0;               // which of `wanted.at`
     unsigned failures = 0;                 // in a row
+    bool is_running = false;               // it is counted in `running_`
     boost::asio::steady_timer timer;
   };
   using Pulls = std::map<std::string, Pull>;  // by hash
@@ -53,6 +56,7 @@ class BlobPuller {
   void on_disk(Job job, Then then);
   void begin_next();
   void begin(const std::string& hash);
+  void end_turn(Pull& pull);
   void ask(Pull& pull);
   void watch(Pull& pull);
   void take_piece(const peer::BlobPiece& piece);

@@ -7,6 +7,9 @@
 #include <cstdint>
 #include <filesystem>
 #include <string>
+#include <string_view>
+#include <thread>
+#include <utility>
 #include <vector>
 
 #include "core/base/digest.h"
@@ -48,6 +51,39 @@ TEST(BlobPuller, pieces_that_overtake_each_other_are_requested_only_once) {
   puller.stop();
   EXPECT_TRUE(is_here);
   EXPECT_EQ(requests, 2);
+}
+
+// A paused process or a slow disk lets the timeout expire while the complete file is being stored.
+TEST(BlobPuller, a_timeout_during_the_last_write_does_not_stop_later_pulls) {
+  const storage::testing::TempDir folder;
+  FileStore files;
+  files.blobs = *storage::BlobFiles::open(folder / "files");
+  files.pulled = folder / "pulled";
+  std::filesystem::create_directory(files.pulled);
+
+  boost::asio::io_context io;
+  const auto keeps_running = boost::asio::make_work_guard(io);
+  constexpr std::chrono::milliseconds timeout(200);
+  bool is_requested = false;
+  std::string stored;
+  BlobPuller puller(io, files,
+                    {NodeId(1), [&](const PeerSend&) { is_requested = true; },
+                     [&](const std::string& hash) { stored = hash; }, timeout});
+  for (const std::string_view bytes : {"first", "second"}) {
+    const std::string hash(view(blake2b_256(bytes)));
+    peer::PeerFrame frame;
+    frame.mutable_blob_piece()->set_hash(hash);
+    frame.mutable_blob_piece()->set_bytes(std::string(bytes));
+    frame.mutable_blob_piece()->set_crc(crc32c(bytes));
+    puller.want({hash, bytes.size(), {NodeId(2)}});
+    for (bool stalls = true; stored != hash;) {
+      ASSERT_EQ(io.run_one_for(std::chrono::seconds(20)), 1U) << "the pull of the " << bytes << " file is stuck";
+      if (!std::exchange(is_requested, false)) continue;
+      puller.take({NodeId(2), frame.SerializeAsString()});
+      if (std::exchange(stalls, false)) std::this_thread::sleep_for(2 * timeout);
+    }
+  }
+  puller.stop();
 }
 
 }  // namespace
