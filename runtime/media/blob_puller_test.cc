@@ -18,16 +18,21 @@
 namespace chasqui::blob_puller_test {
 namespace {
 
+FileStore empty_store(const storage::testing::TempDir& folder) {
+  FileStore files;
+  files.blobs = *storage::BlobFiles::open(folder / "files");
+  files.pulled = folder / "pulled";
+  std::filesystem::create_directory(files.pulled);
+  return files;
+}
+
 // A peer reads the pieces of a moved file from the object store on several threads.
 TEST(BlobPuller, pieces_that_overtake_each_other_are_requested_only_once) {
   constexpr std::uint64_t piece_bytes = std::uint64_t{256} * 1'024;
   const std::string bytes = std::string(piece_bytes, 'a') + "the second piece";
   const std::string hash(view(blake2b_256(bytes)));
   const storage::testing::TempDir folder;
-  FileStore files;
-  files.blobs = *storage::BlobFiles::open(folder / "files");
-  files.pulled = folder / "pulled";
-  std::filesystem::create_directory(files.pulled);
+  FileStore files = empty_store(folder);
 
   boost::asio::io_context io;
   const auto keeps_running = boost::asio::make_work_guard(io);
@@ -56,10 +61,7 @@ TEST(BlobPuller, pieces_that_overtake_each_other_are_requested_only_once) {
 // A paused process or a slow disk lets the timeout expire while the complete file is being stored.
 TEST(BlobPuller, a_timeout_during_the_last_write_does_not_stop_later_pulls) {
   const storage::testing::TempDir folder;
-  FileStore files;
-  files.blobs = *storage::BlobFiles::open(folder / "files");
-  files.pulled = folder / "pulled";
-  std::filesystem::create_directory(files.pulled);
+  FileStore files = empty_store(folder);
 
   boost::asio::io_context io;
   const auto keeps_running = boost::asio::make_work_guard(io);
