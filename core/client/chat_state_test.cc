@@ -68,6 +68,17 @@ TEST_F(ChatSync, a_refused_change_is_undone_and_reported) {
   EXPECT_FALSE(last.settings.is_pinned());
 }
 
+TEST_F(ChatSync, a_refused_hide_is_undone_and_reported) {
+  ASSERT_TRUE(hidden.hide(chat, 3, 4).ok());
+  ASSERT_TRUE(hidden.next_request({}).has_value());
+  hidden.on_error(chat, true, {}, absl::FailedPreconditionError("too many ranges"));
+  const ChatChanged last = report();
+  EXPECT_TRUE(last.is_hide && absl::IsFailedPrecondition(last.status));
+  EXPECT_FALSE(hidden.is_hidden(chat, Seq(3)));
+  pin(true);
+  EXPECT_FALSE(report().is_hide);
+}
+
 TEST_F(ChatSync, an_unconfirmed_change_survives_compaction) {
   pin(true);
   std::vector<JournalRecord> records;

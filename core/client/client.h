@@ -227,6 +227,7 @@ struct ChatChanged {
   ChatSettings settings;      // including this device's unconfirmed changes
   bool is_confirmed = false;  // there are none
   absl::Status status;        // why the server refused a change, which is now undone
+  bool is_hide = false;       // The refused change was to hide messages.
 };
 
 struct Outputs {

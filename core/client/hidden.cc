@@ -68,9 +68,12 @@ void Hidden::report_if_changed(const ConversationId& conversation, const ChatSet
 }
 
 void Hidden::take_changes(std::vector<ChatChanged>& out) {
-  for (const auto& [conversation, status] : changes_)
-    out.push_back({conversation, settings(conversation), !lanes_[conversation].chat.has_unconfirmed(), status});
+  for (const auto& [conversation, status] : changes_) {
+    out.push_back({conversation, settings(conversation), !lanes_[conversation].chat.has_unconfirmed(), status,
+                   is_hide_refused_ && conversation == failed_});
+  }
   changes_.clear();
+  is_hide_refused_ = false;
 }
 
 void Hidden::note(const ConversationId& conversation, std::uint64_t hides) {
@@ -181,8 +184,10 @@ void Hidden::on_error(const ConversationId& conversation, bool is_final, MonoTim
     report(conversation, std::move(status));
   } else {
     const ChatSettings before = settings(conversation);
+    is_hide_refused_ = !lane.wanted.empty();
     lane.wanted = {};
     know(lane, false);
+    if (is_hide_refused_) report(conversation, std::move(status));
     report_if_changed(conversation, before);
   }
   journal_.write(record(conversation, lane));

@@ -108,7 +108,7 @@ void ChatWorkload::clear(Device& device, const ConversationId& conversation, Seq
 }
 
 void ChatWorkload::report(const Device& device, const client::ChatChanged& changed) const {
-  if (!changed.status.ok()) {
+  if (!changed.status.ok() && !changed.is_hide) {
     observe(ChatObservation::Step::Refused, device, changed.conversation, {},
             static_cast<client::Code>(changed.status.code()));
   } else if (changed.is_confirmed) {

@@ -280,6 +280,7 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
     changed.set_conversation(change.conversation.str());
     *changed.mutable_settings() = std::move(change.settings);
     changed.set_is_confirmed(change.is_confirmed);
+    changed.set_is_hide(change.is_hide);
   }
   for (client::Response& response : out.responses) {
     Happening& happening = *outputs.add_happenings();

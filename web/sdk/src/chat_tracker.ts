@@ -39,11 +39,10 @@ export class ChatTracker {
     else this.#unconfirmed.add(conversation);
     this.update(conversation, { settings });
     if (!refusal) return;
-    const error = new ChasquiError(
-      refusal.code,
-      `cannot change the settings of chat ${conversation.id}: ${refusal.reason}`,
-    );
+    const isHide = refusal.action === 'hide';
+    const failure = isHide ? 'cannot hide messages in' : 'cannot change the settings of';
+    const error = new ChasquiError(refusal.code, `${failure} chat ${conversation.id}: ${refusal.reason}`);
     if (refusal.id) error.refusalId = refusal.id;
-    this.#host.report(error.during('changeChat'));
+    this.#host.report(error.during(isHide ? 'hide' : 'changeChat'));
   }
 }

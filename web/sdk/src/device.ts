@@ -270,7 +270,8 @@ export class Device implements Operations, Holder {
         if (news?.kind === 'chat' && news.refusal) {
           const id = (news.refusal.id = toHex(this.#platform.random(16)));
           const error = { code: news.refusal.code, message: news.refusal.reason };
-          this.#refuse({ id, action: 'changeChat', conversation: news.conversation, error });
+          this.#refuse({ id, action: news.refusal.action, conversation: news.conversation, error });
+          if (news.refusal.action === 'hide') this.#tell({ kind: 'hidden', conversation: news.conversation });
         }
         if (!news) return;
         this.#tell(news);

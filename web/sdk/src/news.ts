@@ -137,7 +137,7 @@ export type News =
       conversation: string;
       settings: StoredChatSettings | undefined;
       isConfirmed: boolean;
-      refusal: { code: ErrorCode; reason: string; id?: string } | undefined;
+      refusal: { action: string; code: ErrorCode; reason: string; id?: string } | undefined;
     }
   | ({ kind: 'progress'; place: number; doneBytes: number; ofBytes: number } & Place)
   | { kind: 'moved' } // another tab holds the account from now on: look at its overview

@@ -56,10 +56,10 @@ export function newsOf({ body, status }: Happening): News | undefined {
     case 'hiddenMoved':
       return { kind: 'hidden', conversation: toHex(body.value) };
     case 'chatChanged': {
-      const { conversation, settings, isConfirmed } = body.value;
+      const { conversation, settings, isConfirmed, isHide } = body.value;
       const code = codeName(status?.code ?? 0);
       const reason = code === 'UNIMPLEMENTED' ? 'the server is too old: upgrade it' : (status?.message ?? '');
-      const refusal = status?.code ? { code, reason } : undefined;
+      const refusal = status?.code ? { action: isHide ? 'hide' : 'changeChat', code, reason } : undefined;
       return { kind: 'chat', conversation: toHex(conversation), settings: settingsOf(settings), isConfirmed, refusal };
     }
     default:
