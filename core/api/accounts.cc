@@ -17,7 +17,6 @@
 #include "core/api/passwords.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
-#include "core/base/address.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/levels.h"
@@ -52,11 +51,6 @@ Task<> check_new_device(Call& call, const std::string& name, const std::string& 
   if (!status.ok()) co_await reject_argument(call, std::string(status.message()));
   if (hash.size() != bounds::digest_bytes)
     co_await reject_argument(call, "secret_hash must be the 32-byte BLAKE2b-256 of the device's secret");
-}
-
-Task<> charge_per_address(Call& call, LimitId limit, gateway::Rate rate, const char* what) {
-  const std::string address(call.input.address.begin(), call.input.address.end());
-  if (!is_loopback(call.input.address)) co_await call.charge(limit, address, rate, what);
 }
 
 // Returns 0 if the handle is free. The handle of a deleted account stays taken.
@@ -214,7 +208,7 @@ Task<std::string> admit_login(Call& call, const std::string& typed_handle) {
 Task<ProvenAccount> prove_account(Call& call, const std::string& handle, const SecondFactor& factor) {
   const auto rate =
       gateway::Rate::per_token_ms(call.limits().login_address_burst, call.limits().login_address_refill_ms);
-  co_await charge_per_address(call, LimitId::login_address_burst, rate, "logins from this IP address");
+  co_await call.charge_per_address(LimitId::login_address_burst, rate, "logins from this IP address");
   const UserId owner = co_await owner_of_handle(call, handle);
   const Credential stored = co_await credential_of_owner(call, owner, handle);
   const PasswordAttempt attempt{owner, handle, stored.credential, false};
@@ -240,7 +234,7 @@ Task<> sign_up(Call& call, const RegisterRequest& request, Login& response) {
   co_await check_new_device(call, request.device_name(), request.secret_hash());
   const auto rate = gateway::Rate::per_token_ms(call.limits().registration_address_burst,
                                                 call.limits().registration_address_refill_ms);
-  co_await charge_per_address(call, LimitId::registration_address_burst, rate, "sign-ups from this IP address");
+  co_await call.charge_per_address(LimitId::registration_address_burst, rate, "sign-ups from this IP address");
 
   const UserId owner = co_await admit_registration(call, request, handle);
   if (owner) {

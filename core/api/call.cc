@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/address.h"
 #include "core/base/check.h"
 #include "core/shard/access.h"
 
@@ -121,6 +122,11 @@ Task<> Call::enforce(std::optional<gateway::RateRefusal> refusal) {
 
 Task<> Call::charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what) {
   return enforce(gateway::take_tokens(now().mono, bucket(limit, key), limit, rate, what));
+}
+
+Task<> Call::charge_per_address(LimitId limit, gateway::Rate rate, const char* what) {
+  const std::string address(input.address.begin(), input.address.end());
+  if (!is_loopback(input.address)) co_await charge(limit, address, rate, what);
 }
 
 void Call::refund(LimitId limit, const std::string& key, gateway::Rate rate) {

@@ -150,6 +150,8 @@ class Call {
   Task<> enforce(std::optional<gateway::RateRefusal> refusal);
   // Takes a token from the bucket `key` of a limit, or fails the call with RESOURCE_EXHAUSTED.
   Task<> charge(LimitId limit, const std::string& key, gateway::Rate rate, const char* what);
+  // Charges the bucket of the caller's IP address, unless that is a loopback address.
+  Task<> charge_per_address(LimitId limit, gateway::Rate rate, const char* what);
   void refund(LimitId limit, const std::string& key, gateway::Rate rate);
   // Takes one token, and waits for it if necessary.
   Task<> throttle(LimitId limit, const std::string& key, gateway::Rate rate);

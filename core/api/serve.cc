@@ -11,7 +11,6 @@
 #include "core/api/replay.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
-#include "core/base/address.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/shard/access.h"
@@ -36,12 +35,11 @@ bool is_single_sign_on(Operation operation) {
 // A whole office signs on from one address. Older versions applied the general limit, which an operator may have
 // raised.
 Task<> charge_single_sign_on(Call& call) {
-  if (call.input.is_operator || is_loopback(call.input.address)) co_return;
+  if (call.input.is_operator) co_return;
   const Limits& limits = call.limits();
   const auto rate = gateway::Rate::per_token_ms(limits.sso_address_burst, limits.sso_address_refill_ms)
                         .at_least(gateway::Rate::per_token_ms(limits.api_token_burst, limits.api_token_refill_ms));
-  const std::string address(call.input.address.begin(), call.input.address.end());
-  co_await call.charge(LimitId::sso_address_burst, address, rate, "single sign-on requests from this IP address");
+  co_await call.charge_per_address(LimitId::sso_address_burst, rate, "single sign-on requests from this IP address");
 }
 
 Task<> charge_token(Call& call, const Route& route) {
