@@ -57,7 +57,18 @@ absl::Status download_files(const Options& options, const std::vector<ExportedFi
   return absl::OkStatus();
 }
 
-absl::Status export_chat_settings(const Options& options) {
+// A server without do-not-disturb has nothing to export.
+absl::Status export_quiet_settings(const ApiClient& api) {
+  const absl::StatusOr<json::object> quiet = api.call("GET", "/v1/me/do-not-disturb");
+  const absl::Status& status = quiet.status();
+  if (absl::IsNotFound(status) || absl::IsUnimplemented(status) || absl::IsFailedPrecondition(status))
+    return absl::OkStatus();
+  if (quiet.ok() && (flag_at(*quiet, "is_quiet") || !objects_at(*quiet, "periods").empty()))
+    print_json_line({{"quiet", *quiet}});
+  return status;
+}
+
+absl::Status export_settings(const Options& options) {
   const absl::StatusOr<ApiClient> api = ApiClient::logged_in(options);
   if (!api.ok()) return api.status();
   const absl::StatusOr<std::vector<ListedChat>> chats = fetch_chats(*api);
@@ -67,7 +78,7 @@ absl::Status export_chat_settings(const Options& options) {
     if (!has_flag && numbers_at(chat.settings, "starred").empty()) continue;
     print_json_line({{"chat", json::object{{"conversation", chat.id}, {"settings", chat.settings}}}});
   }
-  return absl::OkStatus();
+  return export_quiet_settings(*api);
 }
 
 class Exporter {
@@ -167,7 +178,7 @@ int run_export(const Options& options) {
     status = exporter.run();
     messages = exporter.messages();
     session->reset();  // other commands can run during the downloads
-    if (status.ok() && exporter.has_chat_settings()) status = export_chat_settings(options);
+    if (status.ok() && exporter.has_chat_settings()) status = export_settings(options);
     if (status.ok() && !files.empty()) status = download_files(options, files);
   }
   if (status.ok() && std::fflush(stdout) != 0)

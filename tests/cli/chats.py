@@ -161,6 +161,8 @@ def quiet(site: Organization) -> None:
         "Do-not-disturb is off.",
         "Quiet hours: 22:00-07:00 mon,fri,sat,sun/12:00-13:00 in America/Lima.",
     ]
+    [exported] = [line["quiet"] for line in site.objects("laptop", "export") if "quiet" in line]
+    assert (exported["time_zone"], len(exported["periods"])) == ("America/Lima", 2)
     assert site.objects("ana", "quiet-hours", "off")[0]["periods"] == []
 
 

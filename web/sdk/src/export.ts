@@ -10,6 +10,7 @@ import { Group } from './group.js';
 import { askPage, peopleIn } from './history.js';
 import { Message } from './message.js';
 import type { Person } from './person.js';
+import type { QuietSettings } from './quiet.js';
 import { isRemark, Remarks } from './remarks.js';
 
 export interface ExportOptions {
@@ -23,6 +24,8 @@ const fileNameBytesMax = 200;
 // The part of an account that an export reads. The results are serialized as they are.
 interface ExportSource extends ConversationHost {
   readonly conversations: Conversation[];
+  readonly quiet: QuietSettings;
+  readonly isQuiet: boolean;
   profile(who: Person): Promise<object>;
   setPrivacy(): Promise<object>; // without an argument, only reads the settings
   devices(): Promise<object[]>;
@@ -52,6 +55,7 @@ export async function* exportLines(account: ExportSource, { files }: ExportOptio
   yield line({ devices: await account.devices() });
   await account.untilSynced();
   await account.refresh();
+  if (account.isQuiet || account.quiet.periods.length > 0) yield line({ quiet: account.quiet });
   for (const conversation of account.conversations) {
     const { id, other, isBlocked, isRequest, settings } = conversation;
     if (other) await account.learn([BigInt(other.id)]);

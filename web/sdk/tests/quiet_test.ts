@@ -32,6 +32,9 @@ test('a_change_reaches_other_devices_and_is_known_offline', options, async () =>
   phone = await server.open('phone');
   await phone.untilSynced();
   assert.deepEqual(phone.quiet, laptop.quiet);
+  const exported: string[] = [];
+  for await (const line of phone.export()) exported.push(line);
+  assert(exported.includes(`${JSON.stringify({ quiet: laptop.quiet })}\n`));
 
   await phone.close();
   await server.kill();
