@@ -11,6 +11,7 @@
 #include "core/api/replay.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
+#include "core/base/address.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/shard/access.h"
