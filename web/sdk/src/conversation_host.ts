@@ -36,6 +36,6 @@ export interface ConversationHost {
   person(user: bigint): Person;
   learn(users: bigint[]): Promise<void>;
   // Resolve usernames to user IDs.
-  user(handle: string): Promise<bigint>;
-  users(handles: string[]): Promise<bigint[]>;
+  user(who: string | Pick<Person, 'id'>): Promise<bigint>;
+  users(all: (string | Pick<Person, 'id'>)[]): Promise<bigint[]>;
 }

@@ -28,6 +28,8 @@ export interface LinkOptions {
   usesMax?: number;
 }
 
+type User = string | Pick<Person, 'id'>; // a username, or a user, which needs no lookup
+
 const linkSecretBytes = 16;
 const pictureBytesMax = 16 * 1024 * 1024;
 
@@ -86,7 +88,7 @@ export class Group extends Conversation {
   async info(): Promise<GroupInfo> {
     const group = await this.#describeAgain();
     await this.host.learn(peopleInGroup(group));
-    return infoOf(group, (user) => this.person(user));
+    return infoOf(group, (user) => this.person(user), this.host.serverTimeMs);
   }
   #describeAgain(): Promise<GroupDescription> {
     if (this.host.isOnline && this.#described) this.forget();
@@ -103,12 +105,16 @@ export class Group extends Conversation {
       this.#decoded = { hex, group: fromBinary(GroupDescriptionSchema, fromHex(hex) ?? new Uint8Array()) };
     return this.#decoded.group;
   }
+  // Like storedInfo(), but it does not fetch unknown names.
+  get knownInfo(): GroupInfo | undefined {
+    const group = this.#stored;
+    return group && infoOf(group, (user) => this.person(user), this.host.serverTimeMs);
+  }
   // Like info(), but it needs no connection.
   async storedInfo(): Promise<GroupInfo | undefined> {
     const before = this.#stored;
     if (before) await this.host.learn(peopleInGroup(before));
-    const group = this.#stored; // It may have changed meanwhile.
-    return group && infoOf(group, (user) => this.person(user));
+    return this.knownInfo; // It may have changed meanwhile.
   }
   get joinRequestCount(): number | undefined {
     return this.#stored?.requests.length;
@@ -119,7 +125,7 @@ export class Group extends Conversation {
     return group && this.#linksOf(group);
   }
   #linksOf(group: GroupDescription): GroupLink[] {
-    return linksOf(group, this.state.group?.links ?? {}, (user) => this.person(user));
+    return linksOf(group, this.state.group?.links ?? {}, (user) => this.person(user), this.host.serverTimeMs);
   }
   // The links with which `person` could join, or ask to join, after being removed without a ban. A removal ends the
   // links that the member has created.
@@ -132,7 +138,7 @@ export class Group extends Conversation {
   may(action: GroupAction, person?: Person): boolean | undefined {
     const group = this.#stored;
     if (!group) return this.isMember && !this.state.group?.isRefused ? undefined : false;
-    return mayDo(group, this.host.userId, action, person && BigInt(person.id));
+    return mayDo(group, this.host.serverTimeMs, this.host.userId, action, person && BigInt(person.id));
   }
   get invitation(): { title: string; by: Person | undefined } | undefined {
     const known = this.isInvitation ? this.state.group?.invitation : undefined;
@@ -146,15 +152,15 @@ export class Group extends Conversation {
     await this.host.ask('request', { case: 'declineInvitation', value: { conversation: idBytes(this.id) } });
   }
   // Who does not want to be added is invited instead.
-  async add(...handles: string[]): Promise<void> {
-    await this.change({ case: 'add', value: { users: await this.host.users(handles) } });
+  async add(...users: User[]): Promise<void> {
+    await this.change({ case: 'add', value: { users: await this.host.users(users) } });
   }
   // Withdraws the invitation if the user is only invited.
-  async remove(handle: string, { ban = false } = {}): Promise<void> {
-    await this.change({ case: 'remove', value: { user: await this.host.user(handle), ban } });
+  async remove(user: User, { ban = false } = {}): Promise<void> {
+    await this.change({ case: 'remove', value: { user: await this.host.user(user), ban } });
   }
-  async liftBan(handle: string): Promise<void> {
-    await this.change({ case: 'liftBan', value: { user: await this.host.user(handle) } });
+  async liftBan(user: User): Promise<void> {
+    await this.change({ case: 'liftBan', value: { user: await this.host.user(user) } });
   }
   leave(): Promise<void> {
     return this.change({ case: 'leave', value: {} });
@@ -171,8 +177,8 @@ export class Group extends Conversation {
     return this.change({ case: 'edit', value: { ...words, picture: hash } });
   }
   // "owner" passes the group on.
-  async setRole(handle: string, role: Role): Promise<void> {
-    await this.change({ case: 'setRole', value: { user: await this.host.user(handle), role: roles[role] } });
+  async setRole(user: User, role: Role): Promise<void> {
+    await this.change({ case: 'setRole', value: { user: await this.host.user(user), role: roles[role] } });
   }
   async setPermissions(what: Partial<Permissions>): Promise<void> {
     const now = permissionsOf((await this.describe()).permissions);
@@ -189,19 +195,22 @@ export class Group extends Conversation {
     this.forget();
   }
   // 0: they may write again.
-  async mute(handle: string, seconds: number): Promise<void> {
-    const untilMs = seconds === 0 ? 0n : BigInt(Date.now() + Math.ceil(seconds * 1_000));
-    await this.change({ case: 'mute', value: { user: await this.host.user(handle), untilMs } }, seconds);
+  async mute(user: User, seconds: number): Promise<void> {
+    const untilMs = seconds === 0 ? 0n : this.#timeIn(seconds);
+    await this.change({ case: 'mute', value: { user: await this.host.user(user), untilMs } }, seconds);
+  }
+  #timeIn(seconds: number): bigint {
+    return BigInt(Math.ceil(this.host.serverTimeMs + seconds * 1_000));
   }
   // Who waits to be let in.
-  async answer(handle: string, isAdmitted: boolean): Promise<void> {
-    await this.change({ case: 'answer', value: { user: await this.host.user(handle), admit: isAdmitted } });
+  async answer(user: User, isAdmitted: boolean): Promise<void> {
+    await this.change({ case: 'answer', value: { user: await this.host.user(user), admit: isAdmitted } });
   }
 
   // Who has it may join: account.join(link), or `chasqui group join LINK`.
   async createLink({ asksApproval = false, lastsSeconds = 0, usesMax = 0 }: LinkOptions = {}): Promise<string> {
     const secret = this.host.random(linkSecretBytes);
-    const expiresMs = lastsSeconds === 0 ? 0n : BigInt(Date.now() + Math.ceil(lastsSeconds * 1_000));
+    const expiresMs = lastsSeconds === 0 ? 0n : this.#timeIn(lastsSeconds);
     const secretHash = this.host.core.hashOf(secret);
     const link = `${this.id}.${toHex(secret)}`;
     // It is stored first, because a queued change outlives this run. A link that is not stored still works.

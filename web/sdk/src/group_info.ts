@@ -111,14 +111,15 @@ export function peopleInGroup({ members, requests, invited, banned, invitations,
   return [...members.map(({ user }) => user), ...requests, ...invited, ...banned, ...issuers];
 }
 
-export function infoOf(group: GroupDescription, person: (user: bigint) => Person): GroupInfo {
+// Here and below, `nowMs` is the server's time.
+export function infoOf(group: GroupDescription, person: (user: bigint) => Person, nowMs: number): GroupInfo {
   return {
     title: group.title,
     description: group.description,
     members: group.members.map(({ user, role, mutedUntilMs }) => ({
       person: person(user),
       role: roleName(role),
-      ...(Number(mutedUntilMs) > Date.now() ? { mutedUntil: new Date(Number(mutedUntilMs)) } : {}),
+      ...(Number(mutedUntilMs) > nowMs ? { mutedUntil: new Date(Number(mutedUntilMs)) } : {}),
     })),
     permissions: permissionsOf(group.permissions),
     ...(group.everyoneRole === undefined ? {} : { everyoneRole: roleName(group.everyoneRole) }),
@@ -138,22 +139,23 @@ export function linksOf(
   group: GroupDescription,
   known: Record<string, string>,
   person: (user: bigint) => Person,
+  nowMs: number,
 ): GroupLink[] {
   return group.links.map(({ secretHash, by, asksApproval, expiresMs, uses, usesMax }) => {
     const id = toHex(secretHash);
     const expires = expiresMs === 0n ? undefined : new Date(Number(expiresMs));
-    const works = (!expires || expires.getTime() > Date.now()) && (usesMax === 0 || uses < usesMax);
+    const works = (!expires || expires.getTime() > nowMs) && (usesMax === 0 || uses < usesMax);
     return { id, link: known[id], by: person(by), asksApproval, expires, uses, usesMax, works };
   });
 }
 
 // These are the rules of core/shard/group_change.cc and group_send.cc. group_rights_test.ts compares them with a server.
-export function mayDo(group: GroupDescription, me: bigint, action: GroupAction, other = me): boolean {
+export function mayDo(group: GroupDescription, nowMs: number, me: bigint, action: GroupAction, other = me): boolean {
   const [self, target] = [me, other].map((id) => group.members.find(({ user }) => user === id));
   if (!self) return false;
   const has = (role = GroupRole.MEMBER): boolean => self.role >= role;
   const { send, edit, add } = group.permissions ?? {};
-  const maySend = has(send) && Number(self.mutedUntilMs) <= Date.now();
+  const maySend = has(send) && Number(self.mutedUntilMs) <= nowMs;
   const isAdmin = has(GroupRole.ADMIN);
   const isAbove = isAdmin && (!target || target.role < self.role);
   const rules: Record<GroupAction, boolean> = {

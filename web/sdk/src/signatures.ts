@@ -51,7 +51,6 @@ const conversation = rule('a Conversation', (value) => isObject(value) && 'histo
 const person = object({ id: userId });
 const user = either(isObject, person, string);
 const position = either(isObject, message, seq);
-const handles = { '...handles': array(string) };
 const role = oneOf(['member', 'admin', 'owner']);
 const permissions = settings({ send: role, edit: role, add: role, historyToNewcomers: boolean });
 const privacy = oneOf(['everyone', 'contacts', 'nobody']);
@@ -239,17 +238,17 @@ export const groupMethods = {
     linksOpenTo: { person: object({ id: userId }) },
   },
   async: {
-    add: handles,
-    remove: { handle: string, options: optional(settings({ ban: boolean })) },
-    liftBan: { handle: string },
+    add: { '...handles': array(user) },
+    remove: { handle: user, options: optional(settings({ ban: boolean })) },
+    liftBan: { handle: user },
     leave: {},
     dissolve: {},
     edit: { changes: object({}, { title: string, description: string, picture: blob }) },
-    setRole: { handle: string, role },
+    setRole: { handle: user, role },
     setPermissions: { permissions },
     setEveryoneRole: { role },
-    mute: { handle: string, seconds: measure },
-    answer: { handle: string, isAdmitted: boolean },
+    mute: { handle: user, seconds: measure },
+    answer: { handle: user, isAdmitted: boolean },
     createLink: { options: optional(settings({ asksApproval: boolean, lastsSeconds: measure, usesMax: uint32 })) },
     revokeLink: { link: secret },
     shareLink: { options: optional(settings({ asksApproval: boolean })) },

@@ -106,6 +106,21 @@ test('a_change_has_its_details_on_the_sending_device_too', limits, async () => {
   }
 });
 
+test('mutes_and_links_end_by_the_servers_clock', limits, async (context) => {
+  const realNow = Date.now.bind(Date);
+  context.mock.method(Date, 'now', () => realNow() + 86_400_000);
+  const [fede, gabi] = await Promise.all([server.register('fede'), server.register('gabi')]);
+  await Promise.all([fede.untilSynced(), gabi.untilSynced()]);
+  const group = await fede.createGroup({ title: 'Tomorrow', members: [gabi.me] });
+  await group.mute(gabi.me, 3_600);
+  await group.createLink({ lastsSeconds: 3_600 });
+  const seen = (await gabi.conversation(group.id)) as Group;
+  await Promise.all([group.info(), seen.info()]);
+  const mutedUntil = group.knownInfo?.members.find(({ role }) => role === 'member')?.mutedUntil;
+  assert(Math.abs(Number(mutedUntil) - realNow() - 3_600_000) < limits.timeout);
+  assert.deepEqual([seen.may('send'), group.inviteLinks?.[0]?.works], [false, true]);
+});
+
 test('the_description_and_the_links_are_the_same_offline_and_are_erased_with_the_store', limits, async () => {
   const link = await club.shareLink({ asksApproval: true });
   const online = await club.info();
