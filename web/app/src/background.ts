@@ -61,6 +61,7 @@ export function startBackground(account: Account, recovered: Message[]): () => v
     ]),
     account.on('erased', ({ conversation, number }) => eraseCopies(conversation, number)),
     account.on('fact', raiseList),
+    account.on('groupInfo', raiseList),
     followNotifications(account),
     followSubscription(account),
     followUnreadCount(account),

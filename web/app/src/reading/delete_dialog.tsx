@@ -2,10 +2,10 @@
 import type { Conversation, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 
+import { may } from '../groups/rights.js';
 import { texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
-import { hasLeft } from '../people.js';
-import { attempt, moderatedGroup, tell } from '../place.js';
+import { attempt, tell } from '../place.js';
 import { raiseList } from '../session.js';
 import { Dialog } from '../views/dialog.js';
 import { closeDialog, endSelection } from './state.js';
@@ -30,9 +30,9 @@ export function DeleteDialog({
   messages: Message[];
 }): JSX.Element {
   const t = texts.value;
-  const isModerator = moderatedGroup.value === conversation;
+  const isModerator = may(conversation, 'deleteOthersMessages');
   const mayDeleteForAll =
-    !hasLeft(conversation) && messages.every((one) => (one.isMine || isModerator) && !isErased(one));
+    may(conversation, 'send') && messages.every((one) => (one.isMine || isModerator) && !isErased(one));
   const deleteForMe = (): void => {
     attempt(hideAll(conversation, messages));
     endSelection();

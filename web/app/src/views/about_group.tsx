@@ -4,13 +4,13 @@ import type { JSX } from 'preact';
 import { useCallback, useEffect, useState } from 'preact/hooks';
 
 import { ifConfirmed } from '../confirm.js';
+import { AddMembers } from '../groups/add_members.js';
 import { texts } from '../i18n.js';
 import { nameOf } from '../people.js';
 import { attempt, groupLink, show, showPerson, tell } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { Face, Name } from './avatar.js';
 import { Icon, IconButton } from './icon.js';
-import { allHandles, nobody, PeopleField } from './people_field.js';
 import { PicturePicker } from './picture_picker.js';
 import { TitleField } from './title_field.js';
 
@@ -19,7 +19,6 @@ const rank: Record<Role, number> = { member: 0, admin: 1, owner: 2 };
 export function AboutGroup({ group }: { group: Group }): JSX.Element {
   const t = texts.value;
   const [info, setInfo] = useState<GroupInfo>();
-  const [added, setAdded] = useState(nobody);
   const [asksApproval, setAsksApproval] = useState(false);
   const [trouble, setTrouble] = useState('');
   const [link, setLink] = useState('');
@@ -41,10 +40,6 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
   if (!info) return <p aria-busy={!trouble}>{trouble || '…'}</p>;
   const own = info.members.find(({ person }) => person.id === group.account.me.id)?.role ?? 'member';
   const may = (what: 'edit' | 'add'): boolean => rank[own] >= rank[info.permissions[what]];
-  const add = async (): Promise<void> => {
-    await group.add(...(await allHandles(added)));
-    setAdded(nobody);
-  };
   const copyLink = async (): Promise<void> => {
     const created = group.createLink({ asksApproval }).then(groupLink);
     // Safari allows a clipboard write only during the click, so the write starts now and receives its text later.
@@ -149,24 +144,7 @@ export function AboutGroup({ group }: { group: Group }): JSX.Element {
           </Member>
         ))}
       </ul>
-      {may('add') && (
-        <form
-          class="form"
-          onSubmit={(event) => {
-            event.preventDefault();
-            act(add());
-          }}
-        >
-          <PeopleField
-            value={added}
-            change={setAdded}
-            isThere={(handle) => info.members.some(({ person }) => person.handle === handle)}
-          />
-          {(added.handles.length > 0 || added.typed.trim() !== '') && (
-            <button class="button main">{t.addToGroup}</button>
-          )}
-        </form>
-      )}
+      {may('add') && <AddMembers group={group} info={info} submit={(change) => change} />}
       {rank[own] >= rank.admin && (
         <label class="switch">
           <input

@@ -9,10 +9,10 @@ import { beginEdit, beginReply, isEditable } from '../composer/draft.js';
 import { writingTexts } from '../composer/texts.js';
 import { ifConfirmed } from '../confirm.js';
 import { EmojiPicker } from '../emoji/picker.js';
+import { may } from '../groups/rights.js';
 import { texts, type Texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
-import { hasLeft } from '../people.js';
-import { attempt, moderatedGroup, pinned, sheet, tell, type Sheet } from '../place.js';
+import { attempt, pinned, sheet, tell, type Sheet } from '../place.js';
 import { isSelectable, select } from '../reading/state.js';
 import { readingTexts } from '../reading/texts.js';
 import { dropShown } from '../timeline.js';
@@ -34,9 +34,9 @@ interface Action {
   run: () => void;
 }
 
-// Replies, reactions, edits and pins need an accepted message in a conversation that the user still belongs to.
+// Replies, reactions, edits and pins need an accepted message in a conversation in which the user may send.
 function acceptsActions(message: Message): boolean {
-  return message.number !== undefined && !isErased(message) && !hasLeft(message.conversation);
+  return message.number !== undefined && !isErased(message) && may(message.conversation, 'send');
 }
 
 function actionsOf(message: Message, t: Texts): Action[] {
@@ -75,7 +75,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
       },
     ],
     [
-      isActive,
+      isActive && may(message.conversation, 'pin'),
       {
         icon: 'pin',
         label: isPinned ? t.unpin : t.pin,
@@ -110,7 +110,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
       },
     ],
     [
-      (isMine || moderatedGroup.value === message.conversation) && isActive,
+      (isMine || may(message.conversation, 'deleteOthersMessages')) && isActive,
       {
         icon: 'trash',
         label: t.deleteForAll,

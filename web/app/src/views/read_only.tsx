@@ -1,53 +1,27 @@
 // Replaces the composer where the user may not send. A draft can still be copied or discarded.
-import type { Conversation, Group, GroupInfo } from '@chasqui/client';
+import type { Conversation } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
 
 import { accountTexts } from '../account/texts.js';
 import { discardDraft, draftSummary, watchDraft } from '../composer/draft.js';
 import { ifConfirmed } from '../confirm.js';
+import { may } from '../groups/rights.js';
+import { useGroupInfo } from '../groups/stored.js';
 import { texts } from '../i18n.js';
-import { hasLeft } from '../people.js';
-import { moderatedGroup } from '../place.js';
-import { connection } from '../session.js';
 import { fullTime } from '../times.js';
 import { watchNames } from '../watch.js';
-
-const muteCheckMsMax = 60_000;
 
 // Returns why the user cannot send in the conversation, or '' if they can.
 export function useRestriction(conversation: Conversation): string {
   const t = texts.value;
-  const { account } = conversation;
-  const [info, setInfo] = useState<GroupInfo>();
-  const { isOnline } = connection.value;
-  useEffect(() => {
-    if (!conversation.isGroup || !isOnline) return undefined;
-    // Without the details, the composer stays and the server decides.
-    const load = (): void => void (conversation as Group).info().then(setInfo, () => setInfo(undefined));
-    load();
-    return account.on('group', ({ group }) => {
-      if (group === conversation) load();
-    });
-  }, [conversation, isOnline]);
-  const me = info?.members.find(({ person }) => person === account.me);
-  useEffect(() => {
-    moderatedGroup.value = me && me.role !== 'member' ? conversation : undefined;
-  }, [conversation, me?.role]);
-  const mutedMs = (me?.mutedUntil?.getTime() ?? 0) - Date.now();
-  useEffect(() => {
-    if (!info || mutedMs <= 0) return undefined;
-    const timer = setTimeout(() => setInfo({ ...info }), Math.min(mutedMs, muteCheckMsMax));
-    return () => clearTimeout(timer);
-  }, [info]);
-
+  const info = useGroupInfo(conversation);
   if (conversation.other?.status === 'deleted') return t.reasons.ACCOUNT_DELETED;
-  if (hasLeft(conversation)) return t.notMember;
-  if (!info || !me) return '';
-  if (me.mutedUntil && mutedMs > 0) return t.mutedUntil(fullTime(me.mutedUntil));
+  if (may(conversation, 'send')) return '';
+  const me = info?.members.find(({ person }) => person === conversation.account.me);
+  if (!info || !me) return t.notMember;
+  if (me.mutedUntil) return t.mutedUntil(fullTime(me.mutedUntil));
   const { send } = info.permissions;
-  if (send === 'member' || me.role === send || me.role === 'owner') return '';
-  return t.onlyRoleSends[send];
+  return send === 'member' ? '' : t.onlyRoleSends[send];
 }
 
 export function SuspensionNotice({ conversation }: { conversation: Conversation }): JSX.Element | null {
