@@ -5,7 +5,8 @@ import { create } from '@bufbuild/protobuf';
 
 import { platform } from '#platform';
 import { accountEvents, connectionOf, type AccountEvents } from './account_events.js';
-import { actionOf, directActions, type Action, type Refusal } from './actions.js';
+import { actionOf, actOf, directActionOf, isRefused, unstoredActions } from './actions.js';
+import type { PendingAction, Refusal } from './actions.js';
 import {
   resetPassword,
   serverSettings,
@@ -103,6 +104,7 @@ export class Account extends Emitter<AccountEvents> {
   readonly #conversations = new Map<string, Conversation>();
   readonly lifetime = new Lifetime(); // internal
   readonly #outbox: Outbox = new Outbox(this, {
+    onChanged: () => this.#onPendingChanged(),
     find: (id) => this.refusals.find((one) => one.id === id)?.error,
     onFailed: (message, why) => this.#onFailed(message, why),
   });
@@ -131,6 +133,8 @@ export class Account extends Emitter<AccountEvents> {
   #quiet: QuietSettings;
   #serverAheadMs: number;
   #refusals: StoredRefusal[] = [];
+  readonly #unstored = new Set<{ action: string; conversation?: string }>(); // this tab's actions in flight
+  #isPendingChanged = false;
   #refreshing = Promise.resolve();
   #ended: Ended | undefined;
   #isEndObserved = false; // by a listener, or by the call that causes it
@@ -316,9 +320,21 @@ export class Account extends Emitter<AccountEvents> {
   get sending(): Message[] {
     return this.#outbox.messages.filter((message) => !message.isRemark);
   }
-  // Like `sending`, but it also has the edits, reactions, votes, pins and group changes.
-  get pending(): Action[] {
-    return this.#outbox.messages.map(({ conversation, payload }) => ({ conversation, ...actionOf(payload) }));
+  // Like `sending`, but it also has the edits, reactions, votes, pins and group changes, and this tab's other actions
+  // that wait for the server.
+  get pending(): PendingAction[] {
+    const queued = this.#outbox.messages.map(({ conversation, payload }) => ({
+      conversation,
+      ...actionOf(payload),
+      survivesRestart: true,
+    }));
+    const unstored = [...this.#unstored].map(({ action, conversation }) => ({
+      action,
+      conversation: conversation === undefined ? undefined : this.#conversation(conversation),
+      number: undefined,
+      survivesRestart: false,
+    }));
+    return [...queued, ...unstored];
   }
   // The refused actions of all tabs and runs that have not been dismissed, oldest first.
   get refusals(): Refusal[] {
@@ -563,13 +579,20 @@ export class Account extends Emitter<AccountEvents> {
   // ------------------------------------------------------------------------ internal: for conversations and messages
 
   ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]> {
-    return this.#holder.ask(name, args[0]).catch(async (thrown: unknown) => {
+    const action = directActionOf(name, args[0]);
+    const asked = this.#holder.ask(name, args[0]);
+    if (action && unstoredActions.includes(name)) {
+      const finish = (): void => {
+        this.#unstored.delete(action);
+        this.#onPendingChanged();
+      };
+      this.#unstored.add(action);
+      this.#onPendingChanged();
+      asked.then(finish, finish);
+    }
+    return asked.catch(async (thrown: unknown) => {
       const error = asError(thrown).during(name);
-      if (directActions.includes(name))
-        await this.#addRefusal(error, {
-          action: name,
-          conversation: (args[0] as { conversation?: string }).conversation,
-        });
+      if (action) await this.#addRefusal(error, action);
       throw error;
     }) as ReturnType<Operations[Name]>;
   }
@@ -627,6 +650,14 @@ export class Account extends Emitter<AccountEvents> {
     }
     for (const sent of sending) this.#outbox.onQueued(this.#conversation(sent.conversation), sent);
   }
+  #onPendingChanged(): void {
+    if (this.#isPendingChanged || !this.hasListener('pending')) return;
+    this.#isPendingChanged = true;
+    queueMicrotask(() => {
+      this.#isPendingChanged = false;
+      void this.emit('pending', this.pending);
+    });
+  }
   #takeRefusals(refusals: StoredRefusal[]): void {
     const isSame = JSON.stringify(refusals) === JSON.stringify(this.#refusals);
     this.#refusals = refusals;
@@ -676,7 +707,7 @@ export class Account extends Emitter<AccountEvents> {
         const message = this.#outbox.remove(news);
         const why = new ChasquiError(news.code, news.reason);
         if (news.recipientIsDeleted) why.reason = 'ACCOUNT_DELETED';
-        if (news.code !== 'CANCELLED') why.refusalId = keyOf(news);
+        if (message && isRefused(actOf(message.payload), news.code)) why.refusalId = keyOf(news);
         if (message) this.#onFailed(message, why);
         return;
       }
@@ -824,7 +855,7 @@ export class Account extends Emitter<AccountEvents> {
   }
   // Stores a failure that the device has not stored itself. The end of the account is not a refusal of one action.
   async #addRefusal(why: ChasquiError, action: Omit<StoredRefusal, 'id' | 'timeMs' | 'error'>): Promise<void> {
-    if (this.lifetime.isOver || why.refusalId !== undefined || why.code === 'CANCELLED') return;
+    if (this.lifetime.isOver || why.refusalId !== undefined || !isRefused(action.action, why.code)) return;
     const { code, message, reason } = why;
     const id = (why.refusalId = toHex(this.random(16)));
     // If the store fails too, the caller still gets the original error.

@@ -1,5 +1,5 @@
 // The events that an Account emits.
-import type { Refusal } from './actions.js';
+import type { PendingAction, Refusal } from './actions.js';
 import type { Conversation } from './conversation.js';
 import type { ChasquiError } from './error.js';
 import type { Fact } from './facts.js';
@@ -26,6 +26,7 @@ export interface AccountEvents {
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
   status: Person; // Their `status` has changed.
   fact: Fact; // Its `value` or `error` has changed.
+  pending: PendingAction[]; // An action has begun, or the server has responded to one.
   refusals: Refusal[]; // An action was refused, or a refusal was dismissed, in any tab.
   typing: { conversation: Conversation; person: Person; isOver: boolean };
   stream: StreamEvent; // A bot is typing, its answer has grown, or its stream is over.
@@ -53,6 +54,7 @@ export const accountEvents = [
   'presence',
   'status',
   'fact',
+  'pending',
   'refusals',
   'typing',
   'stream',

@@ -1,5 +1,5 @@
 // Describes the user's actions that are pending or were refused. refusal_store.ts stores the latter.
-import type { ChasquiError } from './error.js';
+import type { ChasquiError, ErrorCode } from './error.js';
 import { About_Kind, type Payload } from './gen/proto/client_pb.js';
 import type { Parents } from './parents.js';
 
@@ -10,24 +10,31 @@ export interface Action {
   conversation: Parents['conversation'] | undefined;
   number: number | undefined; // of the message that the action refers to
 }
+export interface PendingAction extends Action {
+  survivesRestart: boolean; // If it is false, closing the account or the page cancels the action.
+}
 export interface Refusal extends Action {
   id: string;
   time: Date;
   error: ChasquiError;
 }
 
-// The operations that change something without passing through the outbox.
-export const directActions = [
-  'changeChat',
-  'clearChat',
-  'hide',
-  'setGate',
-  'setPrivacy',
-  'setProfile',
-  'nameDevice',
-  'endDevice',
-  'bring',
-];
+// The operations that change something without passing through the outbox. Some wait for a connection in memory.
+export const unstoredActions = ['setGate', 'setPrivacy', 'setProfile', 'nameDevice', 'endDevice', 'bring'];
+const directActions = ['changeChat', 'clearChat', 'hide', ...unstoredActions];
+
+// Returns the action that a device's operation performs, if it is one. setPrivacy() without fields only reads.
+export function directActionOf(name: string, args: unknown): { action: string; conversation?: string } | undefined {
+  if (!directActions.includes(name) || (name === 'setPrivacy' && Object.keys(args as object).length === 0))
+    return undefined;
+  const { conversation } = args as { conversation?: string };
+  return { action: name, ...(conversation !== undefined && { conversation }) };
+}
+
+// False for a cancelled message, and for a join that awaits an admin's approval or that was not needed.
+export function isRefused(action: string, code: ErrorCode): boolean {
+  return code !== 'CANCELLED' && !(action === 'group join' && code === 'FAILED_PRECONDITION');
+}
 
 // Returns the `act` of a message's error.
 export function actOf({ about, content }: Payload): string {

@@ -1,7 +1,7 @@
 // @chasqui/client: an account of a Chasqui server, in Node and in pages. docs/reference/sdk.md shows how.
 export { Account, type SearchOptions, type SearchPage } from './account.js';
 export type { AccountEvents } from './account_events.js';
-export type { Action, Refusal } from './actions.js';
+export type { Action, PendingAction, Refusal } from './actions.js';
 export type { ResetPasswordOptions, ServerSettings } from './anonymous_api.js';
 export type { FileDetails, FileToSend } from './attach.js';
 export type { ChatSettings, MuteOptions } from './chat_controls.js';

@@ -9,7 +9,8 @@ import { keyOf } from './outgoing.js';
 
 const flushPollMs = 10;
 
-interface Failures {
+interface Observer {
+  onChanged(): void; // `messages` has changed.
   // Returns the error of the stored refusal with this ID, if there is one.
   find(id: string): ChasquiError | undefined;
   onFailed(message: Message, why: ChasquiError): void;
@@ -17,15 +18,15 @@ interface Failures {
 
 export class Outbox {
   readonly #host: ConversationHost;
-  readonly #failures: Failures;
+  readonly #observer: Observer;
   readonly #unqueued = new Map<string, Message>(); // by idempotency key, until the device has queued them
   readonly #queued = new Map<string, Message>(); // by keyOf()
   readonly #storing = new Set<Promise<void>>();
   readonly #turns = new WeakMap<Conversation, Promise<unknown>>();
 
-  constructor(host: ConversationHost, failures: Failures) {
+  constructor(host: ConversationHost, observer: Observer) {
     this.#host = host;
-    this.#failures = failures;
+    this.#observer = observer;
   }
 
   get messages(): Message[] {
@@ -37,6 +38,7 @@ export class Outbox {
   remove(place: Place): Message | undefined {
     const message = this.get(place);
     this.#queued.delete(keyOf(place));
+    this.#observer.onChanged();
     return message;
   }
 
@@ -46,6 +48,7 @@ export class Outbox {
     const { generation } = this.#host.restores;
     const key = toHex(this.#host.random(16));
     this.#unqueued.set(key, message);
+    this.#observer.onChanged();
     const prepared = Promise.resolve(this.#turns.get(conversation)).then(prepareFiles);
     const storing = prepared
       .then((files) => this.#host.ask('send', { ...draft, files, conversation: conversation.id, key, generation }))
@@ -57,7 +60,7 @@ export class Outbox {
       .catch((error: unknown) => {
         this.#unqueued.delete(key);
         this.remove({ conversation: conversation.id, outboxSeq: message.outboxSeq ?? 0 });
-        this.#failures.onFailed(message, asError(error));
+        this.#observer.onFailed(message, asError(error));
         throw error;
       });
     this.#turns.set(
@@ -73,6 +76,7 @@ export class Outbox {
     if (this.get(sent)) return undefined;
     const message = this.#unqueued.get(sent.key) ?? conversation.left(sent);
     this.#queued.set(keyOf(sent), message);
+    this.#observer.onChanged();
     if (!this.#unqueued.delete(sent.key)) return message;
     message.outboxSeq = sent.outboxSeq;
     message.adopt(sent.payload);
@@ -90,8 +94,9 @@ export class Outbox {
   }
   // Another tab has received the response to this message.
   #settle(message: Message, id: string): void {
-    const refusal = this.#failures.find(id);
-    if (refusal) this.#failures.onFailed(message, refusal);
+    this.#observer.onChanged();
+    const refusal = this.#observer.find(id);
+    if (refusal) this.#observer.onFailed(message, refusal);
     else message.reach('accepted');
   }
 

@@ -1,7 +1,7 @@
 // What a device has sent and heard no answer to: messages, in their order, and the files that they wait for.
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
-import { actionOf } from './actions.js';
+import { actionOf, actOf, isRefused } from './actions.js';
 import { fromHex, idBytes, toHex } from './bytes.js';
 import type { Core } from './core.js';
 import { asError, ChasquiError, codeName, lostError } from './error.js';
@@ -210,7 +210,7 @@ export class Outgoing {
     const { kind, seq } = payload.about ?? { kind: About_Kind.NOTHING, seq: 0n };
     const reason =
       this.#owner.core.ask({ case: 'refusal', value: { code, message, about: { kind, seq } } }) || codeName(code);
-    if (code !== Code.CANCELLED) {
+    if (isRefused(actOf(payload), codeName(code))) {
       const error = { code: codeName(code), message: reason };
       if (recipientIsDeleted) Object.assign(error, { reason: 'ACCOUNT_DELETED' });
       this.#owner.refuse({ id: keyOf(place), conversation: place.conversation, ...actionOf(payload), error });
