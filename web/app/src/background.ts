@@ -6,13 +6,15 @@ import { finishIdentityLink } from './account/identity_result.js';
 import { drafts, eraseFromDraft, filesOf, migrateDrafts } from './composer/draft.js';
 import { deleteOrphans } from './composer/files.js';
 import { allEntries, removeEditsOf, startOutbox } from './composer/outbox.js';
+import { listenToFacts } from './facts.js';
 import { isErasedAt } from './message_lookup.js';
 import { closeNotification, followNotifications, notifiedMessages } from './notifications.js';
-import { pinned, sheet } from './place.js';
+import { pinned, reportUnhandled, sheet } from './place.js';
 import { reportAttention } from './push/attention.js';
 import { followSubscription } from './push/subscription.js';
 import { followUnreadCount } from './push/unread_count.js';
 import { followRestores } from './restore/follow.js';
+import { followResults } from './results/state.js';
 import { raiseList } from './session.js';
 
 // Removes the page's copies of a deleted, hidden or expired message. The SDK erases its database, and media/ its cache.
@@ -51,6 +53,9 @@ export function startBackground(account: Account, recovered: Message[]): () => v
   for (const { conversation } of allEntries()) introduce(conversation);
   const stops = [
     drafts.all.subscribe((all) => [...all.keys()].forEach(introduce)),
+    listenToFacts(account),
+    followResults(account),
+    reportUnhandled(),
     followDetails(account),
     finishIdentityLink(account),
     followRestores(account),
@@ -60,7 +65,6 @@ export function startBackground(account: Account, recovered: Message[]): () => v
       ...allEntries().flatMap(({ files }) => files),
     ]),
     account.on('erased', ({ conversation, number }) => eraseCopies(conversation, number)),
-    account.on('fact', raiseList),
     account.on('groupInfo', raiseList),
     followNotifications(account),
     followSubscription(account),

@@ -5,6 +5,7 @@ import { stripFormatting } from './formatting/strip.js';
 import type { Texts } from './i18n.js';
 import { isVoiceNote } from './media/kinds.js';
 import { nameOf } from './people.js';
+import { resultTexts } from './results/texts.js';
 
 function filesText({ text, files }: Extract<Content, { kind: 'files' }>, t: Texts): string {
   const [first] = files;
@@ -47,7 +48,8 @@ export function plainText(message: Message, t: Texts): string {
     case 'poll':
       return `${t.poll}: ${content.question}`;
     case 'timer':
-      return t.timerSet(content.seconds);
+      if (message.state === 'sending') return resultTexts().timerPending;
+      return message.state === 'failed' ? resultTexts().timerFailed : t.timerSet(content.seconds);
     case 'change':
       return changeText(message, t);
     case 'deleted':

@@ -16,7 +16,7 @@ import { findMessage, isErased, isErasedAt } from '../message_lookup.js';
 import { rememberOwn } from '../pictures.js';
 import { attempt } from '../place.js';
 import { attachmentsOf, prepare } from '../prepare_files.js';
-import { reasonOf } from '../reason.js';
+import { isRefusal, reasonOf } from '../reason.js';
 import { raiseList } from '../session.js';
 import { dropShown, showSent } from '../timeline.js';
 import { deleteFiles, readFile, type DraftFile } from './files.js';
@@ -39,6 +39,7 @@ export interface Entry extends Submission {
   outboxSeq?: number | undefined; // identifies the message in the SDK
   isStored?: boolean; // the SDK has it on disk
   failure?: string | undefined;
+  refusalId?: string | undefined; // The list of refusals shows the failure until the user opens the entry's chat.
 }
 
 const entries = new Records<Entry>(outboxPrefix);
@@ -92,6 +93,13 @@ class Outbox {
       navigator.locks.request(outboxPrefix + owner, { signal }, hold).catch(() => owners.delete(owner));
     };
     claim(this.#owner);
+    // Another tab's rejected message appears as its entry, and must not also stay in this tab's timeline.
+    const dropIfListed = (message: Message): void => {
+      const isSame = ({ conversation, outboxSeq }: Entry): boolean =>
+        conversation === message.conversation.id && outboxSeq !== undefined && outboxSeq === message.outboxSeq;
+      if (message.state === 'failed' && allEntries().some(isSame)) dropShown(message);
+    };
+    void stopped.then(account.on('receipt', dropIfListed));
     void stopped.then(entries.all.subscribe(() => allEntries().forEach(({ owner }) => claim(owner))));
   }
   stop(): void {
@@ -110,6 +118,7 @@ class Outbox {
       outboxSeq: undefined,
       isStored: false,
       failure: undefined,
+      refusalId: undefined,
     };
     entries.set(entry.id, entry);
     this.#enqueue(conversation, entry);
@@ -120,7 +129,10 @@ class Outbox {
       if (entry.owner !== owner || entry.failure !== undefined) continue;
       const conversation = await this.#account.conversation(entry.conversation);
       const message = sending.find((one) => one.conversation === conversation && one.outboxSeq === entry.outboxSeq);
+      // A page that closed right after the response has left only the SDK's refusal, whose ID is the message's place.
+      const refusal = this.#account.refusals.find(({ id }) => id === `${conversation.id}/${String(entry.outboxSeq)}`);
       if (message && entry.outboxSeq !== undefined) void this.#track(entry, message);
+      else if (refusal) await this.#fail(entry, refusal.error);
       else if (entry.isStored) removeEntry(entry);
       else this.#enqueue(conversation, entry);
     }
@@ -135,7 +147,7 @@ class Outbox {
   async #fail(entry: Entry, error: unknown): Promise<void> {
     // The end of a session rejects every promise, but the SDK keeps its messages. Let that end stop this outbox first.
     await new Promise((resolve) => setTimeout(resolve));
-    this.#update(entry, { failure: reasonOf(error) });
+    this.#update(entry, { failure: reasonOf(error), refusalId: isRefusal(error) ? error.refusalId : undefined });
   }
 
   #enqueue(conversation: Conversation, entry: Entry): void {

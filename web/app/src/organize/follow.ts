@@ -1,17 +1,15 @@
-// Keeps the page in step with chat settings: changes, refusals and the end of a mute.
+// Keeps the page in step with chat settings: changes and the end of a mute.
 import type { ChasquiError } from '@chasqui/client';
 import { useLayoutEffect } from 'preact/hooks';
 
-import { attempt, open, tell } from '../place.js';
-import { reasonOf } from '../reason.js';
+import { attempt, open } from '../place.js';
 import { account, listVersion, raiseList, session } from '../session.js';
 
 const muteCheckMsMax = 30_000; // Timers pause while the device sleeps.
 
 function onError(error: ChasquiError): void {
-  if (error.act === 'changeChat') tell(reasonOf(error));
-  else if (error.code === 'INTERNAL' || error.code === 'UNKNOWN') console.error('chasqui:', error);
-  else console.warn('chasqui:', error); // mostly refused messages, which their chat shows
+  if (error.code === 'INTERNAL' || error.code === 'UNKNOWN') console.error('chasqui:', error);
+  else console.warn('chasqui:', error); // mostly refusals, which results/notices.tsx shows
 }
 
 function follow(): () => void {

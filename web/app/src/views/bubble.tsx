@@ -1,6 +1,7 @@
 // One message.
 import type { Message } from '@chasqui/client';
 import type { JSX } from 'preact';
+import { useEffect } from 'preact/hooks';
 
 import { beginReply } from '../composer/draft.js';
 import { isTouched } from '../composer/field.js';
@@ -14,6 +15,7 @@ import { MessageCheckbox } from '../reading/selection.js';
 import { isSelectable, selection } from '../reading/state.js';
 import { readingTexts } from '../reading/texts.js';
 import { reasonOf } from '../reason.js';
+import { acknowledge } from '../results/state.js';
 import { clock, fullTime } from '../times.js';
 import { showSent, type Timeline } from '../timeline.js';
 import { useMessage, useMessageAt, watch } from '../watch.js';
@@ -165,6 +167,7 @@ function Quote({ timeline, number }: { timeline: Timeline; number: number }): JS
 function Failed({ message, timeline }: { message: Message; timeline: Timeline }): JSX.Element {
   const t = texts.value;
   const { text, conversation } = message;
+  useEffect(() => acknowledge(message.failure), [message]);
   return (
     <div class="failed" role="alert">
       <p>{reasonOf(message.failure)}</p>

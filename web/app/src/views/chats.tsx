@@ -10,6 +10,7 @@ import { organizeTexts } from '../organize/texts.js';
 import { followAddress, open, sheet } from '../place.js';
 import { chatVersion } from '../restore/follow.js';
 import { RestoreNotice } from '../restore/notice.js';
+import { PendingActions, Refusals } from '../results/notices.js';
 import { connection } from '../session.js';
 import { Chat } from './chat.js';
 import { Confirmation } from './confirmation.js';
@@ -37,6 +38,8 @@ export function Chats(): JSX.Element {
         )}
         <RestoreNotice />
         <AccountNotices />
+        <Refusals />
+        <PendingActions />
       </div>
       <Sidebar />
       <main class="open">

@@ -1,8 +1,7 @@
-// A form that sends one request at a time, and shows a refusal above its button.
+// A form that sends one request at a time, and shows its progress or its failure above its button.
 import type { ComponentChildren, JSX } from 'preact';
-import { useState } from 'preact/hooks';
 
-import { reasonOf } from '../reason.js';
+import { ActionStatus, useAction } from '../results/action.js';
 
 interface Props {
   action: string; // the button's label
@@ -11,29 +10,22 @@ interface Props {
   children: ComponentChildren;
 }
 
-export function Form({ action, isDestructive = false, submit, children }: Props): JSX.Element {
-  const [isBusy, setBusy] = useState(false);
-  const [trouble, setTrouble] = useState('');
+export function Form({ action: label, isDestructive = false, submit, children }: Props): JSX.Element {
+  const action = useAction();
+  const { isPending } = action;
   return (
     <form
       class="form"
       onSubmit={(event) => {
         event.preventDefault();
         const form = event.currentTarget;
-        setBusy(true);
-        setTrouble('');
-        submit(new FormData(form))
-          .then(() => form.reset())
-          .catch((error: unknown) => setTrouble(reasonOf(error)))
-          .finally(() => setBusy(false));
+        action.run(submit(new FormData(form)).then(() => form.reset()));
       }}
     >
       {children}
-      <p class="trouble" role="alert">
-        {trouble}
-      </p>
-      <button class={isDestructive ? 'button grave' : 'button main'} disabled={isBusy} aria-busy={isBusy}>
-        {action}
+      <ActionStatus action={action} />
+      <button class={isDestructive ? 'button grave' : 'button main'} disabled={isPending} aria-busy={isPending}>
+        {label}
       </button>
     </form>
   );

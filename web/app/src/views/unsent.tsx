@@ -1,11 +1,13 @@
 // Lists the outbox entries that are not in the timeline: waiting messages and edits, and those that have failed.
 import type { Conversation } from '@chasqui/client';
 import type { JSX } from 'preact';
+import { useEffect } from 'preact/hooks';
 
 import { removeEntry, watchPending, type Entry } from '../composer/outbox.js';
 import { retry, returnToDraft } from '../composer/send.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts, type Texts } from '../i18n.js';
+import { dismissRefusal } from '../results/state.js';
 import { Icon } from './icon.js';
 
 function summaryOf({ text, files, poll, place }: Entry, t: Texts): string {
@@ -44,6 +46,7 @@ export function Unsent({ conversation }: { conversation: Conversation }): JSX.El
 
 function Actions({ conversation, entry }: { conversation: Conversation; entry: Entry }): JSX.Element {
   const t = texts.value;
+  useEffect(() => dismissRefusal(entry.refusalId), [entry.refusalId]);
   const discard = (): void => ifConfirmed(t.discard, t.confirm.discardUnsent, () => removeEntry(entry));
   return (
     <p class="buttons">

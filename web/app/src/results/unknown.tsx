@@ -1,0 +1,25 @@
+// Stands in for a value or a list that this device does not know, and says why.
+import type { JSX } from 'preact';
+
+import { reasonOf } from '../reason.js';
+import { connection } from '../session.js';
+import { resultTexts } from './texts.js';
+
+// `error` is why the last read has failed, if it has.
+export function unknownText(error?: unknown): string {
+  if (!connection.value.isOnline) return resultTexts().unknownOffline;
+  return error ? reasonOf(error) : resultTexts().loading;
+}
+
+export function Unknown({ error, retry }: { error?: unknown; retry?: () => void }): JSX.Element {
+  return (
+    <p class="unknown">
+      <small role="status">{unknownText(error)}</small>
+      {Boolean(error) && retry && (
+        <button type="button" class="button plain" onClick={retry}>
+          {resultTexts().tryAgain}
+        </button>
+      )}
+    </p>
+  );
+}
