@@ -1,6 +1,6 @@
 /* The one script of the page that its policy names, by hash: it loads the modules of this build, and nothing else can. */
-/* global MODULES, CLIENT, CORE -- by bundle.js: their paths */
-const own = [...MODULES, '/worker.js'];
+/* global MODULES, CLIENT, CORE, HIGHLIGHTER, Worker -- by bundle.js: their paths */
+const own = [...MODULES, HIGHLIGHTER, '/worker.js'];
 const rules = {
   createScriptURL(path) {
     if (own.includes(path)) return path;
@@ -21,6 +21,8 @@ for (const path of [CORE, ...CLIENT]) {
   link.href = path;
   document.head.append(link);
 }
+// src/formatting/highlighting.ts calls this, because it has no access to the policy.
+globalThis.startHighlighter = () => new Worker(policy.createScriptURL(HIGHLIGHTER));
 // It brings all that may be needed later, so not before the page can be used (src/session_lifecycle.ts).
 const register = () => navigator.serviceWorker?.register(policy.createScriptURL('/worker.js')).catch(() => undefined);
 globalThis.addEventListener('usable', register, { once: true });

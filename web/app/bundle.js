@@ -86,12 +86,17 @@ function withImports(source) {
 const atOnce = withImports('app/src/main.tsx');
 const client = withImports('sdk/src/index.ts').filter((path) => !atOnce.includes(path));
 
+const highlighterBuild = await build({ ...usual, entryPoints: [join(here, 'src/formatting/highlighter.ts')] });
+const highlighter = Buffer.from(highlighterBuild.outputFiles[0].contents);
+const highlighterPath = `/highlighter-${tagOf(highlighter)}.js`;
+
 const boot = transformSync(read('boot.js').toString(), {
   minify: true,
   format: 'iife',
   define: {
     MODULES: JSON.stringify(atOnce),
     CLIENT: JSON.stringify(client),
+    HIGHLIGHTER: JSON.stringify(highlighterPath),
     CORE: JSON.stringify(corePlace),
   },
 }).code.trim();
@@ -155,6 +160,8 @@ files.push({
 
 // The service worker does not preload the emoji. The browser caches one language's file when the picker first opens.
 files.push(...emojiFiles);
+// The same holds for the code highlighter, when the first block with a language is displayed.
+files.push({ path: highlighterPath, type: javascript, bytes: highlighter, lasts: true });
 
 // The admin console is added after the service worker's list, so the chat never downloads it. It is a single file,
 // which also loads behind a proxy while the nodes run different versions.

@@ -6,7 +6,8 @@ import type { Inline } from './formatting/inline.js';
 
 export type Span = { start: number; end: number } & ({ href: string } | { handle: string });
 
-const mention = /(?<![\w.@])@([a-z0-9_.]*[a-z0-9_])/gi;
+// As in core/client/mentions.cc, a mention may have capitals and full-width characters.
+const mention = /(?<![\p{Script=Latin}\d])[@＠﹫]([\w.０-９Ａ-Ｚａ-ｚ＿．]{3,})/gu;
 // Chinese, Japanese and Arabic punctuation and typographic quotes end a link, even without a space.
 const separators = /[。，、！？；：،؛؟«»“”]/g;
 // linkifyjs takes quadratic time in the length of a word, so a simpler rule applies to long words.
@@ -30,20 +31,32 @@ function findLinks(text: string): Span[] {
   return links;
 }
 
-// Returns the spans in order and without overlaps. Only web and email addresses become links.
-export function findSpans(text: string, hasMentions: boolean): Span[] {
+// A sentence can continue after a username with characters that a username can have, so the longest one wins.
+function findMentions(text: string, handles: readonly string[]): Span[] {
+  return [...text.matchAll(mention)].flatMap(({ index: start, 1: typed = '' }) => {
+    const run = typed.normalize('NFKC').toLowerCase();
+    const [handle] = handles
+      .filter((one) => run.startsWith(one) && /^_*(\.|$)/.test(run.slice(one.length)))
+      .sort((a, b) => b.length - a.length);
+    return handle ? [{ start, end: start + 1 + handle.length, handle }] : [];
+  });
+}
+
+// Returns the spans in order and without overlaps. Only web and email addresses become links, and only `handles`
+// become mentions.
+export function findSpans(text: string, handles: readonly string[] = []): Span[] {
   const links = findLinks(text);
-  const isLinked = new Uint8Array(hasMentions ? text.length : 0);
+  const isLinked = new Uint8Array(handles.length > 0 ? text.length : 0);
   for (const { start, end } of links) isLinked.fill(1, start, end);
-  const mentions = (hasMentions ? [...text.matchAll(mention)] : [])
-    .map(({ index, 0: whole }) => ({ start: index, end: index + whole.length, handle: whole.slice(1).toLowerCase() }))
-    .filter(({ handle }) => handle.length >= 3 && handle.length <= 32)
-    .filter(({ start, end }) => !isLinked.subarray(start, end).includes(1));
+  const mentions = (handles.length > 0 ? findMentions(text, handles) : []).filter(
+    ({ start, end }) => !isLinked.subarray(start, end).includes(1),
+  );
   return [...links, ...mentions].sort((a, b) => a.start - b.start);
 }
 
 function textOutsideCode(node: Inline): string[] {
   if (typeof node === 'string') return [node];
+  if (node.tag === 'a') return [node.href];
   return node.tag === 'code' ? [] : node.children.flatMap(textOutsideCode);
 }
 
@@ -51,7 +64,7 @@ function textOutsideCode(node: Inline): string[] {
 // With `needsScheme`, an address such as example.org is omitted.
 export function webLinks(text: string, { needsScheme = false } = {}): string[] {
   const prose = parseBlocks(text).flatMap(nodesOf).flatMap(textOutsideCode).join(' ');
-  return findSpans(prose, false).flatMap((span) =>
+  return findSpans(prose).flatMap((span) =>
     'href' in span && /^http/i.test(span.href) && (!needsScheme || prose.startsWith(span.href, span.start))
       ? [span.href]
       : [],

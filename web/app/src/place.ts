@@ -25,6 +25,7 @@ export type Sheet =
   | { kind: 'starred'; conversation?: Conversation }
   | { kind: 'newGroup' }
   | { kind: 'about'; conversation: Conversation } // a person or a group
+  | { kind: 'person'; person: Person }
   | { kind: 'message'; message: Message; at: DOMRect }
   | { kind: 'messageInfo'; message: Message }
   | { kind: 'forward'; message: Message }

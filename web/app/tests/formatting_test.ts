@@ -3,8 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 
 import { formattedElementsMax, nodesOf, parseBlocks } from '../src/formatting/blocks.js';
+import { tokenize, tokensMax, type Token } from '../src/formatting/grammars.js';
 import type { Inline } from '../src/formatting/inline.js';
-import { stripFormatting } from '../src/formatting/strip.js';
+import { languageNames } from '../src/formatting/languages.js';
+import { distinctAmong } from '../src/formatting/lookalikes.js';
+import { stripExcerpt, stripFormatting } from '../src/formatting/strip.js';
 import { linkToPreview, previewFor, previewToSend } from '../src/link_preview/rules.js';
 import { findSpans, webLinks } from '../src/links.js';
 import { Model } from './random/model.js';
@@ -45,6 +48,9 @@ test('markers_format_text', () => {
     '- a\n* _b_\n3. c\n٤. d': 'ul⟨a\nem⟨b⟩⟩|ol⟨c\nd⟩',
     'a\r\n```\r\n  *b*\r\n- c\r\n```\r\nd': 'a|pre⟨code⟨  *b*\n- c⟩⟩|d',
     '```a```': 'pre⟨code⟨a⟩⟩',
+    '**a** ~~b~~ ***c*** **d *e* _f_**': 'strong⟨a⟩ s⟨b⟩ strong⟨em⟨c⟩⟩ strong⟨d e em⟨f⟩⟩',
+    '[a *b*](https://c.example/d_(e)) *[`f`](http://g.example)*': 'a⟨a strong⟨b⟩⟩ strong⟨a⟨code⟨f⟩⟩⟩',
+    '[a.example/b](https://c.example) [d [e](https://f.example)](x)': 'a⟨a.example/b⟩ [d a⟨e⟩](x)',
   };
   for (const [text, expected] of Object.entries(examples)) assert.equal(outline(text), expected);
   assert.equal(stripFormatting('> *a*\n- `b`\n7. ~c~\n```\n*d*\n```'), 'a\n• b\n7. c\n*d*');
@@ -52,13 +58,74 @@ test('markers_format_text', () => {
 
 test('ordinary_uses_of_markers_stay_as_typed', () => {
   const examples = [
-    ...['snake_case_name', '_private_name', '__init__', '**a**', 'ملف_جديد_هنا', '𠮷_a_', 'e\u0301_a_'],
+    ...['snake_case_name', '_private_name', '__init__', '2**3**4', '**/a/**', 'ملف_جديد_هنا', '𠮷_a_', 'e\u0301_a_'],
     ...['2*3*4', '2 * 3 * 4', '(a+b)*c*(d)', '长*宽*高', '~5 or ~6', '-5', '3.14', '2024. A year', '>5', '>', '- '],
     ...['*.js and *.ts', 'src/*/lib/*', '~/a:~/b', '/* a */', 'don`t and won`t', '```open', '``````', '*a\nb*'],
     ...['https://a.example/_b_/(_c_)?_d_&e,*f*', 'a.example/?_b_', '@_ana_ @beto_', 'a_b_@c.example'],
+    ...['[a](javascript:b)', '[a](https://b.example@c.example)', '[ ](https://a.example)', 'a[0](b)', '[*]'],
     ...['¯\\_(ツ)_/¯', '^_^ hi ^_^', '*_*', '*️⃣ or*️⃣', '<b>a</b>', '', '\n\na\n'],
   ];
   for (const text of examples) assert.equal(outline(text), text);
+});
+
+test('only_a_known_language_after_the_fence_is_a_label', () => {
+  const read = (text: string): string => `${parseBlocks(text)[0]?.language ?? ''}: ${stripFormatting(text)}`;
+  assert.equal(read('```Python \n  pass\n```'), 'Python:   pass');
+  assert.equal(read('```c++\nf();```'), 'c++: f();');
+  assert.equal(read('```ls\npwd```'), ': ls\npwd');
+  assert.equal(read('```go home\nnow```'), ': go home\nnow');
+  assert.equal(read('```\npython\npass\n```'), ': python\npass');
+  assert.equal(read('```python\n```'), ': python');
+});
+
+test('every_language_has_a_grammar_that_keeps_the_text_and_makes_few_tokens', () => {
+  const code = 'if (a < 1) { b = "c" } # d\n';
+  const textOf = (tokens: Token[]): string => tokens.map(([text]) => text).join('');
+  for (const language of languageNames) assert.equal(textOf(tokenize(code, language)), code, language);
+  const tokens = tokenize('1,'.repeat(5_000), 'json');
+  assert.deepEqual([tokens.length <= tokensMax, textOf(tokens).length], [true, 10_000]);
+});
+
+test('an_excerpt_has_no_markers_although_the_closing_ones_are_cut_off', () => {
+  const examples = {
+    '```python\nimport o…': 'import o…',
+    'a **b _c …': 'a b _c…',
+    'see [this](https://a.example/lo…': 'see this…',
+    '2 * 3 (a_b…': '2 * 3 (a_b…',
+  };
+  for (const [text, expected] of Object.entries(examples)) assert.equal(stripExcerpt(text), expected);
+});
+
+test('only_the_mentioned_usernames_become_mentions', () => {
+  const text = '@ana.b. @ana.then ＠ＡＮＡ @anabel x@ana @carla https://a.example/@ana';
+  const found = findSpans(text, ['ana', 'ana.b']).filter((span) => 'handle' in span);
+  assert.deepEqual(
+    found.map(({ start, end }) => text.slice(start, end)),
+    ['@ana.b', '@ana', '＠ＡＮＡ'],
+  );
+});
+
+test('a_name_that_resembles_another_member_or_everyone_is_not_distinct', () => {
+  const isDistinct = (name: string): boolean => {
+    const eva = { id: '3', handle: 'eva', name };
+    const others = [
+      { id: '1', handle: 'ana', name: 'Ana Mamani' },
+      { id: '2', handle: 'coco', name: '' },
+    ];
+    return distinctAmong([...others, eva])(eva);
+  };
+  for (const name of ['Eva', 'Ana Quispe', 'Ева', 'حواء']) assert.equal(isDistinct(name), true, name);
+  const copies = [
+    'ana  mamani',
+    'Ana Marnanl',
+    'Ana\u3164Mamani',
+    'Аna',
+    'сосо',
+    '\u202einamaM anA',
+    '＠beto',
+    'Everyone!',
+  ];
+  for (const name of [...copies, 'todos', '\u3164', '']) assert.equal(isDistinct(name), false, name);
 });
 
 test('random_nested_styles_parse_to_the_tree_that_they_were_written_from', () => {
@@ -116,11 +183,22 @@ test('the_longest_messages_need_little_time_and_few_elements', (context) => {
     '://!',
   ];
   let slowestMs = 0;
-  for (const unit of [...units, '.ab?', 'www.!', '(', `${'a-'.repeat(99)} `]) {
+  for (const unit of [
+    ...units,
+    '.ab?',
+    'www.!',
+    '(',
+    '[',
+    '](http://a(',
+    '[a](http://a)',
+    '**a *b* ',
+    '@abc_',
+    `${'a-'.repeat(99)} `,
+  ]) {
     const text = `_ a.b ${unit.repeat(65_536 / unit.length)}`;
     const start = process.cpuUsage();
     const elements = outline(text).split('⟨').length;
-    findSpans(text, true);
+    findSpans(text, ['abc']);
     const usedMs = process.cpuUsage(start).user / 1_000;
     slowestMs = Math.max(slowestMs, usedMs);
     assert.ok(usedMs < 2_000, `${JSON.stringify(unit)} took ${usedMs} ms`);
@@ -136,6 +214,7 @@ test('links_are_found_in_styles_and_long_words_but_not_in_code', () => {
     long,
     'https://example.org',
   ]);
+  assert.deepEqual(webLinks('[https://a.example](https://b.example/c)'), ['https://b.example/c']);
 });
 
 test('only_a_whole_public_link_gets_a_preview', () => {

@@ -1,7 +1,7 @@
 // Turns a push into notifications, in the service worker. It opens no session and contacts no server.
 //
 // Browsers revoke a subscription whose pushes show nothing, so even a duplicate or unreadable push shows something.
-import { stripFormatting } from '../formatting/strip.js';
+import { stripExcerpt } from '../formatting/strip.js';
 import {
   appName,
   dismiss,
@@ -30,7 +30,7 @@ function general(body: string, alerts: boolean): NotificationContent {
 function describe(chat: Partial<PushChat>, labels: Labels): { title: string; body: string } {
   const { kind = 'message', title, sender, text } = chat;
   const label = kind === 'message' ? undefined : labels[kind];
-  const content = [label, text && stripFormatting(text)].filter(Boolean).join(': ') || labels.message;
+  const content = [label, text && stripExcerpt(text)].filter(Boolean).join(': ') || labels.message;
   return { title: title || sender || appName, body: title && sender ? `${sender}: ${content}` : content };
 }
 

@@ -8,10 +8,11 @@ import { MessagePreview } from '../link_preview/card.js';
 import { AudioPlayer } from '../media/audio_player.js';
 import { FileCard } from '../media/file_card.js';
 import { attachmentsIn, kindOf, type Attachment } from '../media/kinds.js';
+import { LocationCard } from '../media/location_card.js';
 import { Photo } from '../media/photo.js';
 import { VideoPlayer } from '../media/video_player.js';
 import { plainText } from '../plain_text.js';
-import { attempt, showPerson } from '../place.js';
+import { attempt, show } from '../place.js';
 import { dropShown } from '../timeline.js';
 import { watch } from '../watch.js';
 import { Icon, IconButton } from './icon.js';
@@ -34,18 +35,8 @@ export function ContentOf({ message }: { message: Message }): JSX.Element {
       return <Files message={message} content={content} />;
     case 'poll':
       return <Poll message={message} poll={content} />;
-    case 'place': {
-      const where = `${content.latitude.toFixed(5)},${content.longitude.toFixed(5)}`;
-      return (
-        <a class="card-line" href={`geo:${where}`}>
-          <Icon name="place" />
-          <span>
-            <bdi>{content.name || t.place}</bdi>
-            <small dir="ltr">{where.replace(',', ', ')}</small>
-          </span>
-        </a>
-      );
-    }
+    case 'place':
+      return <LocationCard place={content} />;
     case 'contact': {
       const { id } = content;
       return (
@@ -64,8 +55,7 @@ export function ContentOf({ message }: { message: Message }): JSX.Element {
                 class="card-action"
                 onClick={() => {
                   const { account } = message.conversation;
-                  const person = account.person(BigInt(id));
-                  attempt(account.profile(person).then(() => showPerson(person.handle)));
+                  attempt(account.conversation(account.person(BigInt(id))).then((chat) => show(chat)));
                 }}
               >
                 {t.write}

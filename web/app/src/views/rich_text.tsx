@@ -1,13 +1,15 @@
 // Renders a message's text with its formatting, links and mentions. The text only ever becomes text nodes.
-import { matchRanges, type Message } from '@chasqui/client';
+import { matchRanges, type Message, type Person } from '@chasqui/client';
 import type { ComponentChild, JSX } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 
 import { nodesOf, parseBlocks, type Block } from '../formatting/blocks.js';
+import { CodeBlock } from '../formatting/code_block.js';
 import type { Inline } from '../formatting/inline.js';
+import { Mention, useMentioned } from '../formatting/mention.js';
+import { textOf } from '../formatting/strip.js';
 import { texts } from '../i18n.js';
 import { findSpans, type Span } from '../links.js';
-import { attempt, showPerson } from '../place.js';
 import { highlightedWords } from '../search.js';
 import { streamed } from '../streamed.js';
 import { watch } from '../watch.js';
@@ -16,23 +18,26 @@ import { highlight } from './highlight.js';
 const shownAtOnce = 2_500; // characters
 const linksMax = 1_000; // per message, including mentions
 const marksMax = 200; // highlighting stops after the run of text that reaches this number
+const colouredMax = { blocks: 10, characters: 20_000 }; // per message; further code stays plain
 
 // Renders one message, up to a number of characters.
 class Renderer {
   isTruncated = false;
   #links = 0;
   #marks = 0;
+  readonly #coloured = { blocks: 0, characters: 0 };
 
   constructor(
     private charactersLeft: number,
     private readonly words: string,
-    private readonly hasMentions: boolean,
-    private readonly mentionsEveryone: boolean,
+    private readonly message: Message | undefined,
+    private readonly mentioned: Person[],
   ) {}
 
   blocks(blocks: Block[]): ComponentChild[] {
     return this.#each(blocks, (block) => {
       const { tag: Tag, lines } = block;
+      if (Tag === 'pre') return this.#codeBlock(nodesOf(block).map(textOf).join(''), block.language);
       const content =
         Tag === 'ul' || Tag === 'ol'
           ? this.#each(lines, ({ marker, nodes }) => <li data-marker={marker}>{this.inline(nodes)}</li>)
@@ -40,14 +45,30 @@ class Renderer {
       return <Tag dir="auto">{content}</Tag>;
     });
   }
-  inline(nodes: Inline[]): ComponentChild[] {
+  inline(nodes: Inline[], isLabel = false): ComponentChild[] {
     return this.#each(nodes, (node) => {
-      if (typeof node === 'string') return this.#linked(node);
+      if (typeof node === 'string') return isLabel ? this.#text(node) : this.#linked(node);
       if (node.tag === 'code') return <code dir="auto">{this.#text(node.text)}</code>;
-      return <node.tag>{this.inline(node.children)}</node.tag>;
+      if (node.tag === 'a') return labelledLink(node.href, textOf(node), this.inline(node.children, true));
+      return <node.tag>{this.inline(node.children, isLabel)}</node.tag>;
     });
   }
 
+  // The marks of a search take precedence over colours.
+  #codeBlock(code: string, language: string | undefined): JSX.Element {
+    const pieces = this.#text(code);
+    const shown = pieces.every((piece) => typeof piece === 'string') ? pieces.join('') : undefined;
+    const isColoured =
+      language !== undefined &&
+      shown !== undefined &&
+      ++this.#coloured.blocks <= colouredMax.blocks &&
+      (this.#coloured.characters += shown.length) <= colouredMax.characters;
+    return (
+      <CodeBlock code={code} language={language} toHighlight={isColoured ? shown : undefined}>
+        {pieces}
+      </CodeBlock>
+    );
+  }
   #each<Item>(items: Item[], render: (item: Item) => ComponentChild): ComponentChild[] {
     return items.flatMap((item) => (this.#hasRoom() ? render(item) : []));
   }
@@ -58,9 +79,9 @@ class Renderer {
   }
   // Links are found before truncation, so that a link that is cut off still leads to its full address.
   #linked(text: string): ComponentChild[] {
-    const spans = findSpans(text, this.hasMentions || this.mentionsEveryone)
-      .filter((span) => 'href' in span || this.hasMentions || span.handle === 'everyone')
-      .slice(0, linksMax - this.#links);
+    const handles = this.mentioned.map(({ handle }) => handle);
+    if (this.message?.mentionsEveryone) handles.push('everyone');
+    const spans = findSpans(text, handles).slice(0, linksMax - this.#links);
     this.#links += spans.length;
     let end = 0;
     const pieces = this.#each(spans, (span) => {
@@ -71,8 +92,19 @@ class Renderer {
     return [...pieces, ...this.#text(text.slice(end))];
   }
   #link(span: Span, label: ComponentChild[]): JSX.Element {
-    const isEveryone = this.mentionsEveryone && 'handle' in span && span.handle === 'everyone';
-    return isEveryone ? <strong>{label}</strong> : link(span, label);
+    if ('href' in span) return link(span.href, label);
+    const person = this.mentioned.find(({ handle }) => handle === span.handle);
+    if (!person || !this.message)
+      return (
+        <strong class="mention is-me" dir="ltr">
+          {label}
+        </strong>
+      );
+    return (
+      <Mention person={person} conversation={this.message.conversation}>
+        {label}
+      </Mention>
+    );
   }
   #text(text: string): ComponentChild[] {
     if (text === '' || !this.#hasRoom()) return [];
@@ -85,16 +117,25 @@ class Renderer {
   }
 }
 
-function link(span: Span, label: ComponentChild[]): JSX.Element {
-  return 'href' in span ? (
-    <a href={span.href} target="_blank" rel="noopener noreferrer nofollow">
+function link(href: string, label: ComponentChild): JSX.Element {
+  return (
+    <a href={href} target="_blank" rel="noopener noreferrer nofollow">
       {label}
     </a>
-  ) : (
-    <button type="button" class="mention" onClick={() => attempt(showPerson(span.handle))}>
-      {label}
-    </button>
   );
+}
+
+// The sender chooses the label, so the host follows it. URL.host spells look-alike letters in Punycode.
+function labelledLink(target: string, text: string, label: ComponentChild[]): JSX.Element {
+  const { host, href, origin } = new URL(target);
+  if ([host, href, origin].includes(text)) return link(href, label);
+  return link(href, [
+    <bdi>{label}</bdi>,
+    ' ',
+    <span class="link-host" dir="ltr">
+      {host}
+    </span>,
+  ]);
 }
 
 // The partial text of a streamed answer has no message, and is never truncated.
@@ -102,16 +143,15 @@ export function RichText({ text, message }: { text: string; message?: Message })
   const words = highlightedWords.value;
   const [isExpanded, setExpanded] = useState(!message || streamed.has(message) || text.length <= shownAtOnce * 1.2);
   if (message) watch(message); // An own message gets its mentions when it is accepted.
-  const hasMentions = message !== undefined && message.mentions.length > 0;
-  const mentionsEveryone = message?.mentionsEveryone ?? false;
+  const mentioned = useMentioned(message);
   const { content, isParagraph, isTruncated } = useMemo(() => {
     const isWhole = isExpanded || (words !== '' && (matchRanges(text, words)[0]?.end ?? 0) > shownAtOnce);
-    const renderer = new Renderer(isWhole ? Infinity : shownAtOnce, words, hasMentions, mentionsEveryone);
+    const renderer = new Renderer(isWhole ? Infinity : shownAtOnce, words, message, mentioned);
     const blocks = parseBlocks(text);
     const isParagraph = blocks.every(({ tag }) => tag === 'p');
     const content = isParagraph ? renderer.inline(blocks.flatMap(nodesOf)) : renderer.blocks(blocks);
     return { content, isParagraph, isTruncated: renderer.isTruncated };
-  }, [text, words, isExpanded, hasMentions, mentionsEveryone]);
+  }, [text, words, isExpanded, mentioned.map(({ handle }) => handle).join(), message?.mentionsEveryone]);
   const more = isTruncated && (
     <button type="button" class="more-text" onClick={() => setExpanded(true)}>
       {texts.value.readOn}

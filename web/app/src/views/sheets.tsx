@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 
 import { Report } from '../account/report.js';
+import { PersonCard } from '../formatting/person_card.js';
 import { ChatMenu } from '../organize/menu.js';
 import { Mute } from '../organize/mute.js';
 import { NewChat } from '../organize/new_chat.js';
@@ -33,6 +34,8 @@ export function SheetOf({ value }: { value: Sheet }): JSX.Element {
       return <NewGroup />;
     case 'about':
       return <About key={value.conversation.id} conversation={value.conversation} />;
+    case 'person':
+      return <PersonCard person={value.person} />;
     case 'message':
       return <MessageMenu message={value.message} at={value.at} />;
     case 'messageInfo':

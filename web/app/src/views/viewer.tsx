@@ -4,6 +4,7 @@ import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
+import { stripFormatting } from '../formatting/strip.js';
 import { texts } from '../i18n.js';
 import { MediaButton, Problem } from '../media/controls.js';
 import { neighbourOf, photosIn, type Position } from '../media/gallery.js';
@@ -70,7 +71,7 @@ export function Viewer(first: { message: Message; place: number }): JSX.Element 
       <div class="lightbox-bar">
         <p aria-live="polite">
           {photos.length > 1 && <small>{t.positionOf(String(photos.indexOf(photo) + 1), String(photos.length))}</small>}
-          <bdi>{message.text || photo.file.name}</bdi>
+          <bdi>{stripFormatting(message.text) || photo.file.name}</bdi>
         </p>
         <MediaButton
           icon="zoom-out"

@@ -1,0 +1,68 @@
+// A mention of a person in a message.
+//
+// Its text is always the username, so that a copied selection still mentions the person. The style sheet displays the
+// name instead, and without "@", which therefore always introduces a real username or @everyone.
+import type { Conversation, Group, Message, Person } from '@chasqui/client';
+import { computed, type ReadonlySignal } from '@preact/signals';
+import type { ComponentChildren, JSX } from 'preact';
+import { useEffect } from 'preact/hooks';
+
+import { profileOf } from '../faces.js';
+import { sheet } from '../place.js';
+import { watchNames } from '../watch.js';
+import { distinctAmong } from './lookalikes.js';
+
+const nobody: Person[] = [];
+const tests = new WeakMap<Conversation, ReadonlySignal<(person: Person) => boolean>>();
+
+function membersOf(conversation: Conversation): Person[] | undefined {
+  const { other, account } = conversation;
+  return other ? [account.me, other] : (conversation as Group).knownInfo?.members.map(({ person }) => person);
+}
+
+// No name is distinct while a member or a member's name is unknown.
+function isDistinct(person: Person, conversation: Conversation): boolean {
+  const test =
+    tests.get(conversation) ??
+    computed(() => {
+      watchNames();
+      const members = membersOf(conversation);
+      return members?.every(({ handle }) => !handle.startsWith('#')) ? distinctAmong(members) : () => false;
+    });
+  tests.set(conversation, test);
+  return test.value(person);
+}
+
+// Returns the people whom the message mentions, and renders the calling view again when their usernames arrive.
+export function useMentioned(message: Message | undefined): Person[] {
+  const ids = message?.mentions ?? [];
+  const people = message && ids.length > 0 ? ids.map((id) => message.conversation.account.person(BigInt(id))) : nobody;
+  if (people.some(({ handle }) => handle.startsWith('#'))) watchNames();
+  useEffect(() => {
+    const stops = people.map((person) => profileOf(person)?.follow());
+    return () => stops.forEach((stop) => stop?.());
+  }, [ids.join()]);
+  return people;
+}
+
+interface Props {
+  person: Person;
+  conversation: Conversation;
+  children: ComponentChildren; // the username as it was typed
+}
+
+export function Mention({ person, conversation, children }: Props): JSX.Element {
+  const isNameEnough = isDistinct(person, conversation);
+  const isMe = person.id === conversation.account.me.id;
+  return (
+    <button
+      type="button"
+      class={`mention ${isMe ? 'is-me' : ''}`}
+      data-name={isNameEnough ? person.name : undefined}
+      dir={isNameEnough ? undefined : 'ltr'}
+      onClick={() => (sheet.value = { kind: 'person', person })}
+    >
+      <span>{children}</span>
+    </button>
+  );
+}
