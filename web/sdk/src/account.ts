@@ -427,7 +427,8 @@ export class Account extends Emitter<AccountEvents> {
   // who are not watched because of that limit.
   async watch(...handles: (string | Pick<Person, 'id'>)[]): Promise<Person[]> {
     const users = await this.users(handles);
-    this.#watched = handles.length === 0 ? [] : [...new Set([...this.#watched, ...users])];
+    this.#watched =
+      handles.length === 0 ? [] : [...this.#watched.filter((user) => !users.includes(user)), ...new Set(users)];
     const dropped = this.#watched.splice(0, this.#watched.length - watchedMax);
     await this.ask('watch', this.#watched);
     return dropped.map((user) => this.person(user));

@@ -315,7 +315,7 @@ export class Conversation extends ChatControls {
       this.#remarksOf(kind === About_Kind.DELETION ? Number(event.about?.seq) : seq).byModerator = true;
     if (event.body.case !== 'change' && kind !== About_Kind.NOTHING && kind !== About_Kind.REPLY) {
       const payload = event.body.case === 'payload' ? fromBinary(PayloadSchema, event.body.value) : undefined;
-      this.#remarksOf(Number(event.about?.seq ?? 0n)).take(seq, event.sender, payload, kind);
+      this.#remarksOf(Number(event.about?.seq ?? 0n)).take(seq, event.sender, payload, kind, Number(event.timeMs));
       return undefined;
     }
     // The core reports no rewind for a lost message that it had not received yet.
@@ -368,7 +368,7 @@ export class Conversation extends ChatControls {
   accepted(message: Message, seq: number, timeMs: number): void {
     const { about, content } = message.payload;
     if (message.isRemark && content.case !== 'change') {
-      if (about) this.#remarksOf(Number(about.seq)).take(seq, this.host.userId, message.payload, about.kind);
+      if (about) this.#remarksOf(Number(about.seq)).take(seq, this.host.userId, message.payload, about.kind, timeMs);
       message.reach('accepted');
       return;
     }

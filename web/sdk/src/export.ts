@@ -75,7 +75,7 @@ async function messageLines(account: ExportSource, conversation: Conversation, s
       if (about && isRemark(event)) {
         const said = remarks.get(about.seq) ?? new Remarks();
         const payload = body.case === 'payload' ? fromBinary(PayloadSchema, body.value) : undefined;
-        said.take(Number(seq), sender, payload, about.kind);
+        said.take(Number(seq), sender, payload, about.kind, Number(event.timeMs));
         remarks.set(about.seq, said);
       } else if (!conversation.isHidden(Number(seq))) {
         const said = remarks.get(seq) ?? new Remarks();

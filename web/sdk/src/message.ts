@@ -299,6 +299,11 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   get isStarred(): boolean {
     return this.#host.hasStar(this.#number ?? 0) && !this.isLost && !['deleted', 'expired'].includes(this.content.kind);
   }
+  // The server's time of the latest edit, if there is one and its time is known.
+  get editTime(): Date | undefined {
+    const timeMs = this.#remarks.edit?.timeMs;
+    return timeMs ? new Date(timeMs) : undefined;
+  }
   get isEdited(): boolean {
     return this.#remarks.edit !== undefined;
   }

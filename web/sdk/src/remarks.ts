@@ -14,17 +14,18 @@ export function applyEdit(original: Payload, edit: Payload | undefined): Payload
 
 // What later events say of one message; of each sender the last one counts, in whatever order they are heard.
 export class Remarks {
-  edit: { seq: number; payload: Payload } | undefined;
+  edit: { seq: number; payload: Payload; timeMs: number } | undefined;
   erasedBy = 0;
   byModerator = false; // A server administrator deleted the message.
   readonly #reactions = new Map<bigint, { seq: number; text: string }>();
   readonly #votes = new Map<bigint, { seq: number; options: number[] }>();
 
-  take(seq: number, sender: bigint, payload: Payload | undefined, kind: About_Kind): void {
+  take(seq: number, sender: bigint, payload: Payload | undefined, kind: About_Kind, timeMs: number): void {
     const isLast = (of: Map<bigint, { seq: number }>): boolean => seq > (of.get(sender)?.seq ?? 0);
     if (kind === About_Kind.DELETION) this.erasedBy = seq;
     if (!payload) return;
-    if (kind === About_Kind.EDIT && seq > (this.edit?.seq ?? 0)) this.edit = { seq, payload };
+    if (kind === About_Kind.EDIT && seq > (this.edit?.seq ?? 0)) this.edit = { seq, payload, timeMs };
+    if (seq === this.edit?.seq) this.edit.timeMs ||= timeMs; // A retried edit is accepted without its time.
     if (kind === About_Kind.REACTION && isLast(this.#reactions)) {
       this.#reactions.set(sender, { seq, text: payload.content.case === 'text' ? payload.content.value : '' });
     }

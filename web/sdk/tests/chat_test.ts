@@ -104,6 +104,8 @@ test('edits_reactions_votes_and_deletions_are_seen_by_both', limits, async () =>
   await lunch.edit('lunch at one');
   await edited;
   assert.equal(seen.text, 'lunch at one');
+  assert.ok(seen.editTime && seen.editTime >= seen.time);
+  assert.deepEqual(lunch.editTime, seen.editTime);
   const reacted = ana.once('update', () => lunch.reactions.length === 1);
   await seen.react('👍');
   await reacted;
