@@ -20,6 +20,8 @@ const replacements = {
     this.shadowRoot.adoptedStyleSheets = [sheet];`,
   // The picker stays empty until an idle callback runs, and a browser may postpone one that has no timeout indefinitely.
   '? requestIdleCallback :': '? (callback) => requestIdleCallback(callback, { timeout: 100 }) :',
+  // The suggestions in the message field omit the same emoji as the picker.
+  'const detectEmojiSupportLevel =': 'export const detectEmojiSupportLevel =',
   "Database from './database.js'": `{ Database } from ${JSON.stringify(
     fileURLToPath(new URL('src/emoji/database.ts', import.meta.url)),
   )}`,

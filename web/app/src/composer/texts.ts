@@ -3,6 +3,7 @@ import { language } from '../i18n.js';
 
 const en = {
   emoji: 'Emoji',
+  emojiSuggestions: 'Emoji suggestions',
   recentEmoji: 'Recently used',
   otherReaction: 'Choose another emoji',
   loadingEmoji: 'Loading emoji',
@@ -12,6 +13,7 @@ const en = {
 
 const es: typeof en = {
   emoji: 'Emojis',
+  emojiSuggestions: 'Sugerencias de emojis',
   recentEmoji: 'Recientes',
   otherReaction: 'Elegir otro emoji',
   loadingEmoji: 'Cargando emojis',
@@ -21,6 +23,7 @@ const es: typeof en = {
 
 const ar: typeof en = {
   emoji: 'الرموز التعبيرية',
+  emojiSuggestions: 'اقتراحات الرموز التعبيرية',
   recentEmoji: 'المستخدمة مؤخرًا',
   otherReaction: 'اختيار رمز تعبيري آخر',
   loadingEmoji: 'جارٍ تحميل الرموز التعبيرية',

@@ -1,14 +1,16 @@
 // Where one writes: text, files, a recorded voice, and what else the plus offers.
 import type { Conversation } from '@chasqui/client';
 import type { JSX, TargetedKeyboardEvent } from 'preact';
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { attachFiles, beginEdit, cancelTarget, isEditable, setText, watchDraft } from '../composer/draft.js';
 import { isTouched, useGlobalInput } from '../composer/field.js';
 import { recording, startRecording, stopRecording } from '../composer/recording.js';
 import { sendDraft } from '../composer/send.js';
 import { EmojiButton } from '../emoji/button.js';
+import { useEmojiOffer } from '../emoji/completion.js';
 import { texts } from '../i18n.js';
+import { enterSends, isSendKey } from '../keys/enter.js';
 import { DraftPreview } from '../link_preview/draft_preview.js';
 import { nameOf } from '../people.js';
 import { plainText } from '../plain_text.js';
@@ -16,8 +18,9 @@ import type { Timeline } from '../timeline.js';
 import { useMessageAt } from '../watch.js';
 import { Add, Tray, useDrops } from './attachments.js';
 import { Icon, IconButton } from './icon.js';
-import { useMentions } from './mentions.js';
+import { mentionOffer } from './mentions.js';
 import { Recorder } from './recorder.js';
+import { useSuggestions } from './suggestions.js';
 
 interface Props {
   conversation: Conversation;
@@ -57,10 +60,17 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
     area.current?.focus();
   };
   useGlobalInput(area, take);
-  const mentions = useMentions(timeline, area, write);
+  // The text before the caret. It is empty while the field has a selection or lacks the focus.
+  const [typed, setTyped] = useState('');
+  const followCaret = (): void => {
+    const { value = '', selectionStart = 0, selectionEnd = 0 } = area.current ?? {};
+    setTyped(selectionStart === selectionEnd ? value.slice(0, selectionStart) : '');
+  };
+  const beforeCaret = text.startsWith(typed) ? typed : ''; // Sending, an edit or another tab can replace the text.
+  const suggestions = useSuggestions(area, useEmojiOffer(beforeCaret) ?? mentionOffer(timeline, beforeCaret));
   const onKeyDown = (event: TargetedKeyboardEvent<HTMLTextAreaElement>): void => {
-    if (mentions.onKeyDown(event)) return;
-    if (event.key === 'Enter' && !event.shiftKey && !isTouched.matches) {
+    if (suggestions.onKeyDown(event)) return;
+    if (isSendKey(event)) {
       event.preventDefault();
       sendDraft(conversation);
     } else if (event.key === 'Escape' && target) {
@@ -76,7 +86,7 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
 
   return (
     <footer class="composer">
-      {mentions.list}
+      {suggestions.list}
       {target && <Target conversation={conversation} number={target} isEdit={edit !== undefined} />}
       {!edit && files.length > 0 && <Tray conversation={conversation} files={files} />}
       {!isRecording && <DraftPreview conversation={conversation} />}
@@ -97,15 +107,16 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
             dir="auto"
             aria-label={t.message}
             placeholder={t.message}
+            enterkeyhint={enterSends() ? 'send' : 'enter'}
             value={text}
             onInput={(event) => {
               write(event.currentTarget.value);
-              mentions.look();
+              followCaret();
             }}
-            onKeyUp={mentions.look}
-            onClick={mentions.look}
-            onBlur={mentions.close}
-            {...mentions.attributes}
+            onKeyUp={followCaret}
+            onClick={followCaret}
+            onBlur={() => setTyped('')}
+            {...suggestions.attributes}
             onKeyDown={onKeyDown}
           />
           {text.trim() || files.length > 0 || edit ? (
