@@ -100,6 +100,10 @@ export function pushLayer(close: () => void): () => void {
   };
 }
 
+export function isTopLayer(close: () => void): boolean {
+  return layers.at(-1)?.close === close;
+}
+
 export function useLayer(isOpen: boolean, close: () => void): void {
   const latest = useRef(close);
   latest.current = close;

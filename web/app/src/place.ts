@@ -3,7 +3,7 @@
 import type { Conversation, Message, Person } from '@chasqui/client';
 import { signal } from '@preact/signals';
 
-import { followHistory, pushLayer, setAddress } from './layers.js';
+import { followHistory, isTopLayer, pushLayer, setAddress } from './layers.js';
 import { isOwnNotes } from './people.js';
 import { isRefusal, reasonOf } from './reason.js';
 import { acknowledge, hasUnstoredAction } from './results/state.js';
@@ -26,8 +26,10 @@ export type Sheet =
   | { kind: 'newGroup' }
   | { kind: 'about'; conversation: Conversation } // a person or a group
   | { kind: 'person'; person: Person }
-  | { kind: 'message'; message: Message; at: DOMRect }
+  | { kind: 'message'; message: Message; at: DOMRect; selectedText: string }
   | { kind: 'messageInfo'; message: Message }
+  | { kind: 'reactions'; message: Message; first: string }
+  | { kind: 'votes'; message: Message }
   | { kind: 'forward'; message: Message }
   | { kind: 'reportMessage'; message: Message }
   | { kind: 'reportPerson'; person: Person }
@@ -106,11 +108,17 @@ export function attemptWithProgress(action: Promise<unknown>, text: string): voi
 }
 
 let removeChatLayer: (() => void) | undefined;
+const closeChat = (): void => show(undefined);
+
+// True if Back would close the chat.
+export function isChatOnTop(): boolean {
+  return isTopLayer(closeChat);
+}
 
 // Opens the conversation, at message `at` if that is given. Without a conversation, closes the open one.
 export function show(conversation: Conversation | undefined, at?: number): void {
   removeChatLayer?.();
-  removeChatLayer = conversation && pushLayer(() => show(undefined));
+  removeChatLayer = conversation && pushLayer(closeChat);
   const handle = conversation && !isOwnNotes(conversation) ? conversation.other?.handle : undefined;
   setAddress({ url: handle ? `/#@${handle}` : '/', ...(conversation ? { conversation: conversation.id } : {}) });
   open.value = conversation && { conversation, ...(at === undefined ? {} : { at }) };

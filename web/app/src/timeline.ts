@@ -1,15 +1,15 @@
 // The messages of an open conversation that are shown: a stretch without gaps that moves with the reader, so that a
 // conversation of 100,000 messages is as quick as one of 100.
-import type { Account, AccountEvents, Conversation, Message, Person } from '@chasqui/client';
+import type { Conversation, Message, Person } from '@chasqui/client';
 import { batch, signal } from '@preact/signals';
 
 import { ReadPosition } from './read_position.js';
+import { placeIn, rememberPlace, type ReadingPlace } from './scroll_memory.js';
 import { listVersion, unsent } from './session.js';
 import { streamed } from './streamed.js';
 
 const pageMessages = 40;
 const shownMax = 160;
-const writingMs = 7_000; // from the last word of it
 
 function place(message: Message): number {
   return message.number ?? Number.MAX_SAFE_INTEGER;
@@ -22,6 +22,7 @@ let toShow: Message | undefined; // in the conversation that is opened next
 export function showSent(message: Message): void {
   if (shown?.conversation === message.conversation) shown.addSent(message);
   else toShow = message;
+  rememberPlace(message.conversation, undefined);
 }
 
 export function dropShown(message: Message): void {
@@ -29,7 +30,10 @@ export function dropShown(message: Message): void {
 }
 
 // Where the view scrolls. Each request is a new object, so the same message can be requested twice.
-export type Target = { kind: 'end' } | { kind: 'unread' | 'message' | 'day'; number: number };
+export type Target =
+  | { kind: 'end' }
+  | { kind: 'unread' | 'message' | 'day'; number: number }
+  | { kind: 'place'; number: number; bottomPx: number };
 
 export class Timeline {
   readonly conversation: Conversation;
@@ -39,7 +43,10 @@ export class Timeline {
   readonly isLoading = signal(true);
   readonly hasNewer = signal(false); // the last messages are not among those shown
   readonly target = signal<Target>({ kind: 'end' });
+  // After a return to an earlier place, the number of the first unread message until it reaches the screen.
+  readonly unreadBelow = signal<number | undefined>(undefined);
   isAtEnd = true; // the view follows new messages
+  topRow: ReadingPlace | undefined; // set by the view
   #hasOlder = true;
   #arrived: Message[] | undefined = []; // the messages that arrive during a load; undefined between loads
   readonly #stops: (() => void)[];
@@ -103,12 +110,16 @@ export class Timeline {
   }
   close(): void {
     if (shown === this) shown = undefined;
+    // A chat that was left before its messages appeared keeps its earlier place.
+    if (this.topRow?.message.number) rememberPlace(this.conversation, this.isAtEnd ? undefined : this.topRow);
     for (const stop of this.#stops) stop();
   }
 
   // Goes to a message, to the first unread one, or to the end. Supersedes a load that is in flight.
   // A 'message' is centred and outlined, and the first message of a 'day' goes to the top.
-  goTo(where: number | 'unread' | 'end', kind: 'message' | 'day' = 'message'): Promise<void> {
+  // 'resume' returns to the place where the user left the chat. Without one, or if unread messages are above it, it acts
+  // like 'unread'.
+  goTo(where: number | 'unread' | 'end' | 'resume', kind: 'message' | 'day' = 'message'): Promise<void> {
     const { conversation, read } = this;
     this.isLoading.value = true;
     return this.#load(async () => {
@@ -119,7 +130,9 @@ export class Timeline {
           ? (read.bypassed.peek() ?? read.firstUnseen(this.messages.peek())?.number)
           : undefined;
       const unread = where === 'end' ? undefined : (known ?? (await conversation.firstUnread())?.number);
-      const number = where === 'end' ? undefined : where === 'unread' ? unread : where;
+      const left = where === 'resume' ? placeIn(conversation) : undefined;
+      const resumed = left && place(left.message) < (unread ?? Infinity) ? left : undefined;
+      const number = typeof where === 'number' ? where : (resumed?.message.number ?? unread);
       const page = { limit: pageMessages, changes: true };
       const [older, newer = []] = await Promise.all([
         conversation.history(number ? { ...page, before: number, limit: pageMessages / 2 } : page),
@@ -136,8 +149,11 @@ export class Timeline {
         const passed = where === 'end' ? (found[0]?.number ?? 0) : 0;
         read.start(unread, Math.max(readUpTo, passed), typeof where === 'number');
         this.isAtEnd = !number;
+        this.unreadBelow.value = resumed && unread;
         if (where === 'end') read.skip(found);
-        this.target.value = number ? { kind: where === 'unread' ? 'unread' : kind, number } : { kind: 'end' };
+        if (!number) this.target.value = { kind: 'end' };
+        else if (resumed) this.target.value = { kind: 'place', number, bottomPx: resumed.bottomPx };
+        else this.target.value = { kind: typeof where === 'number' ? kind : 'unread', number };
       };
     });
   }
@@ -238,37 +254,4 @@ export class Timeline {
     const { value } = this.messages;
     if (next.length !== value.length || next.some((message, i) => message !== value[i])) this.messages.value = next;
   }
-}
-
-// Tells the names of those who write there now.
-export function hearWriters(account: Account, conversation: Conversation, told: (names: string[]) => void): () => void {
-  const writers = new Map<string, ReturnType<typeof setTimeout>>();
-  const end = (handle: string): void => {
-    clearTimeout(writers.get(handle));
-    if (writers.delete(handle)) told([...writers.keys()]);
-  };
-  const onTyping = ({ conversation: where, person: { handle }, isOver }: AccountEvents['typing']): void => {
-    if (where !== conversation) return;
-    if (isOver) return end(handle);
-    const isNew = !writers.has(handle);
-    clearTimeout(writers.get(handle));
-    writers.set(
-      handle,
-      setTimeout(() => {
-        end(handle);
-      }, writingMs),
-    );
-    if (isNew) told([...writers.keys()]);
-  };
-  const stops = [
-    account.on('typing', onTyping),
-    account.on('stream', onTyping),
-    account.on('message', (message) => {
-      if (message.conversation === conversation) end(message.from.handle);
-    }),
-  ];
-  return () => {
-    for (const stop of stops) stop();
-    for (const timer of writers.values()) clearTimeout(timer);
-  };
 }

@@ -10,6 +10,7 @@ import { texts } from '../i18n.js';
 import { nameOf, titleOf } from '../people.js';
 import { open, sheet, show } from '../place.js';
 import { plainText } from '../plain_text.js';
+import { typingLine } from '../presence/state.js';
 import { listVersion } from '../session.js';
 import { shortTime } from '../times.js';
 import { Avatar, BotBadge } from '../views/avatar.js';
@@ -52,6 +53,7 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
   useMessage(last);
   const isOpen = open.value?.conversation === conversation;
   const draft = isOpen ? '' : draftSummary(draftOf(conversation), t).slice(0, 200);
+  const typing = typingLine(conversation);
   const hasFailed = watchPending(conversation).some(({ failure }) => failure !== undefined);
   const placeholder = conversation.isInvitation ? t.invitation : '';
   const isFromOther = last && !last.isMine && conversation.isGroup && last.content.kind !== 'change';
@@ -91,12 +93,23 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
             {last && <time dateTime={last.time.toISOString()}>{shortTime(last.time)}</time>}
           </span>
           <span class="row-line">
-            <span class="row-last">
-              {draft ? <em>{t.draft}: </em> : last?.isMine && last.content.kind !== 'change' && <Tick message={last} />}
-              <bdi>
-                {draft || (last ? `${isFromOther ? `${nameOf(last.from)}: ` : ''}${plainText(last, t)}` : placeholder)}
-              </bdi>
-            </span>
+            {typing ? (
+              <span class="row-last is-typing">
+                <bdi>{typing}</bdi>
+              </span>
+            ) : (
+              <span class="row-last">
+                {draft ? (
+                  <em>{t.draft}: </em>
+                ) : (
+                  last?.isMine && last.content.kind !== 'change' && <Tick message={last} />
+                )}
+                <bdi>
+                  {draft ||
+                    (last ? `${isFromOther ? `${nameOf(last.from)}: ` : ''}${plainText(last, t)}` : placeholder)}
+                </bdi>
+              </span>
+            )}
             {hasFailed && <small class="trouble">{t.notSent}</small>}
             {settings.isArchived && <Indicator icon="archive" label={organizeTexts().archived} />}
             {settings.isMuted && <Indicator icon="muted" label={organizeTexts().muted} />}

@@ -81,6 +81,7 @@ export function Folders(): JSX.Element {
       {lists[folder].length > 0 ? (
         <Rows
           key={folder + filter}
+          rememberAs={folder + filter}
           items={lists[folder]}
           keyOf={({ id }) => id}
           rem={4.5}

@@ -1,6 +1,6 @@
 // The menu of a chat: beside its button on a wide screen, and at the bottom edge on a phone.
 import type { Conversation } from '@chasqui/client';
-import type { JSX, TargetedKeyboardEvent } from 'preact';
+import type { JSX } from 'preact';
 
 import { isUnread } from '../chat_list.js';
 import { discardDraft } from '../composer/draft.js';
@@ -77,15 +77,6 @@ function itemsOf(chat: Conversation): MenuItem[] {
   return items.filter((item) => item !== false);
 }
 
-function moveFocus(event: TargetedKeyboardEvent<HTMLElement>): void {
-  const buttons = [...event.currentTarget.querySelectorAll('button')];
-  const at = buttons.findIndex((button) => button === event.target);
-  const next = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: -1 }[event.key];
-  if (next === undefined) return;
-  event.preventDefault();
-  buttons.at(next % buttons.length)?.focus();
-}
-
 export function ChatMenu({ conversation, at, extra }: Extract<Sheet, { kind: 'chatMenu' }>): JSX.Element {
   watchNames();
   const t = organizeTexts();
@@ -102,7 +93,7 @@ export function ChatMenu({ conversation, at, extra }: Extract<Sheet, { kind: 'ch
         <bdi>{titleOf(conversation)}</bdi>
         {mutedUntil && <small>{t.mutedUntil(fullTime(mutedUntil))}</small>}
       </p>
-      <ul class="actions" onKeyDown={moveFocus}>
+      <ul class="actions">
         {items.map((item) => (
           <MenuAction key={item.label} {...item} />
         ))}

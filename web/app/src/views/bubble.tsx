@@ -8,6 +8,8 @@ import { isTouched } from '../composer/field.js';
 import { texts } from '../i18n.js';
 import { attachmentsIn, isVisual } from '../media/kinds.js';
 import { Thumbnail } from '../media/thumbnail.js';
+import { reactionsByEmoji } from '../message_details/reactions.js';
+import { selectedTextIn } from '../message_details/selected_text.js';
 import { nameOf } from '../people.js';
 import { attempt, sheet, tell } from '../place.js';
 import { changeText, plainText } from '../plain_text.js';
@@ -16,7 +18,7 @@ import { isSelectable, selection } from '../reading/state.js';
 import { readingTexts } from '../reading/texts.js';
 import { reasonOf } from '../reason.js';
 import { acknowledge } from '../results/state.js';
-import { clock, fullTime } from '../times.js';
+import { clock } from '../times.js';
 import { showSent, type Timeline } from '../timeline.js';
 import { useMessage, useMessageAt, watch } from '../watch.js';
 import { Face, Name, senderClass } from './avatar.js';
@@ -30,8 +32,9 @@ const signs =
 // These characters can move the end of a line to its other side, where no space is reserved for the time.
 const directionOverrides = /[\u202a-\u202e\u2066-\u2068]/;
 
-export function openMenu(message: Message, near: Element): void {
-  sheet.value = { kind: 'message', message, at: near.getBoundingClientRect() };
+function openMenu(message: Message, near: Element): void {
+  const selectedText = selectedTextIn(near.closest('.line') ?? near);
+  sheet.value = { kind: 'message', message, at: near.getBoundingClientRect(), selectedText };
 }
 
 interface Props {
@@ -109,9 +112,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
             </span>
           )}
           {edited && <span>{edited}</span>}
-          <time dateTime={message.time.toISOString()} title={fullTime(message.time)}>
-            {time}
-          </time>
+          <time dateTime={message.time.toISOString()}>{time}</time>
           {isMine && <Tick message={message} />}
         </footer>
         {message.state === 'failed' && <Failed message={message} timeline={timeline} />}
@@ -199,24 +200,20 @@ function Failed({ message, timeline }: { message: Message; timeline: Timeline })
 function Reactions({ message }: { message: Message }): JSX.Element | null {
   watch(message);
   const { me } = message.conversation.account;
-  const signs = new Map<string, string[]>();
-  for (const { from, text } of message.reactions) signs.set(text, [...(signs.get(text) ?? []), nameOf(from)]);
-  if (signs.size === 0) return null;
-  const own = message.reactions.find(({ from }) => from === me)?.text;
+  const groups = reactionsByEmoji(message);
+  if (groups.size === 0) return null;
   return (
     <div class="reactions">
-      {[...signs].map(([sign, names]) => (
+      {[...groups].map(([emoji, people]) => (
         <button
-          key={sign}
+          key={emoji}
           type="button"
-          aria-pressed={sign === own}
-          aria-label={`${sign} ${names.join(', ')}`}
-          title={names.join(', ')}
-          onClick={() => {
-            attempt(message.react(sign === own ? '' : sign));
-          }}
+          class={people.includes(me) ? 'is-own' : undefined}
+          aria-haspopup="dialog"
+          aria-label={`${emoji} ${people.map(nameOf).join(', ')}`}
+          onClick={() => (sheet.value = { kind: 'reactions', message, first: emoji })}
         >
-          {sign} {names.length > 1 && names.length}
+          {emoji} {people.length > 1 && people.length}
         </button>
       ))}
     </div>

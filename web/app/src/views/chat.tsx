@@ -1,16 +1,19 @@
 // The open conversation: who it is with, what was said, and where one writes.
-import type { Conversation, Group, Message, Person } from '@chasqui/client';
+import type { Conversation, Group, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
 import { confirm } from '../confirm.js';
 import { refreshFace } from '../faces.js';
+import { useGroupInfo } from '../groups/stored.js';
 import { texts } from '../i18n.js';
+import { useEscape } from '../keys/escape.js';
 import { isErased } from '../message_lookup.js';
 import { ChatMenuButton } from '../organize/menu_button.js';
 import { hasLeft, isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
 import { attempt, open, pinned, sheet, show, type Open } from '../place.js';
 import { plainText } from '../plain_text.js';
+import { presenceOf, typingLine } from '../presence/state.js';
 import { memberLine } from '../reading/member_line.js';
 import { openSearch, SearchBar, useSearchShortcut } from '../reading/search_bar.js';
 import { SelectionBar } from '../reading/selection.js';
@@ -18,7 +21,7 @@ import { chatDialog, chatQuery, resetTools, select, selection } from '../reading
 import { readingTexts } from '../reading/texts.js';
 import { connection, listVersion, raiseList } from '../session.js';
 import { shortTime } from '../times.js';
-import { hearWriters, Timeline } from '../timeline.js';
+import { Timeline } from '../timeline.js';
 import { useMessage, watchNames } from '../watch.js';
 import { Avatar, BotBadge, StatusBadge } from './avatar.js';
 import { Composer } from './composer.js';
@@ -37,7 +40,7 @@ export function Chat({ request }: { request: Open }): JSX.Element {
   const timeline = useMemo(() => new Timeline(conversation), [conversation]);
   useLayoutEffect(() => () => timeline.close(), [timeline]);
   useLayoutEffect(() => {
-    if (at !== undefined || timeline.isLoading.peek()) attempt(timeline.goTo(at ?? 'unread'));
+    if (at !== undefined || timeline.isLoading.peek()) attempt(timeline.goTo(at ?? 'resume'));
   }, [timeline, request]);
   useLayoutEffect(() => open.subscribe(resetTools), []);
   useEffect(dialogs.load, []); // now, in case the connection is lost later
@@ -46,6 +49,7 @@ export function Chat({ request }: { request: Open }): JSX.Element {
   const isSelecting = selection.value !== undefined;
   const needsDecision = conversation.isRequest || conversation.isBlocked;
   const restriction = useRestriction(conversation);
+  useEscape(conversation, !needsDecision && !restriction);
   void listVersion.value;
   return (
     <section
@@ -123,36 +127,12 @@ function Head({ conversation }: { conversation: Conversation }): JSX.Element {
 function useCondition(conversation: Conversation): string {
   const t = texts.value;
   const { other, account } = conversation;
-  const [presence, setPresence] = useState<{ isOnline: boolean; lastSeen?: Date }>();
-  const [writers, setWriters] = useState<string[]>([]);
-  const [members, setMembers] = useState<Person[]>([]);
+  const members = useGroupInfo(conversation)?.members.map(({ person }) => person) ?? [];
   const isOnline = connection.value.isOnline;
   useEffect(() => {
-    const loadMembers = async (): Promise<Person[]> => {
-      const people = (await (conversation as Group).info()).members.map(({ person }) => person);
-      setMembers(people);
-      return people;
-    };
-    const stops = [
-      account.on('group', ({ group }) => {
-        if (group === conversation) loadMembers().catch(() => setMembers([]));
-      }),
-      hearWriters(account, conversation, setWriters),
-      account.on('presence', (heard) => {
-        if (heard.person === other) setPresence(heard);
-      }),
-    ];
-    const watch = async (): Promise<void> => {
-      const people = other ? [other] : await loadMembers();
-      await account.watch();
-      await account.watch(...people.filter((person) => person !== account.me).slice(0, 60));
-      if (other) await refreshFace(other);
-      raiseList();
-    };
-    if (isOnline && !isOwnNotes(conversation)) watch().catch(() => undefined);
-    return () => {
-      for (const stop of stops) stop();
-    };
+    if (!isOnline || isOwnNotes(conversation)) return;
+    // This fetches the names that the device lacks. After a failure, the next connection tries again.
+    (other ? refreshFace(other) : (conversation as Group).info()).then(raiseList, () => undefined);
   }, [conversation, isOnline]);
   useEffect(() => {
     const people = other ? [other] : members.filter((person) => person !== account.me);
@@ -160,10 +140,12 @@ function useCondition(conversation: Conversation): string {
       account.facts.profile(person).follow({ seconds: profileSeconds * people.length }),
     );
     return () => stops.forEach((stop) => stop());
-  }, [conversation, members]);
+  }, [conversation, members.map(({ id }) => id).join()]);
   if (!isOnline) return t.waitingForNetwork;
-  if (writers.length > 0) return other ? t.isWriting : t.areWriting(writers.join(', '));
+  const typing = typingLine(conversation);
+  if (typing) return typing;
   if (!other) return hasLeft(conversation) ? '' : memberLine(members, account.me);
+  const presence = presenceOf(other);
   if (presence?.isOnline) return t.isOnline;
   return presence?.lastSeen ? t.lastSeen(shortTime(presence.lastSeen)) : '';
 }

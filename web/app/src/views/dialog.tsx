@@ -1,9 +1,11 @@
-// What lies over the page until it is closed: by its button, Escape, or a click beside it. The browser keeps the focus
-// within, and gives it back.
+// A modal dialog or menu, which its button, Escape, Back or a click beside it closes. The focus stays inside it, and then
+// returns to where it was.
 import type { ComponentChildren, CSSProperties, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
+import { restoreFocus } from '../keys/focus.js';
+import { moveInMenu } from '../keys/menu.js';
 import { useLayer } from '../layers.js';
 import { sheet } from '../place.js';
 import { IconButton } from './icon.js';
@@ -30,6 +32,7 @@ export function Dialog({ title, kind = '', children, style, close = closeSheet, 
     dialog?.showModal();
     return () => {
       dialog?.close();
+      setTimeout(restoreFocus); // The opener may be gone.
     };
   }, []);
   return (
@@ -42,6 +45,7 @@ export function Dialog({ title, kind = '', children, style, close = closeSheet, 
       onClose={({ currentTarget }) => {
         if (currentTarget.isConnected) close(); // else another one has taken its place
       }}
+      onKeyDown={kind.startsWith('menu') ? moveInMenu : undefined}
       onClick={(event) => {
         if (event.target === frame.current) close();
       }}

@@ -11,6 +11,7 @@ import { ifConfirmed } from '../confirm.js';
 import { EmojiPicker } from '../emoji/picker.js';
 import { may } from '../groups/rights.js';
 import { texts, type Texts } from '../i18n.js';
+import { detailTexts } from '../message_details/texts.js';
 import { isErased } from '../message_lookup.js';
 import { attempt, pinned, sheet, tell, type Sheet } from '../place.js';
 import { isSelectable, select } from '../reading/state.js';
@@ -39,7 +40,7 @@ function acceptsActions(message: Message): boolean {
   return message.number !== undefined && !isErased(message) && may(message.conversation, 'send');
 }
 
-function actionsOf(message: Message, t: Texts): Action[] {
+function actionsOf(message: Message, selectedText: string, t: Texts): Action[] {
   const { content, isMine, number } = message;
   const isPinned = pinned.value.some((one) => one.number === number);
   const show = (value: Sheet) => () => {
@@ -50,12 +51,12 @@ function actionsOf(message: Message, t: Texts): Action[] {
   const all: [boolean, Action][] = [
     [isActive, { icon: 'reply', label: t.reply, run: () => beginReply(message) }],
     [
-      isText,
+      isText || selectedText !== '',
       {
         icon: 'copy',
-        label: t.copy,
+        label: selectedText ? detailTexts().copySelection : t.copy,
         run: () => {
-          attempt(navigator.clipboard.writeText(message.text), t.copied);
+          attempt(navigator.clipboard.writeText(selectedText || message.text), t.copied);
         },
       },
     ],
@@ -93,10 +94,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
       },
     ],
     [isSelectable(message), { icon: 'select', label: readingTexts().select, run: () => select(message) }],
-    [
-      isMine && number !== undefined,
-      { icon: 'info', label: t.messageInfo, run: show({ kind: 'messageInfo', message }) },
-    ],
+    [number !== undefined, { icon: 'info', label: t.messageInfo, run: show({ kind: 'messageInfo', message }) }],
     [
       number !== undefined,
       {
@@ -130,7 +128,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
   return all.filter(([isPossible]) => isPossible).map(([, action]) => action);
 }
 
-export function MessageMenu({ message, at }: { message: Message; at: DOMRect }): JSX.Element {
+export function MessageMenu({ message, at, selectedText }: Extract<Sheet, { kind: 'message' }>): JSX.Element {
   const t = texts.value;
   useMessage(message);
   const own = message.reactions.find(({ from }) => from === message.conversation.account.me)?.text;
@@ -141,7 +139,7 @@ export function MessageMenu({ message, at }: { message: Message; at: DOMRect }):
   };
   // The user's reaction is always offered, so that one press removes it.
   const offered = own && !signs.includes(own) ? [...signs.slice(0, -1), own] : signs;
-  const actions = actionsOf(message, t);
+  const actions = actionsOf(message, selectedText, t);
   const below = at.bottom < innerHeight / 2;
   const style = {
     '--x': `${String(Math.round(message.isMine ? at.right : at.left))}px`,

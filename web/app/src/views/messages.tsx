@@ -6,6 +6,7 @@ import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preac
 
 import { question } from '../confirm.js';
 import { region, texts } from '../i18n.js';
+import { useMessageFocus } from '../keys/message_focus.js';
 import { attempt, sheet } from '../place.js';
 import { EmptyChat } from '../reading/empty_chat.js';
 import { chatDialog, currentMatch } from '../reading/state.js';
@@ -43,6 +44,13 @@ function isUserLooking(): boolean {
   return document.hasFocus() && !document.hidden && !sheet.peek() && !question.peek() && !chatDialog.peek();
 }
 
+// Puts the row's lower edge where it was. A row that has become shorter, such as a collapsed text, stays on the screen.
+function scrollBack(frame: HTMLElement | null, row: Element, bottomPx: number): void {
+  if (!frame) return;
+  const { top, bottom } = row.getBoundingClientRect();
+  frame.scrollTop += Math.max(bottom - bottomPx, top - frame.getBoundingClientRect().top - frame.clientHeight / 2);
+}
+
 export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: boolean }): JSX.Element {
   const t = texts.value;
   const frame = useRef<HTMLDivElement>(null);
@@ -60,9 +68,13 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
   // What is at the top of the frame, and where.
   const hold = useCallback((): void => {
     const top = frame.current?.getBoundingClientRect().top ?? 0;
-    const row = [...(list.current?.children ?? [])].find((one) => one.getBoundingClientRect().bottom > top);
-    held.current = row && { row, top: row.getBoundingClientRect().top };
-  }, []);
+    const rows = [...(list.current?.children ?? [])];
+    const index = rows.findIndex((one) => one.getBoundingClientRect().bottom > top);
+    const [row, message] = [rows[index], rendered.current[index]];
+    const box = row?.getBoundingClientRect();
+    held.current = row && box && { row, top: box.top };
+    if (message?.number && box) timeline.topRow = { message, bottomPx: box.bottom };
+  }, [timeline]);
   const markRead = useCallback((): void => {
     if (!frame.current || timeline.isLoading.peek() || !isUserLooking()) return;
     if (conversation.unread === 0 && !read.firstUnseen(rendered.current)) return;
@@ -109,6 +121,10 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
     timeline.isAtEnd = (stays || below < snapPx) && !timeline.hasNewer.value;
     setShowsEnd(below > (read.firstUnseen(rendered.current) ? clippedPx : box.clientHeight) || timeline.hasNewer.value);
     hold();
+    const unread = timeline.unreadBelow.peek();
+    const unreadRow = unread ? rowOf(rendered.current.find(({ number = Infinity }) => number >= unread)) : undefined;
+    if (unreadRow && unreadRow.getBoundingClientRect().top < box.getBoundingClientRect().bottom)
+      timeline.unreadBelow.value = undefined;
     if (box.scrollTop < nearPx) attempt(timeline.older());
     if (below < nearPx) attempt(timeline.newer());
   }, [timeline, hold]);
@@ -119,10 +135,13 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
 
   const target = timeline.target.value;
   useLayoutEffect(() => {
-    const row = target.kind === 'end' ? undefined : rowOf(messages.find(({ number = 0 }) => number >= target.number));
+    const message = target.kind === 'end' ? undefined : messages.find(({ number = 0 }) => number >= target.number);
+    const row = rowOf(message);
     timeline.isAtEnd = !row;
     if (!row) return undefined;
     if (target.kind === 'message') (row.querySelector('mark') ?? row).scrollIntoView({ block: 'center' });
+    else if (target.kind === 'place' && target.number === message?.number)
+      scrollBack(frame.current, row, target.bottomPx);
     else row.scrollIntoView({ block: 'start' });
     settledTop.current = frame.current?.scrollTop ?? 0;
     trackPosition();
@@ -172,23 +191,11 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
     };
   }, [timeline, settle, markRead]);
 
-  // The arrow keys go from message to message.
-  const onKeyDown = (event: KeyboardEvent): void => {
-    const step = { ArrowUp: -1, ArrowDown: 1 }[event.key];
-    const all = [...(list.current?.querySelectorAll<HTMLElement>('.bubble:not([inert]), .line-select') ?? [])];
-    const now = all.indexOf(event.target as HTMLElement);
-    if (step === undefined || now < 0) return;
-    event.preventDefault();
-    const next = all[now + step];
-    next?.focus({ preventScroll: true });
-    next?.scrollIntoView({ block: 'nearest' });
-  };
-
-  const lastBubble = messages.findLastIndex(({ content }) => content.kind !== 'change' && content.kind !== 'timer');
+  const { tabStop, handlers } = useMessageFocus(timeline, list, messages);
   return (
     <div class="messages-frame">
       <div class="messages" ref={frame} onScroll={onScroll} aria-busy={timeline.isLoading.value}>
-        <ol ref={list} aria-label={t.messages} onKeyDown={onKeyDown}>
+        <ol ref={list} aria-label={t.messages} {...handlers}>
           {messages.map((message, i) => {
             const before = messages[i - 1];
             const isNewDay = !before || !isSameDay(before.time, message.time);
@@ -205,7 +212,7 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
                   message={message}
                   timeline={timeline}
                   isFirst={isFirstUnread || !belongTogether(before, message)}
-                  tabIndex={i === lastBubble ? 0 : -1}
+                  tabIndex={i === tabStop ? 0 : -1}
                 />
               </li>
             );
@@ -219,7 +226,7 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
           <EmptyChat conversation={conversation} canSend={canSend} />
         )}
       </div>
-      {read.bypassed.value !== undefined && (
+      {(read.bypassed.value ?? timeline.unreadBelow.value) !== undefined && (
         <button type="button" class="button to-unread" onClick={() => attempt(timeline.goTo('unread'))}>
           {t.toFirstUnread}
         </button>

@@ -3,8 +3,8 @@ import type { Message, Poll as PollContent } from '@chasqui/client';
 import type { JSX } from 'preact';
 
 import { texts } from '../i18n.js';
-import { nameOf } from '../people.js';
-import { attempt } from '../place.js';
+import { detailTexts } from '../message_details/texts.js';
+import { attempt, sheet } from '../place.js';
 import { watch } from '../watch.js';
 
 export function Poll({ message, poll }: { message: Message; poll: PollContent }): JSX.Element {
@@ -19,28 +19,38 @@ export function Poll({ message, poll }: { message: Message; poll: PollContent })
     attempt(message.vote(...(own.includes(option) ? others : [...others, option])));
   };
   return (
-    <fieldset class="poll" disabled={message.number === undefined}>
-      <legend dir="auto">{poll.question}</legend>
-      {poll.options.map((option, i) => {
-        const names = votes.filter(({ options }) => options.includes(i)).map(({ from }) => nameOf(from));
-        return (
-          <label key={i} title={names.join(', ')}>
-            <input
-              type="checkbox"
-              checked={own.includes(i)}
-              onChange={() => {
-                choose(i);
-              }}
-            />
-            <span dir="auto">{option}</span>
-            <span class="count">{names.length}</span>
-            <span class="share" style={{ '--share': String(names.length / Math.max(1, votes.length)) }} />
-          </label>
-        );
-      })}
-      <small>
-        {isOne ? t.votes(votes.length) : `${t.chooseUpTo(poll.choicesMax ?? 1)} · ${t.votes(votes.length)}`}
-      </small>
-    </fieldset>
+    <>
+      <fieldset class="poll" disabled={message.number === undefined}>
+        <legend dir="auto">{poll.question}</legend>
+        {poll.options.map((option, i) => {
+          const count = votes.filter(({ options }) => options.includes(i)).length;
+          return (
+            <label key={i}>
+              <input
+                type="checkbox"
+                checked={own.includes(i)}
+                onChange={() => {
+                  choose(i);
+                }}
+              />
+              <span dir="auto">{option}</span>
+              <span class="count">{count}</span>
+              <span class="share" style={{ '--share': String(count / Math.max(1, votes.length)) }} />
+            </label>
+          );
+        })}
+        <small>
+          {isOne ? t.votes(votes.length) : `${t.chooseUpTo(poll.choicesMax ?? 1)} · ${t.votes(votes.length)}`}
+        </small>
+      </fieldset>
+      <button
+        type="button"
+        class="card-action view-votes"
+        disabled={votes.length === 0}
+        onClick={() => (sheet.value = { kind: 'votes', message })}
+      >
+        {detailTexts().viewVotes}
+      </button>
+    </>
   );
 }

@@ -3,6 +3,9 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
+import { listOffsets } from '../scroll_memory.js';
+import { account } from '../session.js';
+
 const spare = 12; // rows beyond what is seen: the browser scrolls on while others are drawn
 const few = 3; // that are drawn at once
 
@@ -11,16 +14,21 @@ interface Props<Item> {
   keyOf: (item: Item) => string;
   rem: number;
   label: string;
+  rememberAs?: string; // A list with this name returns to its place when it is shown again.
   render: (item: Item, tabIndex: number) => ComponentChildren;
 }
 
-export function Rows<Item>({ items, keyOf, rem, label, render }: Props<Item>): JSX.Element {
+export function Rows<Item>({ items, keyOf, rem, label, rememberAs, render }: Props<Item>): JSX.Element {
   const frame = useRef<HTMLDivElement>(null);
-  const [view, setView] = useState({ top: 0, height: 800 });
+  const [offsets] = useState(() => listOffsets(account()));
+  const [view, setView] = useState({ top: offsets.get(rememberAs ?? '') ?? 0, height: 800 });
   const [active, setActive] = useState(0);
   const toFocus = useRef(-1);
   const unit = rem * parseFloat(getComputedStyle(document.documentElement).fontSize);
 
+  useLayoutEffect(() => {
+    if (frame.current && view.top > 0) frame.current.scrollTop = view.top;
+  }, []);
   useEffect(() => {
     const look = (): void => {
       const { scrollTop = 0, clientHeight = 0 } = frame.current ?? {};
@@ -49,6 +57,7 @@ export function Rows<Item>({ items, keyOf, rem, label, render }: Props<Item>): J
     setActive(next);
     if (next * unit < box.scrollTop) box.scrollTop = next * unit;
     else if ((next + 1) * unit > box.scrollTop + box.clientHeight) box.scrollTop = (next + 1) * unit - box.clientHeight;
+    setView({ top: box.scrollTop, height: box.clientHeight }); // The row must exist before it gets the focus.
   };
 
   const first = Math.max(0, Math.floor(view.top / unit) - spare);
@@ -66,6 +75,7 @@ export function Rows<Item>({ items, keyOf, rem, label, render }: Props<Item>): J
       ref={frame}
       onScroll={(event) => {
         const { scrollTop, clientHeight } = event.currentTarget;
+        if (rememberAs) offsets.set(rememberAs, scrollTop);
         if (Math.abs(scrollTop - view.top) > unit * few) setView({ top: scrollTop, height: clientHeight });
       }}
       onKeyDown={onKeyDown}

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 
 import { Report } from '../account/report.js';
 import { PersonCard } from '../formatting/person_card.js';
+import { ReactionList, VoteList } from '../message_details/choices.js';
 import { ChatMenu } from '../organize/menu.js';
 import { Mute } from '../organize/mute.js';
 import { NewChat } from '../organize/new_chat.js';
@@ -37,9 +38,13 @@ export function SheetOf({ value }: { value: Sheet }): JSX.Element {
     case 'person':
       return <PersonCard person={value.person} />;
     case 'message':
-      return <MessageMenu message={value.message} at={value.at} />;
+      return <MessageMenu {...value} />;
     case 'messageInfo':
       return <MessageInfo message={value.message} />;
+    case 'reactions':
+      return <ReactionList message={value.message} first={value.first} />;
+    case 'votes':
+      return <VoteList message={value.message} />;
     case 'forward':
       return <Forward message={value.message} />;
     case 'reportMessage':
