@@ -1,6 +1,6 @@
 // Where the person is: which conversation is open, and what lies over it. The browser's "back" leads where people
 // expect.
-import type { Conversation, Message, Person } from '@chasqui/client';
+import { parseGroupLink, type Conversation, type Message, type Person } from '@chasqui/client';
 import { signal } from '@preact/signals';
 
 import { followHistory, isTopLayer, pushLayer, setAddress } from './layers.js';
@@ -132,7 +132,8 @@ export async function showPerson(handle: string): Promise<void> {
 // What somebody was sent or has pasted: a link to a person or into a group, or a handle.
 export function parseAddress(typed: string): { handle: string } | { join: string } | undefined {
   const text = typed.trim();
-  const join = /(?:#join=|^)([89a-f][0-9a-f]{31}(?:\.[0-9a-f]{32})?)$/i.exec(text)?.[1];
+  // An incomplete link is passed on too, so that the dialog can say what is wrong with it.
+  const join = text.startsWith('@') ? undefined : (parseGroupLink(text) ?? /#join=\S*/.exec(text)?.[0]);
   if (join) return { join };
   const handle = (/#(@.+)$/.exec(text)?.[1] ?? text).normalize('NFC').replace(/^@/, '').toLowerCase();
   return /^[a-z0-9_.]{3,32}$/.test(handle) ? { handle } : undefined;

@@ -2,9 +2,9 @@
 import type { Content, Message } from '@chasqui/client';
 
 import { stripFormatting } from './formatting/strip.js';
+import { changeLine } from './groups/change_line.js';
 import type { Texts } from './i18n.js';
 import { isVoiceNote } from './media/kinds.js';
-import { nameOf } from './people.js';
 import { resultTexts } from './results/texts.js';
 
 function filesText({ text, files }: Extract<Content, { kind: 'files' }>, t: Texts): string {
@@ -15,22 +15,6 @@ function filesText({ text, files }: Extract<Content, { kind: 'files' }>, t: Text
   if (first && isVoiceNote(first)) return t.voiceNote;
   if (first?.type.startsWith('video/')) return t.film;
   return first?.name ?? t.file;
-}
-
-export function changeText(message: Message, t: Texts): string {
-  const { content } = message;
-  if (content.kind !== 'change') return '';
-  const who = message.isMine ? t.you : nameOf(message.from);
-  const whom = content.people.map((person) =>
-    person === message.conversation.account.me ? t.youObject : nameOf(person),
-  );
-  const names = new Intl.ListFormat(t.code, { type: 'conjunction' }).format(whom);
-  if (content.withdrawsInvitation) return t.changes.withdrawInvitation(who, names);
-  const isPicture = content.what === 'edit' && content.title === undefined && content.picture !== undefined;
-  const what = isPicture ? 'editPicture' : content.what;
-  const say = t.changes[what as keyof Texts['changes']] as
-    ((who: string, whom: string, title: string) => string) | undefined;
-  return (say ?? t.changes.unknown)(who, names, content.title ?? '');
 }
 
 export function plainText(message: Message, t: Texts): string {
@@ -51,7 +35,7 @@ export function plainText(message: Message, t: Texts): string {
       if (message.state === 'sending') return resultTexts().timerPending;
       return message.state === 'failed' ? resultTexts().timerFailed : t.timerSet(content.seconds);
     case 'change':
-      return changeText(message, t);
+      return changeLine(message);
     case 'deleted':
       return content.byModerator ? t.wasRemoved : t.wasDeleted;
     case 'expired':

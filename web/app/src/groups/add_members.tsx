@@ -3,9 +3,9 @@ import type { Group, GroupInfo } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { texts } from '../i18n.js';
 import { Form } from '../views/form.js';
 import { allHandles, nobody, PeopleField } from '../views/people_field.js';
+import { groupTexts } from './texts.js';
 
 interface Props {
   group: Group;
@@ -21,7 +21,7 @@ export function AddMembers({ group, info, submit }: Props): JSX.Element {
     setAdded(nobody);
   };
   return (
-    <Form action={texts.value.addToGroup} submit={add}>
+    <Form action={groupTexts().addToGroup} submit={add}>
       <PeopleField
         value={added}
         change={setAdded}

@@ -6,6 +6,7 @@ import { useEffect } from 'preact/hooks';
 import { isUnread } from '../chat_list.js';
 import { draftOf, draftSummary } from '../composer/draft.js';
 import { watchPending } from '../composer/outbox.js';
+import { invitationLine, JoinRequestMark } from '../groups/requests.js';
 import { texts } from '../i18n.js';
 import { nameOf, titleOf } from '../people.js';
 import { open, sheet, show } from '../place.js';
@@ -55,7 +56,7 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
   const draft = isOpen ? '' : draftSummary(draftOf(conversation), t).slice(0, 200);
   const typing = typingLine(conversation);
   const hasFailed = watchPending(conversation).some(({ failure }) => failure !== undefined);
-  const placeholder = conversation.isInvitation ? t.invitation : '';
+  const placeholder = conversation.isInvitation ? invitationLine(conversation as Group) : '';
   const isFromOther = last && !last.isMine && conversation.isGroup && last.content.kind !== 'change';
   // Fetches the title and picture of a group if this device lacks them.
   useEffect(() => {
@@ -114,6 +115,7 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
             {settings.isArchived && <Indicator icon="archive" label={organizeTexts().archived} />}
             {settings.isMuted && <Indicator icon="muted" label={organizeTexts().muted} />}
             {settings.isPinned && <Indicator icon="pin" label={t.pinned} />}
+            {conversation.isGroup && <JoinRequestMark group={conversation as Group} />}
             {unreadMentions > 0 && (
               <span class="badge" title={t.mentioned}>
                 <span aria-hidden="true">@</span>

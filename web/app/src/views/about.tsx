@@ -6,6 +6,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { details } from '../account/details.js';
 import { accountTexts } from '../account/texts.js';
 import { ifConfirmed } from '../confirm.js';
+import { GroupDetails } from '../groups/details.js';
 import { texts } from '../i18n.js';
 import { hasLeft, isOwnNotes, shownHandle, titleOf } from '../people.js';
 import { attempt, open, personLink, sheet } from '../place.js';
@@ -14,7 +15,6 @@ import { readingTexts } from '../reading/texts.js';
 import { connection, raiseList } from '../session.js';
 import { showSent } from '../timeline.js';
 import { watchNames } from '../watch.js';
-import { AboutGroup } from './about_group.js';
 import { Avatar, BotBadge } from './avatar.js';
 import { closeSheet, Dialog } from './dialog.js';
 import { Icon } from './icon.js';
@@ -26,6 +26,25 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
   const t = texts.value;
   const { other } = conversation;
   watchNames();
+  const gallery = open.value?.conversation === conversation && (
+    <button
+      type="button"
+      class="button"
+      onClick={() => {
+        closeSheet();
+        chatDialog.value = 'gallery';
+      }}
+    >
+      <Icon name="image" /> {readingTexts().gallery}
+    </button>
+  );
+  if (conversation.isGroup && !hasLeft(conversation))
+    return (
+      <GroupDetails group={conversation as Group}>
+        {gallery}
+        <Disappearing conversation={conversation} />
+      </GroupDetails>
+    );
   return (
     <Dialog title={other ? t.aboutPerson : t.aboutGroup}>
       <div class="about-head">
@@ -47,24 +66,13 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
           </button>
         )}
       </div>
-      {open.value?.conversation === conversation && (
-        <button
-          type="button"
-          class="button"
-          onClick={() => {
-            closeSheet();
-            chatDialog.value = 'gallery';
-          }}
-        >
-          <Icon name="image" /> {readingTexts().gallery}
-        </button>
-      )}
+      {gallery}
       {hasLeft(conversation) ? (
         <p>{t.notMember}</p>
       ) : (
         <>
           <Disappearing conversation={conversation} />
-          {other ? <Blocking conversation={conversation} /> : <AboutGroup group={conversation as Group} />}
+          <Blocking conversation={conversation} />
         </>
       )}
       {other && !isOwnNotes(conversation) && details.value && (

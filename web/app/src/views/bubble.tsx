@@ -12,7 +12,7 @@ import { reactionsByEmoji } from '../message_details/reactions.js';
 import { selectedTextIn } from '../message_details/selected_text.js';
 import { nameOf } from '../people.js';
 import { attempt, sheet, tell } from '../place.js';
-import { changeText, plainText } from '../plain_text.js';
+import { plainText } from '../plain_text.js';
 import { MessageCheckbox } from '../reading/selection.js';
 import { isSelectable, selection } from '../reading/state.js';
 import { readingTexts } from '../reading/texts.js';
@@ -51,7 +51,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
   if (content.kind === 'change' || content.kind === 'timer') {
     const who = isMine ? t.you : nameOf(from);
     return (
-      <p class="change">{content.kind === 'change' ? changeText(message, t) : `${who}: ${plainText(message, t)}`}</p>
+      <p class="change">{content.kind === 'change' ? plainText(message, t) : `${who}: ${plainText(message, t)}`}</p>
     );
   }
   const showsFace = conversation.isGroup && !isMine;

@@ -6,6 +6,7 @@ import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { confirm } from '../confirm.js';
 import { refreshFace } from '../faces.js';
 import { useGroupInfo } from '../groups/stored.js';
+import { JoinRequestBar } from '../groups/requests.js';
 import { texts } from '../i18n.js';
 import { useEscape } from '../keys/escape.js';
 import { isErased } from '../message_lookup.js';
@@ -60,6 +61,7 @@ export function Chat({ request }: { request: Open }): JSX.Element {
       <Head conversation={conversation} />
       {isSelecting && <SelectionBar />}
       {isSearching && <SearchBar timeline={timeline} />}
+      <JoinRequestBar conversation={conversation} />
       <Pins timeline={timeline} />
       <Messages timeline={timeline} canSend={!needsDecision && !restriction} />
       <Spoken conversation={conversation} />

@@ -5,6 +5,7 @@ import type { JSX } from 'preact';
 import { accountTexts } from '../account/texts.js';
 import { discardDraft, draftSummary, watchDraft } from '../composer/draft.js';
 import { ifConfirmed } from '../confirm.js';
+import { chatTexts } from '../groups/chat_texts.js';
 import { may } from '../groups/rights.js';
 import { useGroupInfo } from '../groups/stored.js';
 import { texts } from '../i18n.js';
@@ -17,6 +18,8 @@ export function useRestriction(conversation: Conversation): string {
   const info = useGroupInfo(conversation);
   if (conversation.other?.status === 'deleted') return t.reasons.ACCOUNT_DELETED;
   if (may(conversation, 'send')) return '';
+  const last = conversation.last?.content;
+  if (last?.kind === 'change' && last.what === 'deleteGroup') return chatTexts().isDeleted;
   const me = info?.members.find(({ person }) => person === conversation.account.me);
   if (!info || !me) return t.notMember;
   if (me.mutedUntil) return t.mutedUntil(fullTime(me.mutedUntil));
