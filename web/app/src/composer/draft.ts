@@ -7,7 +7,9 @@ import { toStored, type StoredPreview } from '../link_preview/stored.js';
 import { draftPrefix, releasedDraftPrefix, storedKeys } from '../local_data.js';
 import { tell } from '../place.js';
 import { raiseList } from '../session.js';
+import { attachmentTexts } from './attachment_texts.js';
 import { deleteFiles, newFile, storeChunk, type DraftFile } from './files.js';
+import { draftFilesMax } from './limits.js';
 import { allEntries } from './outbox.js';
 import { Records } from './records.js';
 
@@ -30,7 +32,6 @@ export interface Draft {
   updatedMs: number;
 }
 
-export const filesMax = 10;
 const empty: Draft = { text: '', files: [], updatedMs: 0 };
 
 export const drafts = new Records<Draft>(draftPrefix);
@@ -87,16 +88,22 @@ export function setPreview(conversation: Conversation, preview: StoredPreview): 
   changeField(conversation, { preview });
 }
 
+// Returns why the draft cannot take this number of further files, or '' if it can.
+export function whyNoRoom({ files, edit }: Draft, count: number): string {
+  if (edit) return texts.value.finishEditFirst;
+  return files.length + count > draftFilesMax ? attachmentTexts().tooMany(draftFilesMax) : '';
+}
+// Attaches all of the files or none.
 export function attachFiles(conversation: Conversation, added: File[]): void {
-  const { files, edit } = draftOf(conversation);
-  if (edit) return tell(texts.value.finishEditFirst);
-  if (files.length + added.length > filesMax) tell(texts.value.filesMost(filesMax));
-  const stored = added.slice(0, filesMax - files.length).map((data) => {
+  const draft = draftOf(conversation);
+  const refusal = whyNoRoom(draft, added.length);
+  if (refusal) return tell(refusal);
+  const stored = added.map((data) => {
     const file = newFile(data.name, data.type);
     storeChunk(file, [data]);
     return file;
   });
-  updateDraft(conversation, { files: [...files, ...stored] });
+  updateDraft(conversation, { files: [...draft.files, ...stored] });
 }
 export function removeFile(conversation: Conversation, file: DraftFile): void {
   updateDraft(conversation, { files: draftOf(conversation).files.filter(({ id }) => id !== file.id) });

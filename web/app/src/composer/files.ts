@@ -38,6 +38,11 @@ export function storeChunk({ id, name, type }: DraftFile, chunks: Blob[]): void 
   navigator.locks.request(pathOf(id), write).catch(() => tell(texts.value.draftNotSaved));
 }
 
+// Resolves when the writes of these files have finished or failed.
+export async function untilWritten(files: DraftFile[]): Promise<void> {
+  await Promise.all(files.map(({ id }) => navigator.locks.request(pathOf(id), () => undefined)));
+}
+
 // Rejects if the browser no longer has the file.
 export async function readFile({ id, name, type }: DraftFile): Promise<File> {
   const known = loaded.get(id);

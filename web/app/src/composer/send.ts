@@ -1,12 +1,12 @@
 // Moves content between a draft and the outbox. The destination is written first, so nothing is ever in neither.
 import type { Conversation } from '@chasqui/client';
 
-import { texts } from '../i18n.js';
 import { previewToSend } from '../link_preview/rules.js';
 import { partsOf } from '../parts.js';
 import { tell } from '../place.js';
-import { draftOf, filesMax, updateDraft } from './draft.js';
-import { removeEntry, submit, type Entry } from './outbox.js';
+import { draftOf, updateDraft, whyNoRoom } from './draft.js';
+import { messageFilesMax } from './limits.js';
+import { removeEntry, submit, type Entry, type Submission } from './outbox.js';
 import { stopRecording } from './recording.js';
 
 export function sendDraft(conversation: Conversation): void {
@@ -23,10 +23,12 @@ export function sendDraft(conversation: Conversation): void {
   }
   const parts = partsOf(text.trim());
   if (parts.length === 0 && files.length === 0) return;
-  if (files.length > 0 && parts.length !== 1) parts.unshift(''); // a caption must fit into one message
-  parts.forEach((part, i) =>
-    submit(conversation, { text: part, preview: previewToSend(part, preview), ...(i === 0 && { files, replyTo }) }),
-  );
+  const caption = files.length > 0 && parts.length === 1 ? parts.pop() : undefined; // It must fit into one message.
+  const messages: Partial<Submission>[] = [];
+  for (let first = 0; first < files.length; first += messageFilesMax)
+    messages.push({ text: first === 0 ? (caption ?? '') : '', files: files.slice(first, first + messageFilesMax) });
+  for (const part of parts) messages.push({ text: part, preview: previewToSend(part, preview) });
+  messages.forEach((message, i) => submit(conversation, i === 0 ? { ...message, replyTo } : message));
   updateDraft(conversation, { text: '', files: [], replyTo: undefined, preview: undefined });
   conversation.typing(true).catch(() => undefined);
 }
@@ -48,8 +50,8 @@ export function retry(conversation: Conversation, entry: Entry): void {
 export function returnToDraft(conversation: Conversation, entry: Entry): void {
   const draft = draftOf(conversation);
   const files = [...draft.files, ...entry.files];
-  if (draft.edit) return tell(texts.value.finishEditFirst);
-  if (files.length > filesMax) return tell(texts.value.filesMost(filesMax));
+  const refusal = whyNoRoom(draft, entry.files.length);
+  if (refusal) return tell(refusal);
   const text = [draft.text, entry.text].filter(Boolean).join('\n');
   updateDraft(conversation, {
     text,

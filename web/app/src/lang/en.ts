@@ -72,7 +72,6 @@ export const en = {
   noMicrophone: 'Can’t access your microphone. Allow it in your browser’s site settings.',
   noPlace: 'Can’t access your location. Allow it in your browser’s site settings.',
   filesToSend: 'Attachments',
-  filesMost: (most: number): string => `You can attach up to ${String(most)} files to a message.`,
   sendingFile: 'Uploading',
   editing: 'Edit message',
   replyTo: (name: string): string => `Reply to ${name}`,

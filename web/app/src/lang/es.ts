@@ -74,7 +74,6 @@ export const es: Texts = {
   noMicrophone: 'No se puede acceder al micrófono. Permite el acceso en los ajustes del navegador para este sitio.',
   noPlace: 'No se puede acceder a tu ubicación. Permite el acceso en los ajustes del navegador para este sitio.',
   filesToSend: 'Archivos adjuntos',
-  filesMost: (most) => `Puedes adjuntar hasta ${String(most)} archivos por mensaje.`,
   sendingFile: 'Subiendo',
   editing: 'Editar mensaje',
   replyTo: (name) => `Responder a ${name}`,

@@ -33,6 +33,12 @@ export class Zoom {
     this.#onSwipe = onSwipe;
   }
 
+  // The image's style. Reading it renders the calling view again when it changes.
+  get style(): { transform: string } {
+    const { scale, x, y } = this.view.value;
+    return { transform: `translate(${String(x)}px, ${String(y)}px) scale(${String(scale)})` };
+  }
+
   reset(): void {
     this.view.value = { scale: 1, ...centre };
   }

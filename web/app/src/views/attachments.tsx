@@ -1,71 +1,17 @@
-// The composer's attachments: the tray, the Attach menu, and dropped files.
+// The composer's Attach menu, and dropped files.
 import type { Conversation } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
-import { removeFile } from '../composer/draft.js';
-import { readFile, type DraftFile } from '../composer/files.js';
 import { submit } from '../composer/outbox.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { useLayer } from '../layers.js';
 import { titleOf } from '../people.js';
 import { sheet, tell } from '../place.js';
-import { prepare } from '../prepare_files.js';
-import { reasonOf } from '../reason.js';
-import { Icon, IconButton } from './icon.js';
+import { Icon } from './icon.js';
 
 const locationWaitMsMax = 30_000;
-
-// Returns an object URL for the file, and a warning if the file is lost or may reveal a location.
-export function useDraftFile(file: DraftFile): { url: string | undefined; warning: string } {
-  const [url, setUrl] = useState<string>();
-  const [warning, setWarning] = useState('');
-  useEffect(() => {
-    const data = readFile(file);
-    const created = data.then((blob) => URL.createObjectURL(blob));
-    const show = async (): Promise<void> => {
-      setUrl(await created);
-      const isRevealing = file.durationMs === undefined && (await prepare(await data)).mayRevealLocation;
-      setWarning(isRevealing ? texts.value.locationWarning : '');
-    };
-    show().catch((error: unknown) => setWarning(reasonOf(error)));
-    return () =>
-      void created.then(
-        (old) => URL.revokeObjectURL(old),
-        () => undefined,
-      );
-  }, [file.id, file.durationMs]);
-  return { url, warning };
-}
-
-export function Tray({ conversation, files }: { conversation: Conversation; files: DraftFile[] }): JSX.Element {
-  return (
-    <ul class="tray" aria-label={texts.value.filesToSend}>
-      {files.map((file) => (
-        <Attachment key={file.id} file={file} remove={() => removeFile(conversation, file)} />
-      ))}
-    </ul>
-  );
-}
-
-function Attachment({ file, remove }: { file: DraftFile; remove: () => void }): JSX.Element {
-  const { url, warning } = useDraftFile(file);
-  return (
-    <li>
-      {url && /^image\/(jpeg|png|gif|webp|avif)$/.test(file.type) ? <img src={url} alt="" /> : <Icon name="file" />}
-      <span class="row-text">
-        <bdi>{file.name}</bdi>
-        {warning && (
-          <small class="trouble" role="alert">
-            {warning}
-          </small>
-        )}
-      </span>
-      <IconButton icon="close" label={`${texts.value.remove}: ${file.name}`} onClick={remove} />
-    </li>
-  );
-}
 
 // What a message can be beside text.
 export function Add({

@@ -7,6 +7,7 @@ import { attachFiles, beginEdit, cancelTarget, isEditable, setText, watchDraft }
 import { isTouched, useGlobalInput } from '../composer/field.js';
 import { recording, startRecording, stopRecording } from '../composer/recording.js';
 import { sendDraft } from '../composer/send.js';
+import { Tray } from '../composer/tray.js';
 import { EmojiButton } from '../emoji/button.js';
 import { useEmojiOffer } from '../emoji/completion.js';
 import { texts } from '../i18n.js';
@@ -16,7 +17,7 @@ import { nameOf } from '../people.js';
 import { plainText } from '../plain_text.js';
 import type { Timeline } from '../timeline.js';
 import { useMessageAt } from '../watch.js';
-import { Add, Tray, useDrops } from './attachments.js';
+import { Add, useDrops } from './attachments.js';
 import { Icon, IconButton } from './icon.js';
 import { mentionOffer } from './mentions.js';
 import { Recorder } from './recorder.js';

@@ -4,13 +4,13 @@ import type { JSX } from 'preact';
 
 import { watchDraft } from '../composer/draft.js';
 import type { DraftFile } from '../composer/files.js';
+import { useDraftFile } from '../composer/file_hooks.js';
 import { discardRecording, recording, stopRecording } from '../composer/recording.js';
 import { sendRecording } from '../composer/send.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { attempt } from '../place.js';
 import { duration } from '../times.js';
-import { useDraftFile } from './attachments.js';
 import { IconButton } from './icon.js';
 
 export function Recorder({ conversation }: { conversation: Conversation }): JSX.Element {

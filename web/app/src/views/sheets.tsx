@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 
 import { Report } from '../account/report.js';
+import { Review } from '../composer/review.js';
 import { PersonCard } from '../formatting/person_card.js';
 import { ReactionList, VoteList } from '../message_details/choices.js';
 import { Join } from '../groups/join.js';
@@ -53,6 +54,8 @@ export function SheetOf({ value }: { value: Sheet }): JSX.Element {
       return <Report person={value.person} />;
     case 'poll':
       return <PollForm conversation={value.conversation} />;
+    case 'review':
+      return <Review conversation={value.conversation} fileId={value.fileId} />;
     case 'picture':
       return <Viewer message={value.message} place={value.place} />;
     case 'join':

@@ -2,7 +2,7 @@
 import type { Message } from '@chasqui/client';
 import { useSignal } from '@preact/signals';
 import type { JSX } from 'preact';
-import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import { stripFormatting } from '../formatting/strip.js';
 import { texts } from '../i18n.js';
@@ -13,7 +13,8 @@ import { useThumbnail } from '../media/hooks.js';
 import type { Attachment } from '../media/kinds.js';
 import { useSource } from '../media/source.js';
 import { mediaTexts } from '../media/texts.js';
-import { scaleMax, Zoom } from '../media/zoom.js';
+import { Zoom } from '../media/zoom.js';
+import { useZoomKeys, ZoomButtons } from '../media/zoom_controls.js';
 import { nameOf } from '../people.js';
 import { save } from '../pictures.js';
 import { attempt, show } from '../place.js';
@@ -21,16 +22,6 @@ import { readingTexts } from '../reading/texts.js';
 import { fullTime } from '../times.js';
 import { useMessage } from '../watch.js';
 import { closeSheet, Dialog } from './dialog.js';
-
-const zoomStep = 1.5;
-const panStepPx = 80;
-const zoomKeys: Record<string, number> = { '+': zoomStep, '=': zoomStep, '-': 1 / zoomStep, '0': 1 / scaleMax };
-const arrowKeys: Record<string, [x: Direction | 0, y: Direction | 0]> = {
-  ArrowLeft: [-1, 0],
-  ArrowRight: [1, 0],
-  ArrowUp: [0, -1],
-  ArrowDown: [0, 1],
-};
 
 export function Viewer(first: { message: Message; place: number }): JSX.Element | null {
   const t = mediaTexts();
@@ -51,7 +42,7 @@ export function Viewer(first: { message: Message; place: number }): JSX.Element 
     step(texts.peek().direction === 'rtl' ? (-side as Direction) : side);
   };
   const zoom = useMemo(() => new Zoom(stepToSide), []);
-  useKeys(zoom, stepToSide);
+  useZoomKeys(zoom, stepToSide);
   const hasPrevious = useHasNeighbour(position.value, -1);
   const hasNext = useHasNeighbour(position.value, 1);
   const photos = photosIn(message);
@@ -61,7 +52,6 @@ export function Viewer(first: { message: Message; place: number }): JSX.Element 
   }, [photo === undefined]);
   if (!photo) return null;
 
-  const { scale } = zoom.view.value;
   const sender = message.isMine ? texts.value.you : nameOf(message.from);
   return (
     <Dialog title={`${sender}, ${fullTime(message.time)}`} kind="lightbox">
@@ -73,18 +63,7 @@ export function Viewer(first: { message: Message; place: number }): JSX.Element 
           {photos.length > 1 && <small>{t.positionOf(String(photos.indexOf(photo) + 1), String(photos.length))}</small>}
           <bdi>{stripFormatting(message.text) || photo.file.name}</bdi>
         </p>
-        <MediaButton
-          icon="zoom-out"
-          label={t.zoomOut}
-          isDisabled={scale === 1}
-          onClick={() => zoom.transform(1 / zoomStep)}
-        />
-        <MediaButton
-          icon="zoom-in"
-          label={t.zoomIn}
-          isDisabled={scale === scaleMax}
-          onClick={() => zoom.transform(zoomStep)}
-        />
+        <ZoomButtons zoom={zoom} />
         <MediaButton
           icon="chat"
           label={readingTexts().showInChat}
@@ -105,8 +84,8 @@ function Stage({ photo, zoom }: { photo: Attachment; zoom: Zoom }): JSX.Element 
   const thumbnail = useThumbnail(photo);
   const problem = source.problem.value;
   const loaded = problem ? undefined : source.loaded.value;
-  const { scale, x, y } = zoom.view.value;
-  const style = { transform: `translate(${String(x)}px, ${String(y)}px) scale(${String(scale)})` };
+  const { scale } = zoom.view.value;
+  const { style } = zoom;
   return (
     <div ref={zoom.stage} class={`lightbox-stage ${scale > 1 ? 'is-zoomed' : ''}`} {...zoom.handlers}>
       {loaded ? (
@@ -148,25 +127,4 @@ function useHasNeighbour(position: Position, direction: Direction): boolean {
     });
   }, []);
   return hasNeighbour;
-}
-
-// The arrow keys pan a zoomed photo, and otherwise step to its neighbours.
-function useKeys(zoom: Zoom, stepToSide: (side: Direction) => void): void {
-  useLayoutEffect(() => {
-    const onKeyDown = (event: KeyboardEvent): void => {
-      const factor = zoomKeys[event.key];
-      const [x, y] = arrowKeys[event.key] ?? [0, 0];
-      if (event.altKey || event.ctrlKey || event.metaKey || !(factor || x || y)) return;
-      event.preventDefault();
-      if (factor) zoom.transform(factor);
-      else if (zoom.view.peek().scale > 1) zoom.transform(1, { x: x * panStepPx, y: y * panStepPx }, { x: 0, y: 0 });
-      else if (x !== 0) stepToSide(x);
-    };
-    const listening = new AbortController();
-    addEventListener('keydown', onKeyDown, { signal: listening.signal });
-    addEventListener('resize', () => zoom.transform(1), { signal: listening.signal });
-    return () => {
-      listening.abort();
-    };
-  }, [zoom]);
 }

@@ -1,0 +1,42 @@
+// The texts of attachments before sending. They are separate from lang/ to stay out of the first page load.
+import { language } from '../i18n.js';
+
+const en = {
+  preview: 'Preview',
+  enlarge: (name: string): string => `Enlarge: ${name}`,
+  caption: 'Add a caption',
+  previous: 'Previous attachment',
+  next: 'Next attachment',
+  noPreview: 'This browser can’t preview this file. You can still send it.',
+  inMessages: (files: number, messages: number): string =>
+    `${String(files)} files will be sent in ${String(messages)} messages.`,
+  tooMany: (most: number): string => `You can send up to ${String(most)} files at a time. No files were added.`,
+};
+
+const es: typeof en = {
+  preview: 'Vista previa',
+  enlarge: (name) => `Ampliar: ${name}`,
+  caption: 'Añade un comentario',
+  previous: 'Adjunto anterior',
+  next: 'Adjunto siguiente',
+  noPreview: 'Este navegador no puede mostrar el archivo, pero puedes enviarlo.',
+  inMessages: (files, messages) => `Se enviarán ${String(files)} archivos en ${String(messages)} mensajes.`,
+  tooMany: (most) => `Puedes enviar hasta ${String(most)} archivos a la vez. No se añadió ningún archivo.`,
+};
+
+const ar: typeof en = {
+  preview: 'معاينة',
+  enlarge: (name) => `تكبير: ${name}`,
+  caption: 'أضف تعليقًا',
+  previous: 'المرفق السابق',
+  next: 'المرفق التالي',
+  noPreview: 'لا يستطيع هذا المتصفح معاينة الملف، لكن يمكنك إرساله.',
+  inMessages: (files, messages) => `عدد الملفات: ${String(files)}. عدد الرسائل التي ستُرسل فيها: ${String(messages)}.`,
+  tooMany: (most) => `الحد الأقصى للملفات في المرة الواحدة: ${String(most)}. لم يُضف أي ملف.`,
+};
+
+const translations: Record<string, typeof en> = { es, ar };
+
+export function attachmentTexts(): typeof en {
+  return translations[language.value] ?? en;
+}

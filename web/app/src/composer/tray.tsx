@@ -1,0 +1,74 @@
+// The draft's attachments above the message field. Selecting a photo or video opens review.tsx.
+import type { Conversation } from '@chasqui/client';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+
+import { texts } from '../i18n.js';
+import { kindOf } from '../media/kinds.js';
+import { sheet } from '../place.js';
+import { Icon, IconButton } from '../views/icon.js';
+import { attachmentTexts } from './attachment_texts.js';
+import { removeFile } from './draft.js';
+import { useDraftFile } from './file_hooks.js';
+import type { DraftFile } from './files.js';
+import { messageFilesMax } from './limits.js';
+
+export function hasPreview(file: DraftFile): boolean {
+  return ['image', 'video'].includes(kindOf(file));
+}
+
+export function Tray({ conversation, files }: { conversation: Conversation; files: DraftFile[] }): JSX.Element {
+  const messages = Math.ceil(files.length / messageFilesMax);
+  return (
+    <>
+      <ul class={`tray ${files.some(hasPreview) ? 'has-previews' : ''}`} aria-label={texts.value.filesToSend}>
+        {files.map((file) => (
+          <Attachment key={file.id} conversation={conversation} file={file} />
+        ))}
+      </ul>
+      {messages > 1 && (
+        <p class="tray-note" role="status">
+          {attachmentTexts().inMessages(files.length, messages)}
+        </p>
+      )}
+    </>
+  );
+}
+
+function Attachment({ conversation, file }: { conversation: Conversation; file: DraftFile }): JSX.Element {
+  const { url, posterUrl, warning } = useDraftFile(file);
+  const [isBroken, setBroken] = useState(false);
+  const isVideo = kindOf(file) === 'video';
+  const isPreview = hasPreview(file) && !isBroken && (url !== undefined || !warning);
+  const image = isVideo ? posterUrl : url;
+  return (
+    <li class={isPreview ? 'is-preview' : ''}>
+      {isPreview ? (
+        <button
+          type="button"
+          class="tray-preview"
+          aria-label={attachmentTexts().enlarge(file.name)}
+          onClick={() => (sheet.value = { kind: 'review', conversation, fileId: file.id })}
+        >
+          {image && <img src={image} alt="" loading="lazy" decoding="async" onError={() => setBroken(true)} />}
+          {isVideo && <Icon name="play" />}
+        </button>
+      ) : (
+        <Icon name="file" />
+      )}
+      <span class="row-text">
+        {!isPreview && <bdi>{file.name}</bdi>}
+        {warning && (
+          <small class="trouble" role="alert">
+            {warning}
+          </small>
+        )}
+      </span>
+      <IconButton
+        icon="close"
+        label={`${texts.value.remove}: ${file.name}`}
+        onClick={() => removeFile(conversation, file)}
+      />
+    </li>
+  );
+}
