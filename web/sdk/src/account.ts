@@ -26,7 +26,7 @@ import { Emitter } from './emitter.js';
 import { asError, ChasquiError, closedError, errorFrom, listenerError, totpSetupError } from './error.js';
 import { exportLines, type ExportOptions } from './export.js';
 import { Facts, type Fact } from './facts.js';
-import { findPeople, type FoundPeople } from './find_people.js';
+import { findPeople, type FindPeopleOptions, type FoundPeople } from './find_people.js';
 import { CreateGroupSchema } from './gen/proto/client_pb.js';
 import { Group } from './group.js';
 import { permissionsMessage, type GroupPreview, type Permissions } from './group_info.js';
@@ -75,6 +75,7 @@ export interface SearchOptions {
   limit?: number;
   before?: number | undefined; // only messages with a lower number, for paging through one conversation
   has?: 'media' | 'files' | 'links' | undefined;
+  from?: Pick<Person, 'id'> | undefined; // only messages that this user has sent
 }
 
 export interface SearchPage {
@@ -309,8 +310,8 @@ export class Account extends Emitter<AccountEvents> {
     return this.#conversation(directId(this.userId, await this.user(who)));
   }
   // Returns the people whom each entry of a typed list may mean. With `lookUp: false`, it spends no username lookup.
-  findPeople(text: string, { lookUp = true } = {}): Promise<FoundPeople[]> {
-    return findPeople(this, text, lookUp);
+  findPeople(text: string, options: FindPeopleOptions = {}): Promise<FoundPeople[]> {
+    return findPeople(this, text, options);
   }
   // All that are known here.
   get conversations(): Conversation[] {
@@ -501,10 +502,12 @@ export class Account extends Emitter<AccountEvents> {
   }
   // Like search(), but it reports whether there are more results, and continues from a `cursor`.
   async searchPage(words: string, options: SearchOptions & { cursor?: string | undefined } = {}): Promise<SearchPage> {
-    const { conversation, limit = 100, before, has, cursor } = options;
-    const query = { words, conversation: conversation?.id, limit: limit + 1, before, has, cursor };
+    const { conversation, limit = 100, before, has, from, cursor } = options;
+    const query = { words, conversation: conversation?.id, limit: limit + 1, before, has, from: from?.id, cursor };
+    // A tab of an older version would ignore the sender and the cursor, whereas it refuses an unknown operation.
+    const operation = from || cursor !== undefined ? 'searchPage' : 'search';
     const found = await this.restores.read(async () => {
-      const all = await this.ask('search', query);
+      const all = await this.ask(operation, query);
       await this.learn(all.flatMap(({ events }) => events.map(({ sender }) => sender)));
       return all;
     });

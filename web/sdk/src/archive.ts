@@ -13,6 +13,7 @@ import { About_Kind, EventSchema, PayloadSchema, type Event } from './gen/proto/
 import { clearedUpTo, hiddenFrom, hiddenUpTo } from './hidden.js';
 import type { Erasure, KeptConversation, KeptEvents, Stretch } from './news.js';
 import { isRemark } from './remarks.js';
+import { SearchIndex } from './search_index.js';
 
 interface Row {
   conversation: string;
@@ -32,7 +33,6 @@ export type Write = (stores: string[], act: Act) => Promise<void>;
 
 const stores = ['messages', 'remarks', 'conversations'];
 const waitMsMax = 60_000; // between checks for expired messages, because timers pause while the device sleeps
-const searchRows = 500; // read at once
 const dropRows = 1_000; // deleted with one request
 const retentionRows = 500; // of one conversation, erased in one transaction
 
@@ -56,6 +56,7 @@ export class Archive {
   onErased: (erasures: Erasure[]) => void = () => undefined;
   // Called if a write fails. Nothing is written after that, and the next run restores the events from the journal.
   onFailed: (why: ChasquiError) => void = () => undefined;
+  readonly index: SearchIndex;
   #isStopped = false;
   #erasures: Erasure[] = []; // of the current transaction
   readonly #rewound = new Map<string, number>(); // by the current transaction, which adds no events above these
@@ -71,6 +72,7 @@ export class Archive {
     this.#database = database;
     this.#write = write;
     this.#conversations = new Map(conversations.map((one) => [one.conversation, one]));
+    this.index = new SearchIndex(database, write, this.#conversations);
   }
 
   static async open(database: Database, write: Write): Promise<Archive> {
@@ -81,6 +83,7 @@ export class Archive {
   }
   stop(): void {
     this.#isStopped = true;
+    this.index.stop();
     clearTimeout(this.#expiry?.timer);
   }
 
@@ -114,6 +117,7 @@ export class Archive {
         if (event.expired || event.erasedBy !== 0n)
           this.#erase(transaction, conversation, seq, seq, { expired: event.expired, erasedBy: event.erasedBy });
         transaction.objectStore('messages').put(row);
+        this.index.invalidate(transaction, conversation, seq);
       });
       if (row.expires !== undefined) this.#expireAt(row.expires);
       if (seq > (this.conversation(conversation)?.lastSeq ?? 0))
@@ -126,6 +130,7 @@ export class Archive {
     this.#soon((transaction) => {
       if (isDeletion) this.#erase(transaction, conversation, about, about, erased);
       transaction.objectStore('remarks').put(remark);
+      if (event.about?.kind === About_Kind.EDIT) this.index.invalidate(transaction, conversation, about);
     });
     const kept = this.conversation(conversation);
     const isOfLast = kept?.lastSeq === about && (isDeletion || event.about?.kind === About_Kind.EDIT);
@@ -170,6 +175,7 @@ export class Archive {
       const lost = IDBKeyRange.bound([conversation, last + 1], [conversation, Infinity]);
       messages.delete(lost);
       this.#rewound.set(conversation, last);
+      this.index.invalidateAll(transaction, conversation); // A lost edit can belong to any message.
       const remarks = transaction.objectStore('remarks');
       const keys = remarks.getAllKeys(IDBKeyRange.bound([conversation], [conversation, Infinity]));
       keys.onsuccess = () => {
@@ -209,6 +215,7 @@ export class Archive {
   }
   #noteErasure(transaction: IDBTransaction, conversation: string, { seq, body }: Event): void {
     if (body.case !== 'payload') return;
+    this.index.invalidate(transaction, conversation, Number(seq));
     const erasure = { conversation, seq: Number(seq), fileIds: fileIdsOf(body.value) };
     if (erasure.fileIds.length > 0)
       transaction.objectStore('notes').put(erasure, ['erased', conversation, erasure.seq]);
@@ -352,32 +359,5 @@ export class Archive {
     const remarks = (await result(transaction.objectStore('remarks').getAll(about))) as Remark[];
     const events = (of: (Row | Remark)[]): Event[] => of.map(({ event }) => fromBinary(EventSchema, event));
     return { messages: events(rows), remarks: events(remarks) };
-  }
-
-  // Everything in turn, the newest of each conversation first; `look` returns whether to continue in that one.
-  // It starts below the number `start`, and omits the cleared part.
-  async read(
-    of: string | undefined,
-    start: number | undefined,
-    look: (conversation: string, events: Event[]) => boolean,
-  ): Promise<void> {
-    await this.settled();
-    for (const conversation of of === undefined ? this.#conversations.keys() : [of]) {
-      const { hidden = [], lastSeq = 0 } = this.conversation(conversation) ?? {};
-      const cleared = clearedUpTo(hidden);
-      for (let last = Math.min(lastSeq, (start ?? Infinity) - 1); last > cleared; last -= searchRows) {
-        const events = await this.#readRange(conversation, Math.max(cleared, last - searchRows) + 1, last);
-        if (!look(conversation, events)) break;
-      }
-    }
-  }
-  // Returns the messages, followed by their remarks. Unlike a cursor, getAll() needs no round trip for each row.
-  #readRange(conversation: string, first: number, last: number): Promise<Event[]> {
-    const range = IDBKeyRange.bound([conversation, first], [conversation, last, Infinity]);
-    const names = ['messages', 'remarks'];
-    return this.#database.run(names, 'readonly', async (transaction) => {
-      const rows = await Promise.all(names.map((name) => result(transaction.objectStore(name).getAll(range))));
-      return (rows.flat() as (Row | Remark)[]).map(({ event }) => fromBinary(EventSchema, event));
-    });
   }
 }

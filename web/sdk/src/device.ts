@@ -433,6 +433,9 @@ export class Device implements Operations, Holder {
   search(what: Parameters<Operations['search']>[0]): Promise<Found[]> {
     return this.#store.archive ? search(this.#store.archive, what) : Promise.resolve([]);
   }
+  searchPage(what: Parameters<Operations['search']>[0]): Promise<Found[]> {
+    return this.search(what);
+  }
   async receipts({ conversation, seq }: { conversation: string; seq: number }): ReturnType<Operations['receipts']> {
     const place = { conversation: idBytes(conversation), seq: BigInt(seq) };
     return bodyOf(await this.#asked({ case: 'askReceipts', value: place }), 'receipts').value;

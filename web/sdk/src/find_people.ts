@@ -12,6 +12,11 @@ export interface FoundPeople {
   error: ChasquiError | undefined; // The entry could not be checked, so the result may be incomplete.
 }
 
+export interface FindPeopleOptions {
+  lookUp?: boolean; // If false, no lookup by username is spent.
+  directory?: boolean; // If false, the directory is not searched.
+}
+
 const entriesMax = 1_024; // the members of a group
 const queryLengthMax = 64;
 
@@ -24,7 +29,7 @@ function entriesOf(text: string): string[] {
 export async function findPeople(
   host: ConversationHost & { readonly api: HttpApi },
   typed: string,
-  lookUp: boolean,
+  { lookUp = true, directory = true }: FindPeopleOptions,
 ): Promise<FoundPeople[]> {
   const entries = entriesOf(typed);
   if (entries.length > entriesMax) {
@@ -37,6 +42,10 @@ export async function findPeople(
   for (const found of all) {
     // A pasted link can contain a secret, which must not appear in a proxy's access log.
     if ((found.exact && all.length > 1) || found.text.length > queryLengthMax || /[#/]/.test(found.text)) continue;
+    if (!directory) {
+      if (lookUp && !found.exact) found.error ??= failure;
+      continue;
+    }
     try {
       if (failure) throw failure;
       const { people, next } = await host.api.directoryPage(found.text);

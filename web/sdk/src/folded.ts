@@ -1,30 +1,54 @@
 // Text matching that does not depend on how a word was typed.
 import { string } from './checks.js';
 
-// Letters that Unicode normalization does not decompose, and punctuation that phone keyboards substitute.
+// The search index stores folded text. Raise this number whenever folded() changes, so that it is rebuilt.
+export const foldingVersion = 1;
+
+// Characters that Unicode normalization does not decompose, and that keyboards lack or substitute for each other.
 const variants = {
   ss: 'ß',
   ae: 'æ',
   oe: 'œ',
+  th: 'þ',
   o: 'ø',
   l: 'ł',
-  d: 'đ',
+  d: 'đð',
+  h: 'ħ',
   i: 'ı',
   σ: 'ς',
-  "'": '‘’‚ʼ',
-  '"': '“”„«»',
-  '-': '‐‒–—−',
+  "'": '‘’‚‛‹›ʼʻʹ′׳',
+  '"': '“”„‟«»״',
+  '-': '‐‒–—―−־',
+  '?': '؟',
+  ',': '،',
+  ';': '؛',
+  '\u0627': '\u0671', // alef wasla
+  '\u064a': '\u0649\u06cc', // alef maksura and Persian yeh
+  '\u0643': '\u06a9', // Persian kaf
+  '\u0647': '\u0629\u06c1\u06d5', // teh marbuta, and the Urdu and Persian forms of heh
+  '': '\u0640', // tatweel, which only stretches a word
 };
 const replacements = new Map(
   Object.entries(variants).flatMap(([plain, all]) => [...all].map((variant) => [variant, plain] as const)),
 );
+for (const zero of [0x660, 0x6f0])
+  // Arabic and Persian digits
+  for (let digit = 0; digit < 10; digit++) replacements.set(String.fromCharCode(zero + digit), String(digit));
 
-// Removes letter case, accents and invisible characters, and replaces typographic quotes and dashes.
+// Invisible characters, and the marks that writers often omit: accents, Arabic and Hebrew points, and the Hindi nukta.
+// The marks of other scripts are vowels, tones or voicing, and distinguish words.
+const optional = /\p{Cf}|\u093c|(?=\p{M})[\p{sc=Zinh}\p{sc=Cyrl}\p{sc=Arab}\p{sc=Hebr}\p{sc=Syrc}]/gu;
+
+// Removes letter case, optional marks and invisible characters, and gives variants of a character one form.
 export function folded(text: string): string {
   string(text, 'folded(): text');
+  if (!/[^\t-_a-~]/.test(text)) return text.toLowerCase();
   return text
+    .replace(/[`´｀]/g, "'") // These accents are typed as apostrophes.
+    .replace(/″/g, '"')
     .normalize('NFKD')
-    .replace(/[\p{M}\p{Cf}]+/gu, '')
+    .replace(/.[\u3099\u309a]/g, (kana) => kana.normalize('NFC')) // A voiced kana must not contain the unvoiced one.
+    .replace(optional, '')
     .toLowerCase()
     .replace(/[^ -~]/g, (character) => replacements.get(character) ?? character);
 }
@@ -45,7 +69,7 @@ export function matchRanges(text: string, words: string): MatchRange[] {
   string(words, 'matchRanges(): words');
   let plain = '';
   const sources: MatchRange[] = []; // for each code unit of `plain`
-  for (const { 0: character, index } of text.matchAll(/.[\p{M}\p{Cf}]*/gsu)) {
+  for (const { 0: character, index } of text.matchAll(/.[\p{M}\p{Cf}\uff9e\uff9f]*/gsu)) {
     plain += folded(character);
     while (sources.length < plain.length) sources.push({ start: index, end: index + character.length });
   }

@@ -12,7 +12,7 @@ export type { EmbeddedLoginOptions } from './embedded.js';
 export { ChasquiError, type ErrorCode, type ErrorReason, type ListedDevice } from './error.js';
 export type { ExportOptions } from './export.js';
 export type { Fact, Facts } from './facts.js';
-export type { FoundPeople } from './find_people.js';
+export type { FindPeopleOptions, FoundPeople } from './find_people.js';
 export { folded, matchRanges, type MatchRange } from './folded.js';
 export type { Grant, Issuer } from './grants.js';
 export { Group, type LinkOptions } from './group.js';

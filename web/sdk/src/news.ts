@@ -168,6 +168,15 @@ export interface Stretch {
   limit: number;
   isReceived?: boolean; // The device has this range, even if it is still syncing.
 }
+export interface SearchQuery {
+  words: string;
+  conversation: string | undefined;
+  limit: number;
+  before: number | undefined;
+  has: 'media' | 'files' | 'links' | undefined;
+  from?: string | undefined; // a user ID
+  cursor?: string | undefined;
+}
 export interface KeptEvents {
   messages: Event[]; // and changes of a group, ascending
   remarks: Event[]; // edits, reactions, ... about them
@@ -288,14 +297,8 @@ export interface Operations {
   history(page: { conversation: string; afterSeq: number; limit: number; newest: boolean }): Promise<HistoryPage>;
   // undefined: the server knows more, or nothing is kept.
   kept(stretch: Stretch): Promise<KeptEvents | undefined>;
-  search(what: {
-    words: string;
-    conversation: string | undefined;
-    limit: number;
-    before: number | undefined;
-    has: 'media' | 'files' | 'links' | undefined;
-    cursor?: string | undefined;
-  }): Promise<Found[]>;
+  search(what: SearchQuery): Promise<Found[]>;
+  searchPage(what: SearchQuery): Promise<Found[]>; // the same, for queries with `from` or `cursor`
   receipts(of: { conversation: string; seq: number }): Promise<ReceiptsOf>;
   marks(conversation: string): Promise<MarksPage>;
   describe(group: string): Promise<GroupDescription>;

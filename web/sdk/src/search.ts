@@ -1,72 +1,69 @@
-// Looking for words in what this device keeps (archive.ts): all of them, wherever they stand, whatever their accents
-// and letter case.
-import { fromBinary } from '@bufbuild/protobuf';
-
+// Searches the archive for messages that contain all the given words, anywhere in their text. The index narrows the
+// search to candidates, and the stored messages decide.
 import type { Archive } from './archive.js';
-import { searchTextOf } from './contents.js';
-import { folded, searchTerms } from './folded.js';
-import { About_Kind, PayloadSchema, type Event, type Payload } from './gen/proto/client_pb.js';
-import type { Found, Operations } from './news.js';
-import { applyEdit, isRemark } from './remarks.js';
+import { searchTerms } from './folded.js';
+import type { Found, SearchQuery } from './news.js';
+import { candidatesIn, kindBits, passes, searchablesOf, type Filter } from './search_block.js';
 
-type Query = Parameters<Operations['search']>[0];
+const readMessagesMax = 128; // candidates in one transaction
 
-// A URL scheme, or a dot that may precede a top-level domain.
-const addressLike = /:\/\/|[^\s.]\.\p{L}[\p{L}\p{M}]/u;
-
-function payloadOf(event: Event | undefined): Payload | undefined {
-  return event?.body.case === 'payload' ? fromBinary(PayloadSchema, event.body.value) : undefined;
-}
-function timeOf(found: Found | undefined): bigint {
-  return found?.events[0]?.timeMs ?? 0n;
+function positionOf(
+  timeMs: number | bigint | undefined,
+  conversation: string,
+  seq: number | bigint | undefined,
+): string {
+  return [timeMs, conversation, seq].map((part) => String(part).padStart(20, '0')).join('');
 }
 
 // Identifies a result. Comparing two cursors as strings gives a total order, in which newer messages are greater.
 export function cursorOf({ conversation, events: [event] }: Found): string {
-  return [event?.timeMs, conversation, event?.seq].map((part) => String(part).padStart(20, '0')).join('');
+  return positionOf(event?.timeMs, conversation, event?.seq);
 }
 
-function contains({ content }: Payload, kind: NonNullable<Query['has']>): boolean {
-  if (content.case === 'text') return kind === 'links' && addressLike.test(content.value);
-  if (content.case !== 'files') return false;
-  if (kind === 'links') return addressLike.test(content.value.caption);
-  return content.value.attachments.some(({ type }) => /^(image|video)\//.test(type) === (kind === 'media'));
+function newestFirst(a: { position: string }, b: { position: string }): number {
+  return a.position < b.position ? 1 : -1;
 }
 
 // Returns the newest `limit` matches of all conversations, the newest first, that are older than `cursor`.
-export async function search(archive: Archive, query: Query): Promise<Found[]> {
-  const { words, conversation, limit, before, has, cursor } = query;
-  const wanted = searchTerms(words);
-  const found: Found[] = [];
-  if ((wanted.length === 0 && !has) || limit === 0) return found;
-  await archive.read(conversation, before, (where, events) => {
-    const edits = new Map<number, Event>();
-    for (const event of events) {
-      if (event.about?.kind !== About_Kind.EDIT) continue;
-      const seq = Number(event.about.seq);
-      if ((edits.get(seq)?.seq ?? 0n) < event.seq) edits.set(seq, event);
+export async function search(archive: Archive, query: SearchQuery): Promise<Found[]> {
+  const { words, limit, before, has, from, cursor } = query;
+  const filter: Filter = { terms: searchTerms(words), bits: has ? kindBits[has] : 0, from };
+  if ((filter.terms.length === 0 && !has && from === undefined) || limit === 0) return [];
+  await archive.settled();
+  const newestMs = cursor === undefined ? Infinity : Number(cursor.slice(0, 20));
+  let found: (Found & { position: string; timeMs: number })[] = [];
+  const finished = new Set<string>();
+  for await (const blocks of archive.index.scan(query.conversation, before, finished)) {
+    const oldestMs = found[limit - 1]?.timeMs ?? 0;
+    const reachedMs = new Map<string, number>(); // by conversation
+    let candidates: { conversation: string; first: number; last: number; position: string }[] = [];
+    for (const block of blocks) {
+      const { conversation } = block;
+      for (const [seq, timeMs] of candidatesIn(block, filter)) {
+        reachedMs.set(conversation, Math.min(timeMs, reachedMs.get(conversation) ?? Infinity));
+        if (timeMs < oldestMs || timeMs > newestMs || seq >= (before ?? Infinity)) continue;
+        const position = positionOf(timeMs, conversation, seq);
+        if (cursor === undefined || position < cursor)
+          candidates.push({ conversation, first: seq, last: seq, position });
+      }
     }
-    for (const event of events.reverse()) {
-      if (isRemark(event)) continue;
-      if (found.length >= limit && event.timeMs < timeOf(found.at(-1))) return false;
-      const payload = payloadOf(event);
-      if (!payload || (event.expiresMs !== 0n && event.expiresMs <= Date.now())) continue;
-      const edit = edits.get(Number(event.seq));
-      const current = applyEdit(payload, payloadOf(edit));
-      if (has && !contains(current, has)) continue;
-      const text = folded(searchTextOf(current));
-      if (!wanted.every((word) => text.includes(word))) continue;
-      const match = { conversation: where, events: edit ? [event, edit] : [event] };
-      const position = cursorOf(match);
-      if (cursor !== undefined && position >= cursor) continue;
-      found.splice(
-        found.findLastIndex((other) => timeOf(other) >= event.timeMs && cursorOf(other) > position) + 1,
-        0,
-        match,
-      );
-      if (found.length > limit) found.pop();
+    candidates.sort(newestFirst);
+    while (candidates.length > 0) {
+      const some = candidates.splice(0, Math.min(limit, readMessagesMax));
+      const events = await archive.index.read(some);
+      for (const [i, { conversation, position }] of some.entries()) {
+        const [message] = searchablesOf(events[i] ?? []);
+        if (!message || !passes(filter, message.line, message.bits)) continue;
+        const [{ timeMs, expiresMs }] = message.events;
+        if (expiresMs === 0n || expiresMs > Date.now())
+          found.push({ conversation, events: message.events, position, timeMs: Number(timeMs) });
+      }
+      found = found.sort(newestFirst).slice(0, limit);
+      candidates = candidates.filter(({ position }) => position > (found[limit - 1]?.position ?? ''));
     }
-    return true;
-  });
-  return found;
+    // The remaining messages of such a conversation are older than all results.
+    for (const [conversation, timeMs] of reachedMs)
+      if (timeMs < (found[limit - 1]?.timeMs ?? 0)) finished.add(conversation);
+  }
+  return found.map(({ conversation, events }) => ({ conversation, events }));
 }

@@ -119,6 +119,7 @@ const searchOptions = {
   limit,
   before: integer(1, Number.MAX_SAFE_INTEGER),
   has: oneOf(['media', 'files', 'links']),
+  from: person,
 };
 
 export const accountMethods = {
@@ -126,7 +127,7 @@ export const accountMethods = {
   async: {
     untilSynced: {},
     conversation: { who: user },
-    findPeople: { text: string, options: optional(settings({ lookUp: boolean })) },
+    findPeople: { text: string, options: optional(settings({ lookUp: boolean, directory: boolean })) },
     dismissRefusal: { id: string },
     createGroup: { group: object({ title: string }, { description: string, members: array(user), permissions }) },
     join: { link: secret },

@@ -8,6 +8,7 @@ import { alone } from './bytes.js';
 import { Database, result } from './database.js';
 import { asError, ChasquiError } from './error.js';
 import { sourceOf, type FileSource, type Login, type Said, type Store } from './platform.js';
+import { claimIndex } from './search_index.js';
 
 const prefix = 'chasqui/';
 const saidLastsMs = 86_400_000;
@@ -71,6 +72,7 @@ export class StoreBrowser implements Store {
         const notes = transaction.objectStore('notes');
         const epoch = Number((await result<unknown>(notes.get('epoch'))) ?? 0) + 1;
         notes.put(epoch, 'epoch');
+        await claimIndex(notes, epoch);
         const [records, last, said] = await Promise.all([
           result(transaction.objectStore('journal').getAll() as IDBRequest<Uint8Array[][]>),
           result(transaction.objectStore('journal').openKeyCursor(null, 'prev')),

@@ -26,6 +26,7 @@ const head = `<!doctype html><script type="importmap">${JSON.stringify({ imports
 const pages: Record<string, string> = {
   '/': `${head}<script type="module" src="/sdk/dist/tests/browser_page.js"></script>`,
   '/storage.html': `${head}<script type="module" src="/sdk/dist/tests/storage_page.js"></script>`,
+  '/search.html': `${head}<script type="module" src="/sdk/dist/tests/search_page.js"></script>`,
   '/tab.html': `${head}<script>window.sdk = import('@chasqui/client');</script>`,
 };
 
@@ -85,6 +86,7 @@ test('tabs_of_a_browser_share_an_account', { timeout: 120_000 }, () => runPage('
 test('a_browser_store_survives_faults_and_erases_deleted_content', { timeout: 120_000 }, () =>
   runPage('/storage.html'),
 );
+test('the_search_index_agrees_with_the_archive', { timeout: 120_000 }, () => runPage('/search.html'));
 
 async function runPage(path: string): Promise<void> {
   const server = await Server.create();

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 
 import { create } from '@bufbuild/protobuf';
-import { matchRanges, type Account, type ExportOptions } from '@chasqui/client';
+import { folded, matchRanges, type Account, type ExportOptions } from '@chasqui/client';
 
 import { About_Kind, PayloadSchema } from '../src/gen/proto/client_pb.js';
 import { eventually, folderContains, newBot, options, sendAll } from './bot_fixture.js';
@@ -109,6 +109,30 @@ test('match_ranges_point_into_the_original_text', () => {
   assert.deepEqual(matches('don’t visit Łódź or ΟΔΟΣ', "don't lodz οδος"), ['don’t', 'Łódź', 'ΟΔΟΣ']);
   assert.deepEqual(matches('sandals (a+)', 'sand dals (a+'), ['sandals', '(a+']);
   assert.deepEqual(matches('text', ' \u0301 '), []);
+});
+
+test('folding_ignores_the_keyboard_but_keeps_marks_that_distinguish_words', () => {
+  const same = [
+    "it's it’s it´s it`s itʼs ｉｔ＇ｓ",
+    '"a-b" “a–b” «a—b» „a‑b“',
+    'istanbul İSTANBUL ıstanbul',
+    'strasse Straße STRAẞE',
+    'viet Việt',
+    'еж ЁЖ',
+    'احمد أَحْمَد ٱحـــمد',
+    'علي على علی',
+    'مكتبة مکتبه',
+    '25 ٢٥ ۲۵ ２５',
+    'שלום שָׁלוֹם',
+    'バス ﾊﾞｽ ハ\u3099ス',
+    '❤ ❤\ufe0f',
+  ];
+  for (const forms of same) assert.equal(new Set(forms.split(' ').map(folded)).size, 1, forms);
+  for (const pair of ['दिल दाल', 'ดี ดู', 'ไม่ ไม้', 'パス バス', 'スキ スギ', 'கல் கால்']) {
+    const [wanted = '', other = ''] = pair.split(' ');
+    assert.deepEqual([matchRanges(other, wanted), matchRanges(wanted, wanted).length], [[], 1], pair);
+  }
+  assert.deepEqual(matchRanges('のﾊﾞｽ', 'バス'), [{ start: 1, end: 4 }]);
 });
 
 test('an_export_includes_files_and_notes_those_that_are_gone', options, async () => {
