@@ -209,6 +209,26 @@ async function measureConversation(browser: Browser, server: Server): Promise<vo
   await page.context().close();
 }
 
+// Measures in the page, from the input event to the result, because Playwright polls too rarely for this figure.
+async function measureAbsentWord(page: Page, what: string, where: string): Promise<void> {
+  const { totalMs, longestMs } = await page.locator(where).evaluate(async (element) => {
+    const field = element.querySelector('input') as HTMLInputElement;
+    const began = performance.now();
+    field.value = 'tennis racket';
+    field.dispatchEvent(new Event('input', { bubbles: true }));
+    let [now, longestMs] = [began, 0];
+    // A task delays this timer by its own length.
+    while (!element.textContent?.includes('No results')) {
+      await new Promise((resolve) => setTimeout(resolve));
+      longestMs = Math.max(longestMs, performance.now() - now);
+      now = performance.now();
+    }
+    return { totalMs: now - began, longestMs };
+  });
+  say(what, seconds(totalMs), 'at most 0.24 s', totalMs <= 240);
+  say('  longest main-thread task', `${longestMs.toFixed(0)} ms`, 'at most 50 ms', longestMs <= 50);
+}
+
 async function measureReading(visitor: Visitor): Promise<void> {
   const { page } = visitor;
   page.setDefaultTimeout(syncMs);
@@ -218,7 +238,12 @@ async function measureReading(visitor: Visitor): Promise<void> {
   const field = page.locator('.chat-search input');
   await visitor.click('Search in chat');
   await measure('search for a frequent word', () => field.fill('ball'), '[data-current-match]');
-  await measure('search for an absent word', () => field.fill('racket'), '.chat-search :text("No results")');
+  await measureAbsentWord(page, 'search for an absent word', '.chat-search');
+  await page.reload();
+  await visitor.click('Search in chat');
+  await measureAbsentWord(page, 'the same, first after a reload', '.chat-search');
+  await measureAbsentWord(page, 'the same in all chats', '.sidebar');
+  await page.getByRole('searchbox').clear();
   await visitor.click('Go to date');
   await page.getByLabel('Date', { exact: true }).fill('2000-01-01');
   await measure('jump to the first day', () => visitor.click('Go'), '[data-number="1"]');

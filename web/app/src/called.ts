@@ -1,10 +1,19 @@
-// Who is looked for.
-import { folded, type Conversation } from '@chasqui/client';
+// Matches typed text with a part of a name, title or username, in the way that search compares text.
+import { folded, type Conversation, type Person } from '@chasqui/client';
 
 import { titleOf } from './people.js';
 
-// By part of a name, title or handle, whatever its accents and letter case.
+function matcherOf(words: string): (name: string, handle?: string) => boolean {
+  const wanted = folded(words).trim().replace(/^@/, '');
+  return (name, handle = '') => folded(name).includes(wanted) || handle.includes(wanted);
+}
+
 export function isCalled(words: string): (conversation: Conversation) => boolean {
-  const wanted = folded(words.trim().replace(/^@/, ''));
-  return (one) => folded(titleOf(one)).includes(wanted) || (one.other?.handle ?? '').includes(wanted);
+  const matches = matcherOf(words);
+  return (one) => matches(titleOf(one), one.other?.handle);
+}
+
+export function isPersonCalled(words: string): (person: Person) => boolean {
+  const matches = matcherOf(words);
+  return ({ name, handle }) => matches(name, handle);
 }

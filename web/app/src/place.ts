@@ -20,6 +20,7 @@ export interface MenuItem {
 export type Sheet =
   | { kind: 'settings' }
   | { kind: 'newChat' }
+  | { kind: 'sender'; conversation: Conversation | undefined; choose: (person: Person) => void }
   | { kind: 'chatMenu'; conversation: Conversation; at: DOMRect; extra: MenuItem[] }
   | { kind: 'mute'; conversation: Conversation }
   | { kind: 'starred'; conversation?: Conversation }
@@ -126,8 +127,9 @@ export function show(conversation: Conversation | undefined, at?: number): void 
   sheet.value = undefined;
 }
 
-export async function showPerson(handle: string): Promise<void> {
-  show(await account().conversation(handle));
+// Pass a username only if the user's ID is unknown, because the server rations lookups by username.
+export async function showPerson(who: string | Pick<Person, 'id'>): Promise<void> {
+  show(await account().conversation(who));
 }
 
 // What somebody was sent or has pasted: a link to a person or into a group, or a handle.

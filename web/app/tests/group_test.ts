@@ -71,14 +71,14 @@ test('a_picture_goes_on_to_another_conversation', async () => {
     .getByRole('dialog')
     .getByRole('button', { name: /Sunday football/ })
     .click();
-  await ana.confirm('Forward');
+  await ana.page.locator('.forward-bar .main').click();
   await ana.page.locator('.bubble', { hasText: 'the sea' }).nth(1).waitFor();
 
   await beto.page.getByRole('button', { name: /Sunday football/ }).click();
   await beto.page.locator('.bubble', { hasText: 'the sea' }).nth(1).waitFor();
   await beto.choose('the sea', 'Forward');
   await beto.page.getByRole('dialog').getByRole('button', { name: /María/ }).click();
-  await beto.confirm('Forward');
+  await beto.page.locator('.forward-bar .main').click();
   const conversation = await marilu.conversation('beto');
   const got = await marilu.once(
     'message',

@@ -89,7 +89,7 @@ test('the_directory_finds_people_by_name_for_chats_groups_and_forwarding', async
   await result.waitFor();
   await ana.isAccessible('forwarding with the directory', 'dialog');
   await result.click();
-  await ana.confirm('Forward');
+  await page.locator('.forward-bar .main').click();
   await page.getByRole('region', { name: 'Dora Núñez' }).locator('.bubble .tick.is-accepted').waitFor();
 
   await scene.open('Choir');

@@ -104,7 +104,7 @@ test('a_starred_message_is_listed_and_opens_its_chat', async () => {
   await ana.click('Starred messages');
   await ana.reads('No starred messages');
   for (const message of await (await elsewhere(scene.choir)).history()) await message.star();
-  const rows = page.locator('dialog .row-last');
+  const rows = page.locator('dialog .row-line:has(.row-last)');
   await eventually(async () =>
     assert.deepEqual(await rows.allTextContents(), ['beto: bring the scores', 'beto: rehearsal at six']),
   );

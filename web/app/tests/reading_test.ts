@@ -158,7 +158,7 @@ test('selected_messages_are_copied_and_forwarded_in_chat_order', async () => {
   await checkbox('first').click({ modifiers: ['Shift'] });
   await ana.click('Forward');
   await page.locator('dialog .row', { hasText: 'beto' }).click();
-  await ana.confirm('Forward');
+  await page.locator('.forward-bar .main').click();
   await scene.betoGets('third');
   assert.deepEqual(
     scene.received.slice(-3).map(({ text }) => text),
@@ -209,7 +209,7 @@ test('opening_a_chat_resets_its_unread_mark', async () => {
 
 test('an_empty_chat_offers_a_greeting', async () => {
   const carla = await server.register('carla');
-  await ana.find('carla');
+  await ana.find('@carla');
   await ana.click('Say hello');
   await until(() => carla.conversations[0]?.last?.text === '👋');
   assert.equal(await page.locator('.empty-chat').count(), 0);

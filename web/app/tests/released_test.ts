@@ -38,6 +38,9 @@ for (const format of formats) {
     await ana.seesTick('unsent text', 'sending');
     await ana.seesTick('unsent file', 'sending');
     assert.equal(await ana.field.inputValue(), 'a draft');
+    // The database has no search index yet.
+    await ana.page.getByRole('searchbox').fill('the bea');
+    await ana.page.locator('.found .row-last', { hasText: 'at the beach' }).waitFor();
     assert.deepEqual(ana.faults, []);
     await ana.page.close();
 

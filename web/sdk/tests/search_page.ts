@@ -122,11 +122,9 @@ async function checkSearches(): Promise<void> {
       found.push(...page.map((one) => `${one.conversation}/${String(one.events[0]?.seq)}`));
       [count, cursor] = [page.length, page.map(cursorOf).at(-1)];
     }
-    expect(
-      found,
-      expected.map((one) => `${one.conversation}/${String(one.seq)}`),
-      JSON.stringify(query),
-    );
+    const wanted = expected.map((one) => `${one.conversation}/${String(one.seq)}`);
+    const at = [...wanted, undefined].findIndex((one, i) => one !== found[i]);
+    expect(found[at], wanted[at], `result ${String(at)} of ${JSON.stringify(query)}`);
   }
 }
 

@@ -3,8 +3,9 @@ import type { Group, GroupInfo } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
+import { isChecking, isEmpty, nobody } from '../find/entries.js';
 import { Form } from '../views/form.js';
-import { allHandles, nobody, PeopleField } from '../views/people_field.js';
+import { PeopleField } from '../views/people_field.js';
 import { groupTexts } from './texts.js';
 
 interface Props {
@@ -16,16 +17,15 @@ interface Props {
 export function AddMembers({ group, info, submit }: Props): JSX.Element {
   const [added, setAdded] = useState(nobody);
   const add = async (): Promise<void> => {
-    const people = await allHandles(added);
-    if (people.length > 0) await submit(group.add(...people));
+    await submit(group.add(...added.people));
     setAdded(nobody);
   };
   return (
-    <Form action={groupTexts().addToGroup} submit={add}>
+    <Form action={groupTexts().addToGroup} submit={add} isDisabled={isEmpty(added) || isChecking(added)}>
       <PeopleField
         value={added}
         change={setAdded}
-        isThere={(handle) => info.members.some(({ person }) => person.handle === handle)}
+        isThere={({ id }) => info.members.some(({ person }) => person.id === id)}
       />
     </Form>
   );

@@ -1,67 +1,58 @@
-// The results of the chat list's search field: usernames, links, chats, directory entries and messages.
+// The results of the chat list's search field: links, chats, people, usernames and messages.
 import type { Conversation, Person } from '@chasqui/client';
-import type { JSX } from 'preact';
-import { useLayoutEffect } from 'preact/hooks';
+import type { JSX, RefObject } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
 
 import { isCalled } from '../called.js';
 import { conversations } from '../chat_list.js';
-import { stripFormatting } from '../formatting/strip.js';
+import { findTexts } from '../find/texts.js';
 import { texts } from '../i18n.js';
 import { attempt, parseAddress, sheet, show, showPerson } from '../place.js';
+import { readingTexts } from '../reading/texts.js';
 import { useSearch } from '../search.js';
-import { DirectoryResults, useDirectory } from '../views/directory.js';
-import { excerpt } from '../views/highlight.js';
+import { account } from '../session.js';
+import { DirectoryResults, usePeople } from '../views/directory.js';
+import { messageExcerpt } from '../views/highlight.js';
 import { Icon } from '../views/icon.js';
 import { ChatRow } from './chat_row.js';
 import { MessageRow } from './message_row.js';
 import { organizeTexts } from './texts.js';
 
-let shownPeople: Person[] = []; // the directory's results
+const pageChats = 20;
 
-// Opens the typed link or username, or else the first chat or directory entry that matches. Returns false if none does.
-export function goTo(words: string, chats: Conversation[], people = shownPeople): boolean {
+// True for a link or an "@username". A plain word that could be a username may just as well be a word of a message.
+export function isExplicitAddress(words: string): boolean {
   const address = parseAddress(words);
-  const called = /^\s*(@|$)/.test(words) ? undefined : chats.find(isCalled(words));
-  const listed = words.includes('@') ? undefined : people[0];
-  if (address && 'join' in address) {
-    sheet.value = { kind: 'join', link: address.join };
-  } else if (address) {
-    attempt(
-      showPerson(address.handle).catch((error: unknown) => {
-        if (called) return show(called);
-        if (listed) return showPerson(listed.handle);
-        throw error;
-      }),
-    );
-  } else if (called) {
-    show(called);
-  } else if (listed) {
-    attempt(showPerson(listed.handle));
-  }
-  return (address ?? called ?? listed) !== undefined;
+  return address !== undefined && ('join' in address || words.includes('@'));
+}
+
+// Opens a typed link or username. It calls `done` only if that succeeds, so that a failure keeps the search.
+export function openAddress(words: string, done?: () => void): void {
+  const address = parseAddress(words);
+  if (!address) return;
+  if ('handle' in address) return attempt(showPerson(address.handle).then(done));
+  sheet.value = { kind: 'join', link: address.join };
+  done?.();
+}
+
+// Accepts the people who are neither the user nor in one of these chats.
+export function isNotAmong(chats: Conversation[]): (person: Person) => boolean {
+  return (person) => person !== account().me && !chats.some(({ other }) => other === person);
 }
 
 interface AddressProps {
   words: string;
-  known: Conversation[]; // the chats that already have a row
+  listed: (Person | undefined)[]; // the people who already have a row
   done?: () => void;
 }
 
 // Offers to open the typed username or link.
-export function AddressRow({ words, known, done }: AddressProps): JSX.Element | null {
+export function AddressRow({ words, listed, done }: AddressProps): JSX.Element | null {
   const t = texts.value;
   const address = parseAddress(words);
-  if (!address || ('handle' in address && known.some(({ other }) => other?.handle === address.handle))) return null;
+  if (!address || ('handle' in address && listed.some((person) => person?.handle === address.handle))) return null;
   return (
-    <button
-      type="button"
-      class="row"
-      onClick={() => {
-        if ('join' in address) sheet.value = { kind: 'join', link: address.join };
-        else attempt(showPerson(address.handle));
-        done?.();
-      }}
-    >
+    <button type="button" class="row" onClick={() => openAddress(words, done)}>
       <span class="avatar">
         <Icon name={'join' in address ? 'link' : 'user'} />
       </span>
@@ -70,41 +61,59 @@ export function AddressRow({ words, known, done }: AddressProps): JSX.Element | 
   );
 }
 
-export function Found({ words, done }: { words: string; done: () => void }): JSX.Element {
+interface Props {
+  words: string;
+  from: Person | undefined; // If it is set, only this person's messages are listed.
+  openFirst: RefObject<(() => void) | null>; // receives a function that opens the first listed chat or person
+  done: () => void;
+}
+
+export function Found({ words, from, openFirst, done }: Props): JSX.Element {
   const t = texts.value;
-  const messages = useSearch(words);
-  const known = conversations('known').filter(isCalled(words));
-  const address = parseAddress(words);
-  const people = useDirectory(words)?.filter(({ id }) => !known.some(({ other }) => other?.id === id));
+  const { messages, isComplete, more } = useSearch(words, from);
+  const name = from ? '' : words;
+  const chats = from ? [] : conversations('known').filter(isCalled(words));
+  const [chatsMax, setChatsMax] = useState(pageChats);
+  const found = usePeople(name, isNotAmong(chats));
   useLayoutEffect(() => {
-    shownPeople = people ?? [];
-    return () => (shownPeople = []);
+    openFirst.current = () => {
+      const [chat, person] = [chats[0], found.people[0]];
+      if (chat) show(chat);
+      else if (person && isComplete && messages.length === 0) attempt(showPerson(person));
+    };
+    return () => (openFirst.current = null);
   });
+  const isEmpty = chats.length + found.people.length + messages.length === 0 && !parseAddress(name);
   return (
     <div class="found">
-      <AddressRow words={words} known={known} done={done} />
-      {known.slice(0, 20).map((one) => (
+      {chats.slice(0, chatsMax).map((one) => (
         <ChatRow key={one.id} conversation={one} tabIndex={0} />
       ))}
-      <DirectoryResults
-        people={people}
-        choose={({ handle }) => {
-          attempt(showPerson(handle));
-          done();
-        }}
-      />
-      {messages && messages.length > 0 && <h2>{t.messages}</h2>}
-      {messages?.map((message) => (
+      {chats.length > chatsMax && (
+        <button type="button" class="button plain more" onClick={() => setChatsMax(chatsMax * 4)}>
+          {findTexts().moreChats}
+        </button>
+      )}
+      <AddressRow words={name} listed={[...chats.map(({ other }) => other), ...found.people]} done={done} />
+      <DirectoryResults found={found} choose={(person) => attempt(showPerson(person).then(done))} />
+      {messages.length > 0 && <h2>{t.messages}</h2>}
+      {messages.map((message) => (
         <MessageRow key={`${message.conversation.id}/${String(message.number)}`} message={message}>
-          {excerpt(stripFormatting(message.searchText), words)}
+          {messageExcerpt(message, words)}
         </MessageRow>
       ))}
-      {!address && known.length === 0 && people?.length === 0 && messages?.length === 0 && (
+      {more && (
+        <button type="button" class="button plain more" onClick={more.load}>
+          {more.replaces ? findTexts().olderMessages : findTexts().moreMessages}
+        </button>
+      )}
+      {isEmpty && isComplete && !found.isLoading && (
         <>
           <p class="nothing">{t.nothingFound}</p>
-          <p class="search-hint">{organizeTexts().howToFind}</p>
+          {!from && <p class="search-hint">{organizeTexts().howToFind}</p>}
         </>
       )}
+      {isEmpty && !isComplete && !more && <p class="search-hint searching">{readingTexts().searching}</p>}
     </div>
   );
 }

@@ -2,7 +2,8 @@
 import type { Message } from '@chasqui/client';
 import type { ComponentChildren, JSX } from 'preact';
 
-import { titleOf } from '../people.js';
+import { texts } from '../i18n.js';
+import { nameOf, titleOf } from '../people.js';
 import { show } from '../place.js';
 import { shortTime } from '../times.js';
 import { Avatar } from '../views/avatar.js';
@@ -10,10 +11,11 @@ import { Avatar } from '../views/avatar.js';
 interface Props {
   message: Message;
   tabIndex?: number;
-  children: ComponentChildren; // the second line
+  children: ComponentChildren; // follows the sender
 }
 
-export function MessageRow({ message: { conversation, number, time }, tabIndex, children }: Props): JSX.Element {
+export function MessageRow({ message, tabIndex, children }: Props): JSX.Element {
+  const { conversation, number, time, from, isMine } = message;
   return (
     <button type="button" class="row" tabIndex={tabIndex} onClick={() => show(conversation, number)}>
       <Avatar conversation={conversation} />
@@ -24,8 +26,13 @@ export function MessageRow({ message: { conversation, number, time }, tabIndex, 
           </span>
           <time dateTime={time.toISOString()}>{shortTime(time)}</time>
         </span>
-        <span class="row-last" dir="auto">
-          {children}
+        <span class="row-line">
+          <span class="row-sender">
+            <bdi>{isMine ? texts.value.you : nameOf(from)}</bdi>:{' '}
+          </span>
+          <span class="row-last" dir="auto">
+            {children}
+          </span>
         </span>
       </span>
     </button>

@@ -10,11 +10,11 @@ import { attempt, parseAddress, sheet, show, showPerson } from '../place.js';
 import { account } from '../session.js';
 import { Avatar, Name } from '../views/avatar.js';
 import { Dialog } from '../views/dialog.js';
-import { DirectoryResults, useDirectory } from '../views/directory.js';
+import { DirectoryResults, hasDirectory, usePeople } from '../views/directory.js';
 import { Icon } from '../views/icon.js';
 import { Rows } from '../views/rows.js';
 import { watchNames } from '../watch.js';
-import { AddressRow, goTo } from './found.js';
+import { AddressRow, isExplicitAddress, isNotAmong, openAddress } from './found.js';
 import { organizeTexts } from './texts.js';
 
 export function NewChat(): JSX.Element {
@@ -26,14 +26,23 @@ export function NewChat(): JSX.Element {
     .filter((one) => !hasLeft(one) && !isOwnNotes(one))
     .filter(isCalled(words))
     .sort((a, b) => collator.compare(titleOf(a), titleOf(b)));
-  const people = useDirectory(words)?.filter(({ id }) => !known.some(({ other }) => other?.id === id));
+  const found = usePeople(words, isNotAmong(known), true);
+  // Enter opens what the user has spelled out, or else the first row. It waits for the directory before it takes a
+  // plain word for a username.
+  const openFirst = (): void => {
+    const [chat, person] = [known[0], found.people[0]];
+    if (isExplicitAddress(words)) openAddress(words);
+    else if (chat) show(chat);
+    else if (person) attempt(showPerson(person));
+    else if (!found.isLoading || !hasDirectory()) openAddress(words);
+  };
   return (
-    <Dialog title={t.newChat} kind="new-chat">
+    <Dialog title={t.newChat} kind="picker new-chat">
       <form
         class="form"
         onSubmit={(event) => {
           event.preventDefault();
-          goTo(words, known, people ?? []);
+          if (words.trim()) openFirst();
         }}
       >
         <input
@@ -52,12 +61,11 @@ export function NewChat(): JSX.Element {
           <button type="button" class="button" onClick={() => (sheet.value = { kind: 'newGroup' })}>
             <Icon name="group" /> {texts.value.newGroup}
           </button>
-          <button type="button" class="button" onClick={() => attempt(showPerson(account().me.handle))}>
+          <button type="button" class="button" onClick={() => attempt(showPerson(account().me))}>
             <Icon name="edit" /> {texts.value.notesToSelf}
           </button>
         </div>
       )}
-      <AddressRow words={words} known={known} />
       {known.length > 0 && (
         <Rows
           items={known}
@@ -67,13 +75,18 @@ export function NewChat(): JSX.Element {
           render={(one, tabIndex) => (
             <button type="button" class="row" tabIndex={tabIndex} onClick={() => show(one)}>
               <Avatar conversation={one} size="small" />
-              <span>{one.other ? <Name person={one.other} /> : <bdi class="name">{titleOf(one)}</bdi>}</span>
+              <span class="identity">
+                {one.other ? <Name person={one.other} /> : <bdi class="name">{titleOf(one)}</bdi>}
+              </span>
             </button>
           )}
         />
       )}
-      <DirectoryResults people={people} choose={({ handle }) => attempt(showPerson(handle))} />
-      {known.length === 0 && people?.length === 0 && !parseAddress(words) && <p class="nothing">{t.howToFind}</p>}
+      <DirectoryResults found={found} choose={(person) => attempt(showPerson(person))} />
+      <AddressRow words={words} listed={[...known.map(({ other }) => other), ...found.people]} />
+      {known.length + found.people.length === 0 && !found.isLoading && !parseAddress(words) && (
+        <p class="nothing">{t.howToFind}</p>
+      )}
     </Dialog>
   );
 }

@@ -4,7 +4,6 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
-import { nameOf } from '../people.js';
 import { attempt } from '../place.js';
 import { plainText } from '../plain_text.js';
 import { account, connection } from '../session.js';
@@ -53,7 +52,7 @@ export function Starred({ conversation }: { conversation: Conversation | undefin
           render={(message, tabIndex) => (
             <div class="row-with-button">
               <MessageRow message={message} tabIndex={tabIndex}>
-                {message.isMine ? texts.value.you : nameOf(message.from)}: {plainText(message, texts.value)}
+                {plainText(message, texts.value)}
               </MessageRow>
               <IconButton icon="star" label={t.unstar} tabIndex={tabIndex} onClick={() => attempt(message.unstar())} />
             </div>

@@ -2,17 +2,15 @@
 import type { Conversation, Message, SearchOptions } from '@chasqui/client';
 import { batch, signal } from '@preact/signals';
 
-import { serialRunner } from '../media/serial.js';
 import { isErased } from '../message_lookup.js';
+import { inTurn } from '../search.js';
 
 const pageMessages = 50;
 const resultsMax = 1_000;
 
-// A scan cannot be cancelled. Queueing lets the scans of abandoned queries be dropped before they start.
-const inTurn = serialRunner();
-
-export interface Query extends Pick<SearchOptions, 'has' | 'before'> {
+export interface Query extends Pick<SearchOptions, 'has' | 'before' | 'from'> {
   words: string;
+  max?: number; // of the results that are kept; `resultsMax` by default
   matches: (message: Message) => boolean; // must not accept a message that the other fields exclude
 }
 
@@ -36,7 +34,7 @@ export class Results {
     return this.cursor.value > 0;
   }
   get isFull(): boolean {
-    return this.messages.value.length >= resultsMax;
+    return this.messages.value.length >= (this.#query.max ?? resultsMax);
   }
 
   // Keeps the results current until the returned function is called.
@@ -66,9 +64,10 @@ export class Results {
   async #loadPage(): Promise<void> {
     if (this.#isStopped || !this.hasMore || this.isFull) return;
     const conversation = this.#conversation;
-    const { words, has } = this.#query;
+    const { words, has, from } = this.#query;
     const before = Math.min(this.cursor.peek(), Number.MAX_SAFE_INTEGER);
-    const page = await conversation.account.search(words, { conversation, has, before, limit: pageMessages });
+    const options = { conversation, has, from, before, limit: pageMessages };
+    const page = await conversation.account.search(words, options);
     batch(() => {
       this.cursor.value = page.length < pageMessages ? 0 : Math.min(...page.map(({ number = 0 }) => number));
       this.#add([...page, ...this.#changedDuringLoad.splice(0)].filter(this.#query.matches));
@@ -80,14 +79,14 @@ export class Results {
     this.#add([message]);
   }
   #add(messages: Message[]): void {
-    const { before = Infinity } = this.#query;
+    const { before = Infinity, max = resultsMax } = this.#query;
     const added = messages.filter(
       (message) => (message.number ?? -1) >= this.cursor.peek() && (message.number ?? 0) < before && !isErased(message),
     );
     const byNumber = new Map([...this.messages.peek(), ...added].map((message) => [message.number, message]));
     const all = [...byNumber.values()].sort((a, b) => (b.number ?? 0) - (a.number ?? 0));
-    if (all.length > resultsMax) this.cursor.value = all[resultsMax - 1]?.number ?? 0;
-    this.messages.value = all.slice(0, resultsMax);
+    if (all.length > max) this.cursor.value = all[max - 1]?.number ?? 0;
+    this.messages.value = all.slice(0, max);
   }
   #remove(number: number | undefined): void {
     const kept = this.messages

@@ -1,19 +1,22 @@
 // Search within the open chat. It starts at the newest match and steps through the older ones.
-import { folded, type Message } from '@chasqui/client';
+import { folded, type Message, type Person } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useLayoutEffect, useMemo } from 'preact/hooks';
+import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
+import { SenderButton, SenderChip } from '../find/sender_filter.js';
 import { region, texts } from '../i18n.js';
 import { mediaTexts } from '../media/texts.js';
 import { attempt } from '../place.js';
+import { typingDelayMs } from '../search.js';
 import type { Timeline } from '../timeline.js';
 import { Icon, IconButton } from '../views/icon.js';
 import { useMode } from './mode.js';
 import { Results } from './results.js';
-import { chatDialog, chatQuery, currentMatch } from './state.js';
+import { chatDialog, chatQuery, currentMatch, isSelectable } from './state.js';
 import { readingTexts } from './texts.js';
 
-const delayMs = 200;
+// The results are not rendered, and load only as the user steps through them, so nobody reaches this bound.
+const resultsMax = 100_000;
 
 const field = (): HTMLInputElement | null => document.querySelector('.chat-search input');
 
@@ -43,19 +46,20 @@ export function useSearchShortcut(): void {
   }, []);
 }
 
-function useResults({ conversation }: Timeline, words: string): Results {
+function useResults({ conversation }: Timeline, words: string, from: Person | undefined): Results {
   const results = useMemo(() => {
     const terms = words.split(/\s+/);
     const matches = (message: Message): boolean => {
       const text = folded(message.searchText);
+      if (from && (message.from !== from || !isSelectable(message))) return false;
       return terms.every((term) => text.includes(term));
     };
-    return new Results(conversation, { words, matches });
-  }, [conversation, words]);
+    return new Results(conversation, { words, from, matches, max: resultsMax });
+  }, [conversation, words, from]);
   useLayoutEffect(() => {
-    if (words === '') return undefined;
+    if (words === '' && !from) return undefined;
     const stop = results.follow();
-    const timer = setTimeout(() => attempt(results.loadMore()), delayMs);
+    const timer = setTimeout(() => attempt(results.loadMore()), typingDelayMs);
     return () => {
       clearTimeout(timer);
       stop();
@@ -68,9 +72,10 @@ function useResults({ conversation }: Timeline, words: string): Results {
 export function SearchBar({ timeline }: { timeline: Timeline }): JSX.Element {
   const t = readingTexts();
   useMode(closeSearch);
-  useLayoutEffect(() => field()?.focus(), []);
   const words = folded(chatQuery.value ?? '').trim();
-  const results = useResults(timeline, words);
+  const [from, setFrom] = useState<Person>();
+  useLayoutEffect(() => queueMicrotask(() => field()?.focus()), [from]); // after the dialog has returned the focus
+  const results = useResults(timeline, words, from);
   const found = results.messages.value;
   const current = currentMatch.value;
   const index = found.findIndex(({ number }) => number === current);
@@ -86,7 +91,7 @@ export function SearchBar({ timeline }: { timeline: Timeline }): JSX.Element {
   }, [found, index]);
 
   const status = (): string => {
-    if (words === '') return '';
+    if (words === '' && !from) return '';
     if (index < 0) return results.hasMore ? t.searching : texts.value.nothingFound;
     const total = found.length.toLocaleString(region.value) + (results.hasMore ? '+' : '');
     return mediaTexts().positionOf((index + 1).toLocaleString(region.value), total);
@@ -128,7 +133,9 @@ export function SearchBar({ timeline }: { timeline: Timeline }): JSX.Element {
       </div>
       {stepButton(1, 'up', t.olderResult)}
       {stepButton(-1, 'down', t.newerResult)}
+      <SenderButton conversation={timeline.conversation} choose={setFrom} />
       <IconButton icon="calendar" label={t.goToDate} onClick={() => (chatDialog.value = 'date')} />
+      <SenderChip person={from} remove={() => setFrom(undefined)} />
     </div>
   );
 }

@@ -6,11 +6,18 @@ import { ActionStatus, useAction } from '../results/action.js';
 interface Props {
   action: string; // the button's label
   isDestructive?: boolean;
+  isDisabled?: boolean;
   submit: (data: FormData) => Promise<void>;
   children: ComponentChildren;
 }
 
-export function Form({ action: label, isDestructive = false, submit, children }: Props): JSX.Element {
+export function Form({
+  action: label,
+  isDestructive = false,
+  isDisabled = false,
+  submit,
+  children,
+}: Props): JSX.Element {
   const action = useAction();
   const { isPending } = action;
   return (
@@ -24,7 +31,11 @@ export function Form({ action: label, isDestructive = false, submit, children }:
     >
       {children}
       <ActionStatus action={action} />
-      <button class={isDestructive ? 'button grave' : 'button main'} disabled={isPending} aria-busy={isPending}>
+      <button
+        class={isDestructive ? 'button grave' : 'button main'}
+        disabled={isPending || isDisabled}
+        aria-busy={isPending}
+      >
         {label}
       </button>
     </form>

@@ -2,12 +2,13 @@
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
+import { isChecking, nobody } from '../find/entries.js';
 import { texts } from '../i18n.js';
 import { show } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { account } from '../session.js';
 import { Dialog } from './dialog.js';
-import { allHandles, nobody, PeopleField } from './people_field.js';
+import { PeopleField } from './people_field.js';
 import { TitleField } from './title_field.js';
 
 export function NewGroup(): JSX.Element {
@@ -20,7 +21,7 @@ export function NewGroup(): JSX.Element {
     setBusy(true);
     setTrouble('');
     try {
-      show(await account().createGroup({ title: title.trim(), members: await allHandles(members) }));
+      show(await account().createGroup({ title: title.trim(), members: members.people }));
     } catch (error) {
       setTrouble(reasonOf(error));
       setBusy(false);
@@ -40,7 +41,7 @@ export function NewGroup(): JSX.Element {
         <p class="trouble" role="alert">
           {trouble}
         </p>
-        <button class="button main" disabled={isBusy || title.trim() === ''}>
+        <button class="button main" disabled={isBusy || isChecking(members) || title.trim() === ''}>
           {t.createGroup}
         </button>
       </form>

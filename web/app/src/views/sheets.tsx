@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 
 import { Report } from '../account/report.js';
 import { Review } from '../composer/review.js';
+import { SenderDialog } from '../find/sender_dialog.js';
 import { PersonCard } from '../formatting/person_card.js';
 import { ReactionList, VoteList } from '../message_details/choices.js';
 import { Join } from '../groups/join.js';
@@ -26,6 +27,8 @@ export function SheetOf({ value }: { value: Sheet }): JSX.Element {
       return <Settings />;
     case 'newChat':
       return <NewChat />;
+    case 'sender':
+      return <SenderDialog {...value} />;
     case 'chatMenu':
       return <ChatMenu {...value} />;
     case 'mute':

@@ -1,12 +1,13 @@
 // The conversations, and the one field by which people, groups and words are found.
+import type { Person } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useLayoutEffect } from 'preact/hooks';
+import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { conversations } from '../chat_list.js';
+import { SenderButton, SenderChip } from '../find/sender_filter.js';
 import { texts } from '../i18n.js';
 import { useLayer } from '../layers.js';
 import { Folders } from '../organize/folders.js';
-import { Found, goTo } from '../organize/found.js';
+import { Found, isExplicitAddress, openAddress } from '../organize/found.js';
 import { organizeTexts } from '../organize/texts.js';
 import { sheet } from '../place.js';
 import { NotificationOffer } from '../push/offer.js';
@@ -18,9 +19,25 @@ import { StorageHint } from './storage_hint.js';
 export function Sidebar(): JSX.Element {
   const t = texts.value;
   const words = searchWords.value;
-  const setWords = (typed: string): void => void (searchWords.value = typed);
-  useLayoutEffect(() => () => setWords(''), []);
-  useLayer(words !== '', () => setWords(''));
+  const [from, setFrom] = useState<Person>();
+  const field = useRef<HTMLInputElement>(null);
+  const openFirst = useRef<() => void>(null);
+  const reset = (): void => {
+    searchWords.value = '';
+    setFrom(undefined);
+  };
+  useLayoutEffect(() => reset, []);
+  useLayer(words !== '' || from !== undefined, reset);
+  // Only a link or an "@username" ends the search. A phone's Search key hides the keyboard, which covers the results.
+  const onEnter = (): void => {
+    if (!from && isExplicitAddress(words)) openAddress(words, () => searchWords.peek() === words && reset());
+    else if (matchMedia('(pointer: coarse)').matches) field.current?.blur();
+    else openFirst.current?.();
+  };
+  const filterBy = (person: Person | undefined): void => {
+    setFrom(person);
+    if (!person) field.current?.focus();
+  };
   return (
     <nav class="sidebar" aria-label={t.conversations}>
       <header class="bar">
@@ -43,6 +60,7 @@ export function Sidebar(): JSX.Element {
       <div class="find">
         <Icon name="search" />
         <input
+          ref={field}
           type="search"
           aria-label={t.findLabel}
           placeholder={t.find}
@@ -50,27 +68,20 @@ export function Sidebar(): JSX.Element {
           autocomplete="off"
           autocapitalize="none"
           onInput={(event) => {
-            setWords(event.currentTarget.value);
+            searchWords.value = event.currentTarget.value;
           }}
           onKeyDown={(event) => {
-            if (event.key === 'Escape') setWords('');
+            if (event.key === 'Escape') reset();
             if (event.key !== 'Enter') return;
             event.preventDefault(); // otherwise this key also presses a button of the dialog that it opens
-            if (goTo(words, conversations('known'))) setWords('');
+            onEnter();
           }}
         />
+        <SenderButton choose={filterBy} />
       </div>
-      {words.trim() ? (
-        <Found
-          words={words}
-          done={() => {
-            setWords('');
-          }}
-        />
-      ) : (
-        <Folders />
-      )}
-      {words === '' && <NotificationOffer otherwise={<StorageHint />} />}
+      <SenderChip person={from} remove={() => filterBy(undefined)} />
+      {words.trim() || from ? <Found words={words} from={from} openFirst={openFirst} done={reset} /> : <Folders />}
+      {words === '' && !from && <NotificationOffer otherwise={<StorageHint />} />}
     </nav>
   );
 }

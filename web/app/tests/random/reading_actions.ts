@@ -83,7 +83,7 @@ export function reading(driver: Driver): Feature {
     await driver.readToEnd();
     await select([...originals].reverse(), 'forward');
     await driver.click('dialog .row', chat.title);
-    await driver.click('.confirmation .grave');
+    await driver.click('.forward-bar .main');
     chat.items.push(...originals.map(({ text }) => newItem(text, [], true)));
   };
 

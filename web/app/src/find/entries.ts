@@ -1,0 +1,49 @@
+// The people who are chosen in a people field, and the typed entries that do not stand for one person yet.
+import { folded, type FoundPeople, type Person } from '@chasqui/client';
+
+import { isPersonCalled } from '../called.js';
+import { conversations } from '../chat_list.js';
+import { isOwnNotes } from '../people.js';
+
+export type Entry = { text: string } & (
+  | { state: 'checking' | 'unknown' }
+  | { state: 'ambiguous'; candidates: Person[]; hasMore: boolean }
+  | { state: 'unchecked'; error: unknown }
+);
+
+export interface Chosen {
+  people: Person[]; // Each of them is shown with a name and a username.
+  entries: Entry[];
+  typed: string;
+}
+
+export const nobody: Chosen = { people: [], entries: [], typed: '' };
+
+// While this is true, the form's submit button must be disabled, because the user has not seen everybody yet.
+export function isChecking({ entries }: Chosen): boolean {
+  return entries.some(({ state }) => state === 'checking');
+}
+
+export function isEmpty({ people, entries, typed }: Chosen): boolean {
+  return people.length === 0 && entries.length === 0 && typed.trim() === '';
+}
+
+// The people with whom the user has a direct chat, the most recent first.
+export function contacts(): Person[] {
+  return conversations('known').flatMap((one) => (one.other && !isOwnNotes(one) ? [one.other] : []));
+}
+
+// Returns the only person whom an entry can mean, or else the reason why there is none.
+export function interpret({ text, exact, others, next, error }: FoundPeople, known: Person[]): Person | Entry {
+  const isUsername = text.startsWith('@');
+  if (exact && isUsername) return exact;
+  if (!exact && error) return { text, state: 'unchecked', error };
+  const hasName = ({ name }: Person): boolean => folded(name) === folded(text);
+  const similar = known.filter(exact ? hasName : isPersonCalled(text));
+  const candidates = [...new Set([...(exact ? [exact] : []), ...similar, ...others])];
+  const [first] = candidates;
+  if (!first) return { text, state: 'unknown' };
+  // A part of a name is never enough, because the user may have mistyped somebody else's.
+  if (candidates.length === 1 && !next && (exact || (!isUsername && hasName(first)))) return first;
+  return { text, state: 'ambiguous', candidates, hasMore: next !== undefined };
+}
