@@ -288,8 +288,9 @@ test('somebody_asks_by_a_link_is_let_in_and_becomes_an_admin', async () => {
   await assert.rejects(dora.join(link), { code: 'FAILED_PRECONDITION' });
   await page.keyboard.press('Escape');
   await page.locator('.chat .head').click();
-  await ana.click('Accept');
-  await page.getByLabel('Manage: dora').selectOption('admin');
+  await ana.click('Accept: dora');
+  await ana.click('Manage: dora');
+  await ana.click('Make admin');
   await page.getByRole('button', { name: /dora admin/ }).waitFor();
 });
 
@@ -305,7 +306,7 @@ test('name_picture_and_privacy_are_set_and_an_invitation_is_taken', async () => 
   await page.keyboard.press('Escape');
   await (await beto.createGroup({ title: 'Chess' })).add('ana');
   await ana.click('1 message request');
-  await page.getByRole('button', { name: /Group invitation/ }).click();
+  await page.getByRole('button', { name: /Chess.*Invitation from beto/ }).click();
   await page.getByRole('dialog').waitFor();
   await ana.isAccessible('an invitation');
   await ana.click('Join');

@@ -43,18 +43,22 @@ test('a_refused_account_says_what_it_lacks', async () => {
 });
 
 test('a_refused_message_and_a_refused_act_say_why', async () => {
-  group = await carla.createGroup({ title: 'Avisos', members: ['ana'] });
+  group = await carla.createGroup({ title: 'Avisos', members: ['ana'], permissions: { edit: 'member' } });
   group.send('nada nuevo');
   await ana.page.getByRole('button', { name: /Avisos/ }).click();
-  await ana.choose('nada nuevo', 'Fijar');
-  await says('Solo los administradores pueden fijar mensajes en este grupo.');
+  await ana.page.locator('.bubble', { hasText: 'nada nuevo' }).click({ button: 'right' });
+  await ana.page.getByRole('button', { name: 'Fijar', exact: true }).waitFor();
+  await ana.page.keyboard.press('Escape');
   await ana.page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
   await ana.page.context().setOffline(true);
   await ana.page.reload();
+  await group.setPermissions({ edit: 'admin' });
   await group.mute('ana', 3_600);
+  await ana.choose('nada nuevo', 'Fijar'); // The offline page still has the earlier permissions.
   await ana.page.getByRole('textbox', { name: 'Mensaje' }).fill('¿por qué?');
   await ana.page.keyboard.press('Enter');
   await ana.page.context().setOffline(false);
+  await says('Solo los administradores pueden fijar mensajes en este grupo.');
   await says('Un administrador te ha silenciado hasta');
   await says('No puedes enviar mensajes: ya no eres miembro, te han silenciado');
 });
@@ -62,10 +66,11 @@ test('a_refused_message_and_a_refused_act_say_why', async () => {
 test('who_comes_too_late_or_finds_nobody_is_told_so', async () => {
   const other = await carla.createGroup({ title: 'Otro' });
   const link = await other.createLink();
-  await other.revokeLink(link);
   const find = ana.page.getByRole('searchbox');
   await find.fill(link);
   await find.press('Enter');
+  await ana.page.getByRole('heading', { name: 'Otro' }).waitFor();
+  await other.revokeLink(link);
   await ana.page.getByRole('button', { name: 'Unirme' }).click();
   await says('Este enlace de invitación ya no es válido. Pide uno nuevo.');
   await ana.page.keyboard.press('Escape');

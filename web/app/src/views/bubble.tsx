@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks';
 
 import { beginReply } from '../composer/draft.js';
 import { isTouched } from '../composer/field.js';
+import { maySendHere } from '../groups/rights.js';
 import { texts } from '../i18n.js';
 import { attachmentsIn, isVisual } from '../media/kinds.js';
 import { Thumbnail } from '../media/thumbnail.js';
@@ -120,14 +121,16 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
       </article>
       {isWhole && message.number !== undefined && !isSelecting && (
         <span class="line-actions">
-          <IconButton
-            icon="reply"
-            tabIndex={-1}
-            label={t.reply}
-            onClick={() => {
-              beginReply(message);
-            }}
-          />
+          {maySendHere.value && (
+            <IconButton
+              icon="reply"
+              tabIndex={-1}
+              label={t.reply}
+              onClick={() => {
+                beginReply(message);
+              }}
+            />
+          )}
           <IconButton
             icon="more"
             tabIndex={-1}

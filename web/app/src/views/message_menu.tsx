@@ -155,28 +155,23 @@ export function MessageMenu({ message, at, selectedText }: Extract<Sheet, { kind
     );
   return (
     <Dialog title={t.more} kind={kind} style={style}>
-      <div class="signs" role="group" aria-label={t.react}>
-        {offered.map((sign) => (
+      {acceptsActions(message) && (
+        <div class="signs" role="group" aria-label={t.react}>
+          {offered.map((sign) => (
+            <button key={sign} type="button" aria-pressed={sign === own} onClick={() => react(sign)}>
+              {sign}
+            </button>
+          ))}
           <button
-            key={sign}
             type="button"
-            aria-pressed={sign === own}
-            disabled={!acceptsActions(message)}
-            onClick={() => react(sign)}
+            aria-label={writingTexts().otherReaction}
+            title={writingTexts().otherReaction}
+            onClick={() => setPicking(true)}
           >
-            {sign}
+            <Icon name="plus" />
           </button>
-        ))}
-        <button
-          type="button"
-          aria-label={writingTexts().otherReaction}
-          title={writingTexts().otherReaction}
-          disabled={!acceptsActions(message)}
-          onClick={() => setPicking(true)}
-        >
-          <Icon name="plus" />
-        </button>
-      </div>
+        </div>
+      )}
       <ul class="actions">
         {actions.map((item) => (
           <MenuAction key={item.label} {...item} />

@@ -2,6 +2,7 @@
 import type { Message, Poll as PollContent } from '@chasqui/client';
 import type { JSX } from 'preact';
 
+import { maySendHere } from '../groups/rights.js';
 import { texts } from '../i18n.js';
 import { detailTexts } from '../message_details/texts.js';
 import { attempt, sheet } from '../place.js';
@@ -20,7 +21,7 @@ export function Poll({ message, poll }: { message: Message; poll: PollContent })
   };
   return (
     <>
-      <fieldset class="poll" disabled={message.number === undefined}>
+      <fieldset class="poll" disabled={message.number === undefined || !maySendHere.value}>
         <legend dir="auto">{poll.question}</legend>
         {poll.options.map((option, i) => {
           const count = votes.filter(({ options }) => options.includes(i)).length;
