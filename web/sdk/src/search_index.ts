@@ -106,10 +106,7 @@ export class SearchIndex {
         result(transaction.objectStore('notes').getAll(range) as IDBRequest<(Block & { key: Key })[]>),
       );
       const stored = new Map(read.map((block) => [block.key.join(), block]));
-      yield batch.flatMap((key) => {
-        const block = stored.get(key.join());
-        return block ? [{ ...block, conversation: key[1] }] : [];
-      });
+      // The absent blocks come first, because an older stored block could otherwise finish their conversation.
       const absent = batch.filter((key) => !stored.has(key.join()));
       for (const some of this.#batches(absent, rebuildLimits)) {
         const wanted = some.filter((key) => !finished.has(key[1]));
@@ -118,6 +115,10 @@ export class SearchIndex {
         const events = await this.read(wanted.map(rangeOf));
         yield wanted.map((key, i) => ({ ...blockOf(events[i] ?? []), conversation: key[1] }));
       }
+      yield batch.flatMap((key) => {
+        const block = stored.get(key.join());
+        return block ? [{ ...block, conversation: key[1] }] : [];
+      });
     }
   }
   // Returns the messages and remarks of each range.
