@@ -7,9 +7,11 @@ import { drafts, eraseFromDraft, filesOf, migrateDrafts } from './composer/draft
 import { deleteOrphans } from './composer/files.js';
 import { allEntries, removeEditsOf, startOutbox } from './composer/outbox.js';
 import { listenToFacts } from './facts.js';
+import { inBackground } from './in_background.js';
+import { saveChosenName } from './login/chosen_name.js';
 import { isErasedAt } from './message_lookup.js';
 import { closeNotification, followNotifications, notifiedMessages } from './notifications.js';
-import { pinned, reportUnhandled, sheet } from './place.js';
+import { reportUnhandled, sheet } from './place.js';
 import { reportAttention } from './push/attention.js';
 import { followSubscription } from './push/subscription.js';
 import { followUnreadCount } from './push/unread_count.js';
@@ -24,7 +26,6 @@ function eraseCopies(conversation: Conversation, number: number): void {
   removeEditsOf(conversation, number);
   closeNotification(conversation, number);
   conversation.messages.get(number)?.changed();
-  pinned.value = pinned.value.filter((message) => !isSame(message));
   if (sheet.value && 'message' in sheet.value && isSame(sheet.value.message)) sheet.value = undefined;
 }
 
@@ -71,7 +72,8 @@ export function startBackground(account: Account, recovered: Message[]): () => v
     followUnreadCount(account),
     reportAttention(account),
   ];
-  void eraseStaleCopies(account);
+  inBackground(eraseStaleCopies(account));
+  inBackground(saveChosenName(account)); // The lists of pending and refused actions report it.
   // No event reports a message that this device sent just before a reload, so the list is read again.
   account
     .untilSynced()

@@ -8,6 +8,7 @@ export const releasedDraftPrefix = 'draft '; // released versions stored only th
 export const outboxPrefix = 'outbox ';
 export const restoredPrefix = 'restored ';
 export const dismissedPrefix = 'dismissed ';
+export const recoveryCodesPrefix = 'recovery codes ';
 export const notificationsPrefix = 'chasqui notifications';
 export const emojiPrefix = 'emoji ';
 export const draftFilesCache = 'draft files';
@@ -56,6 +57,7 @@ export async function eraseLocalData(): Promise<void> {
     outboxPrefix,
     restoredPrefix,
     dismissedPrefix,
+    recoveryCodesPrefix,
     emojiPrefix,
     notificationsPrefix,
   ];

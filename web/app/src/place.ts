@@ -46,7 +46,6 @@ export interface Open {
 
 export const open = signal<Open | undefined>(undefined);
 export const sheet = signal<Sheet | undefined>(undefined);
-export const pinned = signal<Message[]>([]); // in the open conversation
 export const notice = signal(''); // says in a line what has happened
 
 const progressDelayMs = 300;

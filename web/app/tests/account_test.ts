@@ -90,7 +90,7 @@ test('a_password_is_changed_and_an_account_ends', limits, async () => {
   await beto.page.getByLabel('Current password').fill('not that one');
   await beto.page.getByLabel('New password').fill('another long password');
   await beto.page.getByRole('button', { name: 'Change password' }).click();
-  await beto.isTold('Incorrect password');
+  await beto.reads('Incorrect password');
   await beto.page.getByLabel('Current password').fill(password);
   await beto.page.getByRole('button', { name: 'Change password' }).click();
   await beto.isTold('Password changed');
@@ -132,7 +132,7 @@ test('the_eleventh_device_takes_the_place_of_one_and_takes_all_data_out', limits
   );
   assert.equal(devices.at(-1)?.name, 'at work');
   await carla.click('Link a device');
-  await carla.isTold('Log out another device first');
+  await carla.reads('Log out another device first');
 
   const [file] = await Promise.all([page.waitForEvent('download'), carla.click('Download my data')]);
   assert.equal(file.suggestedFilename(), 'chasqui-carla.jsonl');

@@ -8,6 +8,7 @@ test('a_chat_shows_a_suspension_until_it_ends_and_takes_no_message_after_a_delet
   const notice = page.getByText('This account is suspended.');
   await server.admin('POST', '/v1/admin/users/beto/suspend', {});
   await notice.waitFor();
+  await page.locator('nav .row').getByText('Suspended', { exact: true }).waitFor();
   await page.setViewportSize({ width: 360, height: 600 });
   await page.locator('.head').getByText('Suspended', { exact: true }).waitFor();
   assert.ok(await page.locator('.head-title').evaluate((title) => title.scrollWidth <= title.clientWidth));

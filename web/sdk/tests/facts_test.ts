@@ -152,6 +152,30 @@ test('a_refusal_changes_no_fact_and_is_listed_until_it_is_dismissed', options, a
   assert(!(await folderContains(server.store('ana'), 'a secret')));
 });
 
+test('a_waiting_action_says_whether_it_survives_and_a_join_request_is_no_refusal', async (context) => {
+  const [server, ana, beto] = await start(context);
+  const chat = await ana.conversation('beto');
+  assert.equal((await ana.facts.chat(chat).refresh()).timerSeconds, 0, 'a chat without messages has no timer');
+  const link = await (await beto.createGroup({ title: 'Club' })).createLink({ asksApproval: true });
+  await assert.rejects(
+    ana.join(link),
+    (error: ChasquiError) => error.code === 'FAILED_PRECONDITION' && !error.refusalId,
+  );
+
+  await Promise.all([ana.once('connection', ({ isOnline }) => !isOnline), server.kill()]);
+  const actions = [chat.setTimer(60).until('accepted'), ana.setPrivacy({ adds: 'nobody' }), ana.setPrivacy()];
+  const listed = await ana.once('pending');
+  assert.deepEqual(
+    listed.map(({ action, survivesRestart }) => [action, survivesRestart]),
+    [
+      ['timer', true],
+      ['setPrivacy', false],
+    ],
+  );
+  await Promise.all([...actions, ana.once('pending', ({ length }) => length === 0), server.start()]);
+  assert.deepEqual(ana.refusals, []);
+});
+
 test('typed_text_yields_candidates_and_the_directory_continues', options, async (context) => {
   const [server, ana, beto] = await start(context, { 'accounts.directory': true });
   await beto.setProfile({ name: 'Maria Jose' });

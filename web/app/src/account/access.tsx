@@ -1,50 +1,40 @@
 // The settings section that lists every way into the user's account, and who issued each.
 import type { Grant } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 
 import { ifConfirmed } from '../confirm.js';
-import { attempt } from '../place.js';
-import { isRefusal, reasonOf } from '../reason.js';
+import { useFact } from '../facts.js';
+import { ActionStatus } from '../results/action.js';
+import { useChange } from '../results/change.js';
+import { Unknown } from '../results/unknown.js';
 import { account } from '../session.js';
 import { fullTime } from '../times.js';
 import { IconButton } from '../views/icon.js';
-import { Section } from '../views/settings_section.js';
+import { Disclosure, Section } from '../views/settings_section.js';
 import { accessTexts, defaultLinkName } from './access_texts.js';
-import { grantsVersion, refreshAccess } from './details.js';
 
 export function Access(): JSX.Element {
   const t = accessTexts();
   const [isOpen, setOpen] = useState(false);
   return (
     <Section icon="lock" title={t.access}>
-      <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
-        <summary>{t.waysIn}</summary>
+      <Disclosure icon="eye" title={t.waysIn} onToggle={setOpen}>
         {isOpen && <Grants />}
-      </details>
+      </Disclosure>
     </Section>
   );
 }
 
 function Grants(): JSX.Element {
   const t = accessTexts();
-  const [{ grants, trouble }, setLoaded] = useState<{ grants?: Grant[]; trouble?: string }>({});
-  useEffect(() => {
-    let isCurrent = true;
-    const reason = (error: unknown): string =>
-      isRefusal(error) && error.code === 'NOT_FOUND' ? t.serverIsTooOld : reasonOf(error);
-    account()
-      .api.grants()
-      .then(
-        (loaded) => isCurrent && setLoaded({ grants: loaded }),
-        (error: unknown) => isCurrent && setLoaded({ trouble: reason(error) }),
-      );
-    return () => void (isCurrent = false);
-  }, [grantsVersion.value]);
-  if (trouble) return <p role="alert">{trouble}</p>;
+  const fact = account().facts.grants;
+  const grants = useFact(fact);
+  if (fact.error?.code === 'NOT_FOUND') return <p role="alert">{t.serverIsTooOld}</p>;
+  if (!grants) return <Unknown error={fact.error} />;
   return (
-    <ul class="grants" aria-label={t.waysIn} aria-busy={!grants}>
-      {grants?.map((grant) => (
+    <ul class="grants" aria-label={t.waysIn}>
+      {grants.map((grant) => (
         <GrantRow key={grant.id} grant={grant} />
       ))}
     </ul>
@@ -65,13 +55,8 @@ function GrantRow({ grant }: { grant: Grant }): JSX.Element {
   const name = grant.kind === 'device_link' && grant.name === defaultLinkName ? '' : grant.name;
   const title = name ? `${kind}: ${name}` : kind;
   const canRevoke = grant.kind !== 'password' && grant.kind !== 'identity' && !grant.isThisDevice;
-  const revoke = async (): Promise<void> => {
-    try {
-      await account().api.revokeGrant(grant.id);
-    } finally {
-      void refreshAccess(); // After a refusal, the list may be out of date too.
-    }
-  };
+  const change = useChange<true>(`grant ${grant.id}`);
+  const revoke = (): void => change.start(true, account().api.revokeGrant(grant.id), t.revoked);
   return (
     <li class="setting">
       <span>
@@ -86,12 +71,14 @@ function GrantRow({ grant }: { grant: Grant }): JSX.Element {
         ) : (
           grant.expires && <small>{t.expires(fullTime(grant.expires))}</small>
         )}
+        <ActionStatus action={change} />
       </span>
       {canRevoke && (
         <IconButton
           icon="trash"
+          disabled={change.isPending}
           label={t.revokeNamed(title)}
-          onClick={() => ifConfirmed(t.revoke, t.revokeMeans(title), () => attempt(revoke(), t.revoked))}
+          onClick={() => ifConfirmed(t.revoke, t.revokeMeans(title), revoke)}
         />
       )}
     </li>

@@ -11,6 +11,7 @@ const en = {
   codeWasUsed: 'A device has logged in with this QR code.',
   showNewCode: 'Show a new code',
   deviceLink: 'Device link',
+  added: (time: string): string => `Added on ${time}`,
   unusedLink: (time: string): string => `Unused link, expires at ${time}`,
 
   access: 'Access',
@@ -49,6 +50,7 @@ const es: typeof en = {
   codeWasUsed: 'Un dispositivo ha iniciado sesión con este código QR.',
   showNewCode: 'Mostrar un código nuevo',
   deviceLink: 'Enlace de dispositivo',
+  added: (time) => `Añadido el ${time}`,
   unusedLink: (time) => `Enlace sin usar, caduca: ${time}`,
 
   access: 'Acceso',
@@ -87,6 +89,7 @@ const ar: typeof en = {
   codeWasUsed: 'سجّل جهاز الدخول برمز QR هذا.',
   showNewCode: 'عرض رمز جديد',
   deviceLink: 'رابط جهاز',
+  added: (time) => `أُضيف في ${time}`,
   unusedLink: (time) => `رابط غير مستخدم، تنتهي صلاحيته في ${time}`,
 
   access: 'الوصول',

@@ -1,51 +1,67 @@
-// The role and login methods of the open account. They are unknown while offline and on an older server.
-import type { Account, AccountDetails } from '@chasqui/client';
-import { computed, signal } from '@preact/signals';
+// Keeps the stored facts about the open account and its server up to date.
+import type { Account } from '@chasqui/client';
+import { computed, effect, signal } from '@preact/signals';
 
-import { loadServerSettings } from '../login/server_settings.js';
+import { watchFact } from '../facts.js';
+import { inBackground } from '../in_background.js';
+import { storedSettings } from '../login/server_settings.js';
 import { connection } from '../session.js';
+import { setUnsavedCodes } from './unsaved_codes.js';
 
-export const details = signal<AccountDetails | undefined>(undefined);
-// Raised by refreshAccess(). The lists of devices and grants reload when it changes.
-export const grantsVersion = signal(0);
+const checkSeconds = 300;
 
-const refreshMs = 5 * 60_000;
+const followed = signal<Account | undefined>(undefined);
+const isOnline = computed(() => connection.value.isOnline);
 
-let followed: Account | undefined;
-let requests = 0; // Only the response to the latest request counts.
+// The account's role and login methods. They are unknown until they were first read, and on an older server.
+export const details = computed(() => followed.value && watchFact(followed.value.facts.details));
 
-// Reloads the details and every open list of devices or grants. Call it after each change to any of them.
-export async function refreshAccess(): Promise<void> {
-  const api = followed?.api;
-  if (!api) return;
-  const request = ++requests;
-  grantsVersion.value = grantsVersion.peek() + 1;
-  const loaded = await api.me().catch(() => undefined); // The chat works without them.
-  if (!loaded || request !== requests) return;
-  details.value = loaded;
-  // During a rolling restart, a node that does not require TOTP yet may have accepted the connection. If the rule
-  // covers chatting, the server refuses this request, and the SDK then ends the account with the cause "totp-setup".
-  if (loaded.mustSetUpTotp) await api.grants().catch(() => undefined);
+// Resolves once `details` includes the changes that were made before this call, or has the error of a failed read.
+export async function refreshDetails(): Promise<void> {
+  if (isOnline.peek()) await Promise.allSettled([followed.peek()?.facts.details.refresh()]);
 }
 
-// The server does not announce changes, so this refreshes at each connection, when the tab becomes visible, and
-// periodically while it is visible. Returns the function that stops this.
+// Returns the function that stops this.
 export function followDetails(account: Account): () => void {
-  followed = account;
-  const stop = computed(() => connection.value.isOnline).subscribe((isOnline) => {
-    if (isOnline) void Promise.all([refreshAccess(), loadServerSettings()]);
-  });
-  const refreshIfVisible = (): void => {
-    if (!document.hidden && connection.peek().isOnline) void refreshAccess();
-  };
-  const timer = setInterval(refreshIfVisible, refreshMs);
+  const { facts } = account;
+  followed.value = account;
+  const refreshIfVisible = (): void => inBackground(document.hidden ? undefined : refreshDetails());
+  let hadTotp: boolean | undefined;
+  const stops = [
+    facts.details.follow({ seconds: checkSeconds }),
+    facts.server.follow({ seconds: checkSeconds }),
+    isOnline.subscribe((isConnected) => {
+      if (!isConnected) return;
+      // The settings must work offline even if the user has never opened them.
+      const missing = [facts.privacy, facts.devices].filter(({ value }) => !value);
+      for (const fact of [facts.details, facts.server, ...missing]) inBackground(fact.refresh());
+    }),
+    effect(() => {
+      const server = watchFact(facts.server);
+      storedSettings.value = server && {
+        registration: server.registration,
+        password_login: server.passwordLogin,
+        directory: server.directory,
+        push: server.push,
+        link_previews: server.linkPreviews,
+        ...(server.ssoName !== undefined && { sso_name: server.ssoName }),
+      };
+    }),
+    // Recovery codes are void once another device has turned two-factor authentication off.
+    details.subscribe((current) => {
+      if (hadTotp && current?.hasTotp === false) setUnsavedCodes(undefined);
+      hadTotp = current?.hasTotp;
+    }),
+    // During a rolling restart, a node that does not require TOTP yet may have accepted the connection. If the rule
+    // covers chatting, the server refuses this request, and the SDK then ends the account with the cause "totp-setup".
+    effect(() => {
+      if (isOnline.value && details.value?.mustSetUpTotp) inBackground(account.api.grants());
+    }),
+  ];
   document.addEventListener('visibilitychange', refreshIfVisible);
   return () => {
-    stop();
-    clearInterval(timer);
+    for (const stop of stops) stop();
     document.removeEventListener('visibilitychange', refreshIfVisible);
-    followed = undefined;
-    requests++;
-    details.value = undefined;
+    followed.value = storedSettings.value = undefined;
   };
 }

@@ -8,7 +8,8 @@ import { account } from '../session.js';
 import { fullTime } from '../times.js';
 import { Field, textOf, TotpField } from '../views/fields.js';
 import { Form } from '../views/form.js';
-import { refreshAccess } from './details.js';
+import { Disclosure } from '../views/settings_section.js';
+import { refreshDetails } from './details.js';
 import { identityTexts } from './identity_texts.js';
 import { accountTexts } from './texts.js';
 
@@ -21,14 +22,13 @@ export function Identity({ details, provider }: { details: AccountDetails; provi
   };
   const unlink = async (data: FormData): Promise<void> => {
     await api.unlinkIdentity(textOf(data, 'password'));
-    await refreshAccess();
+    await refreshDetails();
     tell(t.unlinked);
   };
   const password = <Field name="password" isPassword autocomplete="current-password" label={t.confirmWithPassword} />;
   const linked = details.identityLinked;
   return (
-    <details>
-      <summary>{t.singleSignOn}</summary>
+    <Disclosure icon="link" title={t.singleSignOn}>
       {details.hasSso ? (
         <Form key="unlink" action={t.unlink} isDestructive submit={unlink}>
           <p>{linked ? t.linkedBy(fullTime(linked.time), linked.by) : t.linked(provider)}</p>
@@ -42,6 +42,6 @@ export function Identity({ details, provider }: { details: AccountDetails; provi
           {details.hasTotp && <TotpField />}
         </Form>
       )}
-    </details>
+    </Disclosure>
   );
 }

@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 
 import { identityReturn } from '../login/identity_return.js';
 import { isRefusal, reasonOf, refusalText } from '../reason.js';
-import { details, refreshAccess } from './details.js';
+import { details, refreshDetails } from './details.js';
 import { identityTexts } from './identity_texts.js';
 
 // The outcome, which stays above the chats until the user dismisses it or the identity is unlinked.
@@ -25,11 +25,11 @@ async function confirm(account: Account): Promise<void> {
   identityReturn.value = undefined;
   try {
     await account.api.confirmIdentityLink(returned);
+    await refreshDetails();
     identityResult.value = { text: identityTexts().nowLinked, isLinked: true };
   } catch (error) {
     identityResult.value = { text: identityTexts().notLinked(failureOf(error)), isLinked: false };
   }
-  await refreshAccess();
 }
 
 // Returns the function that clears the outcome when the session ends.

@@ -2,15 +2,16 @@
 // but reloading or closing the tab does not.
 import type { DeviceLink } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { attempt } from '../place.js';
-import { account } from '../session.js';
+import { ActionStatus, useAction } from '../results/action.js';
+import { account, connection } from '../session.js';
 import { Icon } from '../views/icon.js';
 import { QrCode } from '../views/qr_code.js';
 import { accessTexts } from './access_texts.js';
-import { refreshAccess } from './details.js';
 
 const lifetimeS = 120;
 const checkMs = 2_000;
@@ -40,7 +41,6 @@ function follow(code: DeviceLink, report: (outcome: Outcome) => void): () => voi
     if (isRevoked) return;
     isRevoked = true;
     await code.end();
-    void refreshAccess();
   };
   const check = async (): Promise<void> => {
     if (!isFollowed) return;
@@ -49,7 +49,7 @@ function follow(code: DeviceLink, report: (outcome: Outcome) => void): () => voi
     if (!outcome) return void setTimeout(() => void check(), checkMs);
     clearTimeout(expiry);
     report(outcome);
-    void refreshAccess();
+    if (owner.facts.grants.value) inBackground(owner.facts.grants.refresh());
   };
   // This does not wait for the server, so that the code also disappears while the page is offline.
   const expiry = setTimeout(() => {
@@ -69,25 +69,27 @@ export function LinkDevice(): JSX.Element {
   const t = { ...texts.value, ...accessTexts() };
   const [{ code, outcome }, setShown] = useState<{ code?: DeviceLink; outcome?: Outcome }>({});
   useEffect(() => code && follow(code, (result) => setShown({ code, outcome: result })), [code]);
-  const create = (): void =>
-    attempt(
-      account()
-        .linkDevice({ expiresInSeconds: lifetimeS })
-        .then((created) => {
-          setShown({ code: created });
-          return refreshAccess();
-        }),
-    );
+  const action = useAction();
+  const isShown = useRef(true);
+  useEffect(() => () => void (isShown.current = false), []);
+  const requestCode = async (): Promise<void> => {
+    if (!connection.peek().isOnline) throw new Error(t.refusals.any.UNAVAILABLE);
+    const created = await account().linkDevice({ expiresInSeconds: lifetimeS });
+    if (isShown.current) setShown({ code: created });
+    else await created.end(); // Nobody has seen it, and it would occupy a place among the devices.
+  };
+  const create = (): void => action.run(requestCode());
   return (
     <>
-      <button type="button" class="button" onClick={code ? () => setShown({}) : create}>
+      <button type="button" class="button" disabled={action.isPending} onClick={code ? () => setShown({}) : create}>
         <Icon name={code ? 'check' : 'plus'} /> {code ? t.done : t.linkDevice}
       </button>
+      <ActionStatus action={action} />
       {outcome && (
         <p role="alert">{{ used: t.codeWasUsed, expired: t.codeHasExpired, revoked: t.codeWasRevoked }[outcome]}</p>
       )}
       {outcome && outcome !== 'used' && (
-        <button type="button" class="button" onClick={create}>
+        <button type="button" class="button" disabled={action.isPending} onClick={create}>
           <Icon name="link" /> {t.showNewCode}
         </button>
       )}

@@ -1,5 +1,5 @@
-// Notices about the account above the chats: a password reset, a linked identity, required TOTP, and an invitation or
-// device link that was opened while logged in.
+// Notices about the account above the chats: unsaved recovery codes, a password reset, a linked identity, required
+// TOTP, and an invitation or device link that was opened while logged in.
 import { signal } from '@preact/signals';
 import type { JSX } from 'preact';
 
@@ -7,12 +7,14 @@ import { Records } from '../composer/records.js';
 import { texts } from '../i18n.js';
 import { dismissedPrefix } from '../local_data.js';
 import { invitationLink, isDeviceLinkIgnored } from '../login/link.js';
+import { sheet } from '../place.js';
 import { fullTime } from '../times.js';
 import { IconButton } from '../views/icon.js';
 import { details } from './details.js';
 import { identityResult } from './identity_result.js';
 import { identityTexts } from './identity_texts.js';
 import { accountTexts } from './texts.js';
+import { watchUnsavedCodes } from './unsaved_codes.js';
 
 const dismissed = new Records<number>(dismissedPrefix); // the time of the last dismissed "reset" and "identity"
 const remindsOfTotp = signal(true); // until it is dismissed, and again after a reload
@@ -32,6 +34,14 @@ export function AccountNotices(): JSX.Element {
   const linked = details.value?.identityLinked;
   return (
     <>
+      {watchUnsavedCodes() && (
+        <div class="account-notice" role="alert">
+          <p>{t.codesAreUnsaved}</p>
+          <button type="button" class="button" onClick={() => (sheet.value = { kind: 'settings' })}>
+            {t.showCodes}
+          </button>
+        </div>
+      )}
       {reset && dismissed.all.value.get('reset') !== reset.time.getTime() && (
         <Banner
           text={t.passwordWasReset(fullTime(reset.time), reset.by)}

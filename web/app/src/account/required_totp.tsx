@@ -9,6 +9,7 @@ import { erase, retrySession } from '../session_lifecycle.js';
 import { Notice } from '../views/notice.js';
 import { accountTexts } from './texts.js';
 import { RecoveryCodes, TotpSetupForm } from './totp.js';
+import { setUnsavedCodes } from './unsaved_codes.js';
 
 const checkMs = 3_000;
 
@@ -28,7 +29,9 @@ export function RequiredTotp({ account }: { account: Account }): JSX.Element {
   const confirm = async (code: string): Promise<void> => {
     awaitsCodes.current = true;
     try {
-      setCodes(await account.api.confirmTotp(code));
+      const received = await account.api.confirmTotp(code);
+      setUnsavedCodes(received);
+      setCodes(received);
     } catch (error) {
       awaitsCodes.current = false;
       throw error;
@@ -53,7 +56,7 @@ export function RequiredTotp({ account }: { account: Account }): JSX.Element {
         <img src="/icon.svg" alt="" width="56" height="56" />
         <h1>{t.totp}</h1>
         {codes ? (
-          <RecoveryCodes codes={codes} close={() => void retrySession()} />
+          <RecoveryCodes codes={codes} handle={account.me.handle} onSaved={() => void retrySession()} />
         ) : isErasing ? (
           <>
             <p role="alert">{t.locked.eraseWarning}</p>

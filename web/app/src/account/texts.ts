@@ -37,6 +37,11 @@ const en = {
   saveRecoveryCodes:
     'Two-factor authentication is on. Save these recovery codes now, because they won’t be shown again. ' +
     'Each works once if you lose your app.',
+  recoveryCodesOf: (handle: string, host: string): string => `Chasqui recovery codes for @${handle} on ${host}`,
+  codesAreUnsaved: 'You haven’t saved your recovery codes yet.',
+  showCodes: 'Show codes',
+  openAuthenticator: 'Open in app',
+  copyKey: 'Copy key',
   totpIsOn: (count: string): string => `Two-factor authentication is on. Recovery codes left: ${count}.`,
   totpIsOff: 'Two-factor authentication is off.',
 
@@ -94,6 +99,11 @@ const es: typeof en = {
   saveRecoveryCodes:
     'La autenticación en dos pasos está activada. Guarda ahora estos códigos de recuperación, ' +
     'porque no volverán a mostrarse. Cada uno sirve una vez si pierdes la aplicación.',
+  recoveryCodesOf: (handle, host) => `Códigos de recuperación de Chasqui para @${handle} en ${host}`,
+  codesAreUnsaved: 'Aún no has guardado tus códigos de recuperación.',
+  showCodes: 'Ver códigos',
+  openAuthenticator: 'Abrir en la app',
+  copyKey: 'Copiar clave',
   totpIsOn: (count) => `La autenticación en dos pasos está activada. Códigos de recuperación restantes: ${count}.`,
   totpIsOff: 'La autenticación en dos pasos está desactivada.',
 
@@ -144,6 +154,11 @@ const ar: typeof en = {
   saveRecoveryCodes:
     'المصادقة الثنائية مفعّلة. احفظ رموز الاسترداد هذه الآن، فلن تظهر مجددًا. ' +
     'يعمل كل رمز مرة واحدة إذا فقدت التطبيق.',
+  recoveryCodesOf: (handle, host) => `رموز استرداد Chasqui للحساب ${handle} على ${host}`,
+  codesAreUnsaved: 'لم تحفظ رموز الاسترداد بعد.',
+  showCodes: 'عرض الرموز',
+  openAuthenticator: 'فتح في التطبيق',
+  copyKey: 'نسخ المفتاح',
   totpIsOn: (count) => `المصادقة الثنائية مفعّلة. رموز الاسترداد المتبقية: ${count}.`,
   totpIsOff: 'تم إيقاف المصادقة الثنائية.',
 

@@ -1,16 +1,19 @@
 // The settings section that turns two-factor authentication on and off.
 import type { AccountDetails, HttpApi, TotpSetup } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
 import { attempt, tell } from '../place.js';
+import { saveText } from '../save_text.js';
 import { account } from '../session.js';
 import { Field, textOf, TotpField } from '../views/fields.js';
 import { Form } from '../views/form.js';
+import { Icon } from '../views/icon.js';
 import { QrCode } from '../views/qr_code.js';
-import { refreshAccess } from './details.js';
+import { refreshDetails } from './details.js';
 import { accountTexts } from './texts.js';
+import { setUnsavedCodes, watchUnsavedCodes } from './unsaved_codes.js';
 
 function PasswordField(): JSX.Element {
   return (
@@ -21,18 +24,18 @@ function PasswordField(): JSX.Element {
 export function Totp({ details }: { details: AccountDetails }): JSX.Element {
   const t = { ...texts.value, ...accountTexts() };
   const { api } = account();
-  const [codes, setCodes] = useState<string[]>();
+  const codes = watchUnsavedCodes();
   const confirm = async (code: string): Promise<void> => {
-    setCodes(await api.confirmTotp(code));
-    await refreshAccess();
+    setUnsavedCodes(await api.confirmTotp(code));
+    await refreshDetails();
   };
   const disable = async (data: FormData): Promise<void> => {
     await api.disableTotp(textOf(data, 'password'), textOf(data, 'totp'));
-    await refreshAccess();
+    await refreshDetails();
     tell(t.totpIsOff);
   };
 
-  if (codes) return <RecoveryCodes codes={codes} close={() => setCodes(undefined)} />;
+  if (codes) return <RecoveryCodes codes={codes} handle={account().me.handle} />;
   return details.hasTotp ? (
     <Form action={t.turnOff} isDestructive submit={disable}>
       <p>{t.totpIsOn(String(details.recoveryCodesLeft))}</p>
@@ -61,6 +64,18 @@ export function TotpSetupForm({ api, purpose, confirm }: SetupProps): JSX.Elemen
         <figcaption>{t.scanTotp}</figcaption>
         <QrCode text={setup.uri} label={t.totpQrCode} />
         <code dir="ltr">{setup.secret.replace(/.{4}(?=.)/g, '$& ')}</code>
+        <div class="buttons">
+          <a class="button" href={setup.uri}>
+            <Icon name="device" /> {t.openAuthenticator}
+          </a>
+          <button
+            type="button"
+            class="button"
+            onClick={() => attempt(navigator.clipboard.writeText(setup.secret), texts.value.copied)}
+          >
+            <Icon name="copy" /> {t.copyKey}
+          </button>
+        </div>
       </figure>
       <TotpField hint={false} inputMode="numeric" takesFocus />
     </Form>
@@ -72,10 +87,29 @@ export function TotpSetupForm({ api, purpose, confirm }: SetupProps): JSX.Elemen
   );
 }
 
-export function RecoveryCodes({ codes, close }: { codes: string[]; close: () => void }): JSX.Element {
+interface CodesProps {
+  codes: string[];
+  handle: string;
+  onSaved?: () => void;
+}
+
+export function RecoveryCodes({ codes, handle, onSaved }: CodesProps): JSX.Element {
   const t = { ...texts.value, ...accountTexts() };
+  const frame = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    frame.current?.closest('details')?.setAttribute('open', '');
+    frame.current?.scrollIntoView({ block: 'center' });
+  }, []);
+  const download = (): void => {
+    const lines = [t.recoveryCodesOf(handle, location.host), '', ...codes].map((line) => `${line}\n`);
+    saveText(lines, `chasqui-${handle}-recovery-codes.txt`);
+  };
+  const finish = (): void => {
+    setUnsavedCodes(undefined);
+    onSaved?.();
+  };
   return (
-    <div class="form">
+    <div class="form" ref={frame}>
       <p role="alert">{t.saveRecoveryCodes}</p>
       <ul class="recovery-codes" dir="ltr">
         {codes.map((code) => (
@@ -90,9 +124,12 @@ export function RecoveryCodes({ codes, close }: { codes: string[]; close: () => 
           class="button"
           onClick={() => attempt(navigator.clipboard.writeText(codes.join('\n')), t.copied)}
         >
-          {t.copy}
+          <Icon name="copy" /> {t.copy}
         </button>
-        <button type="button" class="button main" onClick={close}>
+        <button type="button" class="button" onClick={download}>
+          <Icon name="download" /> {t.saveFile}
+        </button>
+        <button type="button" class="button main" onClick={finish}>
           {t.done}
         </button>
       </div>

@@ -18,6 +18,7 @@ export const ar: Texts = {
   showPassword: 'إظهار كلمة المرور',
   hidePassword: 'إخفاء كلمة المرور',
   passwordRule: 'استخدم 15 حرفًا على الأقل. يسهل تذكّر عبارة من بضع كلمات.',
+  displayName: 'الاسم الظاهر (اختياري)',
   createAccount: 'إنشاء حساب',
   logIn: 'تسجيل الدخول',
   haveAccount: 'لديك حساب؟ سجّل الدخول',

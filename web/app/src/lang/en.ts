@@ -17,6 +17,7 @@ export const en = {
   showPassword: 'Show password',
   hidePassword: 'Hide password',
   passwordRule: 'Use at least 15 characters. A phrase of a few words is easy to remember.',
+  displayName: 'Display name (optional)',
   createAccount: 'Sign up',
   logIn: 'Log in',
   haveAccount: 'Have an account? Log in',

@@ -18,6 +18,7 @@ export const es: Texts = {
   showPassword: 'Mostrar contraseña',
   hidePassword: 'Ocultar contraseña',
   passwordRule: 'Usa al menos 15 caracteres. Una frase de varias palabras es fácil de recordar.',
+  displayName: 'Nombre visible (opcional)',
   createAccount: 'Registrarse',
   logIn: 'Iniciar sesión',
   haveAccount: '¿Ya tienes cuenta? Inicia sesión',

@@ -5,6 +5,7 @@ import { signal } from '@preact/signals';
 import { loadClient } from '../client.js';
 import { isRefusal } from '../reason.js';
 import { logIn } from '../session_lifecycle.js';
+import { keepChosenName } from './chosen_name.js';
 import { invitationLink, resetHandle, takeLink } from './link.js';
 import { loadServerSettings } from './server_settings.js';
 
@@ -44,8 +45,19 @@ async function logInAndForgetLinks(start: Parameters<typeof logIn>[0]): Promise<
   });
 }
 
-export function logInByPassword(kind: 'register' | 'login', credentials: Omit<LoginOptions, 'store'>): Promise<void> {
-  return run(false, () => logInAndForgetLinks((Account, device) => Account[kind]({ ...credentials, ...device })));
+// `name` is the display name of a new account.
+export function logInByPassword(
+  kind: 'register' | 'login',
+  credentials: Omit<LoginOptions, 'store'>,
+  name = '',
+): Promise<void> {
+  return run(false, () =>
+    logInAndForgetLinks(async (Account, device) => {
+      const account = await Account[kind]({ ...credentials, ...device });
+      if (name) keepChosenName(account, name);
+      return account;
+    }),
+  );
 }
 
 // Leaves the page for the identity provider.

@@ -33,13 +33,17 @@ export function LoginForm({ settings, isNew = false, owner, reason = '' }: Props
 
   const submit = (endsDevice?: number): Promise<void> => {
     const data = new FormData(form.current ?? undefined);
-    return logInByPassword(isNew ? 'register' : 'login', {
-      handle: textOf(data, 'username'),
-      password: textOf(data, 'password'),
-      totp: textOf(data, 'totp'),
-      invitation: invitationLink.value || textOf(data, 'invitation'),
-      endsDevice,
-    });
+    return logInByPassword(
+      isNew ? 'register' : 'login',
+      {
+        handle: textOf(data, 'username'),
+        password: textOf(data, 'password'),
+        totp: textOf(data, 'totp'),
+        invitation: invitationLink.value || textOf(data, 'invitation'),
+        endsDevice,
+      },
+      textOf(data, 'displayName').trim(),
+    );
   };
   const handle = owner ?? resetHandle.value;
   const failure = devices.length > 0 ? t.tooManyDevices : error ? reasonOf(error) : reason;
@@ -72,6 +76,12 @@ export function LoginForm({ settings, isNew = false, owner, reason = '' }: Props
             label={t.password}
             hint={isNew && t.passwordRule}
           />
+          {isNew && (
+            <label>
+              {t.displayName}
+              <input name="displayName" dir="auto" maxLength={64} autocomplete="name" />
+            </label>
+          )}
           {needsTotp && !isNew && <TotpField takesFocus />}
           {isNew && settings.registration === 'invite' && !invitationLink.value && (
             <Field name="invitation" autocomplete="off" label={t.invitationLink} hint={t.reasons.INVITATION_REQUIRED} />

@@ -1,7 +1,6 @@
 // About the other one, or about a group; and what is set for a conversation.
 import type { Conversation, Group } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
 
 import { details } from '../account/details.js';
 import { accountTexts } from '../account/texts.js';
@@ -12,15 +11,12 @@ import { hasLeft, isOwnNotes, shownHandle, titleOf } from '../people.js';
 import { attempt, open, personLink, sheet } from '../place.js';
 import { chatDialog } from '../reading/state.js';
 import { readingTexts } from '../reading/texts.js';
-import { connection, raiseList } from '../session.js';
-import { showSent } from '../timeline.js';
+import { raiseList } from '../session.js';
 import { watchNames } from '../watch.js';
-import { Avatar, BotBadge } from './avatar.js';
+import { Avatar, BotBadge, StatusBadge } from './avatar.js';
 import { closeSheet, Dialog } from './dialog.js';
+import { Disappearing } from './disappearing.js';
 import { Icon } from './icon.js';
-
-const day = 86_400;
-const timers = [0, 3_600, day, 7 * day, 90 * day];
 
 export function About({ conversation }: { conversation: Conversation }): JSX.Element {
   const t = texts.value;
@@ -52,6 +48,7 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
         <h3>
           <bdi>{titleOf(conversation)}</bdi>
           <BotBadge person={other} />
+          <StatusBadge person={other} />
         </h3>
         {other && (
           <button
@@ -85,40 +82,6 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
         </button>
       )}
     </Dialog>
-  );
-}
-
-function Disappearing({ conversation }: { conversation: Conversation }): JSX.Element {
-  const t = texts.value;
-  const [seconds, setSeconds] = useState(0);
-  useEffect(() => {
-    if (connection.value.isOnline)
-      conversation.standing().then(
-        ({ timerSeconds }) => {
-          setSeconds(timerSeconds);
-        },
-        () => undefined,
-      );
-  }, [conversation]);
-  const all = timers.includes(seconds) ? timers : [...timers, seconds].sort((a, b) => a - b);
-  return (
-    <label class="setting">
-      <span>{t.disappearing}</span>
-      <select
-        value={seconds}
-        onChange={(event) => {
-          const chosen = Number(event.currentTarget.value);
-          setSeconds(chosen);
-          showSent(conversation.setTimer(chosen));
-        }}
-      >
-        {all.map((one) => (
-          <option key={one} value={one}>
-            {t.after(one)}
-          </option>
-        ))}
-      </select>
-    </label>
   );
 }
 

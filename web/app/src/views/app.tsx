@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 
 import { resetLink } from '../login/link.js';
-import { serverSettings } from '../login/server_settings.js';
+import { loginSettings } from '../login/server_settings.js';
 import { session } from '../session.js';
 import { wasHere } from '../session_lifecycle.js';
 import { later } from './later.js';
@@ -20,7 +20,7 @@ export function App(): JSX.Element {
   const { value } = session;
   if (resetLink.value && isSecureContext) return <reset.View />;
   if (value.state === 'out')
-    return serverSettings.value ? <Welcome settings={serverSettings.value} reason={value.reason} /> : opening;
+    return loginSettings.value ? <Welcome settings={loginSettings.value} reason={value.reason} /> : opening;
   if (value.state === 'locked') return <Locked cause={value.cause} detail={value.detail} handle={value.handle} />;
   if (value.state === 'totp-setup') return <totp.View account={value.account} />;
   return value.state === 'opening' ? opening : <chats.View />;

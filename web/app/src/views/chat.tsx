@@ -9,10 +9,9 @@ import { useGroupInfo } from '../groups/stored.js';
 import { JoinRequestBar } from '../groups/requests.js';
 import { texts } from '../i18n.js';
 import { useEscape } from '../keys/escape.js';
-import { isErased } from '../message_lookup.js';
 import { ChatMenuButton } from '../organize/menu_button.js';
 import { hasLeft, isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
-import { attempt, open, pinned, sheet, show, type Open } from '../place.js';
+import { attempt, open, sheet, show, type Open } from '../place.js';
 import { plainText } from '../plain_text.js';
 import { presenceOf, typingLine } from '../presence/state.js';
 import { memberLine } from '../reading/member_line.js';
@@ -26,15 +25,15 @@ import { Timeline } from '../timeline.js';
 import { useMessage, watchNames } from '../watch.js';
 import { Avatar, BotBadge, StatusBadge } from './avatar.js';
 import { Composer } from './composer.js';
-import { IconButton, Icon } from './icon.js';
+import { IconButton } from './icon.js';
 import { later } from './later.js';
 import { Messages } from './messages.js';
+import { Pins } from './pins.js';
 import { ReadOnly, SuspensionNotice, useRestriction } from './read_only.js';
 import { Unsent } from './unsent.js';
 
 const dialogs = later(async () => (await import('../reading/dialogs.js')).ChatDialog);
 const profileSeconds = 10; // The open chat reads the profile of one of its people this often.
-const pinsDelayMs = 50; // combines a burst of updates into one request
 
 export function Chat({ request }: { request: Open }): JSX.Element {
   const { conversation, at } = request;
@@ -150,51 +149,6 @@ function useCondition(conversation: Conversation): string {
   const presence = presenceOf(other);
   if (presence?.isOnline) return t.isOnline;
   return presence?.lastSeen ? t.lastSeen(shortTime(presence.lastSeen)) : '';
-}
-
-function Pins({ timeline }: { timeline: Timeline }): JSX.Element | null {
-  const { conversation } = timeline;
-  const isOnline = connection.value.isOnline;
-  useEffect(() => {
-    let isHere = true;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const look = (): void => {
-      timer = undefined;
-      conversation.standing().then(
-        (standing) => {
-          if (isHere) pinned.value = standing.pinned.filter((message) => !isErased(message));
-        },
-        () => undefined,
-      );
-    };
-    if (isOnline && conversation.last) look();
-    const stop = conversation.account.on('update', (message) => {
-      if (message.conversation === conversation) timer ??= setTimeout(look, pinsDelayMs);
-    });
-    return () => {
-      isHere = false;
-      clearTimeout(timer);
-      pinned.value = [];
-      stop();
-    };
-  }, [conversation, isOnline]);
-  const last = pinned.value.at(-1);
-  useMessage(last);
-  if (!last) return null;
-  return (
-    <button
-      type="button"
-      class="pins"
-      aria-label={`${texts.value.pinned}: ${plainText(last, texts.value)}`}
-      onClick={() => {
-        attempt(timeline.goTo(last.number ?? 'end'));
-        pinned.value = [last, ...pinned.value.slice(0, -1)]; // the next one is next
-      }}
-    >
-      <Icon name="pin" />
-      <span dir="auto">{plainText(last, texts.value)}</span>
-    </button>
-  );
 }
 
 // New messages for who hears the page.

@@ -6,7 +6,7 @@ import { useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
 import { LoginForm } from '../login/login_form.js';
-import { serverSettings } from '../login/server_settings.js';
+import { loginSettings } from '../login/server_settings.js';
 import type { LockCause } from '../session.js';
 import { erase, retrySession } from '../session_lifecycle.js';
 
@@ -34,7 +34,7 @@ export function Locked({ cause, detail, handle }: Props): JSX.Element {
             {t.erase}
           </button>
         ) : isExpired ? (
-          serverSettings.value && <LoginForm settings={serverSettings.value} owner={handle} />
+          loginSettings.value && <LoginForm settings={loginSettings.value} owner={handle} />
         ) : (
           <button key="retry" type="button" class="button main" onClick={retry}>
             {t.retry}

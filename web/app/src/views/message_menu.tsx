@@ -13,7 +13,7 @@ import { may } from '../groups/rights.js';
 import { texts, type Texts } from '../i18n.js';
 import { detailTexts } from '../message_details/texts.js';
 import { isErased } from '../message_lookup.js';
-import { attempt, pinned, sheet, tell, type Sheet } from '../place.js';
+import { attempt, sheet, tell, type Sheet } from '../place.js';
 import { isSelectable, select } from '../reading/state.js';
 import { readingTexts } from '../reading/texts.js';
 import { dropShown } from '../timeline.js';
@@ -22,6 +22,7 @@ import { useMessage } from '../watch.js';
 import { closeSheet, Dialog } from './dialog.js';
 import { Icon, type IconName } from './icon.js';
 import { MenuAction } from './menu_action.js';
+import { isPinned } from './pins.js';
 
 const signs = ['👍', '❤️', '😂', '😮', '😢', '🙏', '🎉'];
 // The heights of the menu's parts.
@@ -42,7 +43,6 @@ function acceptsActions(message: Message): boolean {
 
 function actionsOf(message: Message, selectedText: string, t: Texts): Action[] {
   const { content, isMine, number } = message;
-  const isPinned = pinned.value.some((one) => one.number === number);
   const show = (value: Sheet) => () => {
     sheet.value = value;
   };
@@ -79,9 +79,9 @@ function actionsOf(message: Message, selectedText: string, t: Texts): Action[] {
       isActive && may(message.conversation, 'pin'),
       {
         icon: 'pin',
-        label: isPinned ? t.unpin : t.pin,
+        label: isPinned(message) ? t.unpin : t.pin,
         run: () => {
-          attempt(isPinned ? message.unpin() : message.pin());
+          attempt(isPinned(message) ? message.unpin() : message.pin());
         },
       },
     ],

@@ -1,7 +1,6 @@
-// One's own name and picture, who sees what, and how the page looks and speaks.
-import type { Privacy, PrivacySettings } from '@chasqui/client';
+// The settings: the user's name and picture, the page's appearance, and the sections that other files provide.
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 
 import { details } from '../account/details.js';
 import { accountTexts } from '../account/texts.js';
@@ -9,26 +8,28 @@ import { drafts } from '../composer/draft.js';
 import { allEntries } from '../composer/outbox.js';
 import { ifConfirmed } from '../confirm.js';
 import { showFace } from '../faces.js';
+import { useFact } from '../facts.js';
 import { language, languages, speak, texts } from '../i18n.js';
 import { attempt, personLink, show } from '../place.js';
 import { NotificationSettings } from '../push/settings.js';
-import { account, isStorageEvictable, raiseList } from '../session.js';
+import { ActionStatus } from '../results/action.js';
+import { PendingMark, useChange } from '../results/change.js';
+import { resultTexts } from '../results/texts.js';
+import { account, isStorageEvictable } from '../session.js';
 import { logOut } from '../session_lifecycle.js';
 import { applyTheme, theme, themes, type Theme } from '../theme.js';
-import { watchNames } from '../watch.js';
-import { Face, Name } from './avatar.js';
+import { Face } from './avatar.js';
 import { Dialog } from './dialog.js';
 import { Icon } from './icon.js';
 import { OwnAccount } from './own_account.js';
 import { PicturePicker } from './picture_picker.js';
+import { Blocked, PrivacyChoices } from './settings_privacy.js';
 import { Section } from './settings_section.js';
-
-const audiences: Privacy[] = ['everyone', 'contacts', 'nobody'];
 
 export function Settings(): JSX.Element {
   const t = texts.value;
   const confirmLogOut = (): void => {
-    const hasUnsent = drafts.all.peek().size + allEntries().length + account().sending.length > 0;
+    const hasUnsent = drafts.all.peek().size + allEntries().length + account().pending.length > 0;
     ifConfirmed(t.logOut, hasUnsent ? `${t.logOutMeans} ${t.confirm.unsentIsLost}` : t.logOutMeans, () =>
       attempt(logOut()),
     );
@@ -80,42 +81,18 @@ export function Settings(): JSX.Element {
             applyTheme(one as Theme);
           }}
         />
-        <Choice label={t.language} value={language.value} options={languages} choose={(one) => void speak(one)} />
+        <Choice label={t.language} value={language.value} options={languages} choose={(one) => attempt(speak(one))} />
       </Section>
       <PrivacyChoices />
       <Blocked />
       <OwnAccount />
       <div class="settings-group">
-        {' '}
         <button type="button" class="button grave" onClick={confirmLogOut}>
           <Icon name="logout" /> {t.logOut}
         </button>
       </div>
       {isStorageEvictable.value && <small>{t.storageEvictable}</small>}
     </Dialog>
-  );
-}
-
-function Blocked(): JSX.Element | null {
-  const t = texts.value;
-  watchNames();
-  const blocked = account().conversations.filter(({ isBlocked }) => isBlocked);
-  if (blocked.length === 0) return null;
-  return (
-    <Section icon="block" title={t.blockedPeople}>
-      <ul class="people" aria-label={t.blockedPeople}>
-        {blocked.map((one) => (
-          <li key={one.id}>
-            <button type="button" class="row" onClick={() => show(one)}>
-              {one.other && <Name person={one.other} />}
-            </button>
-            <button type="button" class="button" onClick={() => attempt(one.unblock().then(raiseList))}>
-              {t.unblock}
-            </button>
-          </li>
-        ))}
-      </ul>
-    </Section>
   );
 }
 
@@ -148,20 +125,23 @@ function Choice({ label, value, options, choose }: ChoiceProps): JSX.Element {
 
 function Profile(): JSX.Element {
   const t = texts.value;
-  watchNames();
-  const { me } = account();
-  const [name, setName] = useState(me.name);
+  const { me, facts } = account();
+  const stored = useFact(facts.profile(me));
+  const change = useChange<string>('name');
+  const [typed, setTyped] = useState<string>();
+  const name = change.wanted ?? stored?.name;
+  const isEdited = typed !== undefined && typed.trim() !== name;
   const take = async (picture: Blob): Promise<void> => {
     await account().setProfile({ picture: new Uint8Array(await picture.arrayBuffer()) });
     showFace(me, picture);
-    raiseList();
   };
   return (
     <form
       class="form profile"
       onSubmit={(event) => {
         event.preventDefault();
-        attempt(account().setProfile({ name: name.trim() }).then(raiseList), t.saved);
+        if (isEdited) change.start(typed.trim(), account().setProfile({ name: typed.trim() }), t.saved);
+        setTyped(undefined);
       }}
     >
       <PicturePicker label={t.changePicture} kind="face" take={take}>
@@ -169,55 +149,20 @@ function Profile(): JSX.Element {
       </PicturePicker>
       <p dir="ltr">@{me.handle}</p>
       <label>
-        {t.name}
+        <span>
+          {t.name} {change.isPending && <PendingMark />}
+        </span>
         <input
           dir="auto"
           maxLength={64}
           autocomplete="name"
-          value={name}
-          onInput={(event) => {
-            setName(event.currentTarget.value);
-          }}
+          placeholder={name === undefined ? resultTexts().unknown : ''}
+          value={typed ?? name ?? ''}
+          onInput={({ currentTarget }) => setTyped(currentTarget.value)}
         />
       </label>
-      {name.trim() !== me.name && <button class="button main">{t.save}</button>}
+      <ActionStatus action={change} />
+      {isEdited && <button class="button main">{t.save}</button>}
     </form>
-  );
-}
-
-function PrivacyChoices(): JSX.Element {
-  const t = texts.value;
-  const [now, setNow] = useState<PrivacySettings>();
-  const change = (set: Partial<PrivacySettings>): void => {
-    attempt(account().setPrivacy(set).then(setNow));
-  };
-  useEffect(() => {
-    change({});
-  }, []);
-  const options = audiences.map((one): [string, string] => [one, t.audiences[one]]);
-  return (
-    <Section icon="lock" title={t.privacy}>
-      {(['presence', 'profile', 'adds'] as const).map((what) => (
-        <Choice
-          key={what}
-          label={t.privacyOf[what]}
-          value={now?.[what] ?? 'everyone'}
-          options={options}
-          choose={(value) => {
-            change({ [what]: value as Privacy });
-          }}
-        />
-      ))}
-      <label class="setting">
-        <span>{t.readReceipts}</span>
-        <input
-          type="checkbox"
-          checked={now?.readReceipts ?? true}
-          onChange={(event) => {
-            change({ readReceipts: event.currentTarget.checked });
-          }}
-        />
-      </label>
-    </Section>
   );
 }

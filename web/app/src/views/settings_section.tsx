@@ -1,4 +1,4 @@
-// A titled group of rows in the settings.
+// The parts of the settings: a titled group of rows, and a row that expands.
 import type { ComponentChildren, JSX } from 'preact';
 
 import { Icon, type IconName } from './icon.js';
@@ -17,5 +17,21 @@ export function Section({ icon, title, children }: Props): JSX.Element {
       </h3>
       <div class="settings-group">{children}</div>
     </section>
+  );
+}
+
+export function Disclosure({
+  icon,
+  title,
+  children,
+  onToggle,
+}: Props & { onToggle?: (isOpen: boolean) => void }): JSX.Element {
+  return (
+    <details onToggle={({ currentTarget }) => onToggle?.(currentTarget.open)}>
+      <summary>
+        <Icon name={icon} /> {title}
+      </summary>
+      {children}
+    </details>
   );
 }
