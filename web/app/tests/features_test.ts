@@ -51,7 +51,7 @@ after(async () => {
 
 test('one_sees_who_is_online_who_writes_and_who_has_read', async () => {
   await page.locator('.head').getByText('online').waitFor();
-  await until(() => withAna.typing().then(() => page.getByText('typing…').isVisible()));
+  await until(() => withAna.typing().then(() => page.locator('.head').getByText('typing…').isVisible()));
   await withAna.markRead();
   await ana.seesTick('hola', 'read');
   await ana.choose('hola', 'Message info');

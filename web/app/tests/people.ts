@@ -9,6 +9,7 @@ import { chromium, type Browser, type BrowserContextOptions, type Locator, type 
 import { until as untilWithin } from '../../../tests/harness/node/until.mjs';
 import { chromiumFlags } from '../../sdk/tests/chromium.js';
 import { password } from '../../sdk/tests/server.js';
+import { findHoverOnly } from './hover.js';
 import { stubKey, stubPushManager } from './push_stub.js';
 
 const axe = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
@@ -168,6 +169,8 @@ export class Visitor {
     });
     await session.detach();
     assert.equal(exceptionDetails?.text ?? result.value, '', where);
+    if (!new URL(this.page.url()).pathname.startsWith('/admin'))
+      assert.deepEqual(await this.page.evaluate(findHoverOnly), [], `${where} shows this only on hover`);
   }
   async picture(name: string): Promise<void> {
     if (pictures) await this.page.screenshot({ path: join(pictures, `${name}.png`) });

@@ -174,6 +174,17 @@ test('presence_and_typing_are_told_to_who_watches', limits, async () => {
   assert.equal((await typing).person.handle, 'beto');
 });
 
+test('a_user_who_is_watched_again_is_dropped_last', limits, async () => {
+  const others = Array.from({ length: 64 }, (_, i) => ({ id: String(BigInt(beto.me.id) + BigInt(1_000 + i)) }));
+  await ana.watch(beto.me, ...others.slice(0, 63));
+  const dropped = await ana.watch(beto.me, ...others.slice(63));
+  assert.deepEqual(
+    dropped.map(({ id }) => id),
+    [others[0]?.id],
+  );
+  await ana.watch();
+});
+
 test('a_block_holds_until_it_is_lifted', limits, async () => {
   const carla = await server.register('carla');
   const request = beto.once('request');

@@ -4,7 +4,6 @@ import type { DOMAttributes, RefObject } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 
 import type { Timeline } from '../timeline.js';
-import { restoreFocus } from './focus.js';
 
 interface MessageFocus {
   tabStop: number; // the index of the one message that Tab reaches
@@ -22,10 +21,6 @@ export function useMessageFocus(
   messages: Message[],
 ): MessageFocus {
   const [focused, setFocused] = useState<Message>();
-  const hadFocus = list.current?.contains(document.activeElement);
-  useLayoutEffect(() => {
-    if (hadFocus) restoreFocus(); // The focused message may have been removed.
-  }, [messages]);
 
   // Tab would enter at the first or last control, and scroll away from the passage on the screen.
   useLayoutEffect(() => {

@@ -50,7 +50,6 @@ export function VideoPlayer(attachment: Attachment): JSX.Element {
           type="button"
           class="video-cover"
           aria-label={mediaTexts().playVideo(file.name)}
-          title={file.name}
           onClick={() => {
             setStarted(true);
             playback.play();

@@ -54,7 +54,7 @@ export function About({ conversation }: { conversation: Conversation }): JSX.Ele
           <button
             type="button"
             class="button plain"
-            title={t.copyLink}
+            aria-label={`${t.copyLink}: @${shownHandle(other)}`}
             onClick={() => {
               attempt(navigator.clipboard.writeText(personLink(other.handle)), t.copied);
             }}

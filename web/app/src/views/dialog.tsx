@@ -1,10 +1,9 @@
 // A modal dialog or menu, which its button, Escape, Back or a click beside it closes. The focus stays inside it, and then
-// returns to where it was.
+// returns to where it was (keys/focus.ts).
 import type { ComponentChildren, CSSProperties, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
-import { restoreFocus } from '../keys/focus.js';
 import { moveInMenu } from '../keys/menu.js';
 import { useLayer } from '../layers.js';
 import { sheet } from '../place.js';
@@ -32,7 +31,6 @@ export function Dialog({ title, kind = '', children, style, close = closeSheet, 
     dialog?.showModal();
     return () => {
       dialog?.close();
-      setTimeout(restoreFocus); // The opener may be gone.
     };
   }, []);
   return (

@@ -40,7 +40,7 @@ export function Rows<Item>({ items, keyOf, rem, label, rememberAs, render }: Pro
       watcher.disconnect();
     };
   }, []);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (toFocus.current < 0) return;
     frame.current?.querySelector<HTMLElement>(`[aria-posinset="${String(toFocus.current + 1)}"] button`)?.focus();
     toFocus.current = -1;

@@ -10,6 +10,7 @@ import { ifConfirmed } from '../confirm.js';
 import { showFace } from '../faces.js';
 import { useFact } from '../facts.js';
 import { language, languages, speak, texts } from '../i18n.js';
+import { KeyboardSettings } from '../keys/settings.js';
 import { attempt, personLink, show } from '../place.js';
 import { NotificationSettings } from '../push/settings.js';
 import { ActionStatus } from '../results/action.js';
@@ -83,6 +84,7 @@ export function Settings(): JSX.Element {
         />
         <Choice label={t.language} value={language.value} options={languages} choose={(one) => attempt(speak(one))} />
       </Section>
+      <KeyboardSettings />
       <PrivacyChoices />
       <Blocked />
       <OwnAccount />

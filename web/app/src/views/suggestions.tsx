@@ -76,7 +76,14 @@ export function useSuggestions(field: RefObject<HTMLTextAreaElement | null>, off
         {rows.length > 0 && offer?.status}
       </p>
       {rows.length > 0 && (
-        <ul class="offered" id={listId} role="listbox" aria-label={offer?.label}>
+        <ul
+          class="offered"
+          id={listId}
+          role="listbox"
+          aria-label={offer?.label}
+          tabIndex={0}
+          onMouseDown={(event) => event.preventDefault()} // The field keeps the focus.
+        >
           {rows.map((row, i) => (
             <li
               key={row.text}
@@ -84,7 +91,6 @@ export function useSuggestions(field: RefObject<HTMLTextAreaElement | null>, off
               role="option"
               class="row"
               aria-selected={i === active}
-              onPointerDown={(event) => event.preventDefault()} // The field keeps the focus.
               onClick={() => take(row)}
             >
               {row.view}

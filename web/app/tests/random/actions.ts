@@ -124,8 +124,9 @@ export class Actions extends Driver implements Record<keyof typeof weights, () =
     if (!chat) return false;
     await this.click('nav .row-title', chat.title);
     this.model.open = chat;
-    if (chat.unread.length > 0) await eventually(() => checkUnreadPosition(this.scene, chat));
+    if (chat.unread.length > 0 && !chat.isScrolledUp) await eventually(() => checkUnreadPosition(this.scene, chat));
     await this.readToEnd();
+    if (chat.isScrolledUp) await this.returnToEnd();
   }
   async back(): Result {
     if (!this.model.open) return false;

@@ -44,6 +44,9 @@ export class Driver {
     const unread = this.model.open?.unread ?? [];
     if (unread.length === 0) return;
     for (const item of unread) item.isUnread = false;
+    await this.returnToEnd();
+  }
+  async returnToEnd(): Promise<void> {
     await eventually(async () => {
       await this.scrollToEnd();
       await checkScreen(this.scene, this.model);

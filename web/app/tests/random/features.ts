@@ -3,6 +3,7 @@ import { weights, type Actions } from './actions.js';
 import type { Result } from './driver.js';
 import { notifying } from './notify.js';
 import { organize } from './organize.js';
+import { place } from './place.js';
 import { reading } from './reading_actions.js';
 import { writing } from './writing_actions.js';
 
@@ -21,4 +22,4 @@ function basics(driver: Actions): Feature {
 }
 
 // Each function is called once per round, so it can keep its own part of the model in local variables.
-export const features: ((driver: Actions) => Feature)[] = [basics, notifying, organize, reading, writing];
+export const features: ((driver: Actions) => Feature)[] = [basics, notifying, organize, place, reading, writing];

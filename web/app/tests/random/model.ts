@@ -33,6 +33,7 @@ export class Chat {
   readonly items: Item[] = [];
   readonly queued: Item[] = []; // sent while offline
   draft: Draft = { text: '', files: [] };
+  isScrolledUp = false; // If so, the chat opens at that place instead of at its first unread message.
 
   constructor(
     readonly title: string,

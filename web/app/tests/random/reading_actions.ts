@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 
 import { readingTexts } from '../../src/reading/texts.js';
-import { checkScreen, eventually } from './checks.js';
 import type { Driver, Result } from './driver.js';
 import type { Feature } from './features.js';
 import { newItem, tokensIn, type Chat, type Item } from './model.js';
@@ -22,11 +21,6 @@ export function reading(driver: Driver): Feature {
     for (const item of items) await driver.click(`${rowOf(item)} .line-select`);
     await driver.click(`.selection-bar .icon-${icon}`);
   };
-  const returnToEnd = (): Promise<void> =>
-    eventually(async () => {
-      await driver.scrollToEnd();
-      await checkScreen(scene, model);
-    });
 
   const searchInChat = async (chat: Chat): Result => {
     const item = model.pick(model.chats.flatMap(({ items }) => items));
@@ -40,7 +34,7 @@ export function reading(driver: Driver): Feature {
     );
     await result.filter({ hasText: isMatch ? token : driver.t.nothingFound }).waitFor();
     await scene.back(2);
-    await returnToEnd();
+    await driver.returnToEnd();
   };
   const goToFirstDay = async (chat: Chat): Result => {
     const [first] = chat.listed;
@@ -49,7 +43,7 @@ export function reading(driver: Driver): Feature {
     await page.locator('[type=date]').fill('2001-02-03');
     await page.keyboard.press('Enter');
     await page.locator(`.chat:not(:has(dialog)) [aria-busy=false] ${rowOf(first)}`).waitFor();
-    await returnToEnd();
+    await driver.returnToEnd();
   };
   // Beto sends only photos, and Ana only documents.
   const browseGallery = async (chat: Chat): Result => {

@@ -1,13 +1,14 @@
 // The setting that decides whether Enter sends in this browser.
 import type { JSX } from 'preact';
 
+import { Section } from '../views/settings_section.js';
 import { enterSends, setEnterSends } from './enter.js';
 import { keyTexts } from './texts.js';
 
-export function EnterSetting(): JSX.Element {
+export function KeyboardSettings(): JSX.Element {
   const t = keyTexts();
   return (
-    <>
+    <Section icon="send" title={t.keyboard}>
       <label class="switch">
         <input
           type="checkbox"
@@ -17,6 +18,6 @@ export function EnterSetting(): JSX.Element {
         {t.enterSends}
       </label>
       <small>{t.alwaysSends}</small>
-    </>
+    </Section>
   );
 }

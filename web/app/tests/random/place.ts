@@ -1,0 +1,56 @@
+// Random actions for leaving a chat: Escape closes it, and it returns to the place where Ana was reading.
+import assert from 'node:assert/strict';
+
+import type { Actions } from './actions.js';
+import { eventually } from './checks.js';
+import type { Result } from './driver.js';
+import type { Feature } from './features.js';
+
+// Runs in the page. Returns the topmost message and its position, or '' at the end of the chat.
+function readPlace(): string {
+  const frame = document.querySelector('.messages[aria-busy=false]');
+  if (!frame) throw new Error('no messages are shown');
+  if (frame.scrollHeight - frame.scrollTop - frame.clientHeight <= 1) return '';
+  const { top } = frame.getBoundingClientRect();
+  const row = [...frame.querySelectorAll<HTMLElement>('li[data-number]')].find(
+    (one) => one.getBoundingClientRect().bottom > top + 2,
+  );
+  return `${String(row?.dataset['number'])} at ${String(Math.round(row?.getBoundingClientRect().bottom ?? 0))}`;
+}
+
+export function place(driver: Actions): Feature {
+  const { scene, model } = driver;
+  const { page } = scene;
+
+  async function escape(): Result {
+    const chat = model.open;
+    if (!chat || chat.draft.edit || chat.draft.replyTo) return false;
+    await driver.focusField();
+    await page.keyboard.press('Escape');
+    model.open = undefined;
+  }
+  async function leaveAndReturn(): Result {
+    const chat = model.open;
+    if (!chat) return false;
+    await page.evaluate(
+      (px) => {
+        document.querySelector('.messages')?.scrollBy(0, -px);
+        return new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+      },
+      100 + model.random(600),
+    );
+    const before = await page.evaluate(readPlace);
+    await scene.back(1);
+    await page.locator('.chat').waitFor({ state: 'detached' });
+    await driver.click('nav .row-title', chat.title);
+    await eventually(async () => assert.equal(await page.evaluate(readPlace), before));
+    await driver.returnToEnd();
+  }
+
+  return {
+    actions: { escape: { weight: 2, run: escape }, leaveAndReturn: { weight: 2, run: leaveAndReturn } },
+    async check() {
+      if (model.open) model.open.isScrolledUp = (await page.evaluate(readPlace)) !== '';
+    },
+  };
+}
