@@ -15,6 +15,11 @@ export function isUnread({ unread, settings }: Conversation): boolean {
   return unread > 0 || settings.isMarkedUnread;
 }
 
+// The SDK also lists a group that the user has only tried to join. It has neither a name nor a message.
+function isKnownGroup({ isGroup, name }: Conversation): boolean {
+  return isGroup && name !== '';
+}
+
 // Pinned chats first, then the newest. Message requests and invitations have their own list, and blocked people are in
 // the settings. 'known' includes archived chats, and deleted ones to which the user can still write.
 export function conversations(of: 'known' | 'requests'): Conversation[] {
@@ -27,7 +32,7 @@ export function conversations(of: 'known' | 'requests'): Conversation[] {
       isPinned: one.settings.isPinned,
       timeMs: one.lastActivity?.getTime() ?? unsentMs.get(one.id) ?? drafts.get(one.id)?.updatedMs,
     }))
-    .filter(({ one, timeMs }) => timeMs !== undefined || one.isGroup || one.isRequest)
+    .filter(({ one, timeMs }) => timeMs !== undefined || one.isRequest || one.isInvitation || isKnownGroup(one))
     .sort((a, b) => Number(b.isPinned) - Number(a.isPinned) || (b.timeMs ?? 0) - (a.timeMs ?? 0))
     .map(({ one }) => one);
 }

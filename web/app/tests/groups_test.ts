@@ -277,10 +277,10 @@ test('a_group_is_handed_over_and_left_and_another_is_deleted', async () => {
 });
 
 test('a_full_group_renders_only_the_rows_in_sight_and_can_be_filtered', async () => {
-  const members: { id: string }[] = [];
+  const created: { account: { id: string } }[] = [];
   for (let i = 1; i < 1_024; i++)
-    members.push(await server.admin('POST', '/v1/admin/users', { handle: `staff${String(i)}` }));
-  await scene.anaElsewhere.createGroup({ title: 'Everybody', members: members.map(({ id }) => ({ id })) });
+    created.push(await server.admin('POST', '/v1/admin/users', { handle: `staff${String(i)}` }));
+  await scene.anaElsewhere.createGroup({ title: 'Everybody', members: created.map(({ account: { id } }) => ({ id })) });
   await server.admin('POST', '/v1/admin/users/staff1000/suspend', {});
   await scene.open('Everybody');
   await openDetails();

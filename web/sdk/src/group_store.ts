@@ -88,7 +88,9 @@ export class GroupStore {
     this.#isSynced = true;
     const byId = new Map(states.map((state) => [state.conversation, state]));
     for (const group of new Set([...byId.keys(), ...this.#entries.keys()].filter(isGroup))) {
-      const { isInvitation = false, settings } = byId.get(group) ?? {};
+      const { isInvitation = false, settings, taken = 0 } = byId.get(group) ?? {};
+      // A new device receives no change event if the server's retention has erased them all.
+      if (!this.#entries.has(group)) this.#signsOf(group).changedAt ||= taken;
       this.#note(group, { isInvitation, isPreviewed: false, joinRequest: settings?.joinRequest ?? 0n });
     }
   }
