@@ -280,8 +280,8 @@ test('a_full_group_renders_only_the_rows_in_sight_and_can_be_filtered', async ()
   const created: { account: { id: string } }[] = [];
   for (let i = 1; i < 1_024; i++)
     created.push(await server.admin('POST', '/v1/admin/users', { handle: `staff${String(i)}` }));
-  await scene.anaElsewhere.createGroup({ title: 'Everybody', members: created.map(({ account: { id } }) => ({ id })) });
   await server.admin('POST', '/v1/admin/users/staff1000/suspend', {});
+  await scene.anaElsewhere.createGroup({ title: 'Everybody', members: created.map(({ account: { id } }) => ({ id })) });
   await scene.open('Everybody');
   await openDetails();
   await dialog().getByRole('heading', { name: '1,024 members' }).waitFor();
