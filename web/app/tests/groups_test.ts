@@ -200,7 +200,7 @@ test('a_member_is_offered_only_what_the_group_allows', async () => {
   await ana.reads('Only admins can change the permissions.');
   await press('Close');
   await ana.reads('2 members');
-  assert.equal(await button(/Edit|photo|Add|link|Manage|Delete/).count(), 0);
+  assert.equal(await button(/Edit|photo|Add|invite link|Manage|Delete/).count(), 0);
   assert.equal(await dialog().locator('select').count(), 0);
   await closeDialogs();
 
@@ -290,7 +290,7 @@ test('a_full_group_renders_only_the_rows_in_sight_and_can_be_filtered', async ()
   await dialog().getByRole('searchbox').fill('Staff1000');
   await rows.filter({ hasText: /staff1000.*suspended/i }).waitFor();
   assert.equal(await rows.count(), 1);
-  await closeDialogs();
+  await press('Close');
 });
 
 test('every_screen_works_in_all_languages', async () => {

@@ -5,6 +5,7 @@ import type { Core } from './core.js';
 import { asError, ChasquiError } from './error.js';
 import type { FactStore } from './fact_store.js';
 import type { Profile as ProfileFrame } from './gen/proto/client_pb.js';
+import { LookupQueue } from './lookup_queue.js';
 import { unknownProfile, type Person, type Profile } from './person.js';
 import type { Login, Store } from './platform.js';
 
@@ -33,7 +34,10 @@ export class Names {
   readonly #lookUp: LookUp;
   readonly #nobodies = new Map<string, number>(); // since when
   readonly #asked = new Map<string, Promise<bigint>>();
-  readonly #named = new Map<bigint, Promise<Profile>>();
+  // A profile may arrive by another route while its lookup waits. After a failure, the fact has the error.
+  readonly #unnamed = new LookupQueue(async (user) =>
+    this.#isUnnamed(user) ? this.#facts.read<Profile>(keyOf(user)) : undefined,
+  );
   #spentUntilMs = 0;
 
   constructor(core: Core, facts: FactStore, me: Pick<Login, 'user' | 'handle'>, lookUp: LookUp) {
@@ -116,15 +120,12 @@ export class Names {
 
   // Fetches the profile if the username is unknown. The handle is "#ID" if the server does not report it.
   async person(user: bigint): Promise<Omit<Person, 'id'>> {
-    let profile = this.stored(user);
-    if (profile.handle.startsWith('#')) {
-      const named =
-        this.#named.get(user) ?? this.#facts.read<Profile>(keyOf(user)).finally(() => this.#named.delete(user));
-      this.#named.set(user, named);
-      profile = await named.catch(() => profile); // The fact has the error.
-    }
-    const { handle, name, isBot } = profile;
+    const fetched = this.#isUnnamed(user) ? await this.#unnamed.run(user) : undefined;
+    const { handle, name, isBot } = fetched ?? this.stored(user);
     return { handle, name, ...(isBot && { isBot }) };
+  }
+  #isUnnamed(user: bigint): boolean {
+    return this.stored(user).handle.startsWith('#');
   }
   // Reads and stores the profile, with the bytes of its picture.
   async withPicture(user: bigint): Promise<Profile & { picture: Uint8Array }> {
