@@ -802,13 +802,15 @@ export class Account extends Emitter<AccountEvents> {
     if (kind === 'profile' && this.#people.update(BigInt(id))) void this.emit('status', this.person(BigInt(id)));
     void this.emit('fact', fact);
   }
-  async #onGroupStored({ conversation, group: stored, requesters }: Extract<News, { kind: 'group' }>): Promise<void> {
+  async #onGroupStored(news: Extract<News, { kind: 'group' }>): Promise<void> {
+    const { conversation, group: stored, requesters, isBacklog = false } = news;
     if (!stored && !this.#conversations.has(conversation)) return;
     const group = this.#conversation(conversation) as Group;
     group.update({ group: stored });
     await this.learn([...requesters, stored?.invitation?.by ?? '0'].map(BigInt));
     void this.emit('groupInfo', group);
-    for (const user of requesters) void this.emit('joinRequest', { group, person: this.person(BigInt(user)) });
+    for (const user of requesters)
+      void this.emit('joinRequest', { group, person: this.person(BigInt(user)), isBacklog });
   }
   async #onErased(erasures: Erasure[]): Promise<void> {
     await this.#refreshing; // Listeners must see which messages are hidden.

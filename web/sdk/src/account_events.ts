@@ -17,7 +17,8 @@ export interface AccountEvents {
   update: Message; // it was edited, deleted, reacted to or voted on
   group: { group: Group; by: Person; what: string; change: Message | undefined }; // e.g. "add", "leave", "edit"
   groupInfo: Group; // What the device has stored about the group or invitation has changed.
-  joinRequest: { group: Group; person: Person }; // only for admins
+  // Only for admins. `isBacklog` means that the device has found the request while it caught up after connecting.
+  joinRequest: { group: Group; person: Person; isBacklog: boolean };
   request: Conversation; // of somebody new, or an invitation to a group
   unread: Conversation;
   // Its `settings` were changed on any device, `isBlocked` on another one, or an invitation is gone.

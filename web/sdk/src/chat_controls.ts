@@ -73,6 +73,11 @@ export abstract class ChatControls {
   muteNotifications({ until, seconds, exceptMentions = false }: MuteOptions = {}): Promise<void> {
     if (until && seconds !== undefined)
       throw new ChasquiError('INVALID_ARGUMENT', 'muteNotifications(): pass either "until" or "seconds", not both');
+    if (until && until.getTime() <= this.host.serverTimeMs)
+      throw new ChasquiError(
+        'INVALID_ARGUMENT',
+        `muteNotifications(): options.until must be a Date in the future, but is ${String(until)}`,
+      );
     const untilMs = until?.getTime() ?? this.host.serverTimeMs + Math.round((seconds ?? Infinity) * 1000);
     return this.changeChat({ mutedUntilMs: BigInt(Math.min(untilMs, indefinitelyMs)), allowsMentions: exceptMentions });
   }

@@ -6,6 +6,7 @@
 const pauseMs = 2_000;
 
 export class Clock {
+  hasPaused = false; // set by now(), and cleared by the caller
   #monoMs = 0;
   #perf = performance.now();
   #wall = Date.now();
@@ -15,6 +16,7 @@ export class Clock {
     const wall = Date.now();
     const passed = perf - this.#perf;
     const paused = wall - this.#wall - passed;
+    this.hasPaused ||= paused > pauseMs;
     this.#monoMs += Math.max(0, passed) + (paused > pauseMs ? paused : 0);
     this.#perf = perf;
     this.#wall = wall;

@@ -42,6 +42,7 @@ export class GroupStore {
   #entries = new Map<string, Entry>();
   readonly #signs = new Map<string, Signs>();
   readonly #due = new Map<string, number>(); // by performance.now()
+  readonly #behind = new Set<string>(); // the groups that were outdated at the last sync, until they are fetched
   #epoch = 0;
   #lastTicket = 0;
   #isSynced = false;
@@ -92,6 +93,7 @@ export class GroupStore {
       // A new device receives no change event if the server's retention has erased them all.
       if (!this.#entries.has(group)) this.#signsOf(group).changedAt ||= taken;
       this.#note(group, { isInvitation, isPreviewed: false, joinRequest: settings?.joinRequest ?? 0n });
+      if (this.#isOutdated(group)) this.#behind.add(group);
     }
   }
   pause(): void {
@@ -195,6 +197,7 @@ export class GroupStore {
       signs.ticket = ticket;
       this.#put(group, { ...emptyEntry, head, version, ...entry });
       if (this.#isOutdated(group)) this.#schedule(group, 0);
+      else this.#behind.delete(group);
     };
     try {
       const description = await response;
@@ -230,7 +233,8 @@ export class GroupStore {
       JSON.stringify([one?.description, one?.invitation, one?.links, one?.isRefused]);
     if (shown(entry) === shown(before)) return;
     const requesters = entry?.requests.filter((user) => !before?.requests.includes(user)) ?? [];
-    this.#tell({ kind: 'group', conversation: group, group: entry, requesters });
+    const isBacklog = !this.#isSynced || this.#behind.has(group);
+    this.#tell({ kind: 'group', conversation: group, group: entry, requesters, isBacklog });
   }
   #save(): Promise<void> {
     clearTimeout(this.#saveTimer);

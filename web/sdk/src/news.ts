@@ -130,7 +130,8 @@ export type News =
   | { kind: 'clock'; serverAheadMs: number } // the server's time minus this device's
   | { kind: 'fact'; fact: FactState }
   | { kind: 'refusals'; refusals: StoredRefusal[] }
-  | { kind: 'group'; conversation: string; group: StoredGroup | undefined; requesters: string[] } // who are new
+  // `requesters` are new. With `isBacklog`, they have asked before this connection.
+  | { kind: 'group'; conversation: string; group: StoredGroup | undefined; requesters: string[]; isBacklog?: boolean }
   | { kind: 'ownChange'; conversation: string; event: Event } // The server has added to what this device has sent.
   | {
       kind: 'chat';

@@ -216,9 +216,10 @@ export const conversationMethods = {
   },
 };
 
+// Whether it is in the future depends on the server's time, which the method checks.
 const futureDate = rule(
   'a Date in the future',
-  (value) => typeName(value) === 'Date' && Number(value) > Date.now(),
+  (value) => typeName(value) === 'Date' && Number(value) > 0,
   (value) => (typeName(value) === 'Date' ? String(value) : `of type ${typeName(value)}`),
 );
 

@@ -112,6 +112,7 @@ export class Transport {
   call(what: Call): Outputs {
     if (this.#isOver) throw this.#failure ?? closedError();
     const { monoNs, wallMs } = this.#clock.now();
+    if (this.#clock.hasPaused) this.#reconnectAfterPause();
     let out: Outputs;
     try {
       out = this.#client.call(what, monoNs, wallMs);
@@ -229,6 +230,17 @@ export class Transport {
       },
     };
     this.#socket = this.#platform.connect(socketUrl(this.servers.current), listener);
+  }
+  // A pause may have been a clock that was set forward, and then the estimate of the server's time has jumped with it.
+  // Only a new connection corrects that.
+  #reconnectAfterPause(): void {
+    this.#clock.hasPaused = false;
+    const socket = this.#socket;
+    queueMicrotask(() => {
+      if (!socket || socket !== this.#socket) return;
+      this.#hangUp();
+      this.tell({ case: 'disconnected', value: 0n });
+    });
   }
   #hangUp(): void {
     this.#socket?.close();

@@ -86,6 +86,8 @@ test('a_timed_mute_ends_and_a_mistaken_one_is_refused', options, async (context)
   await assert.rejects(here.muteNotifications({ hours: 8 } as never), /unknown property "hours"/);
   await assert.rejects(here.muteNotifications({ seconds: 1, until: new Date(8e15) }), /not both/);
   await assert.rejects(here.muteNotifications({ until: new Date(NaN) }), /must be a Date in the future/);
+  const past = new Date(here.account.serverTimeMs - 1_000);
+  await assert.rejects(here.muteNotifications({ until: past }), /must be a Date in the future/);
   await here.muteNotifications({ seconds: 600 });
   assert.equal(here.settings.isMuted, true);
   const laterMs = Date.now() + 600_000;

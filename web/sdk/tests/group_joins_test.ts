@@ -70,13 +70,16 @@ test('admins_learn_of_a_request_on_every_device_even_after_being_offline', limit
   assert.deepEqual(await dani.previewGroup(link), { ...preview, hasRequested: false });
   const [told] = await Promise.all([ana.once('joinRequest'), ask(dani, link)]);
   assert.deepEqual([told.group, told.person.handle, club.joinRequestCount], [club, 'dani', 1]);
+  assert.equal(told.isBacklog, false);
   await until('the chat shows the request', () => lines.includes('@dani asks to join "Club"'));
   chat.stdin.end();
   await once(chat, 'exit');
   assert.deepEqual((await (await groupOf(beto)).info()).requests, []);
 
   const phone = await server.open('ana-phone');
+  const found = phone.once('joinRequest');
   const reopened = await groupOf(phone);
+  assert.equal((await found).isBacklog, true);
   await until('the phone counts the request', () => reopened.joinRequestCount === 1);
   await club.answer('dani', false);
   await until('it is answered everywhere', () => reopened.joinRequestCount === 0 && club.joinRequestCount === 0);

@@ -80,3 +80,12 @@ test('the_servers_time_does_not_follow_a_wrong_device_clock', options, async (t)
   await account.untilSynced();
   assert(Math.abs(account.serverTimeMs - realNow()) < 5_000);
 });
+
+test('the_servers_time_recovers_when_the_device_clock_is_set_forward', options, async (t) => {
+  const account = await server.register('early');
+  await account.untilSynced();
+  const realNow = Date.now.bind(Date);
+  t.mock.method(Date, 'now', () => realNow() + 3_600_000);
+  await Promise.all([account.once('connection', ({ isSynced }) => isSynced), account.devices()]);
+  assert(Math.abs(account.serverTimeMs - realNow()) < 5_000);
+});
