@@ -3,6 +3,7 @@ import type { Account, Conversation, Message } from '@chasqui/client';
 
 import { followDetails } from './account/details.js';
 import { finishIdentityLink } from './account/identity_result.js';
+import { followAlerts } from './alerts/follow.js';
 import { drafts, eraseFromDraft, filesOf, migrateDrafts } from './composer/draft.js';
 import { deleteOrphans } from './composer/files.js';
 import { allEntries, removeEditsOf, startOutbox } from './composer/outbox.js';
@@ -67,6 +68,7 @@ export function startBackground(account: Account, recovered: Message[]): () => v
     ]),
     account.on('erased', ({ conversation, number }) => eraseCopies(conversation, number)),
     account.on('groupInfo', raiseList),
+    followAlerts(account),
     followNotifications(account),
     followSubscription(account),
     followUnreadCount(account),

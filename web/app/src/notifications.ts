@@ -1,108 +1,84 @@
-// Notifies of new messages while the page is open in the background, and closes notifications that are outdated.
-// push/receive.ts does the same for pushes. Whichever of the two gets a message first makes the sound.
+// Shows the page's system notifications, keeps them current, and closes those that are outdated. alerts/follow.ts
+// decides when to show one, and push/receive.ts shows those of pushes.
 import type { Account, Conversation, Message } from '@chasqui/client';
 import { computed } from '@preact/signals';
 
-import { language, texts } from './i18n.js';
+import { awaitsAnswer, type Subject } from './alerts/arrival.js';
+import { describe } from './alerts/describe.js';
+import { isChatSeen, isPageAttended, seenChat } from './alerts/screen.js';
 import { shownNotifications } from './local_data.js';
 import { isErased } from './message_lookup.js';
-import { nameOf, titleOf } from './people.js';
-import { open } from './place.js';
-import { plainText } from './plain_text.js';
-import { isPageActive } from './push/attention.js';
 import {
   appName,
   dismiss,
   display,
   generalTag,
   isAboutChat,
+  isAboutMessage,
   isWebKit,
   newestWithTag,
   seqOf,
   workerChannel,
 } from './push/display.js';
-import { labelsIn } from './push/labels.js';
 import { notifies, permission, showsPreviews } from './push/preferences.js';
-import { claimAlert, withNotificationLock } from './push/store.js';
+import { withNotificationLock } from './push/store.js';
 import { isPushWorking } from './push/subscription.js';
 import { updateBadge } from './push/unread_count.js';
 import { connection, session } from './session.js';
 
-const ageMsMax = 60_000; // older messages are history that a new login downloads
-
-const latest = new Map<Conversation, Message>(); // waiting to be shown; a burst of messages shows only its last one
 const closing: ((shown: Notification) => boolean)[] = []; // A burst of erasures reads the notifications only once.
 let queue: Promise<unknown> = Promise.resolve();
 
 // Changes run in order, so that a deletion cannot overtake the notification that it must close.
-function change(apply: (visible: Notification[]) => unknown): void {
+export function inTurn(change: () => Promise<unknown>): void {
   queue = queue
-    .then(() => withNotificationLock(async () => apply(await shownNotifications().catch(() => []))))
-    .catch((error: unknown) => console.warn('cannot update a notification', error));
+    .then(() => withNotificationLock(change))
+    .catch((error: unknown) => console.warn('cannot update an alert', error));
 }
 
 function closeIf(isOutdated: (shown: Notification) => boolean): void {
   if (permission.peek() !== 'granted' || closing.push(isOutdated) > 1) return;
-  change((visible) => {
+  inTurn(async () => {
+    const visible = await shownNotifications().catch(() => []);
     const conditions = closing.splice(0);
     for (const shown of visible) if (conditions.some((holds) => holds(shown))) dismiss(shown);
   });
 }
 
-function describe(message: Message): { title: string; body: string } {
-  if (!showsPreviews.peek()) return { title: appName, body: labelsIn(language.peek()).message };
-  const { conversation } = message;
-  // A closed page cannot remove a notification, so a disappearing message never puts its text into one.
-  const text = message.disappears ? texts.value.disappearingMessage : plainText(message, texts.value);
-  const body = `${conversation.isGroup ? `${nameOf(message.from)}: ` : ''}${text}`.slice(0, 200);
-  return { title: titleOf(conversation), body };
-}
-
-// Uses the service worker, because phones support no other notifications.
-async function show(message: Message, alerts: boolean, visible: Notification[]): Promise<void> {
-  if (isErased(message) || session.peek().state !== 'in' || !notifies.peek()) return;
-  const [tag, seq, timeMs] = [message.conversation.id, message.number ?? 0, message.time.getTime()];
+// Call this within inTurn(). Without `alerts`, it only updates a notification that already shows the subject.
+// It uses the service worker, because phones support no other notifications.
+export async function showNotification(subject: Subject, alerts: boolean): Promise<void> {
+  const visible = await shownNotifications().catch(() => []);
+  const message = subject.kind === 'message' ? subject.message : undefined;
+  if ((message && isErased(message)) || session.peek().state !== 'in' || !notifies.peek()) return;
+  const [tag, seq, timeMs] = [subject.conversation.id, message?.number ?? 0, subject.timeMs];
   const previous = newestWithTag(visible, tag);
-  if (alerts ? await claimAlert(tag, seq, timeMs) : previous && seqOf(previous) === seq)
-    await display(await navigator.serviceWorker.ready, { ...describe(message), tag, seq, timeMs, alerts }, visible);
-}
-
-function isSilenced({ conversation, from, mentions, mentionsEveryone }: Message): boolean {
-  const { account, settings } = conversation;
-  const isMentioned = mentionsEveryone || mentions.includes(account.me.id);
-  if (settings.isMuted && !(settings.allowsMentions && isMentioned)) return true;
-  return conversation.isRequest || account.conversations.some((one) => one.isBlocked && one.other?.id === from.id);
+  if (alerts || (previous && seqOf(previous) === seq))
+    await display(await navigator.serviceWorker.ready, { ...describe(subject), tag, seq, timeMs, alerts }, visible);
 }
 
 // WebKit shows every push, and cannot replace a notification that the page has just shown for the same message.
-function isLeftToPush(): boolean {
+export function isLeftToPush(): boolean {
   return isWebKit() && isPushWorking.peek();
 }
 
-function notify(message: Message): void {
-  if (isLeftToPush()) return;
-  const { conversation, time } = message;
-  if (!notifies.peek() || isPageActive() || Date.now() - time.getTime() > ageMsMax || isSilenced(message)) return;
-  const isQueued = latest.has(conversation);
-  latest.set(conversation, message);
-  if (isQueued) return;
-  void navigator.serviceWorker.ready.then(() =>
-    change((visible) => {
-      const newest = latest.get(conversation) ?? message;
-      latest.delete(conversation);
-      return conversation.unread > 0 && show(newest, true, visible);
-    }),
-  );
-}
-
 function updateNotification(message: Message): void {
-  if (notifies.peek() && message.isEdited) change((visible) => show(message, false, visible));
+  if (!notifies.peek() || !message.isEdited) return;
+  const { conversation, time } = message;
+  const subject: Subject = { kind: 'message', conversation, message, timeMs: time.getTime(), isBacklog: false };
+  inTurn(() => showNotification(subject, false));
 }
 
 // Closes the conversation's notification. With `number`, only if it shows that message.
 export function closeNotification({ id }: Conversation, number?: number): void {
   // The notifications of released versions have no number.
-  closeIf((shown) => shown.tag === id && (number === undefined || (seqOf(shown) || number) === number));
+  const showsIt = (shown: Notification): boolean => isAboutMessage(shown) && (seqOf(shown) || number) === number;
+  closeIf((shown) => shown.tag === id && (number === undefined || showsIt(shown)));
+}
+
+function closeAnswered(conversation: Conversation): void {
+  if (awaitsAnswer(conversation)) return;
+  closeIf((shown) => shown.tag === conversation.id && !isAboutMessage(shown) && !awaitsAnswer(conversation));
 }
 
 export async function notifiedMessages(): Promise<{ conversation: string; number: number }[]> {
@@ -112,14 +88,16 @@ export async function notifiedMessages(): Promise<{ conversation: string; number
 // A push can arrive before its message, or long after the message was read or deleted.
 function isOutdated(account: Account, shown: Notification): boolean {
   const conversation = account.conversations.find(({ id }) => id === shown.tag);
-  if (!conversation) return shown.tag === generalTag && isPageActive();
+  if (!conversation) return shown.tag === generalTag && isPageAttended.peek();
+  if (isChatSeen(conversation)) return true;
+  if (!isAboutMessage(shown)) return false;
   const seq = seqOf(shown);
   const message = conversation.messages.get(seq);
   if (conversation.isBlocked || conversation.isHidden(seq) || (message && isErased(message))) return true;
   return conversation.unread === 0 && (conversation.last?.number ?? 0) >= seq;
 }
 
-// Returns the function that stops notifying.
+// Returns the function that stops following.
 export function followNotifications(account: Account): () => void {
   const closeOutdated = (): void => closeIf((shown) => isOutdated(account, shown));
   const worker = new BroadcastChannel(workerChannel);
@@ -127,16 +105,16 @@ export function followNotifications(account: Account): () => void {
     closeOutdated();
     updateBadge(account);
   };
-  addEventListener('focus', closeOutdated);
   const stops = [
     () => worker.close(),
-    () => removeEventListener('focus', closeOutdated),
-    account.on('message', notify),
     account.on('update', updateNotification),
     account.on('chatSettings', closeOutdated),
+    account.on('chatSettings', closeAnswered),
+    account.on('groupInfo', closeAnswered),
     account.on('unread', ({ unread }) => unread === 0 && closeOutdated()),
     computed(() => connection.value.isSynced).subscribe(closeOutdated),
-    open.subscribe((opened) => opened && isPageActive() && closeNotification(opened.conversation)),
+    isPageAttended.subscribe((isOn) => isOn && closeOutdated()),
+    seenChat.subscribe((seen) => seen && closeNotification(seen)),
     showsPreviews.subscribe((isOn) => isOn || closeIf(({ title }) => title !== appName)),
   ];
   return () => stops.forEach((stop) => stop());

@@ -23,6 +23,7 @@ export type Sheet =
   | { kind: 'sender'; conversation: Conversation | undefined; choose: (person: Person) => void }
   | { kind: 'chatMenu'; conversation: Conversation; at: DOMRect; extra: MenuItem[] }
   | { kind: 'mute'; conversation: Conversation }
+  | { kind: 'pause' } // do-not-disturb and quiet hours
   | { kind: 'starred'; conversation?: Conversation }
   | { kind: 'newGroup' }
   | { kind: 'about'; conversation: Conversation } // a person or a group
@@ -126,6 +127,11 @@ export function show(conversation: Conversation | undefined, at?: number): void 
   sheet.value = undefined;
 }
 
+export function showChatOrInvitation(conversation: Conversation, at?: number): void {
+  if (conversation.isInvitation) sheet.value = { kind: 'join', link: conversation.id };
+  else show(conversation, at);
+}
+
 // Pass a username only if the user's ID is unknown, because the server rations lookups by username.
 export async function showPerson(who: string | Pick<Person, 'id'>): Promise<void> {
   show(await account().conversation(who));
@@ -150,7 +156,7 @@ export function groupLink(link: string): string {
 async function follow(conversation: string | undefined, hash: string): Promise<void> {
   const [, id = conversation, number] = /^#chat=([0-9a-f]{32})\/(\d{1,15})$/.exec(hash) ?? [];
   const address = parseAddress(decodeURIComponent(hash));
-  if (id) show(await account().conversation(id), Number(number) || undefined);
+  if (id) showChatOrInvitation(await account().conversation(id), Number(number) || undefined);
   else if (address && 'join' in address) sheet.value = { kind: 'join', link: address.join };
   // Not awaited, because looking up a new username waits for a connection.
   else if (address && address.handle !== account().me.handle) attempt(showPerson(address.handle));

@@ -24,6 +24,7 @@ function situationOf(...words: string[]): [Arrival, Preferences, number] {
   const arrival: Arrival = {
     kind: kind === 'message' || kind === 'invitation' ? kind : 'silent',
     timeMs,
+    isBacklog: false,
     isMine: facts.has('own'),
     isRead: facts.has('read'),
     isSenderBlocked: facts.has('blocked'),
@@ -75,13 +76,23 @@ test('a_chat_is_seen_only_while_it_is_on_the_screen_of_an_active_user', () => {
   assert.equal(kindFor({ isFocused: false }), 'notification');
   assert.equal(kindFor({ showsChat: false }, false), 'banner');
   assert.equal(kindFor({ idleMs: idleMsMax }, false), 'banner');
-  assert.equal(kindFor({ isFocused: false }, false), 'none');
+  assert.equal(kindFor({ isFocused: false }, false), 'banner');
 });
 
 test('history_does_not_alert', () => {
   const [arrival, preferences, nowMs] = situationOf();
   assert.equal(decideAlert(arrival, preferences, away, nowMs + ageMsMax).kind, 'notification');
   assert.equal(decideAlert(arrival, preferences, away, nowMs + ageMsMax + 1).kind, 'none');
+  assert.equal(decideAlert({ ...arrival, isBacklog: true }, preferences, away, nowMs).kind, 'none');
+});
+
+test('a_join_request_alerts_without_text_unless_it_is_silenced', () => {
+  const alertFor = (...facts: string[]) => {
+    const [arrival, preferences, nowMs] = situationOf(...facts);
+    return decideAlert({ ...arrival, kind: 'join_request' }, preferences, away, nowMs);
+  };
+  assert.deepEqual(alertFor(), { kind: 'notification', showsText: false });
+  for (const fact of ['mute=all', 'mute=except_mentions', 'blocked', 'dnd']) assert.equal(alertFor(fact).kind, 'none');
 });
 
 test('an_unknown_zone_falls_back_to_its_stored_offset', () => {

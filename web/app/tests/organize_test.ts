@@ -25,14 +25,15 @@ async function closeDialog(): Promise<void> {
   await page.locator('dialog').waitFor({ state: 'detached' });
 }
 
-test('the_storage_hint_waits_for_the_notification_offer_which_reports_a_failure', async () => {
+test('the_storage_hint_waits_for_the_visit_after_the_notification_offer_which_reports_a_failure', async () => {
   await page.context().grantPermissions(['notifications']);
   await page.locator('.push-offer').waitFor();
   const hintsBefore = await page.locator('.storage-hint').count();
   await ana.click('Turn on notifications');
-  await page.locator('.storage-hint').waitFor();
   await ana.reads('This browser couldn’t set up push');
-  assert.equal(hintsBefore, 0);
+  assert.deepEqual([hintsBefore, await page.locator('.storage-hint').count()], [0, 0]);
+  await page.reload();
+  await page.locator('.storage-hint').waitFor();
 });
 
 test('a_chat_is_pinned_by_keyboard_and_unpinned_by_a_long_press', async () => {

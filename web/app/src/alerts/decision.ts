@@ -1,14 +1,15 @@
-// The one decision whether a message or an invitation alerts on this page, and how. All times are the server's.
+// The one decision whether a message, invitation or join request alerts on this page, and how. All times are the server's.
 //
 // What may alert at all follows the push rules (core/api/push_news.cc). core/node/api/alert_cases.txt tests both.
 import { isQuietAt, type QuietSettings } from '@chasqui/client';
 
 export interface Arrival {
   // 'silent' is anything else: a timer, a change of a group, a reaction, an edit, a vote, or an erased message.
-  kind: 'message' | 'invitation' | 'silent';
+  kind: 'message' | 'invitation' | 'join_request' | 'silent';
   timeMs: number;
+  isBacklog: boolean; // It happened before the page was opened, or at an unknown time while the page was offline.
   isMine: boolean;
-  isRead: boolean;
+  isRead: boolean; // or answered
   isSenderBlocked: boolean;
   mentionsMe: boolean;
   disappears: boolean;
@@ -26,7 +27,7 @@ export interface Screen {
   showsChat: boolean; // The chat of the arrival is on the screen.
   idleMs: number; // since the user's last key, click, touch or movement
 }
-// A banner appears in the page, and has a sound.
+// A banner appears in the page, and has a sound. In a hidden page, the sound and the count in the title remain.
 export type Alert = { kind: 'none' } | { kind: 'banner' | 'notification'; showsText: boolean };
 
 export const idleMsMax = 120_000;
@@ -48,12 +49,18 @@ function isSilenced(arrival: Arrival, { mutedUntilMs, allowsMentions, quiet }: P
   return isQuietAt(quiet, nowMs) || isQuietAt(quiet, arrival.timeMs);
 }
 
+// A closed page cannot remove a notification, so a disappearing message never puts its text into an alert.
+export function mayShowText({ kind, request, disappears }: Arrival, showsPreviews: boolean): boolean {
+  return showsPreviews && kind === 'message' && request === 'none' && !disappears;
+}
+
 export function decideAlert(arrival: Arrival, preferences: Preferences, screen: Screen, nowMs: number): Alert {
-  const { kind, timeMs, isMine, isRead, isSenderBlocked, disappears, request } = arrival;
+  if (arrival.isBacklog || nowMs - arrival.timeMs > ageMsMax) return { kind: 'none' };
+  const { kind, isMine, isRead, isSenderBlocked, request } = arrival;
   const isNews = kind !== 'silent' && !isMine && !isRead && !isSenderBlocked && request !== 'later';
-  if (!isNews || nowMs - timeMs > ageMsMax || isSeen(screen) || isSilenced(arrival, preferences, nowMs))
-    return { kind: 'none' };
-  const showsText = preferences.showsPreviews && kind === 'message' && request === 'none' && !disappears;
-  if (preferences.notifies && !isAttended(screen)) return { kind: 'notification', showsText };
-  return screen.isFocused ? { kind: 'banner', showsText } : { kind: 'none' };
+  if (!isNews || isSeen(screen) || isSilenced(arrival, preferences, nowMs)) return { kind: 'none' };
+  return {
+    kind: preferences.notifies && !isAttended(screen) ? 'notification' : 'banner',
+    showsText: mayShowText(arrival, preferences.showsPreviews),
+  };
 }

@@ -140,6 +140,7 @@ export function eraseFromDraft(conversation: Conversation, number: number): void
 
 const editableMs = 15 * 60_000;
 
-export function isEditable({ isMine, number, text, time }: Message): boolean {
-  return isMine && number !== undefined && text !== '' && Date.now() - time.getTime() < editableMs;
+export function isEditable({ conversation, isMine, number, text, time }: Message): boolean {
+  const ageMs = conversation.account.serverTimeMs - time.getTime();
+  return isMine && number !== undefined && text !== '' && ageMs < editableMs;
 }

@@ -1,28 +1,26 @@
-// Reports to the server while the user looks at this page. The server then skips this device's pushes, and delays
-// those of the user's other devices, so this also runs if notifications are off here.
+// Reports to the server while the user attends this page, which then alerts by itself. The server skips this device's
+// pushes, and delays those of the user's other devices, so this also runs if notifications are off here.
 import type { Account } from '@chasqui/client';
 import { computed } from '@preact/signals';
 
+import { isAttended } from '../alerts/decision.js';
+import { isPageAttended, screenFor } from '../alerts/screen.js';
 import { connection } from '../session.js';
 import { serverHasPush } from './preferences.js';
 
 const repeatMs = 15_000;
 
-export function isPageActive(): boolean {
-  return document.hasFocus() && !document.hidden;
-}
-
 // Returns the function that stops reporting.
 export function reportAttention(account: Account): () => void {
   const canReport = computed(() => connection.value.isOnline && serverHasPush.value);
-  const stopped = new AbortController();
+  let isStopped = false;
   let wasActive = false;
   let isInFlight = false;
 
   const report = (): void => {
-    const isActive = isPageActive();
+    const isActive = isAttended(screenFor());
     // Tabs share one session, so an inactive tab reports only once and does not contradict the active one.
-    if (isInFlight || stopped.signal.aborted || !canReport.peek() || !(isActive || wasActive)) return;
+    if (isInFlight || isStopped || !canReport.peek() || !(isActive || wasActive)) return;
     isInFlight = true;
     wasActive = isActive;
     // After a failure, the server's record expires by itself.
@@ -32,16 +30,14 @@ export function reportAttention(account: Account): () => void {
     });
   };
   const reportChange = (): void => {
-    if (isPageActive() !== wasActive) report();
+    if (isAttended(screenFor()) !== wasActive) report();
   };
 
-  for (const event of ['focus', 'blur', 'visibilitychange'])
-    addEventListener(event, reportChange, { signal: stopped.signal });
   const timer = setInterval(report, repeatMs);
-  const unsubscribe = canReport.subscribe(report);
+  const stops = [canReport.subscribe(report), isPageAttended.subscribe(reportChange)];
   return () => {
-    stopped.abort();
+    isStopped = true;
     clearInterval(timer);
-    unsubscribe();
+    stops.forEach((stop) => stop());
   };
 }

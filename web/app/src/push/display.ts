@@ -1,8 +1,9 @@
 // Shows notifications and the app badge, in the same way for the page and the service worker.
 //
-// Each conversation has one notification. Its tag is the conversation's ID, and its data is the message's seq. WebKit
-// can have several, because a tag replaces nothing there and a recent notification cannot be closed.
-import type { PushMessage } from './message.js';
+// Each conversation has one notification. Its tag is the conversation's ID, and its data is the message's seq, or 0
+// for an invitation or a join request. WebKit can have several, because a tag replaces nothing there and a recent
+// notification cannot be closed.
+import { isMessageKind, type PushMessage } from './message.js';
 
 export const appName = 'Chasqui';
 export const generalTag = 'more'; // of a notification about no single conversation; the server uses the same tags
@@ -30,6 +31,12 @@ export function isAboutChat({ tag }: { tag: string }): boolean {
 export function seqOf(notification: Notification): number {
   const data = notification.data as number | PushMessage | null;
   return typeof data === 'number' ? data : (data?.chats[0]?.seq ?? 0);
+}
+
+// False for an invitation or a join request, which reading the chat does not settle.
+export function isAboutMessage(notification: Notification): boolean {
+  const data = notification.data as number | PushMessage | null;
+  return typeof data === 'number' ? data !== 0 : isMessageKind(data?.chats[0]?.kind);
 }
 
 export function newestWithTag(visible: Notification[], tag: string): Notification | undefined {

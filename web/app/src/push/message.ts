@@ -12,6 +12,10 @@ export type PushKind =
   | 'invitation'
   | 'join_request';
 
+export function isMessageKind(kind: PushKind | undefined): boolean {
+  return kind !== 'invitation' && kind !== 'join_request';
+}
+
 export interface PushChat {
   conversation: string;
   seq: number;

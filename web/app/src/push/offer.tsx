@@ -8,6 +8,8 @@ import { choice, notifies, permission, setNotifies } from './preferences.js';
 import { pushState } from './subscription.js';
 import { pushTexts } from './texts.js';
 
+let wasOffered = false; // since the page was loaded
+
 function hasChat(): boolean {
   void listVersion.value;
   return session.value.state === 'in' && session.value.account.conversations.some((one) => one.lastActivity);
@@ -29,12 +31,15 @@ async function turnOn(): Promise<void> {
   else reportSetupFailure();
 }
 
-// Shows `otherwise` if there is nothing to offer, so that the user sees one banner at a time.
-export function NotificationOffer({ otherwise }: { otherwise: JSX.Element }): JSX.Element {
+// Shows `otherwise` if there is nothing to offer. After an offer it waits for the next visit, so that it does not look
+// like a consequence of the answer.
+export function NotificationOffer({ otherwise }: { otherwise: JSX.Element }): JSX.Element | null {
   const t = pushTexts();
   const canAsk = permission.value === 'default' || permission.value === 'granted';
   const isIosTab = permission.value === 'unsupported' && 'standalone' in navigator && navigator.standalone === false;
-  if (choice.value !== null || !(canAsk || isIosTab) || !hasChat()) return otherwise;
+  if (!hasChat()) return null;
+  if (choice.value !== null || !(canAsk || isIosTab)) return wasOffered ? null : otherwise;
+  wasOffered = true;
   return (
     <div class="push-offer">
       <p>{canAsk ? t.offer : t.install}</p>

@@ -8,6 +8,7 @@ import {
   display,
   generalTag,
   hashOf,
+  isAboutMessage,
   newestWithTag,
   seqOf,
   setBadge,
@@ -15,7 +16,7 @@ import {
   type NotificationContent,
 } from './display.js';
 import { labelsIn, type Labels } from './labels.js';
-import type { PushChat, PushMessage, PushPayload } from './message.js';
+import { isMessageKind, type PushChat, type PushMessage, type PushPayload } from './message.js';
 import { claimAlert, load, withNotificationLock, type Recipient } from './store.js';
 
 export interface PushEvent {
@@ -34,6 +35,10 @@ function describe(chat: Partial<PushChat>, labels: Labels): { title: string; bod
   return { title: title || sender || appName, body: title && sender ? `${sender}: ${content}` : content };
 }
 
+function shownSeq({ kind, seq }: PushChat): number {
+  return isMessageKind(kind) ? seq : 0;
+}
+
 // Returns at least one notification, the most important one first. Only that one may make a sound.
 async function compose(
   message: PushMessage,
@@ -44,8 +49,9 @@ async function compose(
   if (message.is_test) return [{ ...general(labels.test, true), tag: testTag }];
   const contents: NotificationContent[] = [];
   for (const chat of message.chats) {
-    const { conversation: tag, seq, time_ms: timeMs } = chat;
-    if (await claimAlert(tag, seq, timeMs))
+    const { conversation: tag, kind, time_ms: timeMs } = chat;
+    const seq = shownSeq(chat);
+    if (await claimAlert(tag, kind, seq, timeMs))
       contents.push({ ...describe(previews ? chat : {}, labels), tag, seq, timeMs, alerts: contents.length === 0 });
   }
   if (message.more > 0) contents.push(general(labels.more, false));
@@ -56,13 +62,13 @@ async function compose(
   if (!chat) throw new Error('the push names no conversation');
   const shown = newestWithTag(visible, chat.conversation);
   const { title, body } = shown ?? describe(previews ? { ...chat, text: '' } : {}, labels);
-  return [{ title, body, tag: chat.conversation, seq: shown ? seqOf(shown) : chat.seq, alerts: false }];
+  return [{ title, body, tag: chat.conversation, seq: shown ? seqOf(shown) : shownSeq(chat), alerts: false }];
 }
 
 // Closes the notifications of messages that were read on another device, and returns the others.
 function closeRead(visible: Notification[], { read }: PushMessage): Notification[] {
   const isRead = (one: Notification): boolean =>
-    read.some(({ conversation, seq }) => conversation === one.tag && seq >= seqOf(one));
+    isAboutMessage(one) && read.some(({ conversation, seq }) => conversation === one.tag && seq >= seqOf(one));
   visible.filter(isRead).forEach(dismiss);
   return visible.filter((one) => !isRead(one));
 }

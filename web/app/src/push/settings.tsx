@@ -2,19 +2,56 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { playSound } from '../alerts/sound.js';
 import { attempt } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { account } from '../session.js';
 import { fullTime } from '../times.js';
-import { notifies, permission, setNotifies, setShowsPreviews, showsPreviews } from './preferences.js';
+import {
+  notifies,
+  permission,
+  playsSound,
+  setNotifies,
+  setPlaysSound,
+  setShowsPreviews,
+  showsPreviews,
+} from './preferences.js';
 import { pushRoute, pushState, renewSubscription, type PushResult, type PushStatus } from './subscription.js';
 import { pushTexts } from './texts.js';
 
 export function NotificationSettings(): JSX.Element {
   const t = pushTexts();
-  if (permission.value === 'unsupported') return <p class="push-settings">{`${t.unsupported} ${t.install}`}</p>;
+  const setSound = (isOn: boolean): void => {
+    setPlaysSound(isOn);
+    playSound();
+  };
   return (
     <div class="push-settings">
+      {permission.value === 'unsupported' ? <p>{`${t.unsupported} ${t.install}`}</p> : <SystemNotifications />}
+      <label class="setting">
+        <span>{t.previews}</span>
+        <input
+          type="checkbox"
+          checked={showsPreviews.value}
+          onChange={({ currentTarget }) => setShowsPreviews(currentTarget.checked)}
+        />
+      </label>
+      <label class="setting">
+        <span>{t.sound}</span>
+        <input
+          type="checkbox"
+          checked={playsSound.value}
+          onChange={({ currentTarget }) => setSound(currentTarget.checked)}
+        />
+      </label>
+    </div>
+  );
+}
+
+function SystemNotifications(): JSX.Element {
+  const t = pushTexts();
+  return (
+    <>
       <label class="setting">
         <span>{t.notifications}</span>
         <input
@@ -26,21 +63,9 @@ export function NotificationSettings(): JSX.Element {
         />
       </label>
       {permission.value === 'denied' && <p class="trouble">{t.denied}</p>}
-      {notifies.value && (
-        <>
-          <SubscriptionState />
-          <label class="setting">
-            <span>{t.previews}</span>
-            <input
-              type="checkbox"
-              checked={showsPreviews.value}
-              onChange={({ currentTarget }) => setShowsPreviews(currentTarget.checked)}
-            />
-          </label>
-          {pushState.value.kind === 'active' && <PushTest />}
-        </>
-      )}
-    </div>
+      {notifies.value && <SubscriptionState />}
+      {notifies.value && pushState.value.kind === 'active' && <PushTest />}
+    </>
   );
 }
 

@@ -1,9 +1,11 @@
 // The state that the page and the service worker share. It is in a cache, because a worker has no localStorage.
 // It contains neither names nor message text. Change it only inside withNotificationLock().
+import { isMessageKind, type PushKind } from './message.js';
+
 interface Stored {
   // Exists only while a logged-in user has notifications on.
   recipient: { user: string; language: string; previews: boolean };
-  // The last message of each conversation that has alerted, most recent first.
+  // The last message of each conversation that has alerted, most recent first. See claimAlert() for the other kinds.
   alerted: { conversation: string; seq: number; timeMs: number }[];
 }
 export type Recipient = Stored['recipient'];
@@ -11,6 +13,7 @@ export type Recipient = Stored['recipient'];
 const cacheName = 'notifications';
 const alertedMax = 256;
 const lockWaitMsMax = 5_000;
+const sameEventMsMax = 10_000;
 
 // Orders the changes of all tabs and the worker. A frozen tab may never release the lock, so the wait is bounded.
 export async function withNotificationLock(task: () => Promise<unknown>): Promise<void> {
@@ -28,18 +31,28 @@ export async function save<Key extends keyof Stored>(key: Key, value: Stored[Key
   await (await caches.open(cacheName)).put(`/${key}`, new Response(JSON.stringify(value)));
 }
 
+export async function forgetRecipient(): Promise<void> {
+  if (await caches.has(cacheName)) await (await caches.open(cacheName)).delete('/recipient');
+}
+
 export function eraseNotificationStore(): Promise<boolean> {
   return caches.delete(cacheName);
 }
 
-// Records that a message alerts. Returns false if it, or a later message of its conversation, already has.
-export async function claimAlert(conversation: string, seq: number, timeMs: number): Promise<boolean> {
+// Records an alert. Returns false if that message, or a later one of its conversation, has already alerted.
+//
+// A page knows neither the seq nor the exact time of an invitation or a join request. Each of these kinds therefore has
+// its own record, and two events that are close in time count as one.
+export async function claimAlert(id: string, kind: PushKind, seq: number, timeMs: number): Promise<boolean> {
+  const isMessage = isMessageKind(kind);
+  const claim = { conversation: isMessage ? id : `${id} ${kind}`, seq, timeMs };
   try {
     const all = (await load('alerted')) ?? [];
-    const last = all.find((one) => one.conversation === conversation);
+    const last = all.find((one) => one.conversation === claim.conversation);
     // A restored server reuses seqs, but with later times.
-    if (last && seq <= last.seq && timeMs <= last.timeMs) return false;
-    await save('alerted', [{ conversation, seq, timeMs }, ...all.filter((one) => one !== last)].slice(0, alertedMax));
+    if (last && (isMessage ? seq <= last.seq && timeMs <= last.timeMs : timeMs <= last.timeMs + sameEventMsMax))
+      return false;
+    await save('alerted', [claim, ...all.filter((one) => one !== last)].slice(0, alertedMax));
   } catch (error) {
     console.warn('cannot record a notification, so it may alert twice', error);
   }

@@ -9,7 +9,7 @@ import { connection } from '../session.js';
 import { workerChannel, type WorkerEvent } from './display.js';
 import { labelsIn } from './labels.js';
 import { choice, notifies, reloadPreferences, serverHasPush, showsPreviews } from './preferences.js';
-import { eraseNotificationStore, save, withNotificationLock } from './store.js';
+import { forgetRecipient, save, withNotificationLock } from './store.js';
 
 // PushStatus and PushResult of proto/api.proto.
 export interface PushStatus {
@@ -112,7 +112,7 @@ class Subscriber {
       if (this.#isStopped) return;
       reloadPreferences(); // Another tab may have logged out.
       const recipient = { user: this.#account.me.id, language: language.peek(), previews: showsPreviews.peek() };
-      await (notifies.peek() ? save('recipient', recipient) : eraseNotificationStore());
+      await (notifies.peek() ? save('recipient', recipient) : forgetRecipient());
     });
   }
 

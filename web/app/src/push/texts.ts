@@ -4,6 +4,7 @@ import { language } from '../i18n.js';
 const en = {
   notifications: 'Notifications',
   previews: 'Show sender and text',
+  sound: 'Sound while Chasqui is open',
   offer: 'Don’t miss new messages.',
   turnOn: 'Turn on notifications',
   notNow: 'Not now',
@@ -37,6 +38,7 @@ const en = {
 const es: typeof en = {
   notifications: 'Notificaciones',
   previews: 'Mostrar remitente y texto',
+  sound: 'Sonido con Chasqui abierto',
   offer: 'No te pierdas los mensajes nuevos.',
   turnOn: 'Activar notificaciones',
   notNow: 'Ahora no',
@@ -70,6 +72,7 @@ const es: typeof en = {
 const ar: typeof en = {
   notifications: 'الإشعارات',
   previews: 'إظهار المرسل والنص',
+  sound: 'صوت أثناء فتح Chasqui',
   offer: 'لا تفوّت الرسائل الجديدة.',
   turnOn: 'تفعيل الإشعارات',
   notNow: 'ليس الآن',

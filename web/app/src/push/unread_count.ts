@@ -6,9 +6,13 @@ import { listVersion } from '../session.js';
 import { appName, setBadge } from './display.js';
 
 function countsInTitle(conversation: Conversation): boolean {
-  const { unreadMentions, isBlocked, settings } = conversation;
+  const { unreadMentions, isBlocked, isInvitation, settings } = conversation;
   if (isBlocked) return false;
-  return settings.isMuted ? settings.allowsMentions && unreadMentions > 0 : isUnread(conversation);
+  return settings.isMuted ? settings.allowsMentions && unreadMentions > 0 : isUnread(conversation) || isInvitation;
+}
+
+export function unreadChats({ conversations }: Account): Conversation[] {
+  return conversations.filter(countsInTitle);
 }
 
 // Counts as the server does for a push, so that the number does not jump when the page opens.
@@ -26,7 +30,7 @@ export function updateBadge(account: Account): void {
 // Returns the function that stops following.
 export function followUnreadCount(account: Account): () => void {
   const stop = listVersion.subscribe(() => {
-    const chats = account.conversations.filter(countsInTitle).length;
+    const chats = unreadChats(account).length;
     document.title = chats > 0 ? `(${String(chats)}) ${appName}` : appName;
     updateBadge(account);
   });

@@ -3,6 +3,7 @@ import type { Conversation, Group, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
+import { BackButton } from '../alerts/back_button.js';
 import { confirm } from '../confirm.js';
 import { refreshFace } from '../faces.js';
 import { useGroupInfo } from '../groups/stored.js';
@@ -11,7 +12,7 @@ import { texts } from '../i18n.js';
 import { useEscape } from '../keys/escape.js';
 import { ChatMenuButton } from '../organize/menu_button.js';
 import { hasLeft, isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
-import { attempt, open, sheet, show, type Open } from '../place.js';
+import { attempt, open, sheet, type Open } from '../place.js';
 import { plainText } from '../plain_text.js';
 import { presenceOf, typingLine } from '../presence/state.js';
 import { memberLine } from '../reading/member_line.js';
@@ -85,14 +86,7 @@ function Head({ conversation }: { conversation: Conversation }): JSX.Element {
   const state = useCondition(conversation);
   return (
     <header class="bar">
-      <IconButton
-        icon="back"
-        class="only-narrow"
-        label={texts.value.back}
-        onClick={() => {
-          show(undefined);
-        }}
-      />
+      <BackButton conversation={conversation} />
       <button
         type="button"
         class="head"

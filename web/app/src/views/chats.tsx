@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { AccountNotices } from '../account/notices.js';
+import { PageBanner } from '../alerts/banner.js';
 import { question } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { followFocus } from '../keys/focus.js';
@@ -45,6 +46,7 @@ export function Chats(): JSX.Element {
         <Refusals />
         <PendingActions />
       </div>
+      <PageBanner />
       <Sidebar />
       <main class="open">
         {value ? (

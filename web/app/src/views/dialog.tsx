@@ -3,6 +3,7 @@
 import type { ComponentChildren, CSSProperties, JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
+import { DialogBanner } from '../alerts/banner.js';
 import { texts } from '../i18n.js';
 import { moveInMenu } from '../keys/menu.js';
 import { useLayer } from '../layers.js';
@@ -58,6 +59,7 @@ export function Dialog({ title, kind = '', children, style, close = closeSheet, 
         {children}
       </div>
       <Notice />
+      <DialogBanner />
     </dialog>
   );
 }

@@ -36,6 +36,7 @@ const paths = {
   lock: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
   logout: 'M14 4H5v16h9M10 12h11M17 8l4 4-4 4',
   microphone: 'M12 3a3 3 0 0 0-3 3v5a3 3 0 0 0 6 0V6a3 3 0 0 0-3-3M5 11a7 7 0 0 0 14 0M12 18v3',
+  moon: 'M20 14.5A8.5 8.5 0 1 1 9.5 4a7 7 0 0 0 10.5 10.5',
   more: 'M5 12h.01M12 12h.01M19 12h.01',
   muted: 'M6 16V11a6 6 0 0 1 12 0v5l2 2H4zM10 21h4M3 3l18 18',
   newChat: 'M4 4h16v13H9l-5 4zM12 7.5v6M9 10.5h6',

@@ -4,12 +4,12 @@ import type { Message, Person } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { question } from '../confirm.js';
+import { isChatSeen, seenChat } from '../alerts/screen.js';
 import { region, texts } from '../i18n.js';
 import { useMessageFocus } from '../keys/message_focus.js';
-import { attempt, sheet } from '../place.js';
+import { attempt } from '../place.js';
 import { EmptyChat } from '../reading/empty_chat.js';
-import { chatDialog, currentMatch } from '../reading/state.js';
+import { currentMatch } from '../reading/state.js';
 import { SwipeToReply } from '../reading/swipe.js';
 import { readingTexts } from '../reading/texts.js';
 import { connection, listVersion } from '../session.js';
@@ -38,10 +38,6 @@ function keyOf(message: Message): string {
 function belongTogether(a: Message | undefined, b: { from: Person; time: Date }): boolean {
   if (!a || a.content.kind === 'change' || a.content.kind === 'timer' || a.from !== b.from) return false;
   return b.time.getTime() - a.time.getTime() < togetherMs && isSameDay(a.time, b.time);
-}
-
-function isUserLooking(): boolean {
-  return document.hasFocus() && !document.hidden && !sheet.peek() && !question.peek() && !chatDialog.peek();
 }
 
 // Puts the row's lower edge where it was. A row that has become shorter, such as a collapsed text, stays on the screen.
@@ -76,7 +72,7 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
     if (message?.number && box) timeline.topRow = { message, bottomPx: box.bottom };
   }, [timeline]);
   const markRead = useCallback((): void => {
-    if (!frame.current || timeline.isLoading.peek() || !isUserLooking()) return;
+    if (!frame.current || timeline.isLoading.peek() || !isChatSeen(conversation)) return;
     if (conversation.unread === 0 && !read.firstUnseen(rendered.current)) return;
     const { top, bottom } = frame.current.getBoundingClientRect();
     const visible = rendered.current.filter((_, i) => {
@@ -101,7 +97,7 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
         box.scrollTop -= abovePx;
         timeline.isAtEnd = false;
       }
-      if (unseen?.number && (abovePx > 0 || !isUserLooking())) read.divider.value = unseen.number;
+      if (unseen?.number && (abovePx > 0 || !isChatSeen(conversation))) read.divider.value = unseen.number;
     } else if (held.current?.row.isConnected) {
       box.scrollTop += held.current.row.getBoundingClientRect().top - held.current.top;
     }
@@ -168,8 +164,6 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
     });
     if (list.current) watcher.observe(list.current);
     if (frame.current) watcher.observe(frame.current);
-    window.addEventListener('focus', markRead);
-    document.addEventListener('visibilitychange', markRead);
     // Deferred, so that a burst of messages is rendered first and measured once.
     let request = 0;
     const markSoon = (): void => {
@@ -177,7 +171,7 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
       request = requestAnimationFrame(markRead);
     };
     const stops = [
-      ...[sheet, question, chatDialog, connection, listVersion].map((changing) => changing.subscribe(markSoon)),
+      ...[seenChat, connection, listVersion].map((changing) => changing.subscribe(markSoon)),
       conversation.account.on('unread', (changed) => {
         if (changed === conversation && changed.unread === 0) read.skip(rendered.current); // read on any device
       }),
@@ -186,8 +180,6 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
       watcher.disconnect();
       cancelAnimationFrame(request);
       for (const stop of stops) stop();
-      window.removeEventListener('focus', markRead);
-      document.removeEventListener('visibilitychange', markRead);
     };
   }, [timeline, settle, markRead]);
 

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 
 import { details } from '../account/details.js';
 import { accountTexts } from '../account/texts.js';
+import { PauseSettings } from '../alerts/pause_settings.js';
 import { drafts } from '../composer/draft.js';
 import { allEntries } from '../composer/outbox.js';
 import { ifConfirmed } from '../confirm.js';
@@ -73,6 +74,7 @@ export function Settings(): JSX.Element {
       <Section icon="bell" title={t.sections.notifications}>
         <NotificationSettings />
       </Section>
+      <PauseSettings />
       <Section icon="image" title={t.appearance}>
         <Choice
           label={t.theme}

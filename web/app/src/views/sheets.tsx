@@ -2,6 +2,7 @@
 import type { JSX } from 'preact';
 
 import { Report } from '../account/report.js';
+import { PauseDialog } from '../alerts/pause_settings.js';
 import { Review } from '../composer/review.js';
 import { SenderDialog } from '../find/sender_dialog.js';
 import { PersonCard } from '../formatting/person_card.js';
@@ -33,6 +34,8 @@ export function SheetOf({ value }: { value: Sheet }): JSX.Element {
       return <ChatMenu {...value} />;
     case 'mute':
       return <Mute conversation={value.conversation} />;
+    case 'pause':
+      return <PauseDialog />;
     case 'starred':
       return <Starred conversation={value.conversation} />;
     case 'newGroup':

@@ -3,6 +3,7 @@ import type { Person } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
+import { PausedIndicator } from '../alerts/paused.js';
 import { SenderButton, SenderChip } from '../find/sender_filter.js';
 import { texts } from '../i18n.js';
 import { useLayer } from '../layers.js';
@@ -57,6 +58,7 @@ export function Sidebar(): JSX.Element {
         />
         <IconButton icon="gear" label={t.settings} onClick={() => (sheet.value = { kind: 'settings' })} />
       </header>
+      <PausedIndicator />
       <div class="find">
         <Icon name="search" />
         <input

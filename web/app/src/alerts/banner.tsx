@@ -1,0 +1,87 @@
+// The banner that announces a message in a chat that the user does not see.
+//
+// A modal dialog covers the page and makes it inert, so the banner is rendered inside the topmost dialog.
+import type { JSX } from 'preact';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+
+import { question } from '../confirm.js';
+import { texts } from '../i18n.js';
+import { showChatOrInvitation } from '../place.js';
+import { showsPreviews } from '../push/preferences.js';
+import { Avatar } from '../views/avatar.js';
+import { Icon, IconButton } from '../views/icon.js';
+import { useMessage, watchNames } from '../watch.js';
+import type { Subject } from './arrival.js';
+import { describe } from './describe.js';
+import { banner } from './follow.js';
+import { openDialogs } from './screen.js';
+
+const shownMs = 6_000;
+
+function hide(): void {
+  banner.value = undefined;
+}
+
+function openSubject({ conversation }: Subject): void {
+  hide();
+  question.peek()?.answer(false);
+  showChatOrInvitation(conversation);
+}
+
+function Card({ subject }: { subject: Subject }): JSX.Element {
+  watchNames();
+  useMessage(subject.kind === 'message' ? subject.message : undefined);
+  const [isHeld, setHeld] = useState(false); // while the user points at it or has focused it
+  useEffect(() => {
+    const timer = isHeld ? undefined : setTimeout(hide, shownMs);
+    return () => clearTimeout(timer);
+  }, [subject, isHeld]);
+  const { title, body } = describe(subject);
+  return (
+    <div
+      class="alert-banner"
+      onPointerMove={() => setHeld(true)}
+      onPointerLeave={() => setHeld(false)}
+      onFocusIn={() => setHeld(true)}
+      onFocusOut={() => setHeld(false)}
+    >
+      <button type="button" class="alert-open" onClick={() => openSubject(subject)}>
+        {showsPreviews.value ? (
+          <Avatar conversation={subject.conversation} size="small" />
+        ) : (
+          <span class="avatar small">
+            <Icon name="chat" />
+          </span>
+        )}
+        <span class="alert-text">
+          <bdi class="alert-title">{title}</bdi> <bdi class="alert-body">{body}</bdi>
+        </span>
+      </button>
+      <IconButton icon="close" label={texts.value.dismiss} onClick={hide} />
+    </div>
+  );
+}
+
+// The region always exists, because screen readers announce only changes within an existing one.
+function Region({ host }: { host?: object }): JSX.Element {
+  const subject = openDialogs.value.at(-1) === host ? banner.value : undefined;
+  return (
+    <div class="alert-region" aria-live="polite" aria-atomic="true">
+      {subject && <Card subject={subject} />}
+    </div>
+  );
+}
+
+export function PageBanner(): JSX.Element {
+  return <Region />;
+}
+
+// Every modal dialog contains one. It also tells screen.ts that the chat is covered.
+export function DialogBanner(): JSX.Element {
+  const token = useRef(null);
+  useLayoutEffect(() => {
+    openDialogs.value = [...openDialogs.peek(), token];
+    return () => void (openDialogs.value = openDialogs.peek().filter((one) => one !== token));
+  }, []);
+  return <Region host={token} />;
+}

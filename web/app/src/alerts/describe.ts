@@ -1,0 +1,27 @@
+// The title and text of an alert, for the banner and the page's notifications. push/receive.ts has those of a push.
+import { language, texts } from '../i18n.js';
+import { nameOf, shownHandle, titleOf } from '../people.js';
+import { plainText } from '../plain_text.js';
+import { appName } from '../push/display.js';
+import { labelsIn } from '../push/labels.js';
+import { showsPreviews } from '../push/preferences.js';
+import { arrivalOf, type Subject } from './arrival.js';
+import { mayShowText } from './decision.js';
+
+const bodyLengthMax = 200;
+
+// A stranger can choose any display name, so a request shows the username.
+export function describe(subject: Subject): { title: string; body: string } {
+  const labels = labelsIn(language.value);
+  if (!showsPreviews.value) return { title: appName, body: labels.message };
+  const { conversation } = subject;
+  const title = titleOf(conversation);
+  if (subject.kind === 'invitation') return { title: conversation.name || appName, body: labels.invitation };
+  if (subject.kind === 'join_request')
+    return { title, body: `@${shownHandle(subject.person)}: ${labels.join_request}` };
+  const { message } = subject;
+  if (conversation.isRequest) return { title: `@${shownHandle(message.from)}`, body: labels.request };
+  const showsText = mayShowText(arrivalOf(subject), true);
+  const text = showsText ? plainText(message, texts.value) : texts.value.disappearingMessage;
+  return { title, body: `${conversation.isGroup ? `${nameOf(message.from)}: ` : ''}${text}`.slice(0, bodyLengthMax) };
+}
