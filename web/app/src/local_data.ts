@@ -2,6 +2,7 @@
 import { eraseAllMedia } from './media/cache.js';
 import { dismiss, setBadge } from './push/display.js';
 import { eraseNotificationStore, withNotificationLock } from './push/store.js';
+import { eraseShare } from './share/store.js';
 
 export const draftPrefix = 'composer ';
 export const releasedDraftPrefix = 'draft '; // released versions stored only the text
@@ -62,5 +63,5 @@ export async function eraseLocalData(): Promise<void> {
     notificationsPrefix,
   ];
   for (const key of prefixes.flatMap(storedKeys)) localStorage.removeItem(key);
-  await Promise.all([eraseDraftFiles(), eraseAllMedia(), withNotificationLock(eraseNotifications)]);
+  await Promise.all([eraseDraftFiles(), eraseShare(), eraseAllMedia(), withNotificationLock(eraseNotifications)]);
 }

@@ -7,6 +7,7 @@ import { finishSso } from './login/attempt.js';
 import { takeIdentityReturn } from './login/identity_return.js';
 import { loadServerSettings } from './login/server_settings.js';
 import { openSession } from './session_lifecycle.js';
+import { findShare } from './share/pending.js';
 import { applyTheme } from './theme.js';
 import { App } from './views/app.js';
 import './style/all.css';
@@ -18,5 +19,6 @@ void speak().then(() => {
   takeIdentityReturn();
   openSession();
   finishSso();
+  findShare();
   render(<App />, document.body);
 });

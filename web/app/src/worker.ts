@@ -1,9 +1,10 @@
-// The service worker: it lets the page open offline, and receives pushes and clicks on notifications.
+// The service worker: it lets the page open offline, and receives pushes, clicks on notifications and shared items.
 //
 // Each build brings a worker of its own, with all files of that build; those of the build before stay for pages that
 // are still open.
 import { hashOf, seqOf, workerChannel, type WorkerEvent } from './push/display.js';
 import { askToRenew, receivePush, type PushEvent } from './push/receive.js';
+import { receiveShare, sharePath } from './share/receive.js';
 
 declare const FILES: string[]; // by bundle.js
 declare const BUILD: string;
@@ -57,6 +58,8 @@ worker.addEventListener('activate', (event) => {
 worker.addEventListener('fetch', (event) => {
   const { request } = event as Fetching;
   const { pathname, origin } = new URL(request.url);
+  if (request.method === 'POST' && origin === location.origin && pathname === sharePath)
+    return (event as Fetching).respondWith(receiveShare(request));
   if (request.method !== 'GET' || origin !== location.origin || !FILES.some((file) => sameKind(file, pathname))) return;
   const answer = async (): Promise<Response> =>
     (await (await caches.open(cacheOf(BUILD))).match(pathname)) ?? (await caches.match(pathname)) ?? fetch(request);

@@ -158,12 +158,13 @@ test('the_screens_are_accessible', async () => {
   scene.choir.send('**Plan** for @carla and @ana: read [the guide](https://example.org/guide)\n```\nls -l\n```');
   scene.choir.send(`\`\`\`python\n${code}\n\`\`\``);
   await scene.choir.sendLocation({ latitude: -15.84, longitude: -70.02, accuracyMeters: 12 }).until('accepted');
+  await (await scene.anaElsewhere.conversation(scene.choir.id)).send('Thanks, @beto').until('accepted');
   await checkScreens(ana, async ({ check }) => {
     await page.locator('.tray li:nth-child(3) img').waitFor();
     await check('tray', '.composer');
     await page.locator('.token-keyword').first().waitFor();
     await page.locator('.bubble', { hasText: 'the guide' }).evaluate((one) => one.scrollIntoView());
-    await check('content', '.messages li:nth-last-child(-n + 3)');
+    await check('content', '.messages li:nth-last-child(-n + 4)');
     await page.locator('.mention', { hasText: '@carla' }).last().click();
     await check('person', 'dialog');
     await page.getByRole('button', { name: texts.value.close }).click();

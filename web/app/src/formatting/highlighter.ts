@@ -6,4 +6,4 @@ import { tokenize } from './grammars.js';
 addEventListener('message', ({ data: { code, language } }: MessageEvent<{ code: string; language: string }>) =>
   postMessage(tokenize(code, language)),
 );
-postMessage(undefined);
+postMessage([]);

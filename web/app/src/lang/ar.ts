@@ -28,6 +28,7 @@ export const ar: Texts = {
   continueWith: (provider) => `المتابعة باستخدام \u2068${provider}\u2069`,
   invitationLink: 'رابط الدعوة',
   invitedToServer: 'تمت دعوتك لإنشاء حساب.',
+  logInToShare: 'سجّل الدخول لاختيار دردشة للعناصر التي شاركتها.',
   haveInvitation: 'لديك دعوة؟ أنشئ حسابًا',
   forgotPassword: 'إذا تعذّر تسجيل الدخول، فاطلب رابط إعادة تعيين من أحد المسؤولين.',
   totpCode: 'رمز المصادقة',

@@ -27,6 +27,7 @@ export const en = {
   continueWith: (provider: string): string => `Continue with ${provider}`,
   invitationLink: 'Invitation link',
   invitedToServer: 'You’ve been invited to create an account.',
+  logInToShare: 'Log in to choose a chat for the items that you shared.',
   haveInvitation: 'Have an invitation? Sign up',
   forgotPassword: 'If you can’t log in, ask an administrator for a reset link.',
   totpCode: 'Authentication code',

@@ -28,6 +28,7 @@ export const es: Texts = {
   continueWith: (provider) => `Continuar con ${provider}`,
   invitationLink: 'Enlace de invitación',
   invitedToServer: 'Te han invitado a crear una cuenta.',
+  logInToShare: 'Inicia sesión para elegir un chat para lo que compartiste.',
   haveInvitation: '¿Tienes una invitación? Regístrate',
   forgotPassword: 'Si no puedes entrar, pide a un administrador un enlace de restablecimiento.',
   totpCode: 'Código de autenticación',

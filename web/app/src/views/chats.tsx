@@ -15,6 +15,7 @@ import { chatVersion } from '../restore/follow.js';
 import { RestoreNotice } from '../restore/notice.js';
 import { PendingActions, Refusals } from '../results/notices.js';
 import { account, connection } from '../session.js';
+import { pendingShare } from '../share/pending.js';
 import { Chat } from './chat.js';
 import { Confirmation } from './confirmation.js';
 import { Icon } from './icon.js';
@@ -23,6 +24,7 @@ import { Notice } from './notice.js';
 import { Sidebar } from './sidebar.js';
 
 const sheets = later(async () => (await import('./sheets.js')).SheetOf);
+const sharing = later(async () => (await import('../share/dialog.js')).ShareDialog);
 
 export function Chats(): JSX.Element {
   const t = texts.value;
@@ -62,6 +64,7 @@ export function Chats(): JSX.Element {
         )}
       </main>
       {sheet.value ? <sheets.View value={sheet.value} /> : <Notice />}
+      {pendingShare.value && <sharing.View share={pendingShare.value} />}
       <Confirmation />
     </div>
   );

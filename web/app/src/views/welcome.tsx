@@ -8,6 +8,7 @@ import { cameByDeviceLink, invitationLink, resetHandle } from '../login/link.js'
 import { LoginForm } from '../login/login_form.js';
 import type { Settings } from '../login/server_settings.js';
 import { wasHere } from '../session_lifecycle.js';
+import { pendingShare } from '../share/pending.js';
 
 export function Welcome({ settings, reason }: { settings: Settings; reason: string }): JSX.Element {
   const t = texts.value;
@@ -23,6 +24,7 @@ export function Welcome({ settings, reason }: { settings: Settings; reason: stri
         <img src="/icon.svg" alt="" width="56" height="56" />
         <h1>{isNew || (choseNew !== false && !isReturning) ? t.welcome : t.welcomeBack}</h1>
         {isNew && invitationLink.value && <p>{t.invitedToServer}</p>}
+        {pendingShare.value && !pendingShare.value.problem && <p>{t.logInToShare}</p>}
         <LoginForm
           settings={settings}
           isNew={isNew}

@@ -1,0 +1,84 @@
+// A searchable list of the chats in which the user can write, and of other people, for a dialog of the kind "picker".
+import type { Conversation, Group, Person } from '@chasqui/client';
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+
+import { isCalled } from '../called.js';
+import { conversations } from '../chat_list.js';
+import { texts } from '../i18n.js';
+import { isOwnNotes, titleOf } from '../people.js';
+import { attempt } from '../place.js';
+import { account } from '../session.js';
+import { watchNames } from '../watch.js';
+import { Avatar, Name } from './avatar.js';
+import { DirectoryResults, usePeople } from './directory.js';
+import { Icon } from './icon.js';
+import { Rows } from './rows.js';
+
+// While a group's permissions are unknown, the server decides.
+function maySend(chat: Conversation): boolean {
+  return chat.isGroup ? (chat as Group).may('send') !== false : chat.other?.status !== 'deleted' && !chat.isBlocked;
+}
+
+export function Title({ chat }: { chat: Conversation }): JSX.Element {
+  watchNames();
+  return chat.other && !isOwnNotes(chat) ? <Name person={chat.other} /> : <bdi class="name">{titleOf(chat)}</bdi>;
+}
+
+interface Props {
+  choose: (chat: Conversation) => void;
+  chosen?: Conversation[]; // if the user can choose several
+}
+
+export function ChatPicker({ choose, chosen }: Props): JSX.Element {
+  watchNames();
+  const t = texts.value;
+  const [words, setWords] = useState('');
+  const known = conversations('known');
+  const chats = [...new Set([...(chosen ?? []).filter((one) => !known.includes(one)), ...known])]
+    .filter(isCalled(words))
+    .filter(maySend);
+  const isNew = (person: Person): boolean =>
+    ![...chats, ...account().conversations.filter((one) => !maySend(one))].some(({ other }) => other === person);
+  const found = usePeople(words, isNew);
+  return (
+    <>
+      <input
+        type="search"
+        aria-label={t.findConversation}
+        placeholder={t.findConversation}
+        value={words}
+        onInput={({ currentTarget }) => setWords(currentTarget.value)}
+      />
+      {chats.length > 0 && (
+        <Rows
+          items={chats}
+          keyOf={({ id }) => id}
+          rem={3.75}
+          label={t.conversations}
+          render={(one, tabIndex) => (
+            <button
+              type="button"
+              class="row"
+              tabIndex={tabIndex}
+              aria-pressed={chosen?.includes(one)}
+              onClick={() => choose(one)}
+            >
+              <Avatar conversation={one} size="small" />
+              <span class="identity">
+                <Title chat={one} />
+              </span>
+              {chosen && (
+                <span class="chosen-mark">
+                  <Icon name="check" />
+                </span>
+              )}
+            </button>
+          )}
+        />
+      )}
+      <DirectoryResults found={found} choose={(person) => attempt(account().conversation(person).then(choose))} />
+      {chats.length + found.people.length === 0 && found.isComplete && <p class="nothing">{t.nothingFound}</p>}
+    </>
+  );
+}
