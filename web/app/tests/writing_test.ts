@@ -20,7 +20,7 @@ test('formatting_is_displayed_but_the_source_is_sent_copied_and_edited', async (
   await ana.write(formatted);
   const message = await scene.betoGets(formatted);
   const leaves = await page
-    .locator('.has-blocks :not(:has(*))')
+    .locator('.has-blocks :not(:has(*), .icon *)')
     .evaluateAll((all) => all.map(({ localName, textContent }) => `${localName} ${textContent}`).join('|'));
   assert.equal(
     leaves,
