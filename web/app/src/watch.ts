@@ -23,11 +23,12 @@ export function useMessage(message: Message | undefined): void {
   if (message) watch(message);
   const endMs = message?.disappears?.getTime();
   useEffect(() => {
-    if (endMs === undefined) return undefined;
+    if (!message || endMs === undefined) return undefined;
     let timer: ReturnType<typeof setTimeout> | undefined;
     const look = (): void => {
-      if (endMs <= Date.now()) message?.changed();
-      else timer = setTimeout(look, Math.min(endMs - Date.now(), waitMsMax));
+      const waitMs = endMs - message.conversation.account.serverTimeMs;
+      if (waitMs <= 0) message.changed();
+      else timer = setTimeout(look, Math.min(waitMs, waitMsMax));
     };
     look();
     return () => {

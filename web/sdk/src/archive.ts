@@ -57,6 +57,7 @@ export class Archive {
   // Called if a write fails. Nothing is written after that, and the next run restores the events from the journal.
   onFailed: (why: ChasquiError) => void = () => undefined;
   readonly index: SearchIndex;
+  serverTimeMs = (): number => Date.now(); // Messages expire by this clock. The device replaces it with its estimate.
   #isStopped = false;
   #erasures: Erasure[] = []; // of the current transaction
   readonly #rewound = new Map<string, number>(); // by the current transaction, which adds no events above these
@@ -240,11 +241,11 @@ export class Archive {
       this.#expiry = undefined;
       this.expire();
     };
-    this.#expiry = { timeMs, timer: setTimeout(expire, Math.min(timeMs - Date.now(), waitMsMax)) };
+    this.#expiry = { timeMs, timer: setTimeout(expire, Math.min(timeMs - this.serverTimeMs(), waitMsMax)) };
   }
   // What disappears by itself.
   expire(): void {
-    const now = Date.now();
+    const now = this.serverTimeMs();
     for (const { conversation, last, lastExpires = Infinity } of this.#conversations.values()) {
       if (lastExpires > now || !last?.[0]) continue;
       const expired = without(fromBinary(EventSchema, last[0]), { expired: true });

@@ -89,6 +89,7 @@ export class Device implements Operations, Holder {
         this.#end(why, cause);
       },
     });
+    if (store.archive) store.archive.serverTimeMs = () => Date.now() + this.#transport.serverAheadMs;
     this.#incoming = new Incoming(store, this.#transport, () => this.#login, this.#tell.bind(this));
     this.#groupStore = new GroupStore(store, this.#transport, (news) => this.#tell(news));
     this.#chats = new ChatWriter({

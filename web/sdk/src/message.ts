@@ -275,7 +275,8 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   get content(): Content {
     if (this.#remarks.byModerator) return { kind: 'deleted', byModerator: true };
     if (this.#isErased || this.#remarks.erasedBy !== 0) return { kind: 'deleted' };
-    if (this.#hasExpired || (this.#expires && this.#expires.getTime() <= Date.now())) return { kind: 'expired' };
+    const isDue = this.#expires && this.#expires.getTime() <= this.conversation.account.serverTimeMs;
+    if (this.#hasExpired || isDue) return { kind: 'expired' };
     const content = contentOf(this.payloadNow, this.#host.links(this.#number ?? 0), (user) => this.#host.person(user));
     return content.kind === 'change' ? { ...content, ...this.#changeFacts } : content;
   }

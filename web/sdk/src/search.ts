@@ -55,7 +55,7 @@ export async function search(archive: Archive, query: SearchQuery): Promise<Foun
         const [message] = searchablesOf(events[i] ?? []);
         if (!message || !passes(filter, message.line, message.bits)) continue;
         const [{ timeMs, expiresMs }] = message.events;
-        if (expiresMs === 0n || expiresMs > Date.now())
+        if (expiresMs === 0n || expiresMs > archive.serverTimeMs())
           found.push({ conversation, events: message.events, position, timeMs: Number(timeMs) });
       }
       found = found.sort(newestFirst).slice(0, limit);
