@@ -149,6 +149,35 @@ test('a_failure_that_no_code_handles_is_shown', async () => {
   await ana.reads('nobody waited');
 });
 
+test('a_half_filled_form_survives_its_dialog', async () => {
+  await ana.click('New group');
+  await page.getByLabel('Group name').fill('Altos');
+  await page.keyboard.press('Escape');
+  await ana.click('New group');
+  await ana.click('Create group');
+  await page.getByRole('region', { name: 'Altos' }).waitFor();
+  await ana.click('New group');
+  assert.equal(await page.getByLabel('Group name').inputValue(), '');
+  await ana.click('Close');
+});
+
+test('a_clock_that_is_ahead_neither_hides_a_disappearing_message_nor_prevents_an_edit', async (t) => {
+  const early = await Visitor.arrive(browser, server.url, laptop);
+  t.after(() => early.page.context().close());
+  await early.page.clock.setSystemTime(Date.now() + 86_400_000);
+  await early.page.reload();
+  await early.register('early');
+  const group = await scene.beto.createGroup({ title: 'Hourly', members: ['early'] });
+  await group.setTimer(3_600).until('accepted');
+  await group.send('for an hour').until('delivered');
+  await early.page.locator('nav .row', { hasText: 'for an hour' }).click();
+  await early.write('a typo');
+  await early.seesTick('a typo', 'delivered');
+  await early.page.reload();
+  await early.sees('for an hour');
+  await early.choose('a typo', 'Edit');
+});
+
 test('a_new_account_has_its_name_and_keeps_its_recovery_codes_until_they_are_saved', async (t) => {
   const dora = await Visitor.arrive(browser, server.url, {
     ...laptop,

@@ -324,11 +324,11 @@ export const ar: Texts = {
     reaction: { FAILED_PRECONDITION: 'لم تعد هذه الرسالة متاحة.' },
     pin: {
       FAILED_PRECONDITION: 'يمكنك تثبيت 3 رسائل كحد أقصى. ألغِ تثبيت إحداها أولًا.',
-      PERMISSION_DENIED: 'يمكن للمشرفين فقط تثبيت الرسائل في هذه المجموعة.',
+      PERMISSION_DENIED: 'تم كتمك، أو يمكن للمشرفين فقط تثبيت الرسائل في هذه المجموعة.',
     },
     unpin: {
       FAILED_PRECONDITION: 'لم تعد هذه الرسالة مثبّتة.',
-      PERMISSION_DENIED: 'يمكن للمشرفين فقط إلغاء تثبيت الرسائل في هذه المجموعة.',
+      PERMISSION_DENIED: 'تم كتمك، أو يمكن للمشرفين فقط إلغاء تثبيت الرسائل في هذه المجموعة.',
     },
     vote: { FAILED_PRECONDITION: 'لم يعد هذا الاستطلاع متاحًا.' },
     group: {

@@ -322,11 +322,11 @@ export const en = {
     reaction: { FAILED_PRECONDITION: 'This message is no longer available.' },
     pin: {
       FAILED_PRECONDITION: 'You can pin up to 3 messages. Unpin one first.',
-      PERMISSION_DENIED: 'Only admins can pin messages in this group.',
+      PERMISSION_DENIED: 'You are muted, or only admins can pin messages in this group.',
     },
     unpin: {
       FAILED_PRECONDITION: 'This message is no longer pinned.',
-      PERMISSION_DENIED: 'Only admins can unpin messages in this group.',
+      PERMISSION_DENIED: 'You are muted, or only admins can unpin messages in this group.',
     },
     vote: { FAILED_PRECONDITION: 'This poll is no longer available.' },
     group: {

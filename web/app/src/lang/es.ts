@@ -334,11 +334,11 @@ export const es: Texts = {
     reaction: { FAILED_PRECONDITION: 'Este mensaje ya no está disponible.' },
     pin: {
       FAILED_PRECONDITION: 'Puedes fijar hasta 3 mensajes. Desfija uno primero.',
-      PERMISSION_DENIED: 'Solo los administradores pueden fijar mensajes en este grupo.',
+      PERMISSION_DENIED: 'Te han silenciado o solo los administradores pueden fijar mensajes en este grupo.',
     },
     unpin: {
       FAILED_PRECONDITION: 'Este mensaje ya no está fijado.',
-      PERMISSION_DENIED: 'Solo los administradores pueden desfijar mensajes en este grupo.',
+      PERMISSION_DENIED: 'Te han silenciado o solo los administradores pueden desfijar mensajes en este grupo.',
     },
     vote: { FAILED_PRECONDITION: 'Esta encuesta ya no está disponible.' },
     group: {

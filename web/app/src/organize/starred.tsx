@@ -6,6 +6,8 @@ import { useEffect, useState } from 'preact/hooks';
 import { texts } from '../i18n.js';
 import { attempt } from '../place.js';
 import { plainText } from '../plain_text.js';
+import { resultTexts } from '../results/texts.js';
+import { Unknown } from '../results/unknown.js';
 import { account, connection } from '../session.js';
 import { Dialog } from '../views/dialog.js';
 import { IconButton } from '../views/icon.js';
@@ -15,31 +17,41 @@ import { Empty } from './empty.js';
 import { MessageRow } from './message_row.js';
 import { organizeTexts } from './texts.js';
 
-// Returns undefined until the first load has finished.
-function useStarred(conversation: Conversation | undefined): Message[] | undefined {
+interface Loaded {
+  messages?: Message[]; // undefined until the first load has finished
+  isIncomplete?: boolean;
+  error?: unknown;
+}
+
+function useStarred(conversation: Conversation | undefined, tries: number): Loaded {
   watchNames();
-  const [found, setFound] = useState<Message[]>();
-  const stars = account()
-    .conversations.map(({ settings }) => settings.starred.join())
-    .join(';');
+  const [loaded, setLoaded] = useState<Loaded>({});
+  const stars = (): string[] =>
+    (conversation ? [conversation] : account().conversations).flatMap((chat) =>
+      chat.settings.starred.filter((number) => !chat.isHidden(number)).map((number) => `${chat.id}/${String(number)}`),
+    );
   useEffect(() => {
     let isWanted = true;
-    attempt(
-      account()
-        .starredMessages({ conversation })
-        .then((messages) => isWanted && setFound(messages)),
-    );
+    account()
+      .starredMessages({ conversation })
+      .then(
+        (messages) => isWanted && setLoaded({ messages, isIncomplete: messages.length < stars().length }),
+        (error: unknown) => isWanted && setLoaded({ error }),
+      );
     return () => void (isWanted = false);
-  }, [conversation, stars, connection.value.isSynced]);
-  return found?.filter(({ isStarred }) => isStarred);
+  }, [conversation, stars().join(), connection.value.isSynced, tries]);
+  return { ...loaded, ...(loaded.messages && { messages: loaded.messages.filter(({ isStarred }) => isStarred) }) };
 }
 
 export function Starred({ conversation }: { conversation: Conversation | undefined }): JSX.Element {
   const t = organizeTexts();
-  const messages = useStarred(conversation);
+  const [tries, setTries] = useState(0);
+  const { messages, isIncomplete, error } = useStarred(conversation, tries);
   return (
     <Dialog title={t.starred} kind="starred-list">
-      {messages?.length === 0 ? (
+      {!messages && <Unknown error={error} retry={() => setTries(tries + 1)} />}
+      {isIncomplete && <small role="status">{resultTexts().starsMissing}</small>}
+      {messages?.length === 0 && !isIncomplete ? (
         <Empty icon="star" title={t.noStarred}>
           <p>{t.howToStar}</p>
         </Empty>

@@ -5,7 +5,9 @@ import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/ho
 
 import { texts } from '../i18n.js';
 import { useWasVisible } from '../media/hooks.js';
-import { attempt } from '../place.js';
+import { resultTexts } from '../results/texts.js';
+import { Unknown } from '../results/unknown.js';
+import { connection } from '../session.js';
 import { monthName } from '../times.js';
 import { Dialog } from '../views/dialog.js';
 import { Icon } from '../views/icon.js';
@@ -76,8 +78,10 @@ function Panel({ conversation, tab, before, restart }: PanelProps): JSX.Element 
     months.get(month)?.push(message);
   }
   const cursor = results.cursor.value;
+  const { isOnline, isSynced } = connection.value;
   return (
     <div class="gallery-panel" role="tabpanel" aria-label={t.tabs[tab]} tabIndex={0}>
+      {isOnline && !isSynced && <small role="status">{resultTexts().stillSyncing}</small>}
       {before !== undefined && (
         <button type="button" class="button plain" onClick={() => restart()}>
           {t.showNewest}
@@ -113,9 +117,11 @@ function Panel({ conversation, tab, before, restart }: PanelProps): JSX.Element 
 function NextPage({ results }: { results: Results }): JSX.Element {
   const line = useRef<HTMLParagraphElement>(null);
   const wasVisible = useWasVisible(line);
+  const [error, setError] = useState<unknown>();
   useEffect(() => {
-    if (wasVisible) attempt(results.loadMore());
-  }, [wasVisible]);
+    if (wasVisible && !error) results.loadMore().catch(setError);
+  }, [wasVisible, error]);
+  if (error) return <Unknown error={error} retry={() => setError(undefined)} />;
   return (
     <p ref={line} class="nothing">
       {readingTexts().searching}

@@ -59,7 +59,7 @@ function RefusalRow({ refusal: { action, conversation, number, error } }: { refu
         {conversation && (
           <>
             {' · '}
-            <button type="button" class="mention" onClick={() => show(conversation, number || undefined)}>
+            <button type="button" class="refusal-chat" onClick={() => show(conversation, number || undefined)}>
               <span class="unseen">{t.openChat} </span>
               <bdi>{titleOf(conversation)}</bdi>
             </button>

@@ -48,6 +48,8 @@ const en = {
   unknown: 'Unknown',
   loading: 'Loading…',
   unknownOffline: 'Not available until you are back online.',
+  stillSyncing: 'This list may be incomplete, because messages are still syncing.',
+  starsMissing: 'Some starred messages are not available on this device.',
   tryAgain: 'Try again',
 };
 
@@ -97,6 +99,8 @@ const es: typeof en = {
   unknown: 'Desconocido',
   loading: 'Cargando…',
   unknownOffline: 'No estará disponible hasta que vuelvas a tener conexión.',
+  stillSyncing: 'Puede que la lista esté incompleta porque los mensajes aún se están sincronizando.',
+  starsMissing: 'Algunos mensajes destacados no están disponibles en este dispositivo.',
   tryAgain: 'Reintentar',
 };
 
@@ -146,6 +150,8 @@ const ar: typeof en = {
   unknown: 'غير معروف',
   loading: 'جارٍ التحميل…',
   unknownOffline: 'غير متاح حتى يعود الاتصال.',
+  stillSyncing: 'قد تكون هذه القائمة ناقصة لأن مزامنة الرسائل لم تكتمل بعد.',
+  starsMissing: 'بعض الرسائل المميّزة بنجمة غير متاحة على هذا الجهاز.',
   tryAgain: 'إعادة المحاولة',
 };
 

@@ -6,9 +6,9 @@ import { connection } from '../session.js';
 import { resultTexts } from './texts.js';
 
 // `error` is why the last read has failed, if it has.
-export function unknownText(error?: unknown): string {
-  if (!connection.value.isOnline) return resultTexts().unknownOffline;
-  return error ? reasonOf(error) : resultTexts().loading;
+function unknownText(error?: unknown): string {
+  if (error) return reasonOf(error);
+  return connection.value.isOnline ? resultTexts().loading : resultTexts().unknownOffline;
 }
 
 export function Unknown({ error, retry }: { error?: unknown; retry?: () => void }): JSX.Element {

@@ -1,11 +1,12 @@
 // A new group: its title, and who is in it.
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 
 import { isChecking, nobody } from '../find/entries.js';
 import { texts } from '../i18n.js';
-import { show } from '../place.js';
-import { reasonOf } from '../reason.js';
+import { sheet, show } from '../place.js';
+import { ActionStatus } from '../results/action.js';
+import { useChange } from '../results/change.js';
+import { useKept } from '../results/kept.js';
 import { account } from '../session.js';
 import { Dialog } from './dialog.js';
 import { PeopleField } from './people_field.js';
@@ -13,19 +14,14 @@ import { TitleField } from './title_field.js';
 
 export function NewGroup(): JSX.Element {
   const t = texts.value;
-  const [title, setTitle] = useState('');
-  const [members, setMembers] = useState(nobody);
-  const [trouble, setTrouble] = useState('');
-  const [isBusy, setBusy] = useState(false);
+  const [title, setTitle] = useKept<string>('group title', '');
+  const [members, setMembers] = useKept('group members', nobody);
+  const creation = useChange<true>('new group');
   const make = async (): Promise<void> => {
-    setBusy(true);
-    setTrouble('');
-    try {
-      show(await account().createGroup({ title: title.trim(), members: members.people }));
-    } catch (error) {
-      setTrouble(reasonOf(error));
-      setBusy(false);
-    }
+    const group = await account().createGroup({ title: title.trim(), members: members.people });
+    setTitle('');
+    setMembers(nobody);
+    if (sheet.peek()?.kind === 'newGroup') show(group);
   };
   return (
     <Dialog title={t.newGroup}>
@@ -33,15 +29,13 @@ export function NewGroup(): JSX.Element {
         class="form"
         onSubmit={(event) => {
           event.preventDefault();
-          void make();
+          creation.start(true, make());
         }}
       >
         <TitleField title={title} change={setTitle} autofocus />
         <PeopleField value={members} change={setMembers} />
-        <p class="trouble" role="alert">
-          {trouble}
-        </p>
-        <button class="button main" disabled={isBusy || isChecking(members) || title.trim() === ''}>
+        <ActionStatus action={creation} />
+        <button class="button main" disabled={creation.isPending || isChecking(members) || title.trim() === ''}>
           {t.createGroup}
         </button>
       </form>

@@ -32,7 +32,13 @@ export function PicturePicker({ label, kind, take, children }: Props): JSX.Eleme
           if (file) attempt(prepareFace(file, bytesMax).then(take), texts.value.saved);
         }}
       />
-      <button type="button" class={kind} aria-label={kind === 'face' ? undefined : label} title={label} onClick={() => picker.current?.click()}>
+      <button
+        type="button"
+        class={kind}
+        aria-label={kind === 'face' ? undefined : label}
+        title={label}
+        onClick={() => picker.current?.click()}
+      >
         {children}
         {kind === 'face' && <span class="unseen">{label}</span>}
       </button>
