@@ -47,7 +47,7 @@ export function ChangeButton({ group, change, kind = 'button', label, tabIndex, 
       type="button"
       class={kind}
       aria-label={label}
-      title={label}
+      title={kind === 'button' ? undefined : label}
       tabIndex={tabIndex}
       aria-disabled={isBusy}
       onClick={run}
