@@ -151,6 +151,8 @@ test('join_requests_are_marked_in_the_list_and_in_the_chat_until_they_are_answer
 
 test('an_invitation_is_sent_and_withdrawn', async () => {
   await (await server.register('hugo')).setPrivacy({ adds: 'nobody' });
+  await closeDialogs();
+  await openDetails();
   await press('Add members');
   await dialog().locator('input').first().fill('@hugo');
   await page.keyboard.press('Enter');
@@ -244,6 +246,7 @@ test('a_link_is_previewed_and_says_when_it_waits_or_no_longer_works', async () =
 });
 
 test('an_invitation_names_its_group_and_sender_and_is_declined', async () => {
+  await closeDialogs();
   await scene.anaElsewhere.setPrivacy({ adds: 'nobody' });
   await dario.createGroup({ title: 'Tips', members: ['ana'] });
   await page.locator('nav .requests').click();

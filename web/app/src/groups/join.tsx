@@ -106,9 +106,11 @@ function Offer({ link }: { link: string }): JSX.Element {
       </div>
       <ActionStatus action={action} />
       <p class="buttons">
-        <button type="button" class="button" autofocus onClick={closeSheet}>
-          {mayJoin ? texts.value.notNow : texts.value.done}
-        </button>
+        {!isInvited && (
+          <button type="button" class="button" autofocus onClick={closeSheet}>
+            {mayJoin ? texts.value.notNow : texts.value.done}
+          </button>
+        )}
         {isInvited && (
           <button type="button" class="button grave" disabled={cannotAct} onClick={() => action.run(decline())}>
             {t.decline}

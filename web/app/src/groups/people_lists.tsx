@@ -83,7 +83,7 @@ type Member = GroupInfo['members'][number];
 
 // The user comes first, and then the owner, the admins and the others, each by name.
 function sorted(members: Member[], me: Person): Member[] {
-  const { compare } = new Intl.Collator(language.value);
+  const { compare } = new Intl.Collator(language.value, { numeric: true });
   const rank = ({ person, role }: Member): number =>
     person === me ? 0 : { owner: 1, admin: 2, member: person.handle.startsWith('#') ? 4 : 3 }[role];
   return [...members].sort((a, b) => rank(a) - rank(b) || compare(nameOf(a.person), nameOf(b.person)));
