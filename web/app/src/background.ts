@@ -51,7 +51,7 @@ async function eraseStaleCopies(account: Account): Promise<void> {
 export function startBackground(account: Account, recovered: Message[]): () => void {
   migrateDrafts();
   // The SDK does not know a conversation that has only a draft until it is asked for it.
-  const introduce = (id: string): void => void account.conversation(id).catch(() => undefined);
+  const introduce = (id: string): void => inBackground(account.conversation(id));
   for (const { conversation } of allEntries()) introduce(conversation);
   const stops = [
     drafts.all.subscribe((all) => [...all.keys()].forEach(introduce)),
@@ -77,9 +77,11 @@ export function startBackground(account: Account, recovered: Message[]): () => v
   inBackground(eraseStaleCopies(account));
   inBackground(saveChosenName(account)); // The lists of pending and refused actions report it.
   // No event reports a message that this device sent just before a reload, so the list is read again.
-  account
-    .untilSynced()
-    .then(() => account.refresh())
-    .then(raiseList, () => undefined);
+  inBackground(
+    account
+      .untilSynced()
+      .then(() => account.refresh())
+      .then(raiseList),
+  );
   return () => stops.forEach((stop) => stop());
 }

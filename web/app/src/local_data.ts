@@ -1,4 +1,5 @@
 // Everything that the page stores about an account outside the SDK's database, and the one function that erases it.
+import { inBackground } from './in_background.js';
 import { eraseAllMedia } from './media/cache.js';
 import { dismiss, setBadge } from './push/display.js';
 import { eraseNotificationStore, withNotificationLock } from './push/store.js';
@@ -37,7 +38,7 @@ export async function unsubscribeBrowser(): Promise<void> {
 
 async function eraseNotifications(): Promise<void> {
   // This may need the network, and the server's subscription ends with the device anyway.
-  unsubscribeBrowser().catch(() => undefined);
+  inBackground(unsubscribeBrowser());
   await Promise.all([eraseNotificationStore(), setBadge(0)]);
   for (const notification of await shownNotifications().catch(() => [])) dismiss(notification);
 }

@@ -7,6 +7,7 @@ import type { Account, AccountEvents, DeviceOptions } from '@chasqui/client';
 
 import { loadClient } from './client.js';
 import { texts } from './i18n.js';
+import { inBackground } from './in_background.js';
 import { eraseLocalData } from './local_data.js';
 import { hasSecretLink, isDeviceLinkIgnored, takeLink } from './login/link.js';
 import { loadServerSettings } from './login/server_settings.js';
@@ -66,11 +67,8 @@ async function enter(opened: Account): Promise<void> {
     stops.push(startBackground(opened, recovered));
     for (const event of ['message', 'sent', 'receipt', 'update', 'erased', 'group', 'request', 'unread'] as const)
       stops.push(opened.on(event, raiseList));
-    void opened.profile(opened.me).then(raiseList, () => undefined);
-    void navigator.storage?.persist?.().then(
-      (isGranted) => (isStorageEvictable.value = !isGranted),
-      () => undefined,
-    );
+    inBackground(opened.profile(opened.me).then(raiseList));
+    inBackground(navigator.storage?.persist?.().then((isGranted) => (isStorageEvictable.value = !isGranted)));
   };
   let knowsServers = false;
   const update = (): void => {
@@ -196,7 +194,7 @@ async function open(reason = '', mustErase = (): boolean => false): Promise<void
       if (!isRefusal(error) || error.code !== 'NOT_FOUND') throw error;
       return undefined;
     });
-    found.catch(() => undefined); // heard below
+    inBackground(found); // heard below
     await Account.load(); // without a connection nobody knows yet whether an account is here
     hasLooked = true;
     const opened = await found;

@@ -3,6 +3,7 @@
 import type { Conversation, Message, Person } from '@chasqui/client';
 import { batch, signal } from '@preact/signals';
 
+import { inBackground } from './in_background.js';
 import { ReadPosition } from './read_position.js';
 import { placeIn, rememberPlace, type ReadingPlace } from './scroll_memory.js';
 import { listVersion, unsent } from './session.js';
@@ -87,7 +88,7 @@ export class Timeline {
       }),
       listVersion.subscribe(() => this.#dropHidden()),
     ];
-    if (!account.isSynced) this.#addOwnAfterSync().catch(() => undefined); // rejects when the account closes
+    if (!account.isSynced) inBackground(this.#addOwnAfterSync()); // rejects when the account closes
   }
   // The SDK emits no event for a message or edit that this device sent just before a reload.
   async #addOwnAfterSync(): Promise<void> {
@@ -106,7 +107,7 @@ export class Timeline {
     if (this.messages.peek().length > 0) return;
     // No row is left to scroll from, but the chat may have other messages.
     this.hasNewer.value = false;
-    this.goTo('unread').catch(() => undefined); // Opening the chat again reports the error.
+    inBackground(this.goTo('unread')); // Opening the chat again reports the error.
   }
   close(): void {
     if (shown === this) shown = undefined;
@@ -215,7 +216,7 @@ export class Timeline {
   // Sending takes the user to the end.
   addSent(message: Message): void {
     if (this.hasNewer.value || this.isLoading.value) {
-      this.goTo('end').catch(() => undefined); // the message is sent even if the history fails to load
+      inBackground(this.goTo('end')); // the message is sent even if the history fails to load
     } else {
       this.read.skip(this.messages.value);
       this.target.value = { kind: 'end' };

@@ -3,6 +3,7 @@
 // A file is a sequence of chunks, so that a recording is saved while it grows. An attachment has one chunk.
 // A Web Lock per file orders its writes, reads and deletion across tabs.
 import { texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { draftFilesCache, onErase } from '../local_data.js';
 import { tell } from '../place.js';
 import { unsaved } from './records.js';
@@ -58,9 +59,11 @@ export function deleteFiles(files: { id: string }[]): void {
   for (const { id } of files) {
     loaded.delete(id);
     for (const key of unsaved) if (key.startsWith(pathOf(id))) unsaved.delete(key);
-    navigator.locks
-      .request(pathOf(id), async () => (await caches.open(draftFilesCache)).delete(pathOf(id), { ignoreSearch: true }))
-      .catch(() => undefined); // deleteOrphans() tries again
+    inBackground(
+      navigator.locks.request(pathOf(id), async () =>
+        (await caches.open(draftFilesCache)).delete(pathOf(id), { ignoreSearch: true }),
+      ),
+    ); // deleteOrphans() tries again
   }
 }
 
@@ -72,6 +75,6 @@ export function deleteOrphans(usedFiles: () => DraftFile[]): () => void {
     for (const { id } of usedFiles()) ids.delete(id);
     deleteFiles([...ids].filter((id) => Date.now() - parseInt(id) >= orphanAgeMsMin).map((id) => ({ id })));
   };
-  const timers = [0, orphanAgeMsMin].map((delayMs) => setTimeout(() => void sweep().catch(() => undefined), delayMs));
+  const timers = [0, orphanAgeMsMin].map((delayMs) => setTimeout(() => inBackground(sweep()), delayMs));
   return () => timers.forEach(clearTimeout);
 }

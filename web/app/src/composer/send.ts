@@ -1,6 +1,7 @@
 // Moves content between a draft and the outbox. The destination is written first, so nothing is ever in neither.
 import type { Conversation } from '@chasqui/client';
 
+import { inBackground } from '../in_background.js';
 import { previewToSend } from '../link_preview/rules.js';
 import { partsOf } from '../parts.js';
 import { tell } from '../place.js';
@@ -30,7 +31,7 @@ export function sendDraft(conversation: Conversation): void {
   for (const part of parts) messages.push({ text: part, preview: previewToSend(part, preview) });
   messages.forEach((message, i) => submit(conversation, i === 0 ? { ...message, replyTo } : message));
   updateDraft(conversation, { text: '', files: [], replyTo: undefined, preview: undefined });
-  conversation.typing(true).catch(() => undefined);
+  inBackground(conversation.typing(true));
 }
 
 export async function sendRecording(conversation: Conversation): Promise<void> {

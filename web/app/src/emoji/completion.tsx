@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { writingTexts } from '../composer/texts.js';
 import { emojiTrigger } from '../composer/triggers.js';
 import { language } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { suggestionsMax, type Offer } from '../views/suggestions.js';
 import type { EmojiSearch } from './element.js';
 
@@ -14,7 +15,7 @@ export function useEmojiOffer(before: string): Offer | undefined {
   const [search, setSearch] = useState<EmojiSearch>();
   useEffect(() => {
     if (!trigger || search?.locale === locale) return;
-    import('./element.js').then(({ loadSearch }) => loadSearch(locale)).then(setSearch, () => undefined); // The text stays as typed, and the next name tries again.
+    inBackground(import('./element.js').then(({ loadSearch }) => loadSearch(locale)).then(setSearch)); // The text stays as typed, and the next name tries again.
   }, [trigger?.start, locale]);
   if (!trigger || !search) return undefined;
   return {

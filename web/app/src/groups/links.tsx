@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 
 import { confirm } from '../confirm.js';
 import { texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { nameOf } from '../people.js';
 import { attempt, groupLink, tell } from '../place.js';
 import { connection } from '../session.js';
@@ -25,7 +26,7 @@ async function copy(url: Promise<string>): Promise<void> {
   const write = async (): Promise<void> => {
     if (typeof ClipboardItem === 'undefined') return navigator.clipboard.writeText(await url);
     const text = url.then((one) => new Blob([one], { type: 'text/plain' }));
-    text.catch(() => undefined); // A browser that refuses the write never reads it. The failure of `url` is thrown below.
+    inBackground(text); // A browser that refuses the write never reads it. The failure of `url` is thrown below.
     return navigator.clipboard.write([new ClipboardItem({ 'text/plain': text })]);
   };
   const [, outcome] = await Promise.all([

@@ -7,6 +7,7 @@ import { useLayoutEffect, useMemo } from 'preact/hooks';
 
 import { setPreview, watchDraft } from '../composer/draft.js';
 import { writingTexts } from '../composer/texts.js';
+import { inBackground } from '../in_background.js';
 import { serverSettings } from '../login/server_settings.js';
 import { decodeImage, isCanvasReadable, thumbnailOf } from '../media/canvas.js';
 import { connection } from '../session.js';
@@ -48,9 +49,9 @@ export function DraftPreview({ conversation }: { conversation: Conversation }): 
     if (!wanted) return undefined;
     let isWanted = true;
     const timer = setTimeout(() => {
-      fetchPreview(conversation.account, wanted).then(
-        (fetched) => isWanted && setPreview(conversation, fetched),
-        () => undefined, // many pages have no preview, and the link works without one
+      // many pages have no preview, and the link works without one
+      inBackground(
+        fetchPreview(conversation.account, wanted).then((fetched) => isWanted && setPreview(conversation, fetched)),
       );
     }, typingPauseMs);
     return () => {

@@ -4,6 +4,7 @@
 // deletions that happened while the page was closed.
 import type { Account, Group, Message } from '@chasqui/client';
 
+import { inBackground } from '../in_background.js';
 import { cachedKeys, cacheWriter, eraseCached, keyOf, legacyPrefix, ownerOf, readCached, type Owner } from './cache.js';
 import { walkHistory } from './history.js';
 import { attachmentsIn } from './kinds.js';
@@ -54,9 +55,7 @@ class Cleaner {
       this.schedule(Date.now() + (this.#isSweeping ? delayMs : intervalMs));
       if (this.#isSweeping) return;
       this.#isSweeping = true;
-      this.#sweep()
-        .catch(() => undefined) // The next sweep tries again.
-        .finally(() => (this.#isSweeping = false));
+      inBackground(this.#sweep().finally(() => (this.#isSweeping = false))); // The next sweep tries again.
     }, timeMs - Date.now());
   }
 

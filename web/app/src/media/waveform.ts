@@ -1,6 +1,7 @@
 // Measures the loudness of an audio file over time. The receiver does this, so it works for files from every client.
 import { useEffect, useState } from 'preact/hooks';
 
+import { inBackground } from '../in_background.js';
 import { probe } from './probe.js';
 import { serialRunner } from './serial.js';
 
@@ -37,9 +38,11 @@ export function useWaveform(data: Blob | undefined): Waveform | undefined {
   useEffect(() => {
     if (!data || data.size > bytesMax) return undefined;
     let isMounted = true;
-    inTurn(async () => {
-      if (isMounted) setWaveform(await measure(data));
-    }).catch(() => undefined); // The player works without a waveform.
+    inBackground(
+      inTurn(async () => {
+        if (isMounted) setWaveform(await measure(data));
+      }),
+    ); // The player works without a waveform.
     return () => {
       isMounted = false;
     };

@@ -8,6 +8,7 @@ import { draftOf, draftSummary } from '../composer/draft.js';
 import { watchPending } from '../composer/outbox.js';
 import { invitationLine, JoinRequestMark } from '../groups/requests.js';
 import { texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { nameOf, titleOf } from '../people.js';
 import { open, sheet, show } from '../place.js';
 import { plainText } from '../plain_text.js';
@@ -62,10 +63,7 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
   useEffect(() => {
     const group = conversation as Group;
     if (conversation.isGroup && !conversation.isInvitation && !(group.name && group.pictureId !== undefined))
-      void group.info().then(
-        () => listVersion.value++,
-        () => undefined,
-      );
+      inBackground(group.info().then(() => listVersion.value++));
     // After a reload, the SDK has not loaded the name of somebody for whom there is only a draft.
     const { other } = conversation;
     if (other?.handle.startsWith('#'))

@@ -3,6 +3,7 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import { playSound } from '../alerts/sound.js';
+import { inBackground } from '../in_background.js';
 import { attempt } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { account } from '../session.js';
@@ -94,7 +95,7 @@ function PushTest(): JSX.Element {
   const [isBusy, setBusy] = useState(false);
   useEffect(() => {
     const { api } = account();
-    api.call<PushStatus>('GET', pushRoute).then(setStatus, () => undefined); // The test works without it.
+    inBackground(api.call<PushStatus>('GET', pushRoute).then(setStatus)); // The test works without it.
   }, []);
 
   const send = (): void => {

@@ -3,6 +3,7 @@ import type { Account } from '@chasqui/client';
 import { computed, signal } from '@preact/signals';
 
 import { language } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { unsubscribeBrowser } from '../local_data.js';
 import { isRefusal } from '../reason.js';
 import { connection } from '../session.js';
@@ -85,7 +86,7 @@ class Subscriber {
   update(): void {
     if (notifies.peek() && pushState.peek().kind === 'off') pushState.value = { kind: 'pending' };
     // This does not wait for the network, so that a push in flight already follows the new preferences.
-    this.#informWorker().catch(() => undefined); // #reconcile() repeats it and reports a failure.
+    inBackground(this.#informWorker()); // #reconcile() repeats it and reports a failure.
     if (this.#isQueued) return;
     this.#isQueued = true;
     void navigator.locks.request('chasqui push', async () => {

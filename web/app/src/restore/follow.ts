@@ -5,6 +5,7 @@ import { batch, signal } from '@preact/signals';
 import { draftOf, updateDraft } from '../composer/draft.js';
 import { allEntries, changeEntry } from '../composer/outbox.js';
 import { Records } from '../composer/records.js';
+import { inBackground } from '../in_background.js';
 import { restoredPrefix } from '../local_data.js';
 import { sweepSoon } from '../media/cleanup.js';
 import { closeNotification } from '../notifications.js';
@@ -35,8 +36,8 @@ function onRestored({ conversation, lastNumber }: AccountEvents['restored']): vo
   }
   // The chat list shows the last message and the group's title.
   raiseList();
-  conversation.history({ limit: 1, changes: true }).then(raiseList, () => undefined);
-  if (conversation.isGroup) (conversation as Group).info().then(raiseList, () => undefined);
+  inBackground(conversation.history({ limit: 1, changes: true }).then(raiseList));
+  if (conversation.isGroup) inBackground((conversation as Group).info().then(raiseList));
 }
 
 // The text of a reply or an edit is kept as a new message.

@@ -9,6 +9,7 @@ import { refreshFace } from '../faces.js';
 import { useGroupInfo } from '../groups/stored.js';
 import { JoinRequestBar } from '../groups/requests.js';
 import { texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { useEscape } from '../keys/escape.js';
 import { ChatMenuButton } from '../organize/menu_button.js';
 import { hasLeft, isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
@@ -127,7 +128,7 @@ function useCondition(conversation: Conversation): string {
   useEffect(() => {
     if (!isOnline || isOwnNotes(conversation)) return;
     // This fetches the names that the device lacks. After a failure, the next connection tries again.
-    (other ? refreshFace(other) : (conversation as Group).info()).then(raiseList, () => undefined);
+    inBackground((other ? refreshFace(other) : (conversation as Group).info()).then(raiseList));
   }, [conversation, isOnline]);
   useEffect(() => {
     const people = other ? [other] : members.filter((person) => person !== account.me);

@@ -11,6 +11,7 @@ import { Tray } from '../composer/tray.js';
 import { EmojiButton } from '../emoji/button.js';
 import { useEmojiOffer } from '../emoji/completion.js';
 import { texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { enterSends, isSendKey } from '../keys/enter.js';
 import { DraftPreview } from '../link_preview/draft_preview.js';
 import { nameOf } from '../people.js';
@@ -54,7 +55,7 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
 
   const write = (value: string): void => {
     setText(conversation, value);
-    if (!edit) conversation.typing(value === '').catch(() => undefined);
+    if (!edit) inBackground(conversation.typing(value === ''));
   };
   const take = (more: Iterable<File>): void => {
     attachFiles(conversation, [...more]);

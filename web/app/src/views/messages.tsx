@@ -6,6 +6,7 @@ import { useCallback, useEffect, useLayoutEffect, useRef, useState } from 'preac
 
 import { isChatSeen, seenChat } from '../alerts/screen.js';
 import { region, texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { useMessageFocus } from '../keys/message_focus.js';
 import { attempt } from '../place.js';
 import { EmptyChat } from '../reading/empty_chat.js';
@@ -80,7 +81,7 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
       return end > top && end <= bottom + clippedPx;
     });
     const isEnd = !timeline.hasNewer.peek() && visible.at(-1) === rendered.current.at(-1);
-    read.see(visible, isEnd).catch(() => undefined); // repeated on the next scroll, message or reconnect
+    inBackground(read.see(visible, isEnd)); // repeated on the next scroll, message or reconnect
   }, [timeline]);
 
   const settle = useCallback((): void => {

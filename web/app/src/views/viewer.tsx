@@ -6,6 +6,7 @@ import { useEffect, useMemo, useState } from 'preact/hooks';
 
 import { stripFormatting } from '../formatting/strip.js';
 import { texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { MediaButton, Problem } from '../media/controls.js';
 import { neighbourOf, photosIn, type Position } from '../media/gallery.js';
 import type { Direction } from '../media/history.js';
@@ -110,11 +111,11 @@ function useHasNeighbour(position: Position, direction: Direction): boolean {
   const [hasNeighbour, setHasNeighbour] = useState(true);
   useEffect(() => {
     let isCurrent = true;
-    neighbourOf(position, direction).then(
-      (found) => {
+    // Pressing the button reports the error.
+    inBackground(
+      neighbourOf(position, direction).then((found) => {
         if (isCurrent) setHasNeighbour(found !== undefined);
-      },
-      () => undefined, // Pressing the button reports the error.
+      }),
     );
     return () => {
       isCurrent = false;
