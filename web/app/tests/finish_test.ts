@@ -13,9 +13,12 @@ import { checkScreens } from './screens.js';
 
 const code = `def greet(name):  # ${'a long comment '.repeat(8)}\n    return "Hello, " + name * 2`;
 const lastBubble = (): Locator => page.locator('.bubble').last();
-const clipboard = (): Promise<string> => page.evaluate(() => navigator.clipboard.readText());
 const [hills, tall] = [photo('240x160'), photo('120x200', 160)];
 
+async function clipboard(): Promise<string> {
+  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+  return page.evaluate(() => navigator.clipboard.readText());
+}
 function choosePhotos(count: number): Promise<void> {
   const files = Array.from({ length: count }, (_, i) => ({
     name: `${i + 1}.jpg`,
@@ -34,7 +37,6 @@ function mentionsIn(bubble: Locator): Promise<string> {
 }
 
 test('code_is_plain_while_the_highlighter_is_unavailable_and_coloured_afterwards', async () => {
-  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
   const preloaded = await page.evaluate(async () => {
     const keys = await Promise.all((await caches.keys()).map(async (name) => (await caches.open(name)).keys()));
     return keys.flat().map(({ url }) => url);
