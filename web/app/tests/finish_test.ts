@@ -13,12 +13,10 @@ import { checkScreens } from './screens.js';
 
 const code = `def greet(name):  # ${'a long comment '.repeat(8)}\n    return "Hello, " + name * 2`;
 const lastBubble = (): Locator => page.locator('.bubble').last();
+const allowClipboard = (): Promise<void> => page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
+const clipboard = (): Promise<string> => page.evaluate(() => navigator.clipboard.readText());
 const [hills, tall] = [photo('240x160'), photo('120x200', 160)];
 
-async function clipboard(): Promise<string> {
-  await page.context().grantPermissions(['clipboard-read', 'clipboard-write']);
-  return page.evaluate(() => navigator.clipboard.readText());
-}
 function choosePhotos(count: number): Promise<void> {
   const files = Array.from({ length: count }, (_, i) => ({
     name: `${i + 1}.jpg`,
@@ -58,6 +56,7 @@ test('a_code_block_scrolls_by_keyboard_and_copies_only_its_code', async () => {
   assert.equal(await page.locator('.code-block').getAttribute('data-language'), 'python');
   await page.locator('pre').press('ArrowRight');
   await until(() => page.locator('pre').evaluate(({ scrollLeft }) => scrollLeft > 0));
+  await allowClipboard();
   await ana.click('Copy code');
   await until(async () => (await clipboard()) === code);
 });
@@ -105,6 +104,7 @@ test('a_mention_shows_a_name_unless_it_could_pass_for_somebody_else', async () =
     async () => (await mentionsIn(lastBubble())) === '"Ana Mamani" "Carla Quispe" @dora @eva @fito @everyone',
   );
   assert.deepEqual(await lastBubble().locator('.is-me').allTextContents(), ['@ana', '@everyone']);
+  await allowClipboard();
   await lastBubble().locator('.text').selectText();
   await page.keyboard.press('Control+c');
   assert.equal(await clipboard(), text.replaceAll('`', ''));
