@@ -3,16 +3,21 @@ import type { Account, Conversation, Message } from '@chasqui/client';
 
 import { followDetails } from './account/details.js';
 import { finishIdentityLink } from './account/identity_result.js';
+import { followAlerts } from './alerts/follow.js';
 import { drafts, eraseFromDraft, filesOf, migrateDrafts } from './composer/draft.js';
 import { deleteOrphans } from './composer/files.js';
 import { allEntries, removeEditsOf, startOutbox } from './composer/outbox.js';
+import { listenToFacts } from './facts.js';
+import { inBackground } from './in_background.js';
+import { saveChosenName } from './login/chosen_name.js';
 import { isErasedAt } from './message_lookup.js';
 import { closeNotification, followNotifications, notifiedMessages } from './notifications.js';
-import { pinned, sheet } from './place.js';
+import { reportUnhandled, sheet } from './place.js';
 import { reportAttention } from './push/attention.js';
 import { followSubscription } from './push/subscription.js';
 import { followUnreadCount } from './push/unread_count.js';
 import { followRestores } from './restore/follow.js';
+import { followResults } from './results/state.js';
 import { raiseList } from './session.js';
 
 // Removes the page's copies of a deleted, hidden or expired message. The SDK erases its database, and media/ its cache.
@@ -22,7 +27,6 @@ function eraseCopies(conversation: Conversation, number: number): void {
   removeEditsOf(conversation, number);
   closeNotification(conversation, number);
   conversation.messages.get(number)?.changed();
-  pinned.value = pinned.value.filter((message) => !isSame(message));
   if (sheet.value && 'message' in sheet.value && isSame(sheet.value.message)) sheet.value = undefined;
 }
 
@@ -47,10 +51,13 @@ async function eraseStaleCopies(account: Account): Promise<void> {
 export function startBackground(account: Account, recovered: Message[]): () => void {
   migrateDrafts();
   // The SDK does not know a conversation that has only a draft until it is asked for it.
-  const introduce = (id: string): void => void account.conversation(id).catch(() => undefined);
+  const introduce = (id: string): void => inBackground(account.conversation(id));
   for (const { conversation } of allEntries()) introduce(conversation);
   const stops = [
     drafts.all.subscribe((all) => [...all.keys()].forEach(introduce)),
+    listenToFacts(account),
+    followResults(account),
+    reportUnhandled(),
     followDetails(account),
     finishIdentityLink(account),
     followRestores(account),
@@ -60,17 +67,21 @@ export function startBackground(account: Account, recovered: Message[]): () => v
       ...allEntries().flatMap(({ files }) => files),
     ]),
     account.on('erased', ({ conversation, number }) => eraseCopies(conversation, number)),
-    account.on('fact', raiseList),
+    account.on('groupInfo', raiseList),
+    followAlerts(account),
     followNotifications(account),
     followSubscription(account),
     followUnreadCount(account),
     reportAttention(account),
   ];
-  void eraseStaleCopies(account);
+  inBackground(eraseStaleCopies(account));
+  inBackground(saveChosenName(account)); // The lists of pending and refused actions report it.
   // No event reports a message that this device sent just before a reload, so the list is read again.
-  account
-    .untilSynced()
-    .then(() => account.refresh())
-    .then(raiseList, () => undefined);
+  inBackground(
+    account
+      .untilSynced()
+      .then(() => account.refresh())
+      .then(raiseList),
+  );
   return () => stops.forEach((stop) => stop());
 }

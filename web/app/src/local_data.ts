@@ -1,13 +1,16 @@
 // Everything that the page stores about an account outside the SDK's database, and the one function that erases it.
+import { inBackground } from './in_background.js';
 import { eraseAllMedia } from './media/cache.js';
 import { dismiss, setBadge } from './push/display.js';
 import { eraseNotificationStore, withNotificationLock } from './push/store.js';
+import { eraseShare } from './share/store.js';
 
 export const draftPrefix = 'composer ';
 export const releasedDraftPrefix = 'draft '; // released versions stored only the text
 export const outboxPrefix = 'outbox ';
 export const restoredPrefix = 'restored ';
 export const dismissedPrefix = 'dismissed ';
+export const recoveryCodesPrefix = 'recovery codes ';
 export const notificationsPrefix = 'chasqui notifications';
 export const emojiPrefix = 'emoji ';
 export const draftFilesCache = 'draft files';
@@ -35,7 +38,7 @@ export async function unsubscribeBrowser(): Promise<void> {
 
 async function eraseNotifications(): Promise<void> {
   // This may need the network, and the server's subscription ends with the device anyway.
-  unsubscribeBrowser().catch(() => undefined);
+  inBackground(unsubscribeBrowser());
   await Promise.all([eraseNotificationStore(), setBadge(0)]);
   for (const notification of await shownNotifications().catch(() => [])) dismiss(notification);
 }
@@ -56,9 +59,10 @@ export async function eraseLocalData(): Promise<void> {
     outboxPrefix,
     restoredPrefix,
     dismissedPrefix,
+    recoveryCodesPrefix,
     emojiPrefix,
     notificationsPrefix,
   ];
   for (const key of prefixes.flatMap(storedKeys)) localStorage.removeItem(key);
-  await Promise.all([eraseDraftFiles(), eraseAllMedia(), withNotificationLock(eraseNotifications)]);
+  await Promise.all([eraseDraftFiles(), eraseShare(), eraseAllMedia(), withNotificationLock(eraseNotifications)]);
 }

@@ -1,12 +1,14 @@
 // Where the person is: which conversation is open, and what lies over it. The browser's "back" leads where people
 // expect.
-import type { Conversation, Message, Person } from '@chasqui/client';
+import { parseGroupLink, type Conversation, type Message, type Person } from '@chasqui/client';
 import { signal } from '@preact/signals';
 
-import { followHistory, pushLayer, setAddress } from './layers.js';
+import { followHistory, isTopLayer, pushLayer, setAddress } from './layers.js';
 import { isOwnNotes } from './people.js';
-import { reasonOf } from './reason.js';
-import { account } from './session.js';
+import { isRefusal, reasonOf } from './reason.js';
+import { acknowledge, hasUnstoredAction } from './results/state.js';
+import { resultTexts } from './results/texts.js';
+import { account, connection } from './session.js';
 import type { IconName } from './views/icon.js';
 
 export interface MenuItem {
@@ -18,17 +20,23 @@ export interface MenuItem {
 export type Sheet =
   | { kind: 'settings' }
   | { kind: 'newChat' }
+  | { kind: 'sender'; conversation: Conversation | undefined; choose: (person: Person) => void }
   | { kind: 'chatMenu'; conversation: Conversation; at: DOMRect; extra: MenuItem[] }
   | { kind: 'mute'; conversation: Conversation }
+  | { kind: 'pause' } // do-not-disturb and quiet hours
   | { kind: 'starred'; conversation?: Conversation }
   | { kind: 'newGroup' }
   | { kind: 'about'; conversation: Conversation } // a person or a group
-  | { kind: 'message'; message: Message; at: DOMRect }
+  | { kind: 'person'; person: Person }
+  | { kind: 'message'; message: Message; at: DOMRect; selectedText: string }
   | { kind: 'messageInfo'; message: Message }
+  | { kind: 'reactions'; message: Message; first: string }
+  | { kind: 'votes'; message: Message }
   | { kind: 'forward'; message: Message }
   | { kind: 'reportMessage'; message: Message }
   | { kind: 'reportPerson'; person: Person }
   | { kind: 'poll'; conversation: Conversation }
+  | { kind: 'review'; conversation: Conversation; fileId: string } // a draft's photos and videos
   | { kind: 'picture'; message: Message; place: number }
   | { kind: 'join'; link: string };
 
@@ -39,11 +47,11 @@ export interface Open {
 
 export const open = signal<Open | undefined>(undefined);
 export const sheet = signal<Sheet | undefined>(undefined);
-export const pinned = signal<Message[]>([]); // in the open conversation
-export const moderatedGroup = signal<Conversation | undefined>(undefined); // the open group, if the user is its admin
 export const notice = signal(''); // says in a line what has happened
 
 const progressDelayMs = 300;
+const waitingDelayMs = 1_000;
+const attentionMs = 5_000;
 
 let noticeTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -54,16 +62,40 @@ export function tell(text: string): void {
     notice.value = '';
   }, 6_000);
 }
-// For what a person has asked for and nobody waits for.
+export function waitingText(): string {
+  const t = resultTexts();
+  return hasUnstoredAction() ? `${t.waiting} ${t.keepOpen}` : t.waiting;
+}
+// Tells the user why the action that began at `startMs` has failed. A notice is brief, so a refusal that comes when the
+// user may be looking elsewhere is left to the list of refusals.
+export function reportFailure(error: unknown, startMs = performance.now()): void {
+  const isLate = document.hidden || performance.now() - startMs > attentionMs;
+  if (isLate && isRefusal(error) && error.refusalId !== undefined) return;
+  tell(reasonOf(error));
+  acknowledge(error);
+}
+// Reports the result of an action that the user has started, and says so if it has to wait for a connection. A view
+// that has room for the result uses useAction() in results/action.tsx instead.
 export function attempt(action: Promise<unknown>, done = ''): void {
-  action.then(
-    () => {
-      if (done) tell(done);
-    },
-    (error: unknown) => {
-      tell(reasonOf(error));
-    },
+  const startMs = performance.now();
+  let waiting = '';
+  const timer = setTimeout(() => {
+    if (!connection.peek().isOnline && !notice.peek()) tell((waiting = waitingText()));
+  }, waitingDelayMs);
+  const finish = (): void => {
+    clearTimeout(timer);
+    if (waiting && notice.peek() === waiting) tell('');
+  };
+  action.finally(finish).then(
+    () => done && tell(done),
+    (error: unknown) => reportFailure(error, startMs),
   );
+}
+// Tells the user about any failure that no code has handled. Returns the function that stops this.
+export function reportUnhandled(): () => void {
+  const report = ({ reason }: PromiseRejectionEvent): void => reportFailure(reason);
+  addEventListener('unhandledrejection', report);
+  return () => removeEventListener('unhandledrejection', report);
 }
 // Like attempt(), and shows `text` for as long as a slow action runs, unless a newer notice replaces it.
 export function attemptWithProgress(action: Promise<unknown>, text: string): void {
@@ -78,25 +110,38 @@ export function attemptWithProgress(action: Promise<unknown>, text: string): voi
 }
 
 let removeChatLayer: (() => void) | undefined;
+const closeChat = (): void => show(undefined);
+
+// True if Back would close the chat.
+export function isChatOnTop(): boolean {
+  return isTopLayer(closeChat);
+}
 
 // Opens the conversation, at message `at` if that is given. Without a conversation, closes the open one.
 export function show(conversation: Conversation | undefined, at?: number): void {
   removeChatLayer?.();
-  removeChatLayer = conversation && pushLayer(() => show(undefined));
+  removeChatLayer = conversation && pushLayer(closeChat);
   const handle = conversation && !isOwnNotes(conversation) ? conversation.other?.handle : undefined;
   setAddress({ url: handle ? `/#@${handle}` : '/', ...(conversation ? { conversation: conversation.id } : {}) });
   open.value = conversation && { conversation, ...(at === undefined ? {} : { at }) };
   sheet.value = undefined;
 }
 
-export async function showPerson(handle: string): Promise<void> {
-  show(await account().conversation(handle));
+export function showChatOrInvitation(conversation: Conversation, at?: number): void {
+  if (conversation.isInvitation) sheet.value = { kind: 'join', link: conversation.id };
+  else show(conversation, at);
+}
+
+// Pass a username only if the user's ID is unknown, because the server rations lookups by username.
+export async function showPerson(who: string | Pick<Person, 'id'>): Promise<void> {
+  show(await account().conversation(who));
 }
 
 // What somebody was sent or has pasted: a link to a person or into a group, or a handle.
 export function parseAddress(typed: string): { handle: string } | { join: string } | undefined {
   const text = typed.trim();
-  const join = /(?:#join=|^)([89a-f][0-9a-f]{31}(?:\.[0-9a-f]{32})?)$/i.exec(text)?.[1];
+  // An incomplete link is passed on too, so that the dialog can say what is wrong with it.
+  const join = text.startsWith('@') ? undefined : (parseGroupLink(text) ?? /#join=\S*/.exec(text)?.[0]);
   if (join) return { join };
   const handle = (/#(@.+)$/.exec(text)?.[1] ?? text).normalize('NFC').replace(/^@/, '').toLowerCase();
   return /^[a-z0-9_.]{3,32}$/.test(handle) ? { handle } : undefined;
@@ -111,7 +156,7 @@ export function groupLink(link: string): string {
 async function follow(conversation: string | undefined, hash: string): Promise<void> {
   const [, id = conversation, number] = /^#chat=([0-9a-f]{32})\/(\d{1,15})$/.exec(hash) ?? [];
   const address = parseAddress(decodeURIComponent(hash));
-  if (id) show(await account().conversation(id), Number(number) || undefined);
+  if (id) showChatOrInvitation(await account().conversation(id), Number(number) || undefined);
   else if (address && 'join' in address) sheet.value = { kind: 'join', link: address.join };
   // Not awaited, because looking up a new username waits for a connection.
   else if (address && address.handle !== account().me.handle) attempt(showPerson(address.handle));
@@ -119,9 +164,7 @@ async function follow(conversation: string | undefined, hash: string): Promise<v
 export function followAddress(): () => void {
   const onNotificationClick = ({ data }: MessageEvent<{ hash: string }>): void => attempt(follow(undefined, data.hash));
   navigator.serviceWorker?.addEventListener('message', onNotificationClick);
-  const stop = followHistory((conversation, hash) =>
-    follow(conversation, hash).catch((error: unknown) => tell(reasonOf(error))),
-  );
+  const stop = followHistory((conversation, hash) => follow(conversation, hash).catch(reportFailure));
   return () => {
     navigator.serviceWorker?.removeEventListener('message', onNotificationClick);
     stop();

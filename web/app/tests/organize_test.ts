@@ -25,14 +25,15 @@ async function closeDialog(): Promise<void> {
   await page.locator('dialog').waitFor({ state: 'detached' });
 }
 
-test('the_storage_hint_waits_for_the_notification_offer_which_reports_a_failure', async () => {
+test('the_storage_hint_waits_for_the_visit_after_the_notification_offer_which_reports_a_failure', async () => {
   await page.context().grantPermissions(['notifications']);
   await page.locator('.push-offer').waitFor();
   const hintsBefore = await page.locator('.storage-hint').count();
   await ana.click('Turn on notifications');
-  await page.locator('.storage-hint').waitFor();
   await ana.reads('This browser couldn’t set up push');
-  assert.equal(hintsBefore, 0);
+  assert.deepEqual([hintsBefore, await page.locator('.storage-hint').count()], [0, 0]);
+  await page.reload();
+  await page.locator('.storage-hint').waitFor();
 });
 
 test('a_chat_is_pinned_by_keyboard_and_unpinned_by_a_long_press', async () => {
@@ -104,7 +105,7 @@ test('a_starred_message_is_listed_and_opens_its_chat', async () => {
   await ana.click('Starred messages');
   await ana.reads('No starred messages');
   for (const message of await (await elsewhere(scene.choir)).history()) await message.star();
-  const rows = page.locator('dialog .row-last');
+  const rows = page.locator('dialog .row-line:has(.row-last)');
   await eventually(async () =>
     assert.deepEqual(await rows.allTextContents(), ['beto: bring the scores', 'beto: rehearsal at six']),
   );

@@ -5,7 +5,8 @@ import { create } from '@bufbuild/protobuf';
 
 import { platform } from '#platform';
 import { accountEvents, connectionOf, type AccountEvents } from './account_events.js';
-import { actionOf, directActions, type Action, type Refusal } from './actions.js';
+import { actionOf, actOf, directActionOf, isRefused, unstoredActions } from './actions.js';
+import type { PendingAction, Refusal } from './actions.js';
 import {
   resetPassword,
   serverSettings,
@@ -25,7 +26,7 @@ import { Emitter } from './emitter.js';
 import { asError, ChasquiError, closedError, errorFrom, listenerError, totpSetupError } from './error.js';
 import { exportLines, type ExportOptions } from './export.js';
 import { Facts, type Fact } from './facts.js';
-import { findPeople, type FoundPeople } from './find_people.js';
+import { findPeople, type FindPeopleOptions, type FoundPeople } from './find_people.js';
 import { CreateGroupSchema } from './gen/proto/client_pb.js';
 import { Group } from './group.js';
 import { permissionsMessage, type GroupPreview, type Permissions } from './group_info.js';
@@ -74,6 +75,7 @@ export interface SearchOptions {
   limit?: number;
   before?: number | undefined; // only messages with a lower number, for paging through one conversation
   has?: 'media' | 'files' | 'links' | undefined;
+  from?: Pick<Person, 'id'> | undefined; // only messages that this user has sent
 }
 
 export interface SearchPage {
@@ -103,6 +105,7 @@ export class Account extends Emitter<AccountEvents> {
   readonly #conversations = new Map<string, Conversation>();
   readonly lifetime = new Lifetime(); // internal
   readonly #outbox: Outbox = new Outbox(this, {
+    onChanged: () => this.#onPendingChanged(),
     find: (id) => this.refusals.find((one) => one.id === id)?.error,
     onFailed: (message, why) => this.#onFailed(message, why),
   });
@@ -131,6 +134,8 @@ export class Account extends Emitter<AccountEvents> {
   #quiet: QuietSettings;
   #serverAheadMs: number;
   #refusals: StoredRefusal[] = [];
+  readonly #unstored = new Set<{ action: string; conversation?: string }>(); // this tab's actions in flight
+  #isPendingChanged = false;
   #refreshing = Promise.resolve();
   #ended: Ended | undefined;
   #isEndObserved = false; // by a listener, or by the call that causes it
@@ -305,8 +310,8 @@ export class Account extends Emitter<AccountEvents> {
     return this.#conversation(directId(this.userId, await this.user(who)));
   }
   // Returns the people whom each entry of a typed list may mean. With `lookUp: false`, it spends no username lookup.
-  findPeople(text: string, { lookUp = true } = {}): Promise<FoundPeople[]> {
-    return findPeople(this, text, lookUp);
+  findPeople(text: string, options: FindPeopleOptions = {}): Promise<FoundPeople[]> {
+    return findPeople(this, text, options);
   }
   // All that are known here.
   get conversations(): Conversation[] {
@@ -316,9 +321,21 @@ export class Account extends Emitter<AccountEvents> {
   get sending(): Message[] {
     return this.#outbox.messages.filter((message) => !message.isRemark);
   }
-  // Like `sending`, but it also has the edits, reactions, votes, pins and group changes.
-  get pending(): Action[] {
-    return this.#outbox.messages.map(({ conversation, payload }) => ({ conversation, ...actionOf(payload) }));
+  // Like `sending`, but it also has the edits, reactions, votes, pins and group changes, and this tab's other actions
+  // that wait for the server.
+  get pending(): PendingAction[] {
+    const queued = this.#outbox.messages.map(({ conversation, payload }) => ({
+      conversation,
+      ...actionOf(payload),
+      survivesRestart: true,
+    }));
+    const unstored = [...this.#unstored].map(({ action, conversation }) => ({
+      action,
+      conversation: conversation === undefined ? undefined : this.#conversation(conversation),
+      number: undefined,
+      survivesRestart: false,
+    }));
+    return [...queued, ...unstored];
   }
   // The refused actions of all tabs and runs that have not been dismissed, oldest first.
   get refusals(): Refusal[] {
@@ -411,7 +428,8 @@ export class Account extends Emitter<AccountEvents> {
   // who are not watched because of that limit.
   async watch(...handles: (string | Pick<Person, 'id'>)[]): Promise<Person[]> {
     const users = await this.users(handles);
-    this.#watched = handles.length === 0 ? [] : [...new Set([...this.#watched, ...users])];
+    this.#watched =
+      handles.length === 0 ? [] : [...this.#watched.filter((user) => !users.includes(user)), ...new Set(users)];
     const dropped = this.#watched.splice(0, this.#watched.length - watchedMax);
     await this.ask('watch', this.#watched);
     return dropped.map((user) => this.person(user));
@@ -484,10 +502,12 @@ export class Account extends Emitter<AccountEvents> {
   }
   // Like search(), but it reports whether there are more results, and continues from a `cursor`.
   async searchPage(words: string, options: SearchOptions & { cursor?: string | undefined } = {}): Promise<SearchPage> {
-    const { conversation, limit = 100, before, has, cursor } = options;
-    const query = { words, conversation: conversation?.id, limit: limit + 1, before, has, cursor };
+    const { conversation, limit = 100, before, has, from, cursor } = options;
+    const query = { words, conversation: conversation?.id, limit: limit + 1, before, has, from: from?.id, cursor };
+    // A tab of an older version would ignore the sender and the cursor, whereas it refuses an unknown operation.
+    const operation = from || cursor !== undefined ? 'searchPage' : 'search';
     const found = await this.restores.read(async () => {
-      const all = await this.ask('search', query);
+      const all = await this.ask(operation, query);
       await this.learn(all.flatMap(({ events }) => events.map(({ sender }) => sender)));
       return all;
     });
@@ -563,13 +583,20 @@ export class Account extends Emitter<AccountEvents> {
   // ------------------------------------------------------------------------ internal: for conversations and messages
 
   ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]> {
-    return this.#holder.ask(name, args[0]).catch(async (thrown: unknown) => {
+    const action = directActionOf(name, args[0]);
+    const asked = this.#holder.ask(name, args[0]);
+    if (action && unstoredActions.includes(name)) {
+      const finish = (): void => {
+        this.#unstored.delete(action);
+        this.#onPendingChanged();
+      };
+      this.#unstored.add(action);
+      this.#onPendingChanged();
+      asked.then(finish, finish);
+    }
+    return asked.catch(async (thrown: unknown) => {
       const error = asError(thrown).during(name);
-      if (directActions.includes(name))
-        await this.#addRefusal(error, {
-          action: name,
-          conversation: (args[0] as { conversation?: string }).conversation,
-        });
+      if (action) await this.#addRefusal(error, action);
       throw error;
     }) as ReturnType<Operations[Name]>;
   }
@@ -627,6 +654,14 @@ export class Account extends Emitter<AccountEvents> {
     }
     for (const sent of sending) this.#outbox.onQueued(this.#conversation(sent.conversation), sent);
   }
+  #onPendingChanged(): void {
+    if (this.#isPendingChanged || !this.hasListener('pending')) return;
+    this.#isPendingChanged = true;
+    queueMicrotask(() => {
+      this.#isPendingChanged = false;
+      void this.emit('pending', this.pending);
+    });
+  }
   #takeRefusals(refusals: StoredRefusal[]): void {
     const isSame = JSON.stringify(refusals) === JSON.stringify(this.#refusals);
     this.#refusals = refusals;
@@ -676,7 +711,7 @@ export class Account extends Emitter<AccountEvents> {
         const message = this.#outbox.remove(news);
         const why = new ChasquiError(news.code, news.reason);
         if (news.recipientIsDeleted) why.reason = 'ACCOUNT_DELETED';
-        if (news.code !== 'CANCELLED') why.refusalId = keyOf(news);
+        if (message && isRefused(actOf(message.payload), news.code)) why.refusalId = keyOf(news);
         if (message) this.#onFailed(message, why);
         return;
       }
@@ -767,13 +802,15 @@ export class Account extends Emitter<AccountEvents> {
     if (kind === 'profile' && this.#people.update(BigInt(id))) void this.emit('status', this.person(BigInt(id)));
     void this.emit('fact', fact);
   }
-  async #onGroupStored({ conversation, group: stored, requesters }: Extract<News, { kind: 'group' }>): Promise<void> {
+  async #onGroupStored(news: Extract<News, { kind: 'group' }>): Promise<void> {
+    const { conversation, group: stored, requesters, isBacklog = false } = news;
     if (!stored && !this.#conversations.has(conversation)) return;
     const group = this.#conversation(conversation) as Group;
     group.update({ group: stored });
     await this.learn([...requesters, stored?.invitation?.by ?? '0'].map(BigInt));
     void this.emit('groupInfo', group);
-    for (const user of requesters) void this.emit('joinRequest', { group, person: this.person(BigInt(user)) });
+    for (const user of requesters)
+      void this.emit('joinRequest', { group, person: this.person(BigInt(user)), isBacklog });
   }
   async #onErased(erasures: Erasure[]): Promise<void> {
     await this.#refreshing; // Listeners must see which messages are hidden.
@@ -824,7 +861,7 @@ export class Account extends Emitter<AccountEvents> {
   }
   // Stores a failure that the device has not stored itself. The end of the account is not a refusal of one action.
   async #addRefusal(why: ChasquiError, action: Omit<StoredRefusal, 'id' | 'timeMs' | 'error'>): Promise<void> {
-    if (this.lifetime.isOver || why.refusalId !== undefined || why.code === 'CANCELLED') return;
+    if (this.lifetime.isOver || why.refusalId !== undefined || !isRefused(action.action, why.code)) return;
     const { code, message, reason } = why;
     const id = (why.refusalId = toHex(this.random(16)));
     // If the store fails too, the caller still gets the original error.

@@ -1,5 +1,5 @@
 // The events that an Account emits.
-import type { Refusal } from './actions.js';
+import type { PendingAction, Refusal } from './actions.js';
 import type { Conversation } from './conversation.js';
 import type { ChasquiError } from './error.js';
 import type { Fact } from './facts.js';
@@ -17,7 +17,8 @@ export interface AccountEvents {
   update: Message; // it was edited, deleted, reacted to or voted on
   group: { group: Group; by: Person; what: string; change: Message | undefined }; // e.g. "add", "leave", "edit"
   groupInfo: Group; // What the device has stored about the group or invitation has changed.
-  joinRequest: { group: Group; person: Person }; // only for admins
+  // Only for admins. `isBacklog` means that the device has found the request while it caught up after connecting.
+  joinRequest: { group: Group; person: Person; isBacklog: boolean };
   request: Conversation; // of somebody new, or an invitation to a group
   unread: Conversation;
   // Its `settings` were changed on any device, `isBlocked` on another one, or an invitation is gone.
@@ -26,6 +27,7 @@ export interface AccountEvents {
   presence: { person: Person; isOnline: boolean; lastSeen?: Date };
   status: Person; // Their `status` has changed.
   fact: Fact; // Its `value` or `error` has changed.
+  pending: PendingAction[]; // An action has begun, or the server has responded to one.
   refusals: Refusal[]; // An action was refused, or a refusal was dismissed, in any tab.
   typing: { conversation: Conversation; person: Person; isOver: boolean };
   stream: StreamEvent; // A bot is typing, its answer has grown, or its stream is over.
@@ -53,6 +55,7 @@ export const accountEvents = [
   'presence',
   'status',
   'fact',
+  'pending',
   'refusals',
   'typing',
   'stream',

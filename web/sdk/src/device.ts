@@ -89,6 +89,7 @@ export class Device implements Operations, Holder {
         this.#end(why, cause);
       },
     });
+    if (store.archive) store.archive.serverTimeMs = () => Date.now() + this.#transport.serverAheadMs;
     this.#incoming = new Incoming(store, this.#transport, () => this.#login, this.#tell.bind(this));
     this.#groupStore = new GroupStore(store, this.#transport, (news) => this.#tell(news));
     this.#chats = new ChatWriter({
@@ -433,6 +434,9 @@ export class Device implements Operations, Holder {
   }
   search(what: Parameters<Operations['search']>[0]): Promise<Found[]> {
     return this.#store.archive ? search(this.#store.archive, what) : Promise.resolve([]);
+  }
+  searchPage(what: Parameters<Operations['search']>[0]): Promise<Found[]> {
+    return this.search(what);
   }
   async receipts({ conversation, seq }: { conversation: string; seq: number }): ReturnType<Operations['receipts']> {
     const place = { conversation: idBytes(conversation), seq: BigInt(seq) };

@@ -275,7 +275,8 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   get content(): Content {
     if (this.#remarks.byModerator) return { kind: 'deleted', byModerator: true };
     if (this.#isErased || this.#remarks.erasedBy !== 0) return { kind: 'deleted' };
-    if (this.#hasExpired || (this.#expires && this.#expires.getTime() <= Date.now())) return { kind: 'expired' };
+    const isDue = this.#expires && this.#expires.getTime() <= this.conversation.account.serverTimeMs;
+    if (this.#hasExpired || isDue) return { kind: 'expired' };
     const content = contentOf(this.payloadNow, this.#host.links(this.#number ?? 0), (user) => this.#host.person(user));
     return content.kind === 'change' ? { ...content, ...this.#changeFacts } : content;
   }
@@ -298,6 +299,11 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
   }
   get isStarred(): boolean {
     return this.#host.hasStar(this.#number ?? 0) && !this.isLost && !['deleted', 'expired'].includes(this.content.kind);
+  }
+  // The server's time of the latest edit, if there is one and its time is known.
+  get editTime(): Date | undefined {
+    const timeMs = this.#remarks.edit?.timeMs;
+    return timeMs ? new Date(timeMs) : undefined;
   }
   get isEdited(): boolean {
     return this.#remarks.edit !== undefined;

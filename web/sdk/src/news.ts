@@ -130,7 +130,8 @@ export type News =
   | { kind: 'clock'; serverAheadMs: number } // the server's time minus this device's
   | { kind: 'fact'; fact: FactState }
   | { kind: 'refusals'; refusals: StoredRefusal[] }
-  | { kind: 'group'; conversation: string; group: StoredGroup | undefined; requesters: string[] } // who are new
+  // `requesters` are new. With `isBacklog`, they have asked before this connection.
+  | { kind: 'group'; conversation: string; group: StoredGroup | undefined; requesters: string[]; isBacklog?: boolean }
   | { kind: 'ownChange'; conversation: string; event: Event } // The server has added to what this device has sent.
   | {
       kind: 'chat';
@@ -167,6 +168,15 @@ export interface Stretch {
   after: number | undefined;
   limit: number;
   isReceived?: boolean; // The device has this range, even if it is still syncing.
+}
+export interface SearchQuery {
+  words: string;
+  conversation: string | undefined;
+  limit: number;
+  before: number | undefined;
+  has: 'media' | 'files' | 'links' | undefined;
+  from?: string | undefined; // a user ID
+  cursor?: string | undefined;
 }
 export interface KeptEvents {
   messages: Event[]; // and changes of a group, ascending
@@ -288,14 +298,8 @@ export interface Operations {
   history(page: { conversation: string; afterSeq: number; limit: number; newest: boolean }): Promise<HistoryPage>;
   // undefined: the server knows more, or nothing is kept.
   kept(stretch: Stretch): Promise<KeptEvents | undefined>;
-  search(what: {
-    words: string;
-    conversation: string | undefined;
-    limit: number;
-    before: number | undefined;
-    has: 'media' | 'files' | 'links' | undefined;
-    cursor?: string | undefined;
-  }): Promise<Found[]>;
+  search(what: SearchQuery): Promise<Found[]>;
+  searchPage(what: SearchQuery): Promise<Found[]>; // the same, for queries with `from` or `cursor`
   receipts(of: { conversation: string; seq: number }): Promise<ReceiptsOf>;
   marks(conversation: string): Promise<MarksPage>;
   describe(group: string): Promise<GroupDescription>;

@@ -51,7 +51,6 @@ const conversation = rule('a Conversation', (value) => isObject(value) && 'histo
 const person = object({ id: userId });
 const user = either(isObject, person, string);
 const position = either(isObject, message, seq);
-const handles = { '...handles': array(string) };
 const role = oneOf(['member', 'admin', 'owner']);
 const permissions = settings({ send: role, edit: role, add: role, historyToNewcomers: boolean });
 const privacy = oneOf(['everyone', 'contacts', 'nobody']);
@@ -120,6 +119,7 @@ const searchOptions = {
   limit,
   before: integer(1, Number.MAX_SAFE_INTEGER),
   has: oneOf(['media', 'files', 'links']),
+  from: person,
 };
 
 export const accountMethods = {
@@ -127,7 +127,7 @@ export const accountMethods = {
   async: {
     untilSynced: {},
     conversation: { who: user },
-    findPeople: { text: string, options: optional(settings({ lookUp: boolean })) },
+    findPeople: { text: string, options: optional(settings({ lookUp: boolean, directory: boolean })) },
     dismissRefusal: { id: string },
     createGroup: { group: object({ title: string }, { description: string, members: array(user), permissions }) },
     join: { link: secret },
@@ -216,9 +216,10 @@ export const conversationMethods = {
   },
 };
 
+// Whether it is in the future depends on the server's time, which the method checks.
 const futureDate = rule(
   'a Date in the future',
-  (value) => typeName(value) === 'Date' && Number(value) > Date.now(),
+  (value) => typeName(value) === 'Date' && Number(value) > 0,
   (value) => (typeName(value) === 'Date' ? String(value) : `of type ${typeName(value)}`),
 );
 
@@ -239,17 +240,17 @@ export const groupMethods = {
     linksOpenTo: { person: object({ id: userId }) },
   },
   async: {
-    add: handles,
-    remove: { handle: string, options: optional(settings({ ban: boolean })) },
-    liftBan: { handle: string },
+    add: { '...handles': array(user) },
+    remove: { handle: user, options: optional(settings({ ban: boolean })) },
+    liftBan: { handle: user },
     leave: {},
     dissolve: {},
     edit: { changes: object({}, { title: string, description: string, picture: blob }) },
-    setRole: { handle: string, role },
+    setRole: { handle: user, role },
     setPermissions: { permissions },
     setEveryoneRole: { role },
-    mute: { handle: string, seconds: measure },
-    answer: { handle: string, isAdmitted: boolean },
+    mute: { handle: user, seconds: measure },
+    answer: { handle: user, isAdmitted: boolean },
     createLink: { options: optional(settings({ asksApproval: boolean, lastsSeconds: measure, usesMax: uint32 })) },
     revokeLink: { link: secret },
     shareLink: { options: optional(settings({ asksApproval: boolean })) },

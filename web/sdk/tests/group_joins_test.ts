@@ -70,13 +70,16 @@ test('admins_learn_of_a_request_on_every_device_even_after_being_offline', limit
   assert.deepEqual(await dani.previewGroup(link), { ...preview, hasRequested: false });
   const [told] = await Promise.all([ana.once('joinRequest'), ask(dani, link)]);
   assert.deepEqual([told.group, told.person.handle, club.joinRequestCount], [club, 'dani', 1]);
+  assert.equal(told.isBacklog, false);
   await until('the chat shows the request', () => lines.includes('@dani asks to join "Club"'));
   chat.stdin.end();
   await once(chat, 'exit');
   assert.deepEqual((await (await groupOf(beto)).info()).requests, []);
 
   const phone = await server.open('ana-phone');
+  const found = phone.once('joinRequest');
   const reopened = await groupOf(phone);
+  assert.equal((await found).isBacklog, true);
   await until('the phone counts the request', () => reopened.joinRequestCount === 1);
   await club.answer('dani', false);
   await until('it is answered everywhere', () => reopened.joinRequestCount === 0 && club.joinRequestCount === 0);
@@ -104,6 +107,21 @@ test('a_change_has_its_details_on_the_sending_device_too', limits, async () => {
     await until('the event has arrived', changed);
     assert.deepEqual(changed(), { add: 'owner' });
   }
+});
+
+test('mutes_and_links_end_by_the_servers_clock', limits, async (context) => {
+  const realNow = Date.now.bind(Date);
+  context.mock.method(Date, 'now', () => realNow() + 86_400_000);
+  const [fede, gabi] = await Promise.all([server.register('fede'), server.register('gabi')]);
+  await Promise.all([fede.untilSynced(), gabi.untilSynced()]);
+  const group = await fede.createGroup({ title: 'Tomorrow', members: [gabi.me] });
+  await group.mute(gabi.me, 3_600);
+  await group.createLink({ lastsSeconds: 3_600 });
+  const seen = (await gabi.conversation(group.id)) as Group;
+  await Promise.all([group.info(), seen.info()]);
+  const mutedUntil = group.knownInfo?.members.find(({ role }) => role === 'member')?.mutedUntil;
+  assert(Math.abs(Number(mutedUntil) - realNow() - 3_600_000) < limits.timeout);
+  assert.deepEqual([seen.may('send'), group.inviteLinks?.[0]?.works], [false, true]);
 });
 
 test('the_description_and_the_links_are_the_same_offline_and_are_erased_with_the_store', limits, async () => {

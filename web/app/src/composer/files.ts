@@ -3,6 +3,7 @@
 // A file is a sequence of chunks, so that a recording is saved while it grows. An attachment has one chunk.
 // A Web Lock per file orders its writes, reads and deletion across tabs.
 import { texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { draftFilesCache, onErase } from '../local_data.js';
 import { tell } from '../place.js';
 import { unsaved } from './records.js';
@@ -38,6 +39,11 @@ export function storeChunk({ id, name, type }: DraftFile, chunks: Blob[]): void 
   navigator.locks.request(pathOf(id), write).catch(() => tell(texts.value.draftNotSaved));
 }
 
+// Resolves when the writes of these files have finished or failed.
+export async function untilWritten(files: DraftFile[]): Promise<void> {
+  await Promise.all(files.map(({ id }) => navigator.locks.request(pathOf(id), () => undefined)));
+}
+
 // Rejects if the browser no longer has the file.
 export async function readFile({ id, name, type }: DraftFile): Promise<File> {
   const known = loaded.get(id);
@@ -53,9 +59,11 @@ export function deleteFiles(files: { id: string }[]): void {
   for (const { id } of files) {
     loaded.delete(id);
     for (const key of unsaved) if (key.startsWith(pathOf(id))) unsaved.delete(key);
-    navigator.locks
-      .request(pathOf(id), async () => (await caches.open(draftFilesCache)).delete(pathOf(id), { ignoreSearch: true }))
-      .catch(() => undefined); // deleteOrphans() tries again
+    inBackground(
+      navigator.locks.request(pathOf(id), async () =>
+        (await caches.open(draftFilesCache)).delete(pathOf(id), { ignoreSearch: true }),
+      ),
+    ); // deleteOrphans() tries again
   }
 }
 
@@ -67,6 +75,6 @@ export function deleteOrphans(usedFiles: () => DraftFile[]): () => void {
     for (const { id } of usedFiles()) ids.delete(id);
     deleteFiles([...ids].filter((id) => Date.now() - parseInt(id) >= orphanAgeMsMin).map((id) => ({ id })));
   };
-  const timers = [0, orphanAgeMsMin].map((delayMs) => setTimeout(() => void sweep().catch(() => undefined), delayMs));
+  const timers = [0, orphanAgeMsMin].map((delayMs) => setTimeout(() => inBackground(sweep()), delayMs));
   return () => timers.forEach(clearTimeout);
 }

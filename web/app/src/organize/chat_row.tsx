@@ -6,13 +6,16 @@ import { useEffect } from 'preact/hooks';
 import { isUnread } from '../chat_list.js';
 import { draftOf, draftSummary } from '../composer/draft.js';
 import { watchPending } from '../composer/outbox.js';
+import { invitationLine, JoinRequestMark } from '../groups/requests.js';
 import { texts } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { nameOf, titleOf } from '../people.js';
 import { open, sheet, show } from '../place.js';
 import { plainText } from '../plain_text.js';
+import { typingLine } from '../presence/state.js';
 import { listVersion } from '../session.js';
 import { shortTime } from '../times.js';
-import { Avatar, BotBadge } from '../views/avatar.js';
+import { Avatar, BotBadge, StatusBadge } from '../views/avatar.js';
 import { Icon, type IconName } from '../views/icon.js';
 import { Tick } from '../views/tick.js';
 import { useMessage, watchNames } from '../watch.js';
@@ -52,17 +55,15 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
   useMessage(last);
   const isOpen = open.value?.conversation === conversation;
   const draft = isOpen ? '' : draftSummary(draftOf(conversation), t).slice(0, 200);
+  const typing = typingLine(conversation);
   const hasFailed = watchPending(conversation).some(({ failure }) => failure !== undefined);
-  const placeholder = conversation.isInvitation ? t.invitation : '';
+  const placeholder = conversation.isInvitation ? invitationLine(conversation as Group) : '';
   const isFromOther = last && !last.isMine && conversation.isGroup && last.content.kind !== 'change';
   // Fetches the title and picture of a group if this device lacks them.
   useEffect(() => {
     const group = conversation as Group;
     if (conversation.isGroup && !conversation.isInvitation && !(group.name && group.pictureId !== undefined))
-      void group.info().then(
-        () => listVersion.value++,
-        () => undefined,
-      );
+      inBackground(group.info().then(() => listVersion.value++));
     // After a reload, the SDK has not loaded the name of somebody for whom there is only a draft.
     const { other } = conversation;
     if (other?.handle.startsWith('#'))
@@ -87,20 +88,33 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
             <span class="row-title">
               <bdi>{titleOf(conversation)}</bdi>
               <BotBadge person={conversation.other} />
+              <StatusBadge person={conversation.other} />
             </span>
             {last && <time dateTime={last.time.toISOString()}>{shortTime(last.time)}</time>}
           </span>
           <span class="row-line">
-            <span class="row-last">
-              {draft ? <em>{t.draft}: </em> : last?.isMine && last.content.kind !== 'change' && <Tick message={last} />}
-              <bdi>
-                {draft || (last ? `${isFromOther ? `${nameOf(last.from)}: ` : ''}${plainText(last, t)}` : placeholder)}
-              </bdi>
-            </span>
+            {typing ? (
+              <span class="row-last is-typing">
+                <bdi>{typing}</bdi>
+              </span>
+            ) : (
+              <span class="row-last">
+                {draft ? (
+                  <em>{t.draft}: </em>
+                ) : (
+                  last?.isMine && last.content.kind !== 'change' && <Tick message={last} />
+                )}
+                <bdi>
+                  {draft ||
+                    (last ? `${isFromOther ? `${nameOf(last.from)}: ` : ''}${plainText(last, t)}` : placeholder)}
+                </bdi>
+              </span>
+            )}
             {hasFailed && <small class="trouble">{t.notSent}</small>}
             {settings.isArchived && <Indicator icon="archive" label={organizeTexts().archived} />}
             {settings.isMuted && <Indicator icon="muted" label={organizeTexts().muted} />}
             {settings.isPinned && <Indicator icon="pin" label={t.pinned} />}
+            {conversation.isGroup && <JoinRequestMark group={conversation as Group} />}
             {unreadMentions > 0 && (
               <span class="badge" title={t.mentioned}>
                 <span aria-hidden="true">@</span>

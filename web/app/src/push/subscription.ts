@@ -3,13 +3,14 @@ import type { Account } from '@chasqui/client';
 import { computed, signal } from '@preact/signals';
 
 import { language } from '../i18n.js';
+import { inBackground } from '../in_background.js';
 import { unsubscribeBrowser } from '../local_data.js';
 import { isRefusal } from '../reason.js';
 import { connection } from '../session.js';
 import { workerChannel, type WorkerEvent } from './display.js';
 import { labelsIn } from './labels.js';
 import { choice, notifies, reloadPreferences, serverHasPush, showsPreviews } from './preferences.js';
-import { eraseNotificationStore, save, withNotificationLock } from './store.js';
+import { forgetRecipient, save, withNotificationLock } from './store.js';
 
 // PushStatus and PushResult of proto/api.proto.
 export interface PushStatus {
@@ -85,7 +86,7 @@ class Subscriber {
   update(): void {
     if (notifies.peek() && pushState.peek().kind === 'off') pushState.value = { kind: 'pending' };
     // This does not wait for the network, so that a push in flight already follows the new preferences.
-    this.#informWorker().catch(() => undefined); // #reconcile() repeats it and reports a failure.
+    inBackground(this.#informWorker()); // #reconcile() repeats it and reports a failure.
     if (this.#isQueued) return;
     this.#isQueued = true;
     void navigator.locks.request('chasqui push', async () => {
@@ -112,7 +113,7 @@ class Subscriber {
       if (this.#isStopped) return;
       reloadPreferences(); // Another tab may have logged out.
       const recipient = { user: this.#account.me.id, language: language.peek(), previews: showsPreviews.peek() };
-      await (notifies.peek() ? save('recipient', recipient) : eraseNotificationStore());
+      await (notifies.peek() ? save('recipient', recipient) : forgetRecipient());
     });
   }
 

@@ -1,20 +1,25 @@
 // One message.
 import type { Message } from '@chasqui/client';
 import type { JSX } from 'preact';
+import { useEffect } from 'preact/hooks';
 
 import { beginReply } from '../composer/draft.js';
 import { isTouched } from '../composer/field.js';
+import { maySendHere } from '../groups/rights.js';
 import { texts } from '../i18n.js';
 import { attachmentsIn, isVisual } from '../media/kinds.js';
 import { Thumbnail } from '../media/thumbnail.js';
+import { reactionsByEmoji } from '../message_details/reactions.js';
+import { selectedTextIn } from '../message_details/selected_text.js';
 import { nameOf } from '../people.js';
 import { attempt, sheet, tell } from '../place.js';
-import { changeText, plainText } from '../plain_text.js';
+import { plainText } from '../plain_text.js';
 import { MessageCheckbox } from '../reading/selection.js';
 import { isSelectable, selection } from '../reading/state.js';
 import { readingTexts } from '../reading/texts.js';
 import { reasonOf } from '../reason.js';
-import { clock, fullTime } from '../times.js';
+import { acknowledge } from '../results/state.js';
+import { clock } from '../times.js';
 import { showSent, type Timeline } from '../timeline.js';
 import { useMessage, useMessageAt, watch } from '../watch.js';
 import { Face, Name, senderClass } from './avatar.js';
@@ -28,8 +33,9 @@ const signs =
 // These characters can move the end of a line to its other side, where no space is reserved for the time.
 const directionOverrides = /[\u202a-\u202e\u2066-\u2068]/;
 
-export function openMenu(message: Message, near: Element): void {
-  sheet.value = { kind: 'message', message, at: near.getBoundingClientRect() };
+function openMenu(message: Message, near: Element): void {
+  const selectedText = selectedTextIn(near.closest('.line') ?? near);
+  sheet.value = { kind: 'message', message, at: near.getBoundingClientRect(), selectedText };
 }
 
 interface Props {
@@ -46,7 +52,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
   if (content.kind === 'change' || content.kind === 'timer') {
     const who = isMine ? t.you : nameOf(from);
     return (
-      <p class="change">{content.kind === 'change' ? changeText(message, t) : `${who}: ${plainText(message, t)}`}</p>
+      <p class="change">{content.kind === 'change' ? plainText(message, t) : `${who}: ${plainText(message, t)}`}</p>
     );
   }
   const showsFace = conversation.isGroup && !isMine;
@@ -107,9 +113,7 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
             </span>
           )}
           {edited && <span>{edited}</span>}
-          <time dateTime={message.time.toISOString()} title={fullTime(message.time)}>
-            {time}
-          </time>
+          <time dateTime={message.time.toISOString()}>{time}</time>
           {isMine && <Tick message={message} />}
         </footer>
         {message.state === 'failed' && <Failed message={message} timeline={timeline} />}
@@ -117,14 +121,16 @@ export function Bubble({ message, timeline, isFirst, tabIndex }: Props): JSX.Ele
       </article>
       {isWhole && message.number !== undefined && !isSelecting && (
         <span class="line-actions">
-          <IconButton
-            icon="reply"
-            tabIndex={-1}
-            label={t.reply}
-            onClick={() => {
-              beginReply(message);
-            }}
-          />
+          {maySendHere.value && (
+            <IconButton
+              icon="reply"
+              tabIndex={-1}
+              label={t.reply}
+              onClick={() => {
+                beginReply(message);
+              }}
+            />
+          )}
           <IconButton
             icon="more"
             tabIndex={-1}
@@ -165,6 +171,7 @@ function Quote({ timeline, number }: { timeline: Timeline; number: number }): JS
 function Failed({ message, timeline }: { message: Message; timeline: Timeline }): JSX.Element {
   const t = texts.value;
   const { text, conversation } = message;
+  useEffect(() => acknowledge(message.failure), [message]);
   return (
     <div class="failed" role="alert">
       <p>{reasonOf(message.failure)}</p>
@@ -196,24 +203,20 @@ function Failed({ message, timeline }: { message: Message; timeline: Timeline })
 function Reactions({ message }: { message: Message }): JSX.Element | null {
   watch(message);
   const { me } = message.conversation.account;
-  const signs = new Map<string, string[]>();
-  for (const { from, text } of message.reactions) signs.set(text, [...(signs.get(text) ?? []), nameOf(from)]);
-  if (signs.size === 0) return null;
-  const own = message.reactions.find(({ from }) => from === me)?.text;
+  const groups = reactionsByEmoji(message);
+  if (groups.size === 0) return null;
   return (
     <div class="reactions">
-      {[...signs].map(([sign, names]) => (
+      {[...groups].map(([emoji, people]) => (
         <button
-          key={sign}
+          key={emoji}
           type="button"
-          aria-pressed={sign === own}
-          aria-label={`${sign} ${names.join(', ')}`}
-          title={names.join(', ')}
-          onClick={() => {
-            attempt(message.react(sign === own ? '' : sign));
-          }}
+          class={people.includes(me) ? 'is-own' : undefined}
+          aria-haspopup="dialog"
+          aria-label={`${emoji} ${people.map(nameOf).join(', ')}`}
+          onClick={() => (sheet.value = { kind: 'reactions', message, first: emoji })}
         >
-          {sign} {names.length > 1 && names.length}
+          {emoji} {people.length > 1 && people.length}
         </button>
       ))}
     </div>

@@ -1,16 +1,21 @@
 // The open conversation: who it is with, what was said, and where one writes.
-import type { Conversation, Group, Message, Person } from '@chasqui/client';
+import type { Conversation, Group, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
+import { BackButton } from '../alerts/back_button.js';
 import { confirm } from '../confirm.js';
 import { refreshFace } from '../faces.js';
+import { useGroupInfo } from '../groups/stored.js';
+import { JoinRequestBar } from '../groups/requests.js';
 import { texts } from '../i18n.js';
-import { isErased } from '../message_lookup.js';
+import { inBackground } from '../in_background.js';
+import { useEscape } from '../keys/escape.js';
 import { ChatMenuButton } from '../organize/menu_button.js';
 import { hasLeft, isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
-import { attempt, open, pinned, sheet, show, type Open } from '../place.js';
+import { attempt, open, sheet, type Open } from '../place.js';
 import { plainText } from '../plain_text.js';
+import { presenceOf, typingLine } from '../presence/state.js';
 import { memberLine } from '../reading/member_line.js';
 import { openSearch, SearchBar, useSearchShortcut } from '../reading/search_bar.js';
 import { SelectionBar } from '../reading/selection.js';
@@ -18,26 +23,26 @@ import { chatDialog, chatQuery, resetTools, select, selection } from '../reading
 import { readingTexts } from '../reading/texts.js';
 import { connection, listVersion, raiseList } from '../session.js';
 import { shortTime } from '../times.js';
-import { hearWriters, Timeline } from '../timeline.js';
+import { Timeline } from '../timeline.js';
 import { useMessage, watchNames } from '../watch.js';
 import { Avatar, BotBadge, StatusBadge } from './avatar.js';
 import { Composer } from './composer.js';
-import { IconButton, Icon } from './icon.js';
+import { IconButton } from './icon.js';
 import { later } from './later.js';
 import { Messages } from './messages.js';
+import { Pins } from './pins.js';
 import { ReadOnly, SuspensionNotice, useRestriction } from './read_only.js';
 import { Unsent } from './unsent.js';
 
 const dialogs = later(async () => (await import('../reading/dialogs.js')).ChatDialog);
 const profileSeconds = 10; // The open chat reads the profile of one of its people this often.
-const pinsDelayMs = 50; // combines a burst of updates into one request
 
 export function Chat({ request }: { request: Open }): JSX.Element {
   const { conversation, at } = request;
   const timeline = useMemo(() => new Timeline(conversation), [conversation]);
   useLayoutEffect(() => () => timeline.close(), [timeline]);
   useLayoutEffect(() => {
-    if (at !== undefined || timeline.isLoading.peek()) attempt(timeline.goTo(at ?? 'unread'));
+    if (at !== undefined || timeline.isLoading.peek()) attempt(timeline.goTo(at ?? 'resume'));
   }, [timeline, request]);
   useLayoutEffect(() => open.subscribe(resetTools), []);
   useEffect(dialogs.load, []); // now, in case the connection is lost later
@@ -46,6 +51,7 @@ export function Chat({ request }: { request: Open }): JSX.Element {
   const isSelecting = selection.value !== undefined;
   const needsDecision = conversation.isRequest || conversation.isBlocked;
   const restriction = useRestriction(conversation);
+  useEscape(conversation, !needsDecision && !restriction);
   void listVersion.value;
   return (
     <section
@@ -56,6 +62,7 @@ export function Chat({ request }: { request: Open }): JSX.Element {
       <Head conversation={conversation} />
       {isSelecting && <SelectionBar />}
       {isSearching && <SearchBar timeline={timeline} />}
+      <JoinRequestBar conversation={conversation} />
       <Pins timeline={timeline} />
       <Messages timeline={timeline} canSend={!needsDecision && !restriction} />
       <Spoken conversation={conversation} />
@@ -80,14 +87,7 @@ function Head({ conversation }: { conversation: Conversation }): JSX.Element {
   const state = useCondition(conversation);
   return (
     <header class="bar">
-      <IconButton
-        icon="back"
-        class="only-narrow"
-        label={texts.value.back}
-        onClick={() => {
-          show(undefined);
-        }}
-      />
+      <BackButton conversation={conversation} />
       <button
         type="button"
         class="head"
@@ -123,36 +123,12 @@ function Head({ conversation }: { conversation: Conversation }): JSX.Element {
 function useCondition(conversation: Conversation): string {
   const t = texts.value;
   const { other, account } = conversation;
-  const [presence, setPresence] = useState<{ isOnline: boolean; lastSeen?: Date }>();
-  const [writers, setWriters] = useState<string[]>([]);
-  const [members, setMembers] = useState<Person[]>([]);
+  const members = useGroupInfo(conversation)?.members.map(({ person }) => person) ?? [];
   const isOnline = connection.value.isOnline;
   useEffect(() => {
-    const loadMembers = async (): Promise<Person[]> => {
-      const people = (await (conversation as Group).info()).members.map(({ person }) => person);
-      setMembers(people);
-      return people;
-    };
-    const stops = [
-      account.on('group', ({ group }) => {
-        if (group === conversation) loadMembers().catch(() => setMembers([]));
-      }),
-      hearWriters(account, conversation, setWriters),
-      account.on('presence', (heard) => {
-        if (heard.person === other) setPresence(heard);
-      }),
-    ];
-    const watch = async (): Promise<void> => {
-      const people = other ? [other] : await loadMembers();
-      await account.watch();
-      await account.watch(...people.filter((person) => person !== account.me).slice(0, 60));
-      if (other) await refreshFace(other);
-      raiseList();
-    };
-    if (isOnline && !isOwnNotes(conversation)) watch().catch(() => undefined);
-    return () => {
-      for (const stop of stops) stop();
-    };
+    if (!isOnline || isOwnNotes(conversation)) return;
+    // This fetches the names that the device lacks. After a failure, the next connection tries again.
+    inBackground((other ? refreshFace(other) : (conversation as Group).info()).then(raiseList));
   }, [conversation, isOnline]);
   useEffect(() => {
     const people = other ? [other] : members.filter((person) => person !== account.me);
@@ -160,57 +136,14 @@ function useCondition(conversation: Conversation): string {
       account.facts.profile(person).follow({ seconds: profileSeconds * people.length }),
     );
     return () => stops.forEach((stop) => stop());
-  }, [conversation, members]);
+  }, [conversation, members.map(({ id }) => id).join()]);
   if (!isOnline) return t.waitingForNetwork;
-  if (writers.length > 0) return other ? t.isWriting : t.areWriting(writers.join(', '));
+  const typing = typingLine(conversation);
+  if (typing) return typing;
   if (!other) return hasLeft(conversation) ? '' : memberLine(members, account.me);
+  const presence = presenceOf(other);
   if (presence?.isOnline) return t.isOnline;
   return presence?.lastSeen ? t.lastSeen(shortTime(presence.lastSeen)) : '';
-}
-
-function Pins({ timeline }: { timeline: Timeline }): JSX.Element | null {
-  const { conversation } = timeline;
-  const isOnline = connection.value.isOnline;
-  useEffect(() => {
-    let isHere = true;
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const look = (): void => {
-      timer = undefined;
-      conversation.standing().then(
-        (standing) => {
-          if (isHere) pinned.value = standing.pinned.filter((message) => !isErased(message));
-        },
-        () => undefined,
-      );
-    };
-    if (isOnline && conversation.last) look();
-    const stop = conversation.account.on('update', (message) => {
-      if (message.conversation === conversation) timer ??= setTimeout(look, pinsDelayMs);
-    });
-    return () => {
-      isHere = false;
-      clearTimeout(timer);
-      pinned.value = [];
-      stop();
-    };
-  }, [conversation, isOnline]);
-  const last = pinned.value.at(-1);
-  useMessage(last);
-  if (!last) return null;
-  return (
-    <button
-      type="button"
-      class="pins"
-      aria-label={`${texts.value.pinned}: ${plainText(last, texts.value)}`}
-      onClick={() => {
-        attempt(timeline.goTo(last.number ?? 'end'));
-        pinned.value = [last, ...pinned.value.slice(0, -1)]; // the next one is next
-      }}
-    >
-      <Icon name="pin" />
-      <span dir="auto">{plainText(last, texts.value)}</span>
-    </button>
-  );
 }
 
 // New messages for who hears the page.

@@ -3,14 +3,19 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { AccountNotices } from '../account/notices.js';
+import { PageBanner } from '../alerts/banner.js';
 import { question } from '../confirm.js';
 import { texts } from '../i18n.js';
+import { followFocus } from '../keys/focus.js';
 import { useChatSettings } from '../organize/follow.js';
 import { organizeTexts } from '../organize/texts.js';
 import { followAddress, open, sheet } from '../place.js';
+import { followPresence } from '../presence/state.js';
 import { chatVersion } from '../restore/follow.js';
 import { RestoreNotice } from '../restore/notice.js';
-import { connection } from '../session.js';
+import { PendingActions, Refusals } from '../results/notices.js';
+import { account, connection } from '../session.js';
+import { pendingShare } from '../share/pending.js';
 import { Chat } from './chat.js';
 import { Confirmation } from './confirmation.js';
 import { Icon } from './icon.js';
@@ -19,11 +24,14 @@ import { Notice } from './notice.js';
 import { Sidebar } from './sidebar.js';
 
 const sheets = later(async () => (await import('./sheets.js')).SheetOf);
+const sharing = later(async () => (await import('../share/dialog.js')).ShareDialog);
 
 export function Chats(): JSX.Element {
   const t = texts.value;
   useLayoutEffect(followAddress, []);
   useLayoutEffect(() => () => question.peek()?.answer(false), []);
+  useLayoutEffect(followFocus, []);
+  useLayoutEffect(() => followPresence(account()), []);
   useEffect(sheets.load, []);
   useChatSettings();
   const { value } = open;
@@ -37,7 +45,10 @@ export function Chats(): JSX.Element {
         )}
         <RestoreNotice />
         <AccountNotices />
+        <Refusals />
+        <PendingActions />
       </div>
+      <PageBanner />
       <Sidebar />
       <main class="open">
         {value ? (
@@ -53,6 +64,7 @@ export function Chats(): JSX.Element {
         )}
       </main>
       {sheet.value ? <sheets.View value={sheet.value} /> : <Notice />}
+      {pendingShare.value && <sharing.View share={pendingShare.value} />}
       <Confirmation />
     </div>
   );

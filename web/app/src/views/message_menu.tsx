@@ -9,10 +9,11 @@ import { beginEdit, beginReply, isEditable } from '../composer/draft.js';
 import { writingTexts } from '../composer/texts.js';
 import { ifConfirmed } from '../confirm.js';
 import { EmojiPicker } from '../emoji/picker.js';
+import { may } from '../groups/rights.js';
 import { texts, type Texts } from '../i18n.js';
+import { detailTexts } from '../message_details/texts.js';
 import { isErased } from '../message_lookup.js';
-import { hasLeft } from '../people.js';
-import { attempt, moderatedGroup, pinned, sheet, tell, type Sheet } from '../place.js';
+import { attempt, sheet, tell, type Sheet } from '../place.js';
 import { isSelectable, select } from '../reading/state.js';
 import { readingTexts } from '../reading/texts.js';
 import { dropShown } from '../timeline.js';
@@ -21,6 +22,7 @@ import { useMessage } from '../watch.js';
 import { closeSheet, Dialog } from './dialog.js';
 import { Icon, type IconName } from './icon.js';
 import { MenuAction } from './menu_action.js';
+import { isPinned } from './pins.js';
 
 const signs = ['👍', '❤️', '😂', '😮', '😢', '🙏', '🎉'];
 // The heights of the menu's parts.
@@ -34,14 +36,13 @@ interface Action {
   run: () => void;
 }
 
-// Replies, reactions, edits and pins need an accepted message in a conversation that the user still belongs to.
+// Replies, reactions, edits and pins need an accepted message in a conversation in which the user may send.
 function acceptsActions(message: Message): boolean {
-  return message.number !== undefined && !isErased(message) && !hasLeft(message.conversation);
+  return message.number !== undefined && !isErased(message) && may(message.conversation, 'send');
 }
 
-function actionsOf(message: Message, t: Texts): Action[] {
+function actionsOf(message: Message, selectedText: string, t: Texts): Action[] {
   const { content, isMine, number } = message;
-  const isPinned = pinned.value.some((one) => one.number === number);
   const show = (value: Sheet) => () => {
     sheet.value = value;
   };
@@ -50,12 +51,12 @@ function actionsOf(message: Message, t: Texts): Action[] {
   const all: [boolean, Action][] = [
     [isActive, { icon: 'reply', label: t.reply, run: () => beginReply(message) }],
     [
-      isText,
+      isText || selectedText !== '',
       {
         icon: 'copy',
-        label: t.copy,
+        label: selectedText ? detailTexts().copySelection : t.copy,
         run: () => {
-          attempt(navigator.clipboard.writeText(message.text), t.copied);
+          attempt(navigator.clipboard.writeText(selectedText || message.text), t.copied);
         },
       },
     ],
@@ -75,12 +76,12 @@ function actionsOf(message: Message, t: Texts): Action[] {
       },
     ],
     [
-      isActive,
+      isActive && may(message.conversation, 'pin'),
       {
         icon: 'pin',
-        label: isPinned ? t.unpin : t.pin,
+        label: isPinned(message) ? t.unpin : t.pin,
         run: () => {
-          attempt(isPinned ? message.unpin() : message.pin());
+          attempt(isPinned(message) ? message.unpin() : message.pin());
         },
       },
     ],
@@ -93,10 +94,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
       },
     ],
     [isSelectable(message), { icon: 'select', label: readingTexts().select, run: () => select(message) }],
-    [
-      isMine && number !== undefined,
-      { icon: 'info', label: t.messageInfo, run: show({ kind: 'messageInfo', message }) },
-    ],
+    [number !== undefined, { icon: 'info', label: t.messageInfo, run: show({ kind: 'messageInfo', message }) }],
     [
       number !== undefined,
       {
@@ -110,7 +108,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
       },
     ],
     [
-      (isMine || moderatedGroup.value === message.conversation) && isActive,
+      (isMine || may(message.conversation, 'deleteOthersMessages')) && isActive,
       {
         icon: 'trash',
         label: t.deleteForAll,
@@ -130,7 +128,7 @@ function actionsOf(message: Message, t: Texts): Action[] {
   return all.filter(([isPossible]) => isPossible).map(([, action]) => action);
 }
 
-export function MessageMenu({ message, at }: { message: Message; at: DOMRect }): JSX.Element {
+export function MessageMenu({ message, at, selectedText }: Extract<Sheet, { kind: 'message' }>): JSX.Element {
   const t = texts.value;
   useMessage(message);
   const own = message.reactions.find(({ from }) => from === message.conversation.account.me)?.text;
@@ -141,7 +139,7 @@ export function MessageMenu({ message, at }: { message: Message; at: DOMRect }):
   };
   // The user's reaction is always offered, so that one press removes it.
   const offered = own && !signs.includes(own) ? [...signs.slice(0, -1), own] : signs;
-  const actions = actionsOf(message, t);
+  const actions = actionsOf(message, selectedText, t);
   const below = at.bottom < innerHeight / 2;
   const style = {
     '--x': `${String(Math.round(message.isMine ? at.right : at.left))}px`,
@@ -157,28 +155,23 @@ export function MessageMenu({ message, at }: { message: Message; at: DOMRect }):
     );
   return (
     <Dialog title={t.more} kind={kind} style={style}>
-      <div class="signs" role="group" aria-label={t.react}>
-        {offered.map((sign) => (
+      {acceptsActions(message) && (
+        <div class="signs" role="group" aria-label={t.react}>
+          {offered.map((sign) => (
+            <button key={sign} type="button" aria-pressed={sign === own} onClick={() => react(sign)}>
+              {sign}
+            </button>
+          ))}
           <button
-            key={sign}
             type="button"
-            aria-pressed={sign === own}
-            disabled={!acceptsActions(message)}
-            onClick={() => react(sign)}
+            aria-label={writingTexts().otherReaction}
+            title={writingTexts().otherReaction}
+            onClick={() => setPicking(true)}
           >
-            {sign}
+            <Icon name="plus" />
           </button>
-        ))}
-        <button
-          type="button"
-          aria-label={writingTexts().otherReaction}
-          title={writingTexts().otherReaction}
-          disabled={!acceptsActions(message)}
-          onClick={() => setPicking(true)}
-        >
-          <Icon name="plus" />
-        </button>
-      </div>
+        </div>
+      )}
       <ul class="actions">
         {actions.map((item) => (
           <MenuAction key={item.label} {...item} />

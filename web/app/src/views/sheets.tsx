@@ -2,6 +2,12 @@
 import type { JSX } from 'preact';
 
 import { Report } from '../account/report.js';
+import { PauseDialog } from '../alerts/pause_settings.js';
+import { Review } from '../composer/review.js';
+import { SenderDialog } from '../find/sender_dialog.js';
+import { PersonCard } from '../formatting/person_card.js';
+import { ReactionList, VoteList } from '../message_details/choices.js';
+import { Join } from '../groups/join.js';
 import { ChatMenu } from '../organize/menu.js';
 import { Mute } from '../organize/mute.js';
 import { NewChat } from '../organize/new_chat.js';
@@ -9,7 +15,6 @@ import { Starred } from '../organize/starred.js';
 import type { Sheet } from '../place.js';
 import { About } from './about.js';
 import { Forward } from './forward.js';
-import { Join } from './join.js';
 import { MessageInfo } from './message_info.js';
 import { MessageMenu } from './message_menu.js';
 import { NewGroup } from './new_group.js';
@@ -23,20 +28,30 @@ export function SheetOf({ value }: { value: Sheet }): JSX.Element {
       return <Settings />;
     case 'newChat':
       return <NewChat />;
+    case 'sender':
+      return <SenderDialog {...value} />;
     case 'chatMenu':
       return <ChatMenu {...value} />;
     case 'mute':
       return <Mute conversation={value.conversation} />;
+    case 'pause':
+      return <PauseDialog />;
     case 'starred':
       return <Starred conversation={value.conversation} />;
     case 'newGroup':
       return <NewGroup />;
     case 'about':
       return <About key={value.conversation.id} conversation={value.conversation} />;
+    case 'person':
+      return <PersonCard person={value.person} />;
     case 'message':
-      return <MessageMenu message={value.message} at={value.at} />;
+      return <MessageMenu {...value} />;
     case 'messageInfo':
       return <MessageInfo message={value.message} />;
+    case 'reactions':
+      return <ReactionList message={value.message} first={value.first} />;
+    case 'votes':
+      return <VoteList message={value.message} />;
     case 'forward':
       return <Forward message={value.message} />;
     case 'reportMessage':
@@ -45,6 +60,8 @@ export function SheetOf({ value }: { value: Sheet }): JSX.Element {
       return <Report person={value.person} />;
     case 'poll':
       return <PollForm conversation={value.conversation} />;
+    case 'review':
+      return <Review conversation={value.conversation} fileId={value.fileId} />;
     case 'picture':
       return <Viewer message={value.message} place={value.place} />;
     case 'join':
