@@ -91,7 +91,7 @@ std::string without_spans(std::string_view text, std::string_view marker, bool i
 
 // Removes what clients display as code (docs/using/writing.md).
 std::string without_code(std::string_view text) {
-  return without_spans(without_spans(text, "```", false), "`", true);
+  return without_spans(without_spans(without_spans(text, "```", false), "``", true), "`", true);
 }
 
 class Reader {

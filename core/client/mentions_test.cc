@@ -57,6 +57,7 @@ TEST(Mentions, code_mentions_nobody) {
     EXPECT_THAT(read(text), IsEmpty()) << text;
   for (const char* text : {"`x`@ana`", "`a` @ana `b`", "` @ana", "`\n@ana\n`", "it`s @ana`s", "```\n@ana", "``@ana"})
     EXPECT_THAT(read(text), ElementsAre("ana")) << text;
+  EXPECT_THAT(read("``@beto`` @ana ``a ` @carla``"), ElementsAre("ana"));
 }
 
 TEST(Mentions, who_is_named_twice_is_meant_once_and_there_is_an_end_to_it) {

@@ -36,6 +36,7 @@ test('markers_format_text', () => {
     '*yes*/*no*': 'strong⟨yes⟩/strong⟨no⟩',
     '*a _b* c_': 'strong⟨a _b⟩ c_',
     '_snake_case_ *2*3*': 'em⟨snake_case⟩ strong⟨2*3⟩',
+    '``a`` *b* ``c ` d``': 'code⟨a⟩ strong⟨b⟩ code⟨c ` d⟩',
     '`*a*` and ```b ` c```': 'code⟨*a*⟩ and code⟨b ` c⟩',
     '*مرحبًا*، _بك_': 'strong⟨مرحبًا⟩، em⟨بك⟩',
     '注意：*重要*。运行`ls`吧': '注意：strong⟨重要⟩。运行code⟨ls⟩吧',

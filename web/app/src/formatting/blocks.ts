@@ -49,7 +49,7 @@ export function parseBlocks(source: string): Block[] {
   const text = typed.replaceAll('\r', '\n'); // A lone carriage return does not end inline code.
   const isBlock = (span: CodeSpan): boolean =>
     codeOf(text, span).includes('\n') ||
-    (span.isFenced && (text[span.start - 1] ?? '\n') === '\n' && (text[span.end] ?? '\n') === '\n');
+    (span.backticks === 3 && (text[span.start - 1] ?? '\n') === '\n' && (text[span.end] ?? '\n') === '\n');
   const spans = findCode(typed);
   const inline = new Map(spans.filter((span) => !isBlock(span)).map((span) => [span.start, span]));
   const blocks: Block[] = [];
