@@ -203,9 +203,9 @@
     "Delay before a session receives new unread counts, if there is no other update.")                                 \
   X(receipt_pause_ms, 1000, 1000, "ms", "Minimum interval between two receipt frames for one group.")                  \
   X(watchers_user_max, 1024, 65536, "sessions",                                                                        \
-    "Sessions that watch one user's presence. Excess requests fail with RESOURCE_EXHAUSTED.")                          \
+    "Sessions that watch one user's presence. Beyond that, a Watch skips the user or fails.")                          \
   X(watchers_shard_max, 65536, 1048576, "pairs",                                                                       \
-    "Presence subscriptions (session and watched user) per shard. Excess requests fail with RESOURCE_EXHAUSTED.")      \
+    "Presence subscriptions (session and watched user) per shard. Beyond that, a Watch skips the user or fails.")      \
   X(ping_interval_ms, 30000, 30000, "ms", "Idle time after which the server pings a session.")                         \
   X(idle_timeout_ms, 75000, 75000, "ms", "Idle time after which the server closes a session.")                         \
   X(message_complete_ms, 30000, 30000, "ms",                                                                           \

@@ -184,7 +184,7 @@ void Ephemeral::watch(Now now, Shard& shard, const RequestPtr& request, Outputs&
           if (!shard.leading->watchers.add(users[i], watcher, is_online, then, config_.limits)) {
             const bool is_shard_full = shard.leading->watchers.size() >= config_.limits.watchers_shard_max;
             outputs.push_back(limit_reached(is_shard_full ? LimitId::watchers_shard_max : LimitId::watchers_user_max));
-
+            if (request->frame.watch().users_size() > 1) continue;  // One popular user must not hide the others.
             return node_.refuse(then, request->asker, client::RESOURCE_EXHAUSTED, too_many_watchers, outputs, 30'000);
           }
           presence.set_is_online(is_online);

@@ -95,6 +95,22 @@ TEST(NodeEphemeral, who_watches_is_told_who_comes_and_goes_wherever_they_are) {
   EXPECT_EQ(gone.last_seen_ms() % 60'000, 0) << "to the minute";
 }
 
+TEST(NodeEphemeral, a_user_with_too_many_watchers_is_skipped) {
+  Limits limits;
+  limits.watchers_user_max = 1;
+  World world{.nodes = Nodes(3, {6}, limits)};
+  world.nodes.connect(1, world.ana);
+  const Client eva = world.nodes.connect(3, world.eva);
+  const Client beto = world.nodes.connect(2, world.beto);
+  world.nodes.send_frame(eva, watch(1, {world.ana.user}));
+  world.nodes.run_for(milliseconds(200));
+  world.nodes.send_frame(beto, watch(1, {world.ana.user, world.eva.user}));
+  world.nodes.run_for(milliseconds(200));
+  EXPECT_TRUE(world.presence(eva, world.ana.user).is_online());
+  EXPECT_FALSE(world.presence(beto, world.ana.user).is_online());
+  EXPECT_TRUE(world.presence(beto, world.eva.user).is_online());
+}
+
 TEST(NodeEphemeral, who_goes_while_an_answer_waits_for_another_shard_is_not_there_when_it_comes) {
   World world;
   const Login far = world.far([&](const Login& login) { return world.shard_of_user(login); });

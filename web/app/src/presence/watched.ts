@@ -3,7 +3,7 @@
 import type { Conversation, Group, Person } from '@chasqui/client';
 
 const watchedMax = 64;
-const openGroupShare = 40; // A large open group leaves the other places to the chat list.
+const listShare = 16; // Each subscription costs the server memory and reads, so the chat list gets about one screen.
 
 // The members of a group who wrote last come first.
 function likelyWriters(conversation: Conversation): Person[] {
@@ -16,17 +16,17 @@ function likelyWriters(conversation: Conversation): Person[] {
 // `listed` is the chat list, from the top. The most important person comes first.
 export function chooseWatched(me: Person, opened: Conversation | undefined, listed: Conversation[]): Person[] {
   const chosen = new Set<Person>();
-  const add = (people: (Person | undefined)[]): void => {
+  const add = (people: (Person | undefined)[], sizeMax: number): void => {
     // A bot's typing arrives without a subscription.
     for (const person of people)
-      if (person && person !== me && !person.isBot && chosen.size < watchedMax) chosen.add(person);
+      if (person && person !== me && !person.isBot && chosen.size < sizeMax) chosen.add(person);
   };
   if (opened?.other && opened.other !== me) chosen.add(opened.other);
-  const inOpened = opened ? likelyWriters(opened) : [];
-  const top = listed.slice(0, watchedMax);
-  add(inOpened.slice(0, openGroupShare));
-  add(top.map(({ other, last }) => other ?? last?.from));
-  add(inOpened);
-  for (const chat of top) if (chosen.size < watchedMax) add(likelyWriters(chat));
+  if (opened) add(likelyWriters(opened), watchedMax - listShare);
+  const sizeMax = chosen.size + listShare;
+  const top = listed.slice(0, listShare);
+  const latest = top.map(({ other, last }) => other ?? last?.from);
+  add(latest, sizeMax);
+  for (const chat of top) if (chosen.size < sizeMax) add(likelyWriters(chat), sizeMax);
   return [...chosen];
 }
