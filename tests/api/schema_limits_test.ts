@@ -72,6 +72,7 @@ const samples: Record<string, () => unknown> = {
   options: () => Array.from({ length: 12 }, () => 'a'),
   votes: () => [0],
   time_zone: () => 'America/Lima',
+  days: () => ['mon'],
   start: () => '22:00',
   end: () => '07:00',
   scopes: () => ['files'],
