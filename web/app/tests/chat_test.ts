@@ -154,7 +154,10 @@ test('a_group_is_made_and_chats', async () => {
   await ana.page.getByRole('region', { name: 'Sunday football' }).waitFor();
   await ana.write('who brings the ball?');
   await beto.page.getByRole('button', { name: 'Back' }).click();
-  await beto.page.getByRole('button', { name: /Sunday football/ }).click();
+  await beto.page
+    .getByRole('navigation')
+    .getByRole('button', { name: /Sunday football/ })
+    .click();
   await beto.sees('who brings the ball?');
   await ana.page.getByRole('button', { name: 'Sunday football' }).last().click();
   await ana.page.getByText('2 members').waitFor();
