@@ -320,7 +320,8 @@ test('a_denied_permission_and_an_ios_tab_are_explained', async () => {
 });
 
 test('a_server_without_push_is_explained', async () => {
-  await page.route('**/v1/settings', (route) => route.fulfill({ status: 404 })); // like a released version
+  const notFound = { status: 404, json: { code: 'NOT_FOUND' } }; // like a released version
+  await page.route('**/v1/settings', (route) => route.fulfill(notFound));
   await page.goto(`${nodes[0].url}/?list`);
   await ana.click('Settings');
   await page.getByLabel('Notifications', { exact: true }).check();
