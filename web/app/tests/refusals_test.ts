@@ -45,7 +45,10 @@ test('a_refused_account_says_what_it_lacks', async () => {
 test('a_refused_message_and_a_refused_act_say_why', async () => {
   group = await carla.createGroup({ title: 'Avisos', members: ['ana'], permissions: { edit: 'member' } });
   group.send('nada nuevo');
-  await ana.page.getByRole('button', { name: /Avisos/ }).click();
+  await ana.page
+    .getByRole('navigation')
+    .getByRole('button', { name: /Avisos/ })
+    .click();
   await ana.page.locator('.bubble', { hasText: 'nada nuevo' }).click({ button: 'right' });
   await ana.page.getByRole('button', { name: 'Fijar', exact: true }).waitFor();
   await ana.page.keyboard.press('Escape');

@@ -1,5 +1,5 @@
-// Limits the profile lookups in flight. The client core refuses requests beyond its own limit, so the members of a large
-// group would otherwise stay nameless, and other requests would fail meanwhile.
+// Limits the profile lookups in flight. The client core refuses requests beyond its own limit, so the members of a
+// large group would otherwise stay nameless, and other requests would fail meanwhile.
 import type { Profile } from './person.js';
 
 const runningMax = 16;
@@ -21,8 +21,8 @@ export class LookupQueue {
     this.#lookUp = lookUp;
   }
 
-  // Resolves with undefined if the lookup fails or is dropped. The latest goes first, so that the sender of a new message
-  // does not wait for a whole group.
+  // Resolves with undefined if the lookup fails or is dropped. The latest goes first, so that the sender of a new
+  // message does not wait for a whole group.
   run(user: bigint): Promise<Result> {
     const running = this.#running.get(user);
     if (running) return running;

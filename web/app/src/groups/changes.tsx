@@ -11,7 +11,8 @@ import { groupTexts } from './texts.js';
 // Resolves once the stored description includes the change, so that no control shows its old value in between.
 async function applied(group: Group, change: Promise<unknown>): Promise<void> {
   await change;
-  if (group.isMember) await Promise.allSettled([group.info()]); // After a failure, the SDK fetches it by itself.
+  // If this fails, the SDK fetches the description by itself.
+  if (group.isMember && group.account.isOnline) await Promise.allSettled([group.info()]);
   raiseList();
 }
 
