@@ -95,7 +95,7 @@ test('forwarding_reports_each_chat_and_offers_only_those_that_accept_messages', 
   await hasCount(dialog().locator('.row'), 6);
   assert.equal(await option('News').count(), 0);
   for (const title of ['Choir', 'Band', 'Team 1', 'Team 2', 'Salaries', 'beto']) await option(title).click();
-  await ana.isTold('Choose up to 5 chats.');
+  await dialog().getByRole('status').getByText('Choose up to 5 chats.').waitFor();
   for (const title of ['Team 1', 'Team 2', 'Salaries']) await ana.click(`Remove: ${title}`);
   assert.deepEqual(await chips(), ['Choir', 'Band']);
 
@@ -156,7 +156,7 @@ test('an_ambiguous_name_is_not_guessed', async () => {
 });
 
 test('new_chat_lists_the_whole_directory', async () => {
-  await Promise.all(Array.from({ length: 55 }, (_, i) => createUser(`staff${String(i)}`)));
+  for (let i = 0; i < 55; i++) await createUser(`staff${String(i)}`);
   await ana.click('New chat');
   await ana.click('Show more people');
   await hasCount(option('@staff'), 55);
@@ -173,6 +173,7 @@ test('the_screens_are_accessible', async () => {
     await page.locator('.chat-search .icon-sender').click();
     await check('find_sender', 'dialog');
     await option('@carla').click();
+    await until(() => ana.isInSight(page.locator('[data-current-match] .bubble')));
     await check('find_in_chat', '.chat-search:has(.chips)');
     await page.locator('[data-current-match] .bubble').click({ button: 'right' });
     await dialog().locator('.icon-forward').click();
