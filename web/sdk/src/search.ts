@@ -33,12 +33,12 @@ export async function search(archive: Archive, query: SearchQuery): Promise<Foun
   const newestMs = cursor === undefined ? Infinity : Number(cursor.slice(0, 20));
   let found: (Found & { position: string; timeMs: number })[] = [];
   const finished = new Set<string>();
-  for await (const blocks of archive.index.scan(query.conversation, before, finished)) {
+  for await (const blocks of archive.index.scan(filter, query.conversation, before, finished)) {
     const oldestMs = found[limit - 1]?.timeMs ?? 0;
     const reachedMs = new Map<string, number>(); // by conversation
     let candidates: { conversation: string; first: number; last: number; position: string }[] = [];
     for (const block of blocks) {
-      const { conversation } = block;
+      const [conversation] = block.key;
       for (const [seq, timeMs] of candidatesIn(block, filter)) {
         reachedMs.set(conversation, Math.min(timeMs, reachedMs.get(conversation) ?? Infinity));
         if (timeMs < oldestMs || timeMs > newestMs || seq >= (before ?? Infinity)) continue;

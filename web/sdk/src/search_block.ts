@@ -13,10 +13,17 @@ const lineLengthMax = 8_192; // With this bound, a block has at most 2 million c
 // A URL scheme, or a dot that may precede a top-level domain.
 const addressLike = /:\/\/|[^\s.]\.\p{L}[\p{L}\p{M}]/u;
 
-// It has only a few values, because reading from IndexedDB costs time for each value.
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+
+// It has only two values, because reading from IndexedDB costs time for each value.
 export interface Block {
   text: string; // one line for each message
   entries: string; // the JSON of one Entry for each line
+}
+// Decides whether a block is worth reading. It is several times smaller, and reading costs time for each byte too.
+export interface Summary {
+  words: Uint8Array; // the distinct words of the block, in UTF-8
+  senders: string[];
   bits: number; // the union of the entries' bits
 }
 export type Entry = [seq: number, timeMs: number, sender: string, bits: number];
@@ -70,10 +77,15 @@ export function blockOf(events: Event[]): Block {
     lines.push(isLong ? '' : line);
     return [Number(seq), Number(timeMs), String(sender), isLong ? bits | longBit : bits];
   });
+  return { text: lines.join('\n'), entries: JSON.stringify(entries) };
+}
+
+export function summaryOf(block: Block): Summary {
+  const entries = JSON.parse(block.entries) as Entry[];
   return {
-    text: lines.join('\n'),
-    entries: JSON.stringify(entries),
-    bits: entries.reduce((all, one) => all | one[3], 0),
+    words: encoder.encode([...new Set(block.text.split(/\s/))].join(' ')),
+    senders: [...new Set(entries.map(([, , sender]) => sender))],
+    bits: entries.reduce((all, [, , , bits]) => all | bits, 0),
   };
 }
 
@@ -83,10 +95,13 @@ export function passes(filter: Filter, text: string, bits: number): boolean {
   return (bits & longBit) !== 0 || filter.terms.every((term) => text.includes(term));
 }
 
+export function mayMatch({ words, senders, bits }: Summary, filter: Filter): boolean {
+  return (filter.from === undefined || senders.includes(filter.from)) && passes(filter, decoder.decode(words), bits);
+}
+
 // Returns the messages of the block that may match.
-export function candidatesIn({ text, entries, bits }: Block, filter: Filter): Entry[] {
+export function candidatesIn({ text, entries }: Block, filter: Filter): Entry[] {
   const { from } = filter;
-  if (!passes(filter, text, bits) || (from !== undefined && !entries.includes(`"${from}"`))) return [];
   const lines = text.split('\n');
   return (JSON.parse(entries) as Entry[]).filter(
     ([, , sender, own], i) => (from ?? sender) === sender && passes(filter, lines[i] ?? '', own),

@@ -13,7 +13,7 @@ import { foldingVersion } from './folded.js';
 import { EventSchema, type Event } from './gen/proto/client_pb.js';
 import { clearedUpTo } from './hidden.js';
 import type { KeptConversation } from './news.js';
-import { blockOf, type Block } from './search_block.js';
+import { blockOf, mayMatch, summaryOf, type Block, type Filter, type Summary } from './search_block.js';
 
 const blockMessages = 256;
 const rebuildDelayMs = 1_000;
@@ -21,6 +21,7 @@ const rebuildDelayMs = 1_000;
 const readLimits = { messages: 4_096, blocks: 512 };
 const rebuildLimits = { messages: 512, blocks: 64 };
 
+const parts = ['summary', 'block'] as const; // the two records of a block, which exist only together
 const rowStores = ['messages', 'remarks'];
 
 export interface Range {
@@ -28,16 +29,21 @@ export interface Range {
   first: number;
   last: number;
 }
-type Key = ['search', conversation: string, position: number];
+type Key = [conversation: string, position: number];
+type Part = (typeof parts)[number];
+type KeyedBlock = Block & { key: Key };
 type Write = (stores: string[], act: (transaction: IDBTransaction) => void) => Promise<void>;
 
 // The position is negative, so that a conversation's newest block comes first.
 function keyOf(conversation: string, seq: number): Key {
-  return ['search', conversation, -1 - Math.floor(seq / blockMessages)];
+  return [conversation, -1 - Math.floor(seq / blockMessages)];
 }
-function rangeOf([, conversation, position]: Key): Range {
+function rangeOf([conversation, position]: Key): Range {
   const first = (-1 - position) * blockMessages;
   return { conversation, first, last: first + blockMessages - 1 };
+}
+function recordKey(part: Part, key: Key): IDBValidKey {
+  return ['search', part, ...key];
 }
 function keysUnder(...prefix: string[]): IDBKeyRange {
   return IDBKeyRange.bound(['search', ...prefix], ['search', ...prefix, []]);
@@ -57,12 +63,30 @@ async function readEvents(transaction: IDBTransaction, { conversation, first, la
   return (rows.flat() as { event: Uint8Array }[]).map(({ event }) => fromBinary(EventSchema, event));
 }
 
+// Returns the keys of the stored blocks among `keys`, which are in order, and those blocks that may match.
+async function readBlocks(notes: IDBObjectStore, keys: Key[], filter: Filter): Promise<[Set<string>, KeyedBlock[]]> {
+  const read = <Value>(part: Part, some: Key[]): Promise<Value[]> => {
+    const [first, last] = [some[0], some.at(-1)].map((key) => recordKey(part, key as Key));
+    return result(notes.getAll(IDBKeyRange.bound(first, last)) as IDBRequest<Value[]>);
+  };
+  const wanted = new Set(keys.map((key) => key.join()));
+  const summaries = await read<Summary & { key: Key }>('summary', keys);
+  const runs: Key[][] = [[]]; // of neighbouring blocks, which one request can read
+  for (const summary of summaries) {
+    if (wanted.has(summary.key.join()) && mayMatch(summary, filter)) runs.at(-1)?.push(summary.key);
+    else runs.push([]);
+  }
+  const blocks = await Promise.all(runs.filter((run) => run.length > 0).map((run) => read<KeyedBlock>('block', run)));
+  return [new Set(summaries.map(({ key }) => key.join())), blocks.flat()];
+}
+
 export class SearchIndex {
   readonly #database: Database;
   readonly #write: Write;
   readonly #conversations: ReadonlyMap<string, KeptConversation>;
   readonly #absent = new Map<string, Key>(); // at most one entry for each block of the archive
   readonly #deleted = new WeakMap<IDBTransaction, Set<string>>();
+  #scans = 0; // The rebuild slows down for them, because its writes block their reads.
   #mustFindAbsent = true;
   #timer: ReturnType<typeof setTimeout> | undefined; // set while a rebuild is scheduled or running
   #isStopped = false;
@@ -84,41 +108,42 @@ export class SearchIndex {
     const deleted = this.#deleted.get(transaction) ?? new Set();
     if (deleted.has(key.join())) return;
     this.#deleted.set(transaction, deleted.add(key.join()));
-    transaction.objectStore('notes').delete(key);
+    for (const part of parts) transaction.objectStore('notes').delete(recordKey(part, key));
     this.#noteAbsent(key);
   }
   invalidateAll(transaction: IDBTransaction, conversation: string): void {
-    transaction.objectStore('notes').delete(keysUnder(conversation));
+    for (const part of parts) transaction.objectStore('notes').delete(keysUnder(part, conversation));
     for (const key of this.#keys([conversation])) this.#noteAbsent(key);
   }
 
-  // Yields the blocks of one conversation or of all, a batch at a time, each conversation from its newest message
-  // below `before`. It leaves a conversation once the caller has added it to `finished`.
+  // Yields the blocks that may match, of one conversation or of all, a batch at a time, and each conversation from its
+  // newest message below `before`. It leaves a conversation once the caller has added it to `finished`.
   async *scan(
+    filter: Filter,
     only: string | undefined,
     before: number | undefined,
     finished: ReadonlySet<string>,
-  ): AsyncGenerator<(Block & { conversation: string })[]> {
-    const keys = this.#keys(only === undefined ? [...this.#conversations.keys()].sort() : [only], before, finished);
-    for (const batch of this.#batches(keys, readLimits)) {
-      const range = IDBKeyRange.bound(batch[0], batch.at(-1));
-      const read = await this.#database.run(['notes'], 'readonly', (transaction) =>
-        result(transaction.objectStore('notes').getAll(range) as IDBRequest<(Block & { key: Key })[]>),
-      );
-      const stored = new Map(read.map((block) => [block.key.join(), block]));
-      // The absent blocks come first, because an older stored block could otherwise finish their conversation.
-      const absent = batch.filter((key) => !stored.has(key.join()));
-      for (const some of this.#batches(absent, rebuildLimits)) {
-        const wanted = some.filter((key) => !finished.has(key[1]));
-        if (wanted.length === 0) continue;
-        for (const key of wanted) this.#noteAbsent(key);
-        const events = await this.read(wanted.map(rangeOf));
-        yield wanted.map((key, i) => ({ ...blockOf(events[i] ?? []), conversation: key[1] }));
+  ): AsyncGenerator<KeyedBlock[]> {
+    this.#scans++;
+    try {
+      const keys = this.#keys(only === undefined ? [...this.#conversations.keys()].sort() : [only], before, finished);
+      for (const batch of this.#batches(keys, readLimits)) {
+        const [stored, blocks] = await this.#database.run(['notes'], 'readonly', (transaction) =>
+          readBlocks(transaction.objectStore('notes'), batch, filter),
+        );
+        // The absent blocks come first, because an older stored block could otherwise finish their conversation.
+        const absent = batch.filter((key) => !stored.has(key.join()));
+        for (const some of this.#batches(absent, rebuildLimits)) {
+          const wanted = some.filter((key) => !finished.has(key[0]));
+          if (wanted.length === 0) continue;
+          for (const key of wanted) this.#noteAbsent(key);
+          const events = await this.read(wanted.map(rangeOf));
+          yield wanted.map((key, i) => ({ ...blockOf(events[i] ?? []), key }));
+        }
+        yield blocks;
       }
-      yield batch.flatMap((key) => {
-        const block = stored.get(key.join());
-        return block ? [{ ...block, conversation: key[1] }] : [];
-      });
+    } finally {
+      this.#scans--;
     }
   }
   // Returns the messages and remarks of each range.
@@ -144,7 +169,7 @@ export class SearchIndex {
     for (const key of keys) {
       const { first, last } = rangeOf(key);
       batch.push(key);
-      messages += Math.max(0, Math.min(last, this.#conversations.get(key[1])?.lastSeq ?? 0) + 1 - first);
+      messages += Math.max(0, Math.min(last, this.#conversations.get(key[0])?.lastSeq ?? 0) + 1 - first);
       if (messages < limits.messages && batch.length < limits.blocks) continue;
       yield batch;
       [batch, messages] = [[], 0];
@@ -172,9 +197,9 @@ export class SearchIndex {
   async #rebuild(): Promise<void> {
     if (this.#mustFindAbsent) {
       const keys = await this.#database.run(['notes'], 'readonly', (transaction) =>
-        result(transaction.objectStore('notes').getAllKeys(keysUnder())),
+        result(transaction.objectStore('notes').getAllKeys(keysUnder('summary'))),
       );
-      const stored = new Set(keys.map((key) => (key as Key).join()));
+      const stored = new Set(keys.map((key) => (key as unknown[]).slice(2).join()));
       for (const key of this.#keys(this.#conversations.keys())) if (!stored.has(key.join())) this.#noteAbsent(key);
       this.#mustFindAbsent = false;
     }
@@ -185,10 +210,16 @@ export class SearchIndex {
       await this.#write(rowStores, (transaction) => {
         for (const key of batch) {
           readEvents(transaction, rangeOf(key))
-            .then((events) => transaction.objectStore('notes').put({ ...blockOf(events), key }, key))
+            .then((events) => {
+              const block = blockOf(events);
+              const notes = transaction.objectStore('notes');
+              notes.put({ ...block, key }, recordKey('block', key));
+              notes.put({ ...summaryOf(block), key }, recordKey('summary', key));
+            })
             .catch(() => undefined); // The block stays absent. A failed request also fails the transaction.
         }
       });
+      if (this.#scans > 0) return;
     }
   }
 }

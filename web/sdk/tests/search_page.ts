@@ -46,7 +46,9 @@ async function inDatabase<Value>(body: (transaction: IDBTransaction) => Promise<
 }
 async function indexedTokens(): Promise<Set<string>> {
   const notes = await inDatabase((transaction) => result(transaction.objectStore('notes').getAll()));
-  return new Set(JSON.stringify(notes).match(/<\d+>/g));
+  const decode = (_: string, value: unknown): unknown =>
+    value instanceof Uint8Array ? new TextDecoder().decode(value) : value;
+  return new Set(JSON.stringify(notes, decode).match(/<\d+>/g));
 }
 const textOf = ({ versions }: Item): string => versions.at(-1)?.text ?? '';
 const tokenOf = (text: string): string => /<\d+>/.exec(text)?.[0] ?? '';
@@ -185,8 +187,12 @@ const steps: Record<string, () => void | Promise<void>> = {
     forget((one) => one === item);
   },
   async an_interrupted_rebuild_continues() {
-    const keys = IDBKeyRange.bound(['search', second], ['search', []]);
-    await reopen((transaction) => result(transaction.objectStore('notes').delete(keys)));
+    await reopen(async (transaction) => {
+      for (const part of ['summary', 'block'])
+        await result(
+          transaction.objectStore('notes').delete(IDBKeyRange.bound(['search', part, second], ['search', part, []])),
+        );
+    });
   },
 };
 
