@@ -348,6 +348,7 @@ export const ar: Texts = {
       FAILED_PRECONDITION: 'تم إرسال طلب الانضمام. ستظهر المجموعة بعد موافقة أحد المشرفين.',
       INVALID_ARGUMENT: 'رابط الدعوة غير مكتمل. انسخ الرابط كاملًا.',
     },
+    searchPage: { UNIMPLEMENTED: 'أعد تحميل علامات التبويب الأخرى لهذه الصفحة، ثم حاول مجددًا.' },
     user: { NOT_FOUND: 'اسم المستخدم غير موجود.' },
     link: { NOT_FOUND: 'لم يعد هذا الملف متاحًا.', PERMISSION_DENIED: 'لم يعد هذا الملف متاحًا.' },
     changeChat: {

@@ -346,6 +346,7 @@ export const en = {
       FAILED_PRECONDITION: 'Join request sent. The group will appear once an admin approves it.',
       INVALID_ARGUMENT: 'This invite link is incomplete. Copy the full link.',
     },
+    searchPage: { UNIMPLEMENTED: 'Reload the other tabs of this page, and try again.' },
     user: { NOT_FOUND: 'Username not found.' },
     link: { NOT_FOUND: 'This file is no longer available.', PERMISSION_DENIED: 'This file is no longer available.' },
     changeChat: {

@@ -359,6 +359,7 @@ export const es: Texts = {
       FAILED_PRECONDITION: 'Solicitud enviada. El grupo aparecerá cuando un administrador la apruebe.',
       INVALID_ARGUMENT: 'El enlace de invitación está incompleto. Copia el enlace completo.',
     },
+    searchPage: { UNIMPLEMENTED: 'Recarga las demás pestañas de esta página y vuelve a intentarlo.' },
     user: { NOT_FOUND: 'No se encontró ese nombre de usuario.' },
     link: {
       NOT_FOUND: 'Este archivo ya no está disponible.',
