@@ -198,7 +198,7 @@ async function measureConversation(browser: Browser, server: Server): Promise<vo
   const visitor = await logIn(browser, server, 'ana');
   const { page } = visitor;
   await timed('initial sync of a new device', () => untilKept(page, messages));
-  await page.getByRole('button', { name: /^beto/ }).click();
+  await page.locator('nav').getByRole('button', { name: /^beto/ }).click();
   await page.locator('.bubble').first().waitFor();
   await page.getByRole('button', { name: 'Jump to latest messages' }).click(); // it opens at the first unread message
   await page.locator('.to-end').waitFor({ state: 'detached' });

@@ -52,7 +52,7 @@ test('two_people_who_have_read_nothing_chat', async () => {
   await ana.seesTick('hola, beto', 'accepted');
 
   await beto.page.getByRole('button', { name: '1 message request' }).click();
-  await beto.page.getByRole('button', { name: /^ana/ }).click();
+  await beto.page.locator('nav').getByRole('button', { name: /^ana/ }).click();
   await beto.isAccessible('request');
   await beto.page.getByRole('button', { name: 'Accept' }).click();
   await beto.write('hola! tell me');
@@ -110,7 +110,7 @@ test('a_reply_a_reaction_an_edit_and_a_deletion_are_seen_by_both', async () => {
   await ana.confirm('Delete for everyone');
   await beto.sees('This message was deleted.');
   await ana.click('Not now');
-  await ana.click('Dismiss');
+  await ana.page.evaluate(() => localStorage.setItem('chasqui storage hint', 'dismissed')); // for the screenshots
   await ana.isAccessible('chat');
   await beto.isAccessible('chat on a phone');
 });
@@ -193,7 +193,10 @@ test('the_keyboard_alone_is_enough', async () => {
   await ana.page.locator('.bubble', { hasText: 'by keys' }).getByText('at the beach').waitFor();
   await ana.page.locator('.chat .head').focus();
   await goTo('Tab', '.picture'); // not through two buttons of each message above it
-  await ana.page.getByRole('button', { name: /Sunday football/ }).click();
+  await ana.page
+    .locator('nav')
+    .getByRole('button', { name: /Sunday football/ })
+    .click();
 });
 
 // Zoom halves the window as the page measures it; the second size is a small phone's.
@@ -214,7 +217,10 @@ test('at_twice_the_size_nothing_must_be_scrolled_sideways', async () => {
     await page.getByText('this browser').waitFor();
     assert.deepEqual(await tooWide(), []);
     await ana.click('Close');
-    await page.getByRole('button', { name: /Sunday football/ }).click();
+    await page
+      .locator('nav')
+      .getByRole('button', { name: /Sunday football/ })
+      .click();
   }
   await page.setViewportSize({ width: 1280, height: 800 });
 });

@@ -45,7 +45,7 @@ test('a_page_goes_on_at_another_server_when_its_own_is_gone', { timeout: 120_000
   await beto.register('beto');
   await beto.write('are you there?');
   await ana.page.getByRole('button', { name: '1 message request' }).click();
-  await ana.page.getByRole('button', { name: /^beto/ }).click();
+  await ana.page.locator('nav').getByRole('button', { name: /^beto/ }).click();
   await ana.page.getByRole('button', { name: 'Accept' }).click();
   await ana.sees('are you there?');
   await first.kill();

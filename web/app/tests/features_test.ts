@@ -279,7 +279,10 @@ test('enter_opens_the_group_that_was_found_by_its_title', async () => {
 
 test('somebody_asks_by_a_link_is_let_in_and_becomes_an_admin', async () => {
   const dora = await server.register('dora');
-  await page.getByRole('button', { name: /^Choir/ }).click();
+  await page
+    .locator('nav')
+    .getByRole('button', { name: /^Choir/ })
+    .click();
   await page.getByRole('region', { name: 'Choir' }).locator('.head').click();
   await page.getByLabel('Require admin approval').check();
   await ana.click('Copy invite link');

@@ -28,9 +28,15 @@ before(async () => {
   ana = await Visitor.arrive(browser, server.url, laptop);
   await ana.register('ana');
   await marilu.createGroup({ title: 'Sunday football', members: ['ana', 'beto'], permissions: { edit: 'member' } });
-  await ana.page.getByRole('button', { name: /Sunday football/ }).click();
+  await ana.page
+    .locator('nav')
+    .getByRole('button', { name: /Sunday football/ })
+    .click();
   await beto.page.getByRole('button', { name: 'Back' }).click();
-  await beto.page.getByRole('button', { name: /Sunday football/ }).waitFor();
+  await beto.page
+    .locator('nav')
+    .getByRole('button', { name: /Sunday football/ })
+    .waitFor();
 });
 after(async () => {
   await browser.close();
@@ -47,7 +53,10 @@ test('a_groups_picture_is_seen_in_the_list_and_in_the_chat', async () => {
   await ana.page.keyboard.press('Escape');
   await ana.page.locator('.chat .head .avatar img').waitFor();
   await ana.page.locator('.change', { hasText: 'You changed the group photo' }).waitFor();
-  const inList = beto.page.getByRole('button', { name: /Sunday football/ }).locator('.avatar img');
+  const inList = beto.page
+    .locator('nav')
+    .getByRole('button', { name: /Sunday football/ })
+    .locator('.avatar img');
   await inList.waitFor();
   assert.equal(await inList.evaluate((image: HTMLImageElement) => image.decode().then(() => image.naturalWidth)), 192);
 
@@ -74,7 +83,10 @@ test('a_picture_goes_on_to_another_conversation', async () => {
   await ana.page.locator('.forward-bar .main').click();
   await ana.page.locator('.bubble', { hasText: 'the sea' }).nth(1).waitFor();
 
-  await beto.page.getByRole('button', { name: /Sunday football/ }).click();
+  await beto.page
+    .locator('nav')
+    .getByRole('button', { name: /Sunday football/ })
+    .click();
   await beto.page.locator('.bubble', { hasText: 'the sea' }).nth(1).waitFor();
   await beto.choose('the sea', 'Forward');
   await beto.page.getByRole('dialog').getByRole('button', { name: /María/ }).click();
@@ -116,7 +128,10 @@ test('whom_one_means_is_offered_while_a_name_is_typed', async () => {
   // By a finger.
   await beto.page.getByRole('button', { name: 'Back' }).click();
   await beto.page.getByText('You were mentioned').waitFor();
-  await beto.page.getByRole('button', { name: /Sunday football/ }).click();
+  await beto.page
+    .locator('nav')
+    .getByRole('button', { name: /Sunday football/ })
+    .click();
   await beto.page.getByRole('textbox', { name: 'Message' }).pressSequentially('@mar');
   await beto.page.getByRole('option', { name: /María/ }).tap();
   await beto.page.getByRole('button', { name: 'Send', exact: true }).click();

@@ -41,7 +41,7 @@ test('sign_up_survives_proxy_errors', async () => {
   await ana.register('ana');
   assert.equal(proxy.seen('POST /v1/accounts').length, 3);
   group = await (await server.register('beto')).createGroup({ title: 'Beach', members: ['ana'] });
-  await ana.page.getByRole('button', { name: /Beach/ }).click();
+  await ana.page.locator('nav').getByRole('button', { name: /Beach/ }).click();
 });
 
 test('small_and_large_images_load_after_proxy_errors', async () => {
