@@ -1,4 +1,4 @@
-// Records the banners and sounds of a page. A banner hides by itself, so a test reads this record instead of the screen.
+// Records the banners and sounds of a page. A banner hides by itself, so tests read this record.
 import type { BrowserContext, Page } from 'playwright-core';
 
 export interface Alerts {

@@ -246,7 +246,8 @@ test('editing_quiet_hours_keeps_the_periods_and_the_zone_of_another_client', asy
   await anaElsewhere.setQuietHours({ periods: [always, lunch], timeZone: 'America/Lima' });
   await ana.reads('12:00 to 13:00');
 
-  await page.route('**/quiet-hours', (route) => route.fulfill({ status: 404, json: { code: 'NOT_FOUND' } })); // like a released version
+  const notFound = { status: 404, json: { code: 'NOT_FOUND' } }; // like a released version
+  await page.route('**/quiet-hours', (route) => route.fulfill(notFound));
   await ana.click('Save');
   await ana.reads('This server can’t pause alerts');
   await page.unrouteAll();

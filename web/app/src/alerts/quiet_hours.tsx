@@ -15,7 +15,8 @@ const periodsMax = 14; // the server's limit
 const suggestion: QuietPeriod = { days: weekdays, start: '22:00', end: '07:00' };
 
 function dayName(day: Weekday): string {
-  return new Date(2024, 0, 1 + weekdays.indexOf(day)).toLocaleDateString(region.value, { weekday: 'short' }); // from a Monday
+  const date = new Date(2024, 0, 1 + weekdays.indexOf(day)); // That year began on a Monday.
+  return date.toLocaleDateString(region.value, { weekday: 'short' });
 }
 
 function daysText({ days }: QuietPeriod): string {
