@@ -22,8 +22,15 @@ function(chasqui_needs)
   if(arg_FOR)
     set_property(TEST ${arg_FOR} APPEND PROPERTY LABELS ${labels})
   else()
-    set_property(DIRECTORY APPEND PROPERTY LABELS ${labels})
+    # CTest does not pass a directory's labels to a test that has another WORKING_DIRECTORY.
+    list(JOIN labels " " arguments)
+    cmake_language(EVAL CODE "cmake_language(DEFER CALL chasqui_label_all_tests ${arguments})")
   endif()
+endfunction()
+
+function(chasqui_label_all_tests)
+  get_directory_property(tests TESTS)
+  set_property(TEST ${tests} APPEND PROPERTY LABELS ${ARGN})
 endfunction()
 
 # chasqui_wanted(RESULT label...): is a test with these labels part of this build?
