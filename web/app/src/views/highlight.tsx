@@ -7,6 +7,7 @@ import { plainText } from '../plain_text.js';
 
 const marksMax = 200;
 const contextLength = 12; // UTF-16 units before the first match; the match must still fit into a narrow list
+const omittedLengthMin = 4; // An ellipsis is not worth it for less.
 const excerptLength = 200;
 
 export function highlight(text: string, words: string): (string | JSX.Element)[] {
@@ -23,7 +24,7 @@ export function highlight(text: string, words: string): (string | JSX.Element)[]
 // Starts shortly before the first match, at the beginning of a word if there is one.
 function excerpt(text: string, words: string): (string | JSX.Element)[] {
   const match = matchRanges(text, words)[0]?.start ?? 0;
-  if (match <= contextLength) return highlight(text.slice(0, excerptLength), words);
+  if (match <= contextLength + omittedLengthMin) return highlight(text.slice(0, excerptLength), words);
   const space = text.slice(match - contextLength, match).search(/\s/);
   const start = space < 0 ? match : match - contextLength + space + 1;
   return ['…', ...highlight(text.slice(start, start + excerptLength), words)];
