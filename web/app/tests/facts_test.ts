@@ -128,7 +128,7 @@ test('refusals_that_outlive_their_page_are_listed_once_and_lead_to_the_chat', as
   await ana.picture('refusals');
   await ana.isAccessible('the refusals');
   const refusedTimer = refusals().filter({ hasText: 'Failed: changing disappearing messages' });
-  assert.match(await refusedTimer.innerText(), /You don’t have permission/);
+  assert.match(await refusedTimer.innerText(), /only admins can change disappearing messages/);
   await refusedTimer.getByRole('button', { name: 'Choir' }).click();
   // The chat now shows the rejected message with its text.
   await page.locator('.unsent', { hasText: /see you there.*Not sent/ }).waitFor();

@@ -39,10 +39,10 @@ export function isRefused(action: string, code: ErrorCode): boolean {
 // Returns the `act` of a message's error.
 export function actOf({ about, content }: Payload): string {
   if (content.case === 'change') return `group ${content.value.what.case ?? 'change'}`;
+  if (content.case === 'timer') return 'timer';
   return about && about.kind !== About_Kind.NOTHING ? About_Kind[about.kind].toLowerCase() : 'send';
 }
 
 export function actionOf(payload: Payload): Omit<Action, 'conversation'> {
-  const action = payload.content.case === 'timer' ? 'timer' : actOf(payload);
-  return { action, number: payload.about && Number(payload.about.seq) };
+  return { action: actOf(payload), number: payload.about && Number(payload.about.seq) };
 }

@@ -320,6 +320,9 @@ export const en = {
       PERMISSION_DENIED: 'Only the sender or a group admin can delete this message for everyone.',
     },
     reaction: { FAILED_PRECONDITION: 'This message is no longer available.' },
+    timer: {
+      PERMISSION_DENIED: 'You are muted, or only admins can change disappearing messages in this group.',
+    },
     pin: {
       FAILED_PRECONDITION: 'You can pin up to 3 messages. Unpin one first.',
       PERMISSION_DENIED: 'You are muted, or only admins can pin messages in this group.',

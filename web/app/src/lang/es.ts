@@ -332,6 +332,10 @@ export const es: Texts = {
       PERMISSION_DENIED: 'Solo el remitente o un administrador del grupo puede eliminar este mensaje para todos.',
     },
     reaction: { FAILED_PRECONDITION: 'Este mensaje ya no está disponible.' },
+    timer: {
+      PERMISSION_DENIED:
+        'Te han silenciado o solo los administradores pueden cambiar los mensajes temporales en este grupo.',
+    },
     pin: {
       FAILED_PRECONDITION: 'Puedes fijar hasta 3 mensajes. Desfija uno primero.',
       PERMISSION_DENIED: 'Te han silenciado o solo los administradores pueden fijar mensajes en este grupo.',

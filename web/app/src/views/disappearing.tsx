@@ -9,7 +9,7 @@ import { useAction } from '../results/action.js';
 import { StoredSetting } from '../results/change.js';
 import { pending } from '../results/state.js';
 import { resultTexts } from '../results/texts.js';
-import { unsent } from '../session.js';
+import { raiseList, unsent } from '../session.js';
 import { dropShown, showSent } from '../timeline.js';
 
 const day = 86_400;
@@ -26,6 +26,7 @@ function watchWantedSeconds(conversation: Conversation): number | undefined {
 async function setTimer(conversation: Conversation, seconds: number): Promise<void> {
   const message = conversation.setTimer(seconds);
   showSent(message);
+  raiseList();
   try {
     await message.until('accepted');
   } catch (error) {
