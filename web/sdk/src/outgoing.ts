@@ -216,6 +216,7 @@ export class Outgoing {
       this.#owner.refuse({ id: keyOf(place), conversation: place.conversation, ...actionOf(payload), error });
     }
     this.#owner.tell({ kind: 'refused', ...place, code: codeName(code), reason, recipientIsDeleted });
+    this.#owner.transport.compact(); // The journal must not keep a text that the user may now discard.
   }
   #forget(place: Place): Payload | undefined {
     const sent = this.#sending.get(keyOf(place));
