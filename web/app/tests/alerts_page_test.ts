@@ -230,6 +230,31 @@ test('do_not_disturb_silences_the_page_and_ends_by_itself_despite_a_wrong_clock'
   assert.equal(anaElsewhere.isQuiet, false);
 });
 
+test('the_first_message_after_the_clock_was_set_forward_alerts', async () => {
+  await scene.open('beto');
+  await page.evaluate(() => {
+    const now = Date.now.bind(Date);
+    // The jump comes with the next frame, so that no timer of the page notices it first.
+    const { get } = Object.getOwnPropertyDescriptor(MessageEvent.prototype, 'data') as { get: () => unknown };
+    Object.defineProperty(MessageEvent.prototype, 'data', {
+      get(this: MessageEvent) {
+        const data = get.call(this);
+        if (data instanceof ArrayBuffer && new TextDecoder().decode(data).includes('after the jump'))
+          Date.now = () => now() + 3_600_000;
+        return data;
+      },
+    });
+  });
+  scene.choir.send('after the jump');
+  await until(
+    async () =>
+      (await banner('after the jump').count()) > 0 ||
+      (await visibleNotifications(page)).join().includes('after the jump'),
+  );
+  await scene.open('Choir');
+  await scene.open('beto');
+});
+
 test('editing_quiet_hours_keeps_the_periods_and_the_zone_of_another_client', async () => {
   const { anaElsewhere } = scene;
   const always: QuietPeriod = { days: ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'], start: '00:00', end: '00:00' };

@@ -216,6 +216,9 @@ export class Transport {
         this.tell({ case: 'connected', value: {} });
       },
       message: (bytes) => {
+        // After a pause, the age of a message is unknown until the server has told its time, so it is fetched again.
+        this.#clock.now();
+        if (this.#clock.hasPaused) return this.#reconnect();
         const out = this.tell({ case: 'received', value: bytes });
         if (out) this.#probeIfUnserved(out);
       },
@@ -237,10 +240,12 @@ export class Transport {
     this.#clock.hasPaused = false;
     const socket = this.#socket;
     queueMicrotask(() => {
-      if (!socket || socket !== this.#socket) return;
-      this.#hangUp();
-      this.tell({ case: 'disconnected', value: 0n });
+      if (socket && socket === this.#socket) this.#reconnect();
     });
+  }
+  #reconnect(): void {
+    this.#hangUp();
+    this.tell({ case: 'disconnected', value: 0n });
   }
   #hangUp(): void {
     this.#socket?.close();
