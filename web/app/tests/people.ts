@@ -4,7 +4,14 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 
-import { chromium, type Browser, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
+import {
+  chromium,
+  type Browser,
+  type BrowserContext,
+  type BrowserContextOptions,
+  type Locator,
+  type Page,
+} from 'playwright-core';
 
 import { until as untilWithin } from '../../../tests/harness/node/until.mjs';
 import { chromiumFlags } from '../../sdk/tests/chromium.js';
@@ -73,6 +80,10 @@ export async function firstVisit(page: Page, address: string): Promise<FirstVisi
   return JSON.parse((await told).text().replace('first visit ', '')) as FirstVisit;
 }
 
+export interface VisitOptions extends BrowserContextOptions {
+  prepare?: (context: BrowserContext) => Promise<void>; // runs before the first page loads
+}
+
 export class Visitor {
   readonly page: Page;
   readonly faults: string[] = [];
@@ -87,10 +98,11 @@ export class Visitor {
     });
   }
   // `server` ends with what the address says of whom to write to.
-  static async arrive(browser: Browser, address: string, options: BrowserContextOptions): Promise<Visitor> {
+  static async arrive(browser: Browser, address: string, { prepare, ...options }: VisitOptions): Promise<Visitor> {
     const context = await browser.newContext({ locale: 'en-GB', reducedMotion: 'reduce', ...options });
     context.setDefaultTimeout(patienceMs);
     await context.addInitScript(stubPushManager, stubKey);
+    await prepare?.(context);
     const visitor = new Visitor(await context.newPage());
     await visitor.page.goto(address);
     return visitor;

@@ -1,13 +1,14 @@
 // Drives the page with seeded random actions, and checks after each step that nothing is lost or misdirected, that
-// erased content has left the browser, and that the screen matches a model. The page changes its language every 40
-// steps. random/features.ts lists the actions.
+// erased content has left the browser, that the screen matches a model and the server, and that exactly the prescribed
+// alerts and refusals have appeared. The server has its default limits, the device's clock is wrong in three of four
+// rounds, and the page changes its language every 40 steps. random/features.ts lists the actions.
 //
-// CHASQUI_STEPS and CHASQUI_SEED choose the run. A long run consists of rounds with new accounts and consecutive seeds,
+// CHASQUI_STEPS and CHASQUI_SEED choose the run. A long run consists of rounds with a new server and consecutive seeds,
 // so a failure can be repeated on its own. A seed fixes the actions, but not their timing.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 
-import type { Browser } from 'playwright-core';
+import type { Browser, BrowserContext } from 'playwright-core';
 
 import { HttpProxy } from '../../../tests/harness/proxy/http_proxy.mjs';
 import { Server } from '../../sdk/tests/server.js';
@@ -16,8 +17,10 @@ import { languageCodes, setTestLanguage, switchLanguage } from './languages.js';
 import { openBrowser } from './people.js';
 import { Actions } from './random/actions.js';
 import { checkAll, eventually } from './random/checks.js';
-import { features } from './random/features.js';
-import { Chat, Model, newItem, tokenPattern } from './random/model.js';
+import { installClock, randomOffsetMs } from './random/clock.js';
+import { features, type Feature } from './random/features.js';
+import { Chat, count, Model, newItem, tally, tokenPattern } from './random/model.js';
+import { installProbe } from './random/probe.js';
 import { Scene } from './scene.js';
 
 function setting(name: string, fallback: number, min: number): number {
@@ -34,37 +37,33 @@ const firstSeed = setting('CHASQUI_SEED', 1, 0);
 const roundSteps = 250;
 const languageSteps = 40;
 
-let server: Server;
-let proxy: HttpProxy;
 let browser: Browser;
 
 before(async () => {
-  server = await Server.start({ 'limits.profile': 'bench' });
-  proxy = await HttpProxy.start(server.url);
   browser = await openBrowser();
 });
 after(async () => {
   await browser.close();
-  await server.stop();
-  proxy.stop();
+  for (const [name, times] of [...tally].sort(([a], [b]) => a.localeCompare(b)))
+    console.log(`# ${name}: ${String(times)}`);
 });
 
 // Appends the name of each action to `log` before it runs.
-async function play(scene: Scene, seed: number, count: number, log: string[]): Promise<void> {
-  const direct = new Chat(scene.beto.me.handle, scene.direct);
-  direct.items.push(newItem('hello', [], true));
-  const model = new Model([direct, new Chat('Choir', scene.choir)], seed);
-  const actions = new Actions(scene, model, proxy);
-  const parts = features.map((create) => create(actions));
+async function play(actions: Actions, length: number, log: string[]): Promise<void> {
+  const { scene, model } = actions;
+  const parts: Feature[] = [];
+  for (const create of features) parts.push(await create(actions));
   const choices = parts.flatMap((part) => Object.entries(part.actions));
   const weighted = choices.flatMap((choice) => Array<typeof choice>(choice[1].weight).fill(choice));
   const check = async (): Promise<void> => {
     await checkAll(scene, model);
     for (const part of parts) if (part.check) await eventually(part.check);
+    await eventually(() => actions.alerts.check());
+    await eventually(() => actions.refusals.check());
   };
   setTestLanguage('en');
   await check();
-  while (log.length < count) {
+  while (log.length < length) {
     const code = languageCodes[Math.floor(log.length / languageSteps) % languageCodes.length] ?? 'en';
     if (code !== texts.value.code) {
       await switchLanguage(scene.page, code);
@@ -80,8 +79,9 @@ async function play(scene: Scene, seed: number, count: number, log: string[]): P
   await actions.reconnect();
   await check();
   await eventually(() => {
-    for (const { isMine, isUnread, remote, text } of model.chats.flatMap(({ items }) => items))
-      if (!isMine) assert.equal(remote?.state === 'read', !isUnread, `the read receipt of "${text}"`);
+    for (const { isMine, isUnread, remote, state, text } of model.chats.flatMap(({ items }) => items))
+      if (!isMine && state !== 'change')
+        assert.equal(remote?.state === 'read', !isUnread, `the read receipt of "${text}"`);
   });
   await scene.revoke();
   await scene.page.locator('input[type=password]').waitFor();
@@ -90,21 +90,38 @@ async function play(scene: Scene, seed: number, count: number, log: string[]): P
 
 for (let round = 0; round * roundSteps < steps; round++) {
   const seed = firstSeed + round;
-  const count = Math.min(roundSteps, steps - round * roundSteps);
-  test(`${String(count)}_random_actions_of_seed_${String(seed)}_match_the_model`, async (context) => {
-    proxy.clear();
-    const viewport = { width: 800, height: 640 };
-    const scene = await Scene.create(server, browser, { suffix: String(round), url: proxy.url, viewport });
+  const length = Math.min(roundSteps, steps - round * roundSteps);
+  test(`${String(length)}_random_actions_of_seed_${String(seed)}_match_the_model`, async (context) => {
+    const server = await Server.start();
+    const proxy = await HttpProxy.start(server.url);
+    context.after(async () => {
+      await server.stop();
+      proxy.stop();
+    });
+    const model = new Model([], seed);
+    const prepare = async (browserContext: BrowserContext): Promise<void> => {
+      await installClock(browserContext, seed % 4 === 0 ? 0 : randomOffsetMs(model));
+      await installProbe(browserContext);
+    };
+    const scene = await Scene.create(server, browser, {
+      url: proxy.url,
+      viewport: { width: 800, height: 640 },
+      prepare,
+    });
+    const direct = new Chat(scene.beto.me.handle, scene.direct);
+    direct.items.push(newItem('hello', [], true));
+    model.chats.push(direct, new Chat('Choir', scene.choir));
     const log: string[] = [];
     try {
-      await play(scene, seed, count, log);
+      await play(new Actions(scene, model, proxy, await server.register('carla')), length, log);
     } catch (error) {
       context.diagnostic(`repeat with CHASQUI_SEED=${String(seed)} CHASQUI_STEPS=${String(log.length)}`);
       context.diagnostic(`last actions: ${log.slice(-20).join(' ')}`);
       await scene.ana.picture(`random_${String(seed)}`);
       throw error;
     } finally {
-      await Promise.all([scene.page.context().close(), scene.beto.close(), scene.anaElsewhere.close()]);
+      for (const name of log) count(`action ${name}`);
+      await scene.page.context().close();
     }
   });
 }

@@ -1,9 +1,9 @@
 // A test scene: Ana uses the page, and has a chat and the group "Choir" with Beto, who uses the SDK.
 import type { Account, Conversation, Group, Message } from '@chasqui/client';
-import type { Browser, BrowserContextOptions, Locator, Page } from 'playwright-core';
+import type { Browser, Locator, Page } from 'playwright-core';
 
 import type { Server } from '../../sdk/tests/server.js';
-import { laptop, until, Visitor } from './people.js';
+import { laptop, until, Visitor, type VisitOptions } from './people.js';
 
 export class Scene {
   readonly received: Message[] = []; // by Beto
@@ -24,7 +24,7 @@ export class Scene {
   static async create(
     server: Server,
     browser: Browser,
-    { suffix = '', url = server.url, ...options }: BrowserContextOptions & { suffix?: string; url?: string } = {},
+    { suffix = '', url = server.url, ...options }: VisitOptions & { suffix?: string; url?: string } = {},
   ): Promise<Scene> {
     const [elsewhere, beto] = [await server.register(`ana${suffix}`), await server.register(`beto${suffix}`)];
     const direct = await beto.conversation(`ana${suffix}`);

@@ -1,9 +1,9 @@
 // The basic actions of the random-action test. Each one drives the page or Beto, and updates the model.
 import assert from 'node:assert/strict';
 
-import { checkScreen, checkUnreadPosition, eventually } from './checks.js';
+import { checkLinesOnServer, checkScreen, checkUnreadPosition, eventually } from './checks.js';
 import { Driver, type Result } from './driver.js';
-import { newItem, tokensIn, type Item } from './model.js';
+import { newItem, tokensIn, type Chat, type Item } from './model.js';
 
 const editableMs = 10 * 60_000; // safely below the server's limit
 
@@ -25,6 +25,7 @@ export const weights = {
   disconnect: 1,
   reconnect: 5,
   receive: 8,
+  receiveInOtherChat: 8,
   receiveWhileAway: 1,
   receiveExpiring: 1,
   peerEdit: 2,
@@ -122,6 +123,10 @@ export class Actions extends Driver implements Record<keyof typeof weights, () =
   async switchChat(): Result {
     const chat = this.model.pick(this.model.chats.filter((one) => one !== this.model.open));
     if (!chat) return false;
+    await this.open(chat);
+  }
+  async open(chat: Chat): Promise<void> {
+    if (this.model.open === chat) return;
     await this.click('nav .row-title', chat.title);
     this.model.open = chat;
     if (chat.unread.length > 0 && !chat.isScrolledUp) await eventually(() => checkUnreadPosition(this.scene, chat));
@@ -175,10 +180,15 @@ export class Actions extends Driver implements Record<keyof typeof weights, () =
   }
   async reconnect(): Result {
     if (this.model.isOnline) return false;
+    await this.restoreConnection();
+    await this.readToEnd();
+  }
+  async restoreConnection(): Promise<void> {
     await this.scene.page.context().setOffline(false);
     this.proxy.clear();
     this.model.reconnect();
-    await this.readToEnd();
+    for (const chat of this.model.chats) await eventually(() => checkLinesOnServer(chat));
+    for (const run of this.afterReconnect) await run();
   }
 
   async receive(): Result {
@@ -188,28 +198,31 @@ export class Actions extends Driver implements Record<keyof typeof weights, () =
     await this.peerSends(chat, isBurst ? 45 : 1);
     await this.readToEnd();
   }
+  async receiveInOtherChat(): Result {
+    const chat = this.model.pick(this.model.chats.filter((one) => one !== this.model.open));
+    if (!chat) return false;
+    await this.peerSends(chat, 1);
+  }
   async receiveWhileAway(): Result {
     const { scene, model } = this;
     const chat = model.open;
     if (!chat || !model.isOnline) return false;
     await this.scrollToEnd();
-    await scene.setLooking(false);
+    await this.alerts.setAttention('background');
     await this.peerSends(chat, model.pick([1, 3, 20]) ?? 1);
     await eventually(() => checkScreen(scene, model));
-    await scene.setLooking(true);
+    await eventually(() => this.alerts.check());
+    await this.alerts.setAttention('active');
     await eventually(() => checkUnreadPosition(scene, chat));
     await this.readToEnd();
   }
   async receiveExpiring(): Result {
     const chat = this.model.pick(this.model.chats);
     if (!chat || !this.model.isOnline) return false;
-    const setTimer = async (seconds: number): Promise<void> => {
-      const remote = await chat.remote.setTimer(seconds).until('accepted');
-      chat.items.push({ ...newItem('', [], false), state: 'timer', remote });
-    };
-    await setTimer(1);
+    const before = chat.timerSeconds;
+    await this.setTimerFrom(chat.remote, chat, 1);
     for (const item of await this.peerSends(chat, 1)) this.model.erase(chat, item, 'expired');
-    await setTimer(0);
+    await this.setTimerFrom(chat.remote, chat, before);
     await this.readToEnd();
   }
   async peerEdit(): Result {

@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import type { Message } from '@chasqui/client';
+
 import { texts } from '../../src/i18n.js';
+import { resultTexts } from '../../src/results/texts.js';
 import { findStored, type Scene } from '../scene.js';
 import { summaryOf, tokenPattern, tokensIn, withoutMarkers, type Chat, type Model } from './model.js';
 
@@ -26,6 +29,8 @@ interface Screen {
   layers: number;
   isOnline: boolean;
   rows: { title: string; preview: string; unread: number }[];
+  firstNumber: number;
+  lines: { number: number; text: string }[]; // A pending line has the number 0.
   composer: { text: string; files: string[]; isEdit: boolean; target: string };
   bubbles: { text: string; files: string[]; quote: string; isSending: boolean }[];
   allText: string;
@@ -46,10 +51,15 @@ function readScreen({ pattern, editing }: { pattern: string; editing: string }):
     rows: all('nav .row').map((row) => ({
       title: text('.row-title', row),
       preview: text('.row-last', row),
-      unread: parseInt(text('.badge', row)) || 0,
+      unread: parseInt(text('.badge:not([title])', row)) || 0,
+    })),
+    firstNumber: Number(document.querySelector('.messages li[data-number]')?.getAttribute('data-number')),
+    lines: all('.messages .change').map((line) => ({
+      number: Number(line.closest('li')?.dataset['number']) || 0,
+      text: line.textContent,
     })),
     composer: {
-      text: document.querySelector('textarea')?.value ?? '',
+      text: document.querySelector<HTMLTextAreaElement>('.chat textarea')?.value ?? '',
       files: files('.tray'),
       isEdit: text('.about strong') === editing,
       target: text('.about span'),
@@ -86,35 +96,71 @@ function checkOpenChat(chat: Chat, screen: Screen): void {
       : { text: summaryOf(item), files: [], quote: '', isSending: false },
   );
   assert.deepEqual({ bubbles: screen.bubbles }, { bubbles });
+  checkLines(chat, screen);
 }
 
-export async function checkScreen({ page }: Scene, model: Model): Promise<void> {
+// Each line reports an event that the server has, or says that it is pending or has failed.
+function checkLines(chat: Chat, { lines, firstNumber }: Screen): void {
+  const failed = lines.filter(({ number, text }) => number === 0 && text.endsWith(resultTexts().timerFailed));
+  assert.ok(failed.length <= chat.refusedTimers, 'a line reports a refusal that has not happened');
+  const shown = lines.filter((line) => line.number !== 1 && !failed.includes(line)); // Line 1 creates the group.
+  const expected = chat.listed
+    .filter(({ line, remote }) => line && (remote?.number ?? Infinity) >= firstNumber)
+    .map((item) => ({ number: item.remote?.number ?? 0, text: chat.lineOf(item) }));
+  const shortened = shown.map(({ number, text }, i) => {
+    const part = expected[i]?.text;
+    return { number, text: part !== undefined && text.includes(part) ? part : text };
+  });
+  assert.deepEqual({ lines: shortened }, { lines: expected });
+}
+
+export async function checkScreen({ page }: Scene, model: Model, dialogs = 0): Promise<void> {
   const screen = JSON.parse(
     await page.evaluate(readScreen, { pattern: tokenPattern, editing: texts.value.editing }),
   ) as Screen;
   const { open, layers, isOnline, rows } = screen;
   assert.deepEqual(
     { open, layers, isOnline },
-    { open: model.open?.title ?? '', layers: model.open ? 1 : 0, isOnline: model.isOnline },
+    { open: model.open?.title ?? '', layers: (model.open ? 1 : 0) + dialogs, isOnline: model.isOnline },
   );
   if (model.open) checkOpenChat(model.open, screen);
   assert.equal(rows.length, model.chats.length, 'the number of chats in the list');
   for (const chat of model.chats) {
     const row = rows.find(({ title }) => title === chat.title);
     const preview = chat.preview(chat === model.open);
-    assert.ok(row?.preview.endsWith(preview), `the row ${JSON.stringify(row)} must end with "${preview}"`);
+    const last = chat.listed.at(-1);
+    const isShown = last?.line ? row?.preview.includes(preview) : row?.preview.endsWith(preview);
+    assert.ok(isShown, `the row of ${chat.title} in ${JSON.stringify(rows)} must show "${preview}"`);
     assert.deepEqual({ title: chat.title, unread: row?.unread }, { title: chat.title, unread: chat.unread.length });
   }
   const erasedButShown = tokensIn(screen.allText).filter((token) => model.erased.has(token));
   assert.deepEqual({ erasedButShown }, { erasedButShown: [] });
 }
 
+function isLine({ content }: Message): boolean {
+  return content.kind === 'timer' || content.kind === 'change';
+}
+
+// The server has exactly the timers and group changes of the model. It is asked only after the model has got a new one.
+export async function checkLinesOnServer({ items, remote }: Chat): Promise<void> {
+  const first = items.findIndex(({ line, remote }) => line && !remote);
+  if (first < 0) return;
+  const after = items.slice(0, first).findLast(({ remote }) => remote)?.remote?.number ?? 1;
+  const stored = (await remote.history({ after, limit: 200, changes: true })).filter(isLine);
+  const lines = items.slice(first).filter(({ line }) => line);
+  assert.deepEqual(
+    { stored: stored.map(({ content, from }) => [content.kind, from.handle === 'ana']) },
+    { stored: lines.map(({ state, isMine }) => [state, isMine]) },
+  );
+  lines.forEach((item, i) => (item.remote = stored[i]));
+}
+
 // Beto has each of Ana's messages once, in order and in the right chat, and no receipt for what she has not seen.
 function checkPeer({ received }: Scene, model: Model): void {
   for (const chat of model.chats) {
     for (const { remote, text } of chat.unread) assert.notEqual(remote?.state, 'read', `unseen but read: ${text}`);
-    const mine = chat.items.filter(({ isMine }) => isMine);
-    const copies = received.filter(({ conversation }) => conversation === chat.remote);
+    const mine = chat.items.filter(({ isMine, line }) => isMine && !line);
+    const copies = received.filter((message) => message.conversation === chat.remote && !isLine(message));
     assert.deepEqual(
       {
         delivered: copies.map(
@@ -144,6 +190,7 @@ async function checkStorage({ page }: Scene, model: Model): Promise<void> {
 
 export async function checkAll(scene: Scene, model: Model): Promise<void> {
   await eventually(() => checkPeer(scene, model));
+  for (const chat of model.chats) await eventually(() => checkLinesOnServer(chat));
   await eventually(() => checkScreen(scene, model));
   await eventually(() => checkStorage(scene, model));
   assert.deepEqual(scene.ana.faults, []);
@@ -162,7 +209,7 @@ export async function checkUnreadPosition({ page }: Scene, { unread }: Chat): Pr
       divider: Number(first?.dataset['number']),
       isOnScreen: !!first && rows.includes(first),
       lastOnScreen: Number(rows.at(-1)?.dataset['number']),
-      count: parseInt(document.querySelector('[aria-current=true] .badge')?.textContent ?? '0'),
+      count: parseInt(document.querySelector('[aria-current=true] .badge:not([title])')?.textContent ?? '0'),
     };
   });
   assert.deepEqual({ divider, isOnScreen }, { divider: unread[0]?.remote?.number, isOnScreen: true });

@@ -1,10 +1,14 @@
 // The features that the random-action test exercises. To add one, write a file of actions and list it below.
 import { weights, type Actions } from './actions.js';
 import type { Result } from './driver.js';
+import { wrongClock } from './clock.js';
+import { groups } from './groups.js';
 import { notifying } from './notify.js';
 import { organize } from './organize.js';
+import { pausing } from './pause.js';
 import { place } from './place.js';
 import { reading } from './reading_actions.js';
+import { settings } from './settings.js';
 import { writing } from './writing_actions.js';
 
 export interface Feature {
@@ -22,4 +26,15 @@ function basics(driver: Actions): Feature {
 }
 
 // Each function is called once per round, so it can keep its own part of the model in local variables.
-export const features: ((driver: Actions) => Feature)[] = [basics, notifying, organize, place, reading, writing];
+export const features: ((driver: Actions) => Feature | Promise<Feature>)[] = [
+  basics,
+  groups,
+  notifying,
+  organize,
+  pausing,
+  place,
+  reading,
+  settings,
+  writing,
+  wrongClock,
+];

@@ -4,22 +4,25 @@
 import type { Conversation, Message } from '@chasqui/client';
 
 import { texts } from '../../src/i18n.js';
+import { resultTexts } from '../../src/results/texts.js';
 
 export const tokenPattern = 'tk\\d+x';
-export const formattedToken = new RegExp(`([*_~\`])(${tokenPattern})\\1`, 'g');
+export const formattedToken = new RegExp(`([*_~\`])((?:@ana )?${tokenPattern})\\1`, 'g');
 
 export interface Item {
   text: string;
   files: string[]; // each file has a token as its name and in its content
   isMine: boolean;
-  state: 'visible' | 'deleted' | 'expired' | 'timer';
+  state: 'visible' | 'deleted' | 'expired' | 'timer' | 'change';
+  line?: () => string; // what the line of a timer or a group change says
+  isRefused?: () => boolean; // decides about a queued line when it reaches the server
   isHidden?: boolean;
   isUnread?: boolean;
   isBusy?: boolean; // an offline action refers to it, so a second action would race with the first
   replyTo?: Item | undefined;
   tokens: string[]; // of every version
   sentMs: number;
-  remote?: Message; // Beto's copy
+  remote?: Message | undefined; // Beto's copy
 }
 
 export interface Draft {
@@ -33,28 +36,42 @@ export class Chat {
   readonly items: Item[] = [];
   readonly queued: Item[] = []; // sent while offline
   draft: Draft = { text: '', files: [] };
+  timerSeconds = 0; // on the server
+  refusedTimers = 0; // Each may have a line that says so.
+  mute: 'off' | 'all' | 'exceptMentions' = 'off';
   isScrolledUp = false; // If so, the chat opens at that place instead of at its first unread message.
 
   constructor(
-    readonly title: string,
+    public title: string,
     readonly remote: Conversation,
   ) {}
 
   get listed(): Item[] {
-    return [...this.items, ...this.queued].filter(({ isHidden }) => !isHidden);
+    return [...this.items, ...this.queued.filter(({ state }) => state !== 'change')].filter(
+      ({ isHidden }) => !isHidden,
+    );
   }
   get bubbles(): Item[] {
-    return this.listed.filter(({ state }) => state !== 'timer');
+    return this.listed.filter(({ line }) => !line);
   }
   get unread(): Item[] {
     return this.items.filter(({ isUnread }) => isUnread);
   }
-  // The second line of the chat's row ends with this.
+  // The second line of the chat's row ends with this, or contains it if it is a line.
   preview(isOpen: boolean): string {
     const { text, files, replyTo, edit } = this.draft;
     const draft = edit?.text ?? (text || files.join(', ') || (replyTo ? texts.value.reply : ''));
     const last = this.listed.at(-1);
-    return draft && !isOpen ? `${texts.value.draft}: ${draft}` : last ? summaryOf(last) : '';
+    return draft && !isOpen
+      ? `${texts.value.draft}: ${draft}`
+      : last
+        ? last.line
+          ? this.lineOf(last)
+          : summaryOf(last)
+        : '';
+  }
+  lineOf(item: Item): string {
+    return this.queued.includes(item) ? resultTexts().timerPending : (item.line?.() ?? '');
   }
 }
 
@@ -68,10 +85,19 @@ export function newItem(text: string, files: string[], isMine: boolean, replyTo?
   const tokens = tokensIn(text, ...files);
   return { text, files, isMine, replyTo, state: 'visible', isUnread: !isMine, tokens, sentMs: Date.now() };
 }
+export function newLine(state: 'timer' | 'change', isMine: boolean, line: () => string): Item {
+  return { ...newItem('', [], isMine), state, line, isUnread: !isMine && state === 'timer' };
+}
 export function summaryOf({ state, isHidden, text, files }: Item): string {
   if (state === 'deleted' || isHidden) return texts.value.wasDeleted;
   if (state === 'expired') return texts.value.hasExpired;
   return withoutMarkers(text) || (files.length > 1 ? texts.value.files(files.length) : files.join());
+}
+
+// How often each action, alert and refusal has occurred, in all rounds.
+export const tally = new Map<string, number>();
+export function count(name: string): void {
+  tally.set(name, (tally.get(name) ?? 0) + 1);
 }
 
 export class Model {
@@ -113,7 +139,7 @@ export class Model {
     this.isOnline = true;
     for (const change of this.#deferred.splice(0)) change();
     for (const chat of this.chats) {
-      chat.items.push(...chat.queued.splice(0));
+      chat.items.push(...chat.queued.splice(0).filter(({ isRefused }) => !isRefused?.()));
       for (const item of chat.items) item.isBusy = false;
     }
   }

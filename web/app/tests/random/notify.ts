@@ -1,53 +1,63 @@
-// Random actions for notifications: the two switches, and messages that arrive while the page is in the background.
+// Random actions for notifications: the switches, and messages that arrive while Ana does not attend the page.
 import assert from 'node:assert/strict';
 
-import { language } from '../../src/i18n.js';
-import { labelsIn } from '../../src/push/labels.js';
 import { pushTexts } from '../../src/push/texts.js';
 import { visibleNotifications } from '../push_worker.js';
+import type { Actions } from './actions.js';
 import { checkScreen, eventually } from './checks.js';
-import type { Driver, Result } from './driver.js';
+import type { Result } from './driver.js';
 import type { Feature } from './features.js';
 import { tokensIn } from './model.js';
 
-export function notifying(driver: Driver): Feature {
+export function notifying(driver: Actions): Feature {
   const { scene, model } = driver;
-  const switches = { notifications: false, previews: true };
+  const { alerts } = driver;
+  const { switches } = alerts;
 
+  // The switches tend to stay on, because they would otherwise hide most alerts.
   async function toggle(name: keyof typeof switches): Result {
-    if (name === 'previews' && !switches.notifications) return false;
-    await driver.click(`nav button[aria-label="${driver.t.settings}"]`);
+    if (switches[name] && model.random(2) === 0) return false;
+    await driver.openSettings();
     const box = scene.page.getByLabel(pushTexts()[name], { exact: true });
     assert.equal(await box.isChecked(), switches[name], `the switch for ${name}`);
     await driver.click('.push-settings label', pushTexts()[name]);
     switches[name] = !switches[name];
-    await scene.page.keyboard.press('Escape');
+    await eventually(async () => assert.equal(await box.isChecked(), switches[name]));
+    if (name === 'sound' && switches.sound) alerts.allowSample();
+    await driver.closeDialogs();
   }
 
-  async function receiveInBackground(): Result {
-    const chat = model.pick(model.chats.filter((one) => one !== model.open));
-    if (!chat || !model.isOnline) return false;
-    if (!switches.notifications && model.random(4) > 0) await toggle('notifications');
-    const row = scene.page.locator('nav .row', { has: scene.page.locator('.row-title', { hasText: chat.title }) });
-    const isMuted = (await row.locator('.icon-muted').count()) > 0; // organize.ts checks this icon
-    await scene.setLooking(false);
-    const [item] = await driver.peerSends(chat, 1);
-    assert(item);
+  // A message arrives, possibly with the connection, while Ana does not see the open chat.
+  async function receiveUnseen(attention: 'background' | 'idle' | 'covered'): Result {
+    const chat = model.pick(model.chats) ?? assert.fail();
+    if (!model.isOnline && attention !== 'background') return false;
+    if (attention !== 'covered' && !switches.notifications && model.random(2) === 0) await toggle('notifications');
+    if (model.open) await driver.scrollToEnd();
+    if (attention === 'covered') {
+      await driver.openSettings();
+      await scene.page.locator('dialog').waitFor();
+    }
+    await alerts.setAttention(attention);
+    await driver.peerSends(chat, 1);
+    if (!model.isOnline) await driver.restoreConnection();
     await eventually(async () => {
-      await checkScreen(scene, model);
-      const shown = (await visibleNotifications(scene.page)).join();
-      const isExpected = switches.notifications && !isMuted;
-      assert.equal(shown.includes(item.text), isExpected && switches.previews, `the notifications: ${shown}`);
-      if (isExpected && !switches.previews) assert(shown.includes(labelsIn(language.value).message), shown);
+      if (model.open && attention === 'background') await driver.scrollToEnd();
+      await checkScreen(scene, model, attention === 'covered' ? 1 : 0);
     });
-    await scene.setLooking(true);
+    await eventually(() => alerts.check());
+    await driver.closeDialogs();
+    await alerts.setAttention('active');
+    await driver.readToEnd();
   }
 
   return {
     actions: {
       toggleNotifications: { weight: 1, run: () => toggle('notifications') },
       togglePreviews: { weight: 1, run: () => toggle('previews') },
-      receiveInBackground: { weight: 3, run: receiveInBackground },
+      toggleSound: { weight: 1, run: () => toggle('sound') },
+      receiveInBackground: { weight: 4, run: () => receiveUnseen('background') },
+      receiveWhileIdle: { weight: 3, run: () => receiveUnseen('idle') },
+      receiveBehindDialog: { weight: 2, run: () => receiveUnseen('covered') },
     },
     async check() {
       const unreadChats = model.chats.filter(({ unread }) => unread.length > 0);

@@ -9,7 +9,6 @@ import { tokensIn, type Chat } from './model.js';
 
 interface Flags {
   isPinned: boolean;
-  isMuted: boolean;
   isMarkedUnread: boolean;
 }
 
@@ -19,13 +18,13 @@ function readRows(): { title: string; isPinned: boolean; isMuted: boolean; isUnr
     title: row.querySelector('.row-title')?.textContent ?? '',
     isPinned: row.querySelector('.icon-pin') !== null,
     isMuted: row.querySelector('.icon-muted') !== null,
-    isUnread: row.querySelector('.badge') !== null,
+    isUnread: row.querySelector('.badge:not([title])') !== null,
   }));
 }
 
 export function organize(driver: Driver): Feature {
   const { model, scene } = driver;
-  const flags = new Map(model.chats.map((chat) => [chat, { isPinned: false, isMuted: false, isMarkedUnread: false }]));
+  const flags = new Map(model.chats.map((chat) => [chat, { isPinned: false, isMarkedUnread: false }]));
   const flagsOf = (chat: Chat): Flags => flags.get(chat) ?? assert.fail();
   const isUnread = (chat: Chat): boolean => chat.unread.length > 0 || flagsOf(chat).isMarkedUnread;
   const others = (chat: Chat): Chat[] => model.chats.filter((one) => one !== chat);
@@ -60,13 +59,22 @@ export function organize(driver: Driver): Feature {
       flagsOf(chat).isPinned = true;
     },
     async muteChat(chat, t) {
-      const { isMuted } = flagsOf(chat);
+      const isMuted = chat.mute !== 'off';
+      const allowsMentions = chat.remote.isGroup && model.random(3) > 0;
       await choose(chat, isMuted ? t.unmute : t.mute);
       if (!isMuted) {
         await driver.click('.mute label', model.pick([t.eightHours, t.oneWeek, t.always]));
+        if (chat.remote.isGroup && !allowsMentions) await driver.click('.mute label', t.exceptMentions);
         await driver.click('.mute .main');
       }
-      flagsOf(chat).isMuted = !isMuted;
+      chat.mute = isMuted ? 'off' : allowsMentions ? 'exceptMentions' : 'all';
+    },
+    async muteChatElsewhere(chat) {
+      if (!model.isOnline || (chat.mute === 'off' && model.random(2) === 0)) return false;
+      const elsewhere = await scene.anaElsewhere.conversation(chat.remote.id);
+      chat.mute = chat.mute === 'off' ? 'exceptMentions' : 'off';
+      if (chat.mute === 'off') await elsewhere.unmuteNotifications();
+      else await elsewhere.muteNotifications({ seconds: 3_600, exceptMentions: true });
     },
     async markChat(chat, t) {
       await choose(chat, isUnread(chat) ? t.markRead : t.markUnread, { closes: !isUnread(chat) });
@@ -113,7 +121,8 @@ export function organize(driver: Driver): Feature {
       rows.some(({ isPinned }) => isPinned),
       'pinned chats come first',
     );
-    for (const [chat, expected] of flags) {
+    for (const [chat, own] of flags) {
+      const expected = { ...own, isMuted: chat.mute !== 'off', allowsMentions: chat.mute === 'exceptMentions' };
       const { isPinned, isMuted } = expected;
       const row = rows.find(({ title }) => title === chat.title);
       assert.deepEqual(row, { title: chat.title, isPinned, isMuted, isUnread: isUnread(chat) });

@@ -6,16 +6,16 @@ import { eventually } from './checks.js';
 import type { Result } from './driver.js';
 import type { Feature } from './features.js';
 
-// Runs in the page. Returns the topmost message and its position, or '' at the end of the chat.
-function readPlace(): string {
+// Runs in the page. Returns the topmost message and its position, or undefined at the end of the chat.
+function readPlace(): { number: number; px: number } | undefined {
   const frame = document.querySelector('.messages[aria-busy=false]');
   if (!frame) throw new Error('no messages are shown');
-  if (frame.scrollHeight - frame.scrollTop - frame.clientHeight <= 1) return '';
+  if (frame.scrollHeight - frame.scrollTop - frame.clientHeight <= 1) return undefined;
   const { top } = frame.getBoundingClientRect();
   const row = [...frame.querySelectorAll<HTMLElement>('li[data-number]')].find(
     (one) => one.getBoundingClientRect().bottom > top + 2,
   );
-  return `${String(row?.dataset['number'])} at ${String(Math.round(row?.getBoundingClientRect().bottom ?? 0))}`;
+  return { number: Number(row?.dataset['number']), px: row?.getBoundingClientRect().bottom ?? 0 };
 }
 
 export function place(driver: Actions): Feature {
@@ -43,14 +43,19 @@ export function place(driver: Actions): Feature {
     await scene.back(1);
     await page.locator('.chat').waitFor({ state: 'detached' });
     await driver.click('nav .row-title', chat.title);
-    await eventually(async () => assert.equal(await page.evaluate(readPlace), before));
+    await eventually(async () => {
+      const after = await page.evaluate(readPlace);
+      // Rows have fractional heights, but a scroll position is a whole number.
+      const isSame = after?.number === before?.number && Math.abs((after?.px ?? 0) - (before?.px ?? 0)) <= 1;
+      assert.ok(isSame, JSON.stringify({ before, after }));
+    });
     await driver.returnToEnd();
   }
 
   return {
     actions: { escape: { weight: 2, run: escape }, leaveAndReturn: { weight: 2, run: leaveAndReturn } },
     async check() {
-      if (model.open) model.open.isScrolledUp = (await page.evaluate(readPlace)) !== '';
+      if (model.open) model.open.isScrolledUp = (await page.evaluate(readPlace)) !== undefined;
     },
   };
 }

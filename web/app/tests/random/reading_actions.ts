@@ -73,7 +73,7 @@ export function reading(driver: Driver): Feature {
     if (!model.isOnline) return false;
     const originals = [model.token(), model.token()].map((token) => newItem(token.toUpperCase(), [], false));
     for (const item of originals) item.remote = await chat.remote.send(item.text).until('accepted');
-    chat.items.push(...originals);
+    driver.deliver(chat, originals);
     await driver.readToEnd();
     await select([...originals].reverse(), 'forward');
     await driver.click('dialog .row', chat.title);

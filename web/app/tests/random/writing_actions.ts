@@ -57,7 +57,7 @@ class Writing {
     item.tokens.push(linkPreview.title);
     item.remote = await chat.remote.send(item.text, { linkPreview }).until('accepted');
     this.#previews.set(item, linkPreview);
-    model.whenOnline(() => chat.items.push(item));
+    this.driver.deliver(chat, [item]);
     await this.driver.readToEnd();
   }
 

@@ -1,0 +1,43 @@
+// Checks that each refusal appears with its reason, and that the page reports no other failure.
+import assert from 'node:assert/strict';
+
+import type { Page } from 'playwright-core';
+
+import { texts } from '../../src/i18n.js';
+import { count } from './model.js';
+import type { Probed } from './probe.js';
+
+// A notice also reports successes, so only these texts count as a failure there.
+function isReason(text: string): boolean {
+  return Object.values(texts.value.refusals).some((reasons) => Object.values(reasons).includes(text));
+}
+
+export class Refusals {
+  #expected: { name: string; reason: string }[] = [];
+
+  constructor(private readonly page: Page) {}
+
+  expect(name: string, reason: string): void {
+    this.#expected.push({ name, reason });
+  }
+
+  // It changes nothing until it passes, so it can be repeated.
+  async check(): Promise<void> {
+    const { failures, notice } = await this.page.evaluate(() => ({
+      failures: (window as Probed).probe.failures,
+      notice: document.querySelector('.notice')?.textContent, // A repeated refusal only prolongs its notice.
+    }));
+    const shown = failures.filter(({ isNotice, text }) => !isNotice || isReason(text)).map(({ text }) => text);
+    const reasons = this.#expected.map(({ reason }) => reason);
+    const hidden = reasons.filter((reason) => reason !== notice && !shown.some((text) => text.includes(reason)));
+    const isMark = (text: string): boolean => reasons.length > 0 && text === texts.value.notSent; // in the chat list
+    const unexpected = shown.filter((text) => !isMark(text) && !reasons.some((reason) => text.includes(reason)));
+    assert.deepEqual({ hidden, unexpected }, { hidden: [], unexpected: [] });
+    for (const { name } of this.#expected.splice(0)) count(`refusal of ${name}`);
+    if (failures.length === 0) return;
+    await this.page.evaluate((length) => {
+      (window as Probed).probe.failures.splice(0, length);
+      for (const button of document.querySelectorAll<HTMLElement>('.refusal .icon-button')) button.click();
+    }, failures.length);
+  }
+}
