@@ -89,7 +89,17 @@ export interface components {
       conversation: string;
       /** @enum {string} */
       kind:
-        'message' | 'photo' | 'video' | 'audio' | 'file' | 'location' | 'contact' | 'poll' | 'request' | 'invitation';
+        | 'message'
+        | 'photo'
+        | 'video'
+        | 'audio'
+        | 'file'
+        | 'location'
+        | 'contact'
+        | 'poll'
+        | 'request'
+        | 'invitation'
+        | 'join_request';
       sender?: string;
       seq: number;
       text?: string;
@@ -733,6 +743,7 @@ export type Group = components['schemas']['Group'];
 export type GroupInvitation = components['schemas']['GroupInvitation'];
 export type GroupLink = components['schemas']['GroupLink'];
 export type GroupPermissions = components['schemas']['GroupPermissions'];
+export type GroupPreview = components['schemas']['GroupPreview'];
 export type Health = components['schemas']['Health'];
 export type IdentityLink = components['schemas']['IdentityLink'];
 export type Invitation = components['schemas']['Invitation'];
@@ -757,6 +768,8 @@ export type ProfilePage = components['schemas']['ProfilePage'];
 export type PushMessage = components['schemas']['PushMessage'];
 export type PushResult = components['schemas']['PushResult'];
 export type PushStatus = components['schemas']['PushStatus'];
+export type QuietPeriod = components['schemas']['QuietPeriod'];
+export type QuietStatus = components['schemas']['QuietStatus'];
 export type Readiness = components['schemas']['Readiness'];
 export type ReadMark = components['schemas']['ReadMark'];
 export type Receipt = components['schemas']['Receipt'];
