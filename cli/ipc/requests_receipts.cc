@@ -74,7 +74,7 @@ void Requests::conversations(std::uint64_t id) {
 void Requests::say_conversations(std::uint64_t id, const NamesOfUsers& names, const Device::TitlesOfGroups& titles) {
   const UserId me = device_.me().user;
   json::array all;
-  bool has_settings = false;
+  bool has_settings = device_.client().quiet().version() != 0;
   for (const ConversationId& conversation : device_.client().conversations()) {
     const Counts counts = device_.client().unread(conversation);
     json::object one{

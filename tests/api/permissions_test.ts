@@ -79,7 +79,6 @@ interface Rule<Id extends OperationId> {
   // Prepares the input for one caller, or sends the request itself.
   input?: (caller: Client) => Input<Id> | Promise<Input<Id> | Response>;
 }
-// The union of all operations' inputs is too large for the compiler.
 type AnyRule = Omit<Rule<never>, 'input'> & { input?: (caller: Client) => object | Promise<object> };
 
 const access = (scope?: string) => (allowed: Caller[], status: number) => ({ scope, allowed, status });
@@ -436,13 +435,13 @@ test('every_rule_belongs_to_an_operation', () => {
 
 for (const { operationId, method, path } of routes) {
   test(`${operationId}_admits_only_the_expected_callers`, async () => {
-    const rule = rules[operationId] as AnyRule | undefined;
+    const rule: AnyRule | undefined = rules[operationId];
     assert(rule, `${method} ${path} has no expectation: add ${operationId} to the rules in permissions_test.ts`);
     const refusals = { anonymous: 401, suspended: 401, ...rule.refusals };
     const mismatches = [];
     for (const [name, caller] of Object.entries(callersFor(rule.scope)) as [Caller, Client][]) {
       const input = await rule.input?.(caller);
-      const response = input instanceof Response ? input : await caller.attempt(operationId, input as never);
+      const response = input instanceof Response ? input : await caller.attemptAny(operationId, input);
       const expected = rule.allowed.includes(name) ? rule.status : (refusals[name] ?? 403);
       if (response.status !== expected)
         mismatches.push(`${name}: expected ${expected}, got ${response.status} ${await response.text()}`);
@@ -457,11 +456,11 @@ for (const { operationId, method, path } of routes) {
 async function operationsNotRefused(caller: Client, status: number, reason?: string): Promise<string[]> {
   const others = [];
   for (const { operationId } of routes) {
-    const rule = rules[operationId] as AnyRule | undefined;
+    const rule: AnyRule | undefined = rules[operationId];
     if (!rule || rule.allowed.includes('anonymous') || rule.refusals?.suspended === 404) continue;
     const prepare = operationId === 'confirm_totp' ? () => caller.attempt(operationId, { code: 'wrong' }) : rule.input;
     const input = await prepare?.(caller);
-    const response = input instanceof Response ? input : await caller.attempt(operationId, input as never);
+    const response = input instanceof Response ? input : await caller.attemptAny(operationId, input);
     // The file routes give 401 without a reason, at which clients keep the message that is being uploaded.
     const isRefused =
       rule.scope === 'files'

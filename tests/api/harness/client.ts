@@ -83,7 +83,12 @@ export class Client {
   }
 
   // Returns the response, whatever its status.
-  async attempt<Id extends OperationId>(id: Id, input?: Input<Id>, idempotencyKey?: string): Promise<Response> {
+  attempt<Id extends OperationId>(id: Id, input?: Input<Id>, idempotencyKey?: string): Promise<Response> {
+    return this.attemptAny(id, input, idempotencyKey);
+  }
+
+  // For a loop over all operations, because the union of their inputs is too large for the compiler.
+  async attemptAny(id: OperationId, input?: object, idempotencyKey?: string): Promise<Response> {
     const route = routes.find(({ operationId }) => operationId === id);
     assert(route, `the document has no operation ${id}`);
     const parts: Record<string, Record<string, unknown>> = { header: { 'Idempotency-Key': idempotencyKey } };
