@@ -50,6 +50,7 @@ export class Timeline {
   topRow: ReadingPlace | undefined; // set by the view
   #hasOlder = true;
   #arrived: Message[] | undefined = []; // the messages that arrive during a load; undefined between loads
+  #paging: { toward: 'older' | 'newer'; done: Promise<unknown> } | undefined; // the last load of a further page
   readonly #stops: (() => void)[];
 
   constructor(conversation: Conversation) {
@@ -164,10 +165,12 @@ export class Timeline {
     if (this.messages.value.length + pageMessages > shownMax) return;
     await (this.hasNewer.value ? this.newer() : this.older());
   }
+  // A reader who reaches one end while the other end is loading causes no further scroll event, so the request waits.
   async older(): Promise<void> {
+    if (this.#arrived && this.#paging?.toward === 'newer') await this.#paging.done;
     const [first] = this.messages.value;
     if (this.#arrived || !this.#hasOlder || !first?.number) return;
-    await this.#load(async () => {
+    await this.#loadPage('older', async () => {
       const found = await this.conversation.history({ before: first, limit: pageMessages, changes: true });
       return () => {
         this.#hasOlder = (found[0]?.number ?? 1) > 1;
@@ -177,9 +180,10 @@ export class Timeline {
     });
   }
   async newer(): Promise<void> {
+    if (this.#arrived && this.#paging?.toward === 'older') await this.#paging.done;
     const last = this.messages.value.findLast(({ number }) => number !== undefined);
     if (this.#arrived || !this.hasNewer.value || !last) return;
-    await this.#load(async () => {
+    await this.#loadPage('newer', async () => {
       const found = await this.conversation.history({ after: last, limit: pageMessages, changes: true });
       return () => {
         this.hasNewer.value = found.length === pageMessages;
@@ -187,6 +191,11 @@ export class Timeline {
         this.#dropOldest();
       };
     });
+  }
+  #loadPage(toward: 'older' | 'newer', fetch: () => Promise<() => void>): Promise<void> {
+    const load = this.#load(fetch);
+    this.#paging = { toward, done: Promise.allSettled([load]) };
+    return load;
   }
   // `fetch` returns the function that applies its result. That function is not called if a later load has begun.
   async #load(fetch: () => Promise<() => void>): Promise<void> {
