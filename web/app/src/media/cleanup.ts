@@ -21,14 +21,14 @@ export function cleanCacheFor(account: Account | undefined): void {
 }
 
 export function sweepSoon(): void {
-  active?.schedule(Date.now() + delayMs);
+  active?.schedule(delayMs);
 }
 
 class Cleaner {
   readonly #account: Account;
   readonly #subscriptions: (() => void)[];
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #dueMs = Infinity;
+  #dueMs = Infinity; // by performance.now(), because the device's clock can be wrong or jump
   #isSweeping = false;
 
   constructor(account: Account) {
@@ -36,7 +36,7 @@ class Cleaner {
     this.#subscriptions = (['connection', 'erased', 'update', 'group'] as const).map((event) =>
       account.on(event, sweepSoon),
     );
-    this.schedule(Date.now());
+    this.schedule(0);
   }
 
   stop(): void {
@@ -45,18 +45,19 @@ class Cleaner {
     for (const unsubscribe of this.#subscriptions) unsubscribe();
   }
 
-  // Starts a sweep no later than `timeMs`.
-  schedule(timeMs: number): void {
+  // Starts a sweep within `waitMs`.
+  schedule(waitMs: number): void {
+    const timeMs = performance.now() + waitMs;
     if (timeMs >= this.#dueMs) return;
     this.#dueMs = timeMs;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       this.#dueMs = Infinity;
-      this.schedule(Date.now() + (this.#isSweeping ? delayMs : intervalMs));
+      this.schedule(this.#isSweeping ? delayMs : intervalMs);
       if (this.#isSweeping) return;
       this.#isSweeping = true;
       inBackground(this.#sweep().finally(() => (this.#isSweeping = false))); // The next sweep tries again.
-    }, timeMs - Date.now());
+    }, waitMs);
   }
 
   // During a sync, history comes from the server. The end of the sync triggers another sweep.
@@ -82,7 +83,7 @@ class Cleaner {
     if (!owner) return true;
     const message = await this.#find(owner);
     if (!message || !attachmentsIn(message).some(({ file }) => [owner.fileId, ''].includes(file.id))) return false;
-    if (message.disappears) this.schedule(message.disappears.getTime());
+    if (message.disappears) this.schedule(message.disappears.getTime() - this.#account.serverTimeMs);
     return true;
   }
 
