@@ -28,7 +28,7 @@
 //      its recipient's gate; a message can mention everyone; the server changes groups, and only active people inherit
 //      them; a direct conversation flags a member who is suspended or deleted; a bot without a webhook has an event
 //      queue; nodes relay the partial text of bots; a poll cannot be edited
-//  13  a reply counts as a mention of the message's author; an account has do-not-disturb and quiet hours;
+//  13  a reply mentions its target's author; an account has do-not-disturb and quiet hours; a mute also stops edits;
 //      admins are told of join requests, an invitation can be declined, and an event lists the permissions it changed
 #pragma once
 

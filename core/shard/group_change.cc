@@ -141,6 +141,9 @@ Refusal refuse_permissions(const client::GroupPermissions& set) {
 Refusal refuse_edit(const Changer& by, const client::EditGroup& edit) {
   if (!edit.has_title() && !edit.has_description() && !edit.has_picture()) return client::INVALID_ARGUMENT;
   if (by.member->role() < by.group->permissions().edit()) return client::PERMISSION_DENIED;
+  // A title or description reaches every member, as a message does.
+  const bool is_muted = by.member->muted_until_ms() > by.view.time().ms;
+  if (is_muted && by.view.level() >= levels::alerts) return client::PERMISSION_DENIED;
   const bool is_missing = is_blob(by.view, edit.picture()) && by.view.blob(by.conversation, edit.picture()) == nullptr;
   return is_missing ? Refusal(client::FAILED_PRECONDITION) : fine;
 }

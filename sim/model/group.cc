@@ -16,6 +16,7 @@ constexpr std::size_t banned_most = 1'024;
 constexpr std::size_t requests_most = 100;
 constexpr std::uint32_t grants_level = 11;
 constexpr std::uint32_t succession_level = 12;
+constexpr std::uint32_t alerts_level = 13;
 
 template <class Users>
 bool each_once(const Users& users) {
@@ -129,6 +130,7 @@ std::uint32_t GroupModel::refuses(std::uint32_t level, UserId user, LogTime now,
     case GroupChange::kEdit: {
       const client::EditGroup& edit = change.edit();
       if (!edit.has_title() && !edit.has_description() && !edit.has_picture()) return client::INVALID_ARGUMENT;
+      if (level >= alerts_level && self->second.muted_until_ms > now.ms) return client::PERMISSION_DENIED;
       return role < may_.edit() ? std::uint32_t{client::PERMISSION_DENIED} : 0;
     }
     case GroupChange::kSetRole: {

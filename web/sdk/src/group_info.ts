@@ -155,7 +155,8 @@ export function mayDo(group: GroupDescription, nowMs: number, me: bigint, action
   if (!self) return false;
   const has = (role = GroupRole.MEMBER): boolean => self.role >= role;
   const { send, edit, add } = group.permissions ?? {};
-  const maySend = has(send) && Number(self.mutedUntilMs) <= nowMs;
+  const isMuted = Number(self.mutedUntilMs) > nowMs;
+  const maySend = has(send) && !isMuted;
   const isAdmin = has(GroupRole.ADMIN);
   const isAbove = isAdmin && (!target || target.role < self.role);
   const rules: Record<GroupAction, boolean> = {
@@ -164,7 +165,7 @@ export function mayDo(group: GroupDescription, nowMs: number, me: bigint, action
     setTimer: maySend && has(edit),
     mentionEveryone: maySend && group.everyoneRole !== undefined && has(group.everyoneRole),
     deleteOthersMessages: maySend && isAdmin,
-    edit: has(edit),
+    edit: has(edit) && !isMuted,
     add: has(add),
     setPermissions: isAdmin,
     manageLinks: isAdmin,
