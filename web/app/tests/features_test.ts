@@ -124,7 +124,7 @@ async function pastePicture(beside: Record<string, string> = {}): Promise<void> 
 
 test('files_are_pasted_and_dropped', async () => {
   await pastePicture();
-  await page.getByText('image.png').waitFor();
+  await page.getByRole('button', { name: 'Remove: image.png' }).waitFor();
   await page.locator('.messages').evaluate((target) => {
     const dataTransfer = new DataTransfer();
     dataTransfer.items.add(new File(['milk'], 'año <1>.txt'));
@@ -328,7 +328,6 @@ test('somebody_is_blocked_and_unblocked', async () => {
   await ana.click('Settings');
   await page.getByRole('list', { name: 'Blocked people' }).getByRole('button', { name: 'Unblock' }).click();
   await ana.click('Close');
-  await ana.click('Accept');
   withAna.send('friends again');
   await row.filter({ hasText: 'friends again' }).waitFor();
 });
