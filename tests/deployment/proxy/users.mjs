@@ -121,7 +121,7 @@ export class BrowserUser extends User {
     await this.visitor.register(this.name);
   }
   async join(group) {
-    await this.page.getByRole('button', { name: group.title }).click();
+    await this.page.getByRole('navigation').getByRole('button', { name: group.title }).click();
   }
   async send(text, path) {
     if (path) await this.page.locator('input[type=file]').setInputFiles(path);

@@ -241,7 +241,10 @@ test('who_looks_elsewhere_is_notified_and_sees_what_is_unread', async () => {
     }),
   );
   assert.equal(told, 'beto: look here');
-  await page.getByRole('button', { name: /^beto.* 1 unread/ }).waitFor();
+  await page
+    .getByRole('navigation')
+    .getByRole('button', { name: /^beto.* 1 unread/ })
+    .waitFor();
   await page.getByRole('log').getByText('beto: look here').waitFor();
   await page.evaluate(() => Reflect.deleteProperty(document, 'hasFocus'));
 });
@@ -309,7 +312,10 @@ test('name_picture_and_privacy_are_set_and_an_invitation_is_taken', async () => 
   await page.keyboard.press('Escape');
   await (await beto.createGroup({ title: 'Chess' })).add('ana');
   await ana.click('1 message request');
-  await page.getByRole('button', { name: /Chess.*Invitation from beto/ }).click();
+  await page
+    .getByRole('navigation')
+    .getByRole('button', { name: /Chess.*Invitation from beto/ })
+    .click();
   await page.getByRole('dialog').waitFor();
   await ana.isAccessible('an invitation');
   await ana.click('Join');

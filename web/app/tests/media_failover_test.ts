@@ -27,13 +27,13 @@ before(async () => {
   } finally {
     await beto.close();
   }
-  await ana.page.getByRole('button', { name: 'Cinema' }).waitFor();
+  await ana.page.getByRole('navigation').getByRole('button', { name: 'Cinema' }).waitFor();
   // A slow connection keeps the browser from buffering the whole file.
   const session = await ana.page.context().newCDPSession(ana.page);
   const slow = { offline: false, latency: 0, downloadThroughput: 200_000, uploadThroughput: -1 };
   await session.send('Network.enable');
   await session.send('Network.emulateNetworkConditions', slow);
-  await ana.page.getByRole('button', { name: 'Cinema' }).click();
+  await ana.page.getByRole('navigation').getByRole('button', { name: 'Cinema' }).click();
   await ana.click('Play video: long.mp4');
   player = ana.page.locator('video');
   await until(async () => (await stateOf(player)).positionS > 1);
