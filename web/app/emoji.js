@@ -43,6 +43,9 @@ export const adaptEmojiPicker = {
   },
 };
 
+// The data gives :ok only to the button 🆗, which then comes second.
+const extraShortcodes = { '👌': ['ok'] };
+
 /**
  * Returns the localized name of a country's flag, or undefined for any other emoji.
  * @param {string} emoji
@@ -69,10 +72,15 @@ export function emojiData(language) {
     .sort((a, b) => a.order - b.order)
     .map(({ emoji, annotation, tags = [], shortcodes = [], group, version, skins }) => {
       const { tts: [name] = [], default: keywords = [] } = annotations[emoji.replaceAll('\ufe0f', '')] ?? {};
-      const words = [...keywords, annotation, ...tags, ...shortcodes].flatMap((phrase) => phrase.split(/[\s_:,]+/));
+      const words = [...keywords, ...tags].flatMap((phrase) => phrase.split(/[\s_:,]+/));
       return {
         unicode: asTyped(emoji),
         annotation: name ?? flagName(emoji, regions) ?? annotation,
+        aliases: [
+          ...shortcodes,
+          ...(extraShortcodes[asTyped(emoji)] ?? []),
+          ...(language === 'en' && name === annotation ? [] : [annotation]),
+        ],
         keywords: [...new Set(words)].join(' '),
         group,
         version,

@@ -14,20 +14,40 @@ const separators = /[。，、！？；：،؛؟«»“”]/g;
 const longWord = /(?<!\S)\S{200,}/g;
 const longLink = /(?:https?:\/\/|(?<![\w.@-])www\.)[^<>"]*[\p{L}\p{N}/=_-]/giu;
 
+// Returns the end of the link from `start` to `end`, extended over the brackets that it leaves open and what follows
+// them. linkifyjs does not count nested brackets.
+function balancedEnd(text: string, start: number, end: number): number {
+  let depth = 0;
+  let balanced = end;
+  for (let at = start; at < text.length; at++) {
+    const character = text.charAt(at);
+    const isCloser = ')]}'.includes(character);
+    if (at === end && depth === 0) break;
+    if (at >= end && (/[\s<>"]/.test(character) || (isCloser && depth === 0))) break;
+    depth = Math.max(0, depth + Number('([{'.includes(character)) - Number(isCloser));
+    if (at >= end && depth === 0 && (isCloser || /[\p{L}\p{N}/=_-]/u.test(character))) balanced = at + 1;
+  }
+  return balanced;
+}
+
 function findLinks(text: string): Span[] {
   if (!/[.:]\S/.test(text)) return [];
   const links: Span[] = [];
-  const shortWords = text.replace(separators, ' ').replace(longWord, (word, offset: number) => {
+  const words = text.replace(separators, ' ');
+  const shortWords = words.replace(longWord, (word, offset: number) => {
     for (const { 0: found, index } of word.matchAll(longLink)) {
-      const closesBracket = word[index + found.length] === ')' && found.lastIndexOf('(') > found.lastIndexOf(')');
-      const link = closesBracket ? `${found})` : found;
+      const link = word.slice(index, balancedEnd(word, index, index + found.length));
       const start = offset + index;
       links.push({ start, end: start + link.length, href: link.replace(/^(?=www)/i, 'https://') });
     }
     return ' '.repeat(word.length);
   });
-  for (const { start, end, href } of find(shortWords, { defaultProtocol: 'https' }))
-    if (/^(https?:\/\/|mailto:)/i.test(href) && text[start - 1] !== '@') links.push({ start, end, href });
+  let linkEnd = 0;
+  for (const { start, end, href } of find(shortWords, { defaultProtocol: 'https' })) {
+    if (start < linkEnd || !/^(https?:\/\/|mailto:)/i.test(href) || text[start - 1] === '@') continue;
+    linkEnd = balancedEnd(words, start, end);
+    links.push({ start, end: linkEnd, href: href + text.slice(end, linkEnd) });
+  }
   return links;
 }
 

@@ -100,7 +100,7 @@ test('forwarding_reports_each_chat_and_offers_only_those_that_accept_messages', 
   assert.deepEqual(await chips(), ['Choir', 'Band']);
 
   await band.setPermissions({ send: 'admin' });
-  await dialog().getByRole('button', { name: 'Send' }).click();
+  await dialog().getByRole('button', { name: 'Send' }).dblclick({ delay: 50 });
   const status = (title: string): Locator => page.locator('.forward-status li', { hasText: title });
   await status('Choir').getByText('Sent', { exact: true }).waitFor();
   await status('Band').getByText('Not sent: ').waitFor();
@@ -145,6 +145,39 @@ test('search_filters_by_sender_and_continues_after_a_page', async () => {
   await ana.click('Close search');
 });
 
+test('a_forward_is_chosen_by_keyboard_and_can_be_retried_after_a_reload', async () => {
+  const club = await scene.beto.createGroup({ title: 'Club', members: ['ana'] });
+  for (const text of ['first copy', 'second copy']) await scene.direct.send(text).until('accepted');
+  await scene.row('Club').waitFor();
+  await scene.open('beto');
+  await ana.sees('second copy');
+  await page.context().setOffline(true);
+  await page.reload();
+  await ana.choose('first copy', 'Select');
+  await page.getByRole('checkbox', { name: /second copy/ }).click();
+  await ana.click('Forward');
+  await dialog().locator('input:focus').waitFor();
+  for (const name of ['club', 'team 1']) {
+    await page.keyboard.type(name);
+    await page.keyboard.press('Enter');
+  }
+  assert.deepEqual(await chips(), ['Club', 'Team 1']);
+  await dialog().getByRole('button', { name: 'Send' }).click();
+  await ana.reads('Waiting for a connection');
+  await club.setPermissions({ send: 'admin' });
+  await page.reload();
+  await page.context().setOffline(false);
+  await page.locator('.refusal', { hasText: 'Failed: sending a message (2)' }).waitFor();
+  await club.setPermissions({ send: 'member' });
+  await scene.open('Club');
+  for (const text of ['first copy', 'second copy'])
+    await page.locator('.unsent li', { hasText: text }).getByRole('button', { name: 'Retry' }).click();
+  await until(
+    () => scene.received.filter(({ conversation, forwards }) => conversation === club && forwards).length === 2,
+  );
+  await hasCount(page.locator('.unsent, .refusal'), 0);
+});
+
 test('an_ambiguous_name_is_not_guessed', async () => {
   await ana.click('New group');
   await page.getByLabel('Add members').fill('Maria Jose, carla quispe, Quis');
@@ -153,6 +186,48 @@ test('an_ambiguous_name_is_not_guessed', async () => {
   await page.getByRole('list', { name: 'Maria Jose' }).getByText('@mjose2').click();
   assert.deepEqual(await chips(), ['Carla Quispe@carla', 'María José@mjose2']);
   await ana.click('Close');
+});
+
+test('usernames_with_spaces_are_offered_and_a_username_in_brackets_is_taken', async () => {
+  await page.reload();
+  await ana.click('New group');
+  const field = page.getByLabel('Add members');
+  await field.fill('Some Name (@mjose), Another <@mjose2>');
+  await hasCount(dialog().locator('.chips li'), 2);
+  await field.fill('beto maria');
+  await field.press('Enter');
+  await ana.reads('Each word is a username.');
+  await field.fill('Maria Jose, Quis, nobody');
+  await ana.reads('4 entries need your attention');
+  assert.ok(await page.locator('.entries > ul').evaluate((list) => list.scrollHeight <= list.clientHeight));
+  await ana.picture('find_several');
+  await ana.isAccessible('offered usernames', 'dialog');
+  assert.equal((await chips()).length, 2);
+  await ana.click('Select these people');
+  assert.deepEqual(await chips(), ['Maria Jose@mjose', 'María José@mjose2', '@beto', '@maria']);
+  await page.reload();
+});
+
+test('a_searched_name_leads_to_its_mentions', async () => {
+  await scene.choir.send('@carla sings first').until('accepted');
+  await page.getByRole('searchbox').fill('Carla Quispe');
+  await page.getByRole('button', { name: /Search for mentions of .@carla/ }).click();
+  await results().getByText('sings first').waitFor();
+  await page.getByRole('searchbox').press('Escape');
+});
+
+test('a_preview_that_runs_against_the_page_keeps_its_beginning', async () => {
+  await scene.choir.send('بداية رسالة طويلة '.repeat(9)).until('accepted');
+  const preview = scene.row('Choir').locator('.row-last');
+  await preview.getByText('بداية').waitFor();
+  const isVisible = await preview.evaluate((line) => {
+    const start = document.createRange();
+    start.selectNodeContents(line.lastChild as Node);
+    start.setEnd(line.lastChild?.firstChild as Node, 1);
+    return start.getBoundingClientRect().right <= line.getBoundingClientRect().right + 1;
+  });
+  await ana.picture('find_previews');
+  assert.ok(isVisible);
 });
 
 test('new_chat_lists_the_whole_directory', async () => {

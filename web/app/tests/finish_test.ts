@@ -115,6 +115,53 @@ test('a_mention_shows_a_name_unless_it_could_pass_for_somebody_else', async () =
   await page.locator('.chat h1', { hasText: 'Carla Quispe' }).waitFor();
 });
 
+test('a_mention_stays_on_the_line_of_its_punctuation', async () => {
+  await scene.direct.send('ask the other one (@ana), please').until('accepted');
+  await scene.open('beto');
+  const text = page.locator('.text', { hasText: 'the other one' });
+  const offsets = await text.evaluate((element: HTMLElement) => {
+    const mention = element.querySelector('.mention') as HTMLElement;
+    const bracket = document.createRange();
+    const before = mention.previousSibling as Text;
+    bracket.setStart(before, before.length - 1);
+    bracket.setEnd(before, before.length);
+    return Array.from({ length: 40 }, (_, i) => {
+      element.style.width = `${String(mention.offsetWidth + 30 + i * 5)}px`;
+      return Math.abs(bracket.getBoundingClientRect().top - mention.getBoundingClientRect().top);
+    });
+  });
+  assert.ok(Math.max(...offsets) < 10, offsets.join());
+  assert.equal(await text.textContent(), 'ask the other one (@ana), please');
+});
+
+test('an_empty_file_is_refused_by_name_and_the_others_are_attached', async () => {
+  const file = (name: string, text: string) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(text) });
+  await page.locator('.composer input[type=file]').setInputFiles([file('none.txt', ''), file('some.txt', 'a')]);
+  await ana.isTold(attachmentTexts().empty('\u2068none.txt'));
+  await ana.write('one file');
+  assert.deepEqual(
+    (await scene.betoGets('one file')).files.map(({ name }) => name),
+    ['some.txt'],
+  );
+});
+
+test('the_composer_adapts_to_a_rotated_phone', async () => {
+  const size = page.viewportSize() ?? assert.fail();
+  const heightOf = async (what: Locator): Promise<number> => (await what.boundingBox())?.height ?? 0;
+  await page.setViewportSize({ width: 360, height: 700 });
+  await choosePhotos(2);
+  await ana.field.fill('a caption that needs two lines in portrait');
+  const portrait = await heightOf(ana.field);
+  await page.setViewportSize({ width: 700, height: 360 });
+  await until(async () => (await heightOf(ana.field)) < portrait);
+  const remove = page.locator('.tray .icon-button').first();
+  assert.ok((await heightOf(remove)) < (await heightOf(page.locator('.tray-preview').first())) * 0.4);
+  await ana.picture('composer_landscape');
+  for (let i = 0; i < 2; i++) await remove.click();
+  await ana.field.clear();
+  await page.setViewportSize(size);
+});
+
 test('a_choice_over_the_limit_is_refused_as_a_whole', async () => {
   await scene.open('Choir');
   await choosePhotos(51);

@@ -191,6 +191,8 @@ test('the_longest_messages_need_little_time_and_few_elements', (context) => {
     '(',
     '[',
     '](http://a(',
+    '[a](http://a(',
+    'http://a.bc/(("',
     '[a](http://a)',
     '**a *b* ',
     '@abc_',
@@ -216,6 +218,20 @@ test('links_are_found_in_styles_and_long_words_but_not_in_code', () => {
     'https://example.org',
   ]);
   assert.deepEqual(webLinks('[https://a.example](https://b.example/c)'), ['https://b.example/c']);
+});
+
+test('a_link_keeps_its_nested_brackets_and_leaves_those_of_the_sentence', () => {
+  const kibana = "app#/?_g=(filters:!(),time:(from:now-15m,to:now))&_a=(index:'a.co',sort:!(!('@timestamp',asc)))";
+  for (const path of ['a_(b_(c))', 'a_(b_(c))_d', '?a[]=1&b=[[1]]', 'f(())', kibana, `${'a'.repeat(200)}/${kibana}`]) {
+    const url = `https://a.example/${path}`;
+    for (const text of [url, `${url}.`, `(see ${url})`, `[${url}]`, `*${url}*`, `([x](${url})).`]) {
+      assert.deepEqual(webLinks(text), [url], text);
+      assert.equal(linkToPreview(text, 'https://chat.example'), url, text);
+    }
+    assert.equal(outline(`([x](${url})) *y*`), '(a⟨x⟩) strong⟨y⟩');
+  }
+  assert.equal(outline('[[1]](https://a.example) [2] [a [b] c](https://a.example)'), 'a⟨[1]⟩ [2] a⟨a [b] c⟩');
+  assert.equal(outline('[a](https://a.example)[b](https://b.example/(c)'), 'a⟨a⟩[b](https://b.example/(c)');
 });
 
 test('only_a_whole_public_link_gets_a_preview', () => {

@@ -135,6 +135,15 @@ test('an_emoji_name_is_completed_and_enter_picks_the_first_search_result', async
   await press('Escape');
 });
 
+test('an_exact_shortcode_comes_before_a_prefix_and_a_tag', async () => {
+  const first = { ':ok': '👌', ':joy': '😂', ':cry': '😢', ':smile:': '😄', ':heart': '❤️', ':thumbs': '👍' };
+  for (const [typed, emoji] of Object.entries(first)) {
+    await ana.field.fill(typed);
+    await until(async () => (await page.locator('.offered-emoji').first().textContent()) === emoji);
+  }
+  await ana.field.clear();
+});
+
 test('a_touch_screen_sends_with_ctrl_enter_and_with_enter_if_that_is_chosen', async () => {
   const session = await page.context().newCDPSession(page);
   await session.send('Emulation.setTouchEmulationEnabled', { enabled: true });

@@ -21,8 +21,14 @@ const entriesMax = 1_024; // the members of a group
 const queryLengthMax = 64;
 
 // A space separates only usernames that begin with "@", because it is also part of a display name.
+// "Name (@username)" and "Name <@username>" stand for the username.
 function entriesOf(text: string): string[] {
-  const entries = text.split(/[,;،\n\t]|\s(?=@)/).map((entry) => entry.trim());
+  const parts = text.split(/[(<](@[^\s()<>@]+)[)>]/); // Every second part is a username in brackets.
+  const entries = parts.flatMap((part, i) => {
+    const own = part.split(/[,;،\n\t]|\s(?=@)/).map((entry) => entry.trim());
+    const endsWithName = i % 2 === 0 && i < parts.length - 1 && !own.at(-1)?.startsWith('@');
+    return endsWithName ? own.slice(0, -1) : own;
+  });
   return [...new Set(entries)].filter(Boolean);
 }
 

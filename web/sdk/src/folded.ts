@@ -53,8 +53,10 @@ export function folded(text: string): string {
     .replace(/[^ -~]/g, (character) => replacements.get(character) ?? character);
 }
 
+// Ignores the quotes around a word or phrase, including a double quote that the user has not closed yet.
 export function searchTerms(words: string): string[] {
-  return [...new Set(folded(words).split(/\s+/))].filter(Boolean);
+  const unquoted = folded(words).replace(/(?<!\S)(?:"([^"]+)(?:"|$)|'((?:[^']|'\b)+?)')(?!\S)/g, '$1$2');
+  return [...new Set(unquoted.split(/\s+/))].filter(Boolean);
 }
 
 // Offsets for `text.slice(start, end)`.

@@ -111,6 +111,14 @@ test('match_ranges_point_into_the_original_text', () => {
   assert.deepEqual(matches('text', ' \u0301 '), []);
 });
 
+test('search_ignores_the_quotes_around_words', () => {
+  const text = `the quick fox's "key": 27"`;
+  const matches = (words: string): string[] => matchRanges(text, words).map(({ start, end }) => text.slice(start, end));
+  for (const words of ['"quick fox"', '“quick fox”', '« quick fox »', "'quick fox'", '"quick" "fox'])
+    assert.deepEqual(matches(words), ['quick', 'fox'], words);
+  for (const words of ['"key":', '27"', "fox's"]) assert.deepEqual(matches(words), [words]);
+});
+
 test('folding_ignores_the_keyboard_but_keeps_marks_that_distinguish_words', () => {
   const same = [
     "it's it’s it´s it`s itʼs ｉｔ＇ｓ",

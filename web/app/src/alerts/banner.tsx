@@ -6,6 +6,7 @@ import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { question } from '../confirm.js';
 import { texts } from '../i18n.js';
+import { nameOf } from '../people.js';
 import { showChatOrInvitation } from '../place.js';
 import { showsPreviews } from '../push/preferences.js';
 import { Avatar } from '../views/avatar.js';
@@ -37,6 +38,9 @@ function Card({ subject }: { subject: Subject }): JSX.Element {
     return () => clearTimeout(timer);
   }, [subject, isHeld]);
   const { title, body } = describe(subject);
+  // The sender and the text can run in different directions, so each is truncated by itself.
+  const sender = subject.kind === 'message' && subject.conversation.isGroup ? nameOf(subject.message.from) : '';
+  const hasSender = sender !== '' && body.startsWith(`${sender}: `);
   return (
     <div
       class="alert-banner"
@@ -54,7 +58,16 @@ function Card({ subject }: { subject: Subject }): JSX.Element {
           </span>
         )}
         <span class="alert-text">
-          <bdi class="alert-title">{title}</bdi> <bdi class="alert-body">{body}</bdi>
+          <bdi class="alert-title">{title}</bdi>{' '}
+          <span class="alert-body">
+            {hasSender && (
+              <span class="row-prefix">
+                <bdi>{sender}</bdi>
+                {': '}
+              </span>
+            )}
+            <bdi>{hasSender ? body.slice(sender.length + 2) : body}</bdi>
+          </span>
         </span>
       </button>
       <IconButton icon="close" label={texts.value.dismiss} onClick={hide} />

@@ -11,6 +11,7 @@ const en = {
   inMessages: (files: number, messages: number): string =>
     `${String(files)} files will be sent in ${String(messages)} messages.`,
   tooMany: (most: number): string => `You can send up to ${String(most)} files at a time. No files were added.`,
+  empty: (names: string): string => `Empty files can’t be sent: ${names}`,
 };
 
 const es: typeof en = {
@@ -22,6 +23,7 @@ const es: typeof en = {
   noPreview: 'Este navegador no puede mostrar el archivo, pero puedes enviarlo.',
   inMessages: (files, messages) => `Se enviarán ${String(files)} archivos en ${String(messages)} mensajes.`,
   tooMany: (most) => `Puedes enviar hasta ${String(most)} archivos a la vez. No se añadió ningún archivo.`,
+  empty: (names) => `No se pueden enviar archivos vacíos: ${names}`,
 };
 
 const ar: typeof en = {
@@ -33,6 +35,7 @@ const ar: typeof en = {
   noPreview: 'لا يستطيع هذا المتصفح معاينة الملف، لكن يمكنك إرساله.',
   inMessages: (files, messages) => `عدد الملفات: ${String(files)}. عدد الرسائل التي ستُرسل فيها: ${String(messages)}.`,
   tooMany: (most) => `الحد الأقصى للملفات في المرة الواحدة: ${String(most)}. لم يُضف أي ملف.`,
+  empty: (names) => `لا يمكن إرسال ملفات فارغة: ${names}`,
 };
 
 const translations: Record<string, typeof en> = { es, ar };

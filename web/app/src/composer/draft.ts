@@ -33,6 +33,7 @@ export interface Draft {
 }
 
 const empty: Draft = { text: '', files: [], updatedMs: 0 };
+const emptyNamesMax = 5; // in one notice
 
 export const drafts = new Records<Draft>(draftPrefix);
 drafts.all.subscribe(raiseList);
@@ -93,11 +94,15 @@ export function whyNoRoom({ files, edit }: Draft, count: number): string {
   if (edit) return texts.value.finishEditFirst;
   return files.length + count > draftFilesMax ? attachmentTexts().tooMany(draftFilesMax) : '';
 }
-// Attaches all of the files or none.
-export function attachFiles(conversation: Conversation, added: File[]): void {
+// Leaves out empty files, which the server refuses. Attaches all of the others or none.
+export function attachFiles(conversation: Conversation, chosen: File[]): void {
+  const added = chosen.filter(({ size }) => size > 0);
   const draft = draftOf(conversation);
   const refusal = whyNoRoom(draft, added.length);
   if (refusal) return tell(refusal);
+  const emptyNames = chosen.filter(({ size }) => size === 0).map(({ name }) => `\u2068${name}\u2069`);
+  if (emptyNames.length > emptyNamesMax) emptyNames.splice(emptyNamesMax, Infinity, '…');
+  if (emptyNames.length > 0) tell(attachmentTexts().empty(emptyNames.join(', ')));
   const stored = added.map((data) => {
     const file = newFile(data.name, data.type);
     storeChunk(file, [data]);

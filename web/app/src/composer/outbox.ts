@@ -13,7 +13,7 @@ import { texts } from '../i18n.js';
 import { fromStored, type StoredPreview } from '../link_preview/stored.js';
 import { outboxPrefix } from '../local_data.js';
 import { findMessage, isErased, isErasedAt } from '../message_lookup.js';
-import { rememberOwn } from '../pictures.js';
+import { rememberOriginal, rememberOwn } from '../pictures.js';
 import { attempt } from '../place.js';
 import { attachmentsOf, prepare } from '../prepare_files.js';
 import { isRefusal, reasonOf } from '../reason.js';
@@ -30,6 +30,8 @@ export interface Submission {
   preview?: StoredPreview | undefined;
   poll?: Poll;
   place?: Place;
+  // The entry has no copy of the original, which may be erased. A server restore can give its number to another message.
+  forwardOf?: { conversation: string; number: number; timeMs: number };
 }
 export interface Entry extends Submission {
   id: string;
@@ -106,7 +108,8 @@ class Outbox {
     this.#stop.abort();
   }
 
-  add(conversation: Conversation, submission: Submission): void {
+  // `sent` is the submission's message, if the SDK already has it.
+  add(conversation: Conversation, submission: Submission, sent?: Message): Entry {
     if (submission.editOf) removeEditsOf(conversation, submission.editOf);
     this.#lastMs = Math.max(Date.now(), this.#lastMs + 1);
     const entry: Entry = {
@@ -121,7 +124,9 @@ class Outbox {
       refusalId: undefined,
     };
     entries.set(entry.id, entry);
-    this.#enqueue(conversation, entry);
+    if (sent) void this.#track(entry, sent);
+    else this.#enqueue(conversation, entry);
+    return entry;
   }
 
   async #resume(owner: string, sending: Message[]): Promise<void> {
@@ -169,22 +174,28 @@ class Outbox {
   }
 
   async #send(conversation: Conversation, entry: Entry): Promise<void> {
-    const { text, replyTo, poll, place } = entry;
+    const { text, replyTo, poll, place, forwardOf } = entry;
+    const original = forwardOf && (await this.#original(forwardOf));
     const files = entry.files.length > 0 ? await prepareFiles(entry.files) : [];
     const reply =
       replyTo && !(await isErasedAt(conversation, replyTo)) && entries.get(entry.id)?.replyTo ? { replyTo } : {};
     if (!this.#isActive(entry)) return;
     const attached = files.length > 0 ? { files } : { linkPreview: fromStored(entry.preview) };
     let message: Message;
-    if (poll) message = conversation.sendPoll(poll);
+    if (original) message = conversation.forward(original);
+    else if (poll) message = conversation.sendPoll(poll);
     else if (place) message = conversation.sendLocation(place);
     else message = conversation.send(text, { ...reply, ...attached });
-    rememberOwn(
-      message,
-      files.map(({ data }) => data),
-    );
+    const contents = files.map(({ data }) => data);
+    if (original) rememberOriginal(message, original);
+    else rememberOwn(message, contents);
     showSent(message);
     void this.#track(entry, message);
+  }
+  async #original({ conversation, number, timeMs }: NonNullable<Entry['forwardOf']>): Promise<Message> {
+    const message = await findMessage(await this.#account.conversation(conversation), number);
+    if (message?.time.getTime() !== timeMs || isErased(message)) throw new Error(texts.value.messageUnavailable);
+    return message;
   }
 
   async #track(entry: Entry, message: Message): Promise<void> {
@@ -235,4 +246,10 @@ export function submit(conversation: Conversation, submission: Partial<Submissio
   outbox.add(conversation, { text: '', files: [], ...submission });
   // Another device may have marked the chat while it was open here.
   if (conversation.settings.isMarkedUnread) attempt(conversation.markUnread(false));
+}
+// Keeps a forwarded copy that the SDK already has, so that a refusal can be retried like that of any other message.
+export function keepForward(sent: Message, { conversation, number = 0, time }: Message): Entry {
+  if (!outbox) throw new Error('cannot forward a message before startOutbox() has run');
+  const forwardOf = { conversation: conversation.id, number, timeMs: time.getTime() };
+  return outbox.add(sent.conversation, { text: '', files: [], forwardOf }, sent);
 }

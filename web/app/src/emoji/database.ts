@@ -10,7 +10,10 @@ import { emojiPrefix } from '../local_data.js';
 
 declare const EMOJI: Record<string, string>; // from bundle.js: the path of each language's data
 
-type Emoji = Pick<NativeEmoji, 'unicode' | 'annotation' | 'group' | 'version' | 'skins'> & { keywords: string };
+type Emoji = Pick<NativeEmoji, 'unicode' | 'annotation' | 'group' | 'version' | 'skins'> & {
+  aliases: string[]; // the shortcodes and the English name
+  keywords: string;
+};
 interface Preferences {
   recent: string[];
   skinTone: number;
@@ -39,7 +42,7 @@ export class Database {
   readonly dataSource: string;
   readonly #all: Emoji[];
   readonly #byUnicode = new Map<string, Emoji>();
-  #index: { emoji: Emoji; name: string; words: string }[] | undefined;
+  #index: { emoji: Emoji; names: string[]; words: string }[] | undefined;
 
   constructor({ locale, dataSource }: { locale: string; dataSource: string }) {
     this.locale = locale;
@@ -63,21 +66,26 @@ export class Database {
   getEmojiByUnicodeOrName(unicode: string): Emoji | undefined {
     return this.#byUnicode.get(withoutSelectors(unicode));
   }
-  // Finds a pasted emoji, or those with a keyword that starts with each word. Whole names and whole words come first.
+  // Finds a pasted emoji, or those with a keyword that starts with each word. Those with a name or shortcode
+  // that starts with the query come first, the shortest first. Those with whole keywords follow.
   getEmojiBySearchQuery(query: string): Emoji[] {
     const pasted = this.getEmojiByUnicodeOrName(query.trim());
     if (pasted) return [pasted];
     const terms = wordsOf(query);
     if (terms.length === 0) return [];
     this.#index ??= this.#all.map((emoji) => {
-      const name = wordsOf(emoji.annotation).join(' ');
-      return { emoji, name, words: ` ${name} ${wordsOf(emoji.keywords).join(' ')} ` };
+      const names = [emoji.annotation, ...emoji.aliases].map((name) => wordsOf(name).join(' '));
+      return { emoji, names, words: ` ${names.join(' ')} ${wordsOf(emoji.keywords).join(' ')} ` };
     });
-    const rank = ({ name, words }: { name: string; words: string }): number =>
-      name === terms.join(' ') ? 0 : terms.every((term) => words.includes(` ${term} `)) ? 1 : 2;
+    const typed = terms.join(' ');
     return this.#index
       .filter(({ words }) => terms.every((term) => words.includes(` ${term}`)))
-      .sort((a, b) => rank(a) - rank(b))
+      .map(({ emoji, names, words }) => {
+        const lengths = names.filter((name) => name.startsWith(typed)).map(({ length }) => length);
+        const hasWholeWords = terms.every((term) => words.includes(` ${term} `));
+        return { emoji, nameLength: Math.min(Number.MAX_SAFE_INTEGER, ...lengths), hasWholeWords };
+      })
+      .sort((a, b) => a.nameLength - b.nameLength || Number(b.hasWholeWords) - Number(a.hasWholeWords))
       .map(({ emoji }) => emoji);
   }
 

@@ -4,10 +4,12 @@ import { folded, type FoundPeople, type Person } from '@chasqui/client';
 import { isPersonCalled } from '../called.js';
 import { conversations } from '../chat_list.js';
 import { isOwnNotes } from '../people.js';
+import { account } from '../session.js';
 
 export type Entry = { text: string } & (
   | { state: 'checking' | 'unknown' }
   | { state: 'ambiguous'; candidates: Person[]; hasMore: boolean }
+  | { state: 'several'; people: Person[] } // Each word is a username.
   | { state: 'unchecked'; error: unknown }
 );
 
@@ -16,6 +18,8 @@ export interface Chosen {
   entries: Entry[];
   typed: string;
 }
+
+const wordsMax = 100; // of an entry that is read as usernames
 
 export const nobody: Chosen = { people: [], entries: [], typed: '' };
 
@@ -46,4 +50,18 @@ export function interpret({ text, exact, others, next, error }: FoundPeople, kno
   // A part of a name is never enough, because the user may have mistyped somebody else's.
   if (candidates.length === 1 && !next && (exact || (!isUsername && hasName(first)))) return first;
   return { text, state: 'ambiguous', candidates, hasMore: next !== undefined };
+}
+
+// Reads an entry that matches nobody as usernames with spaces between them. The server rations lookups, so this stops
+// at the first word that is not a username.
+export async function asUsernames(entry: Entry): Promise<Entry> {
+  const words = entry.text.split(/\s+/);
+  if (entry.state !== 'unknown' || words.length < 2 || words.length > wordsMax) return entry;
+  const people = new Set<Person>();
+  for (const word of words) {
+    const [found] = await account().findPeople(word, { directory: false });
+    if (!found?.exact) return found?.error ? { text: entry.text, state: 'unchecked', error: found.error } : entry;
+    people.add(found.exact);
+  }
+  return { text: entry.text, state: 'several', people: [...people] };
 }

@@ -3,6 +3,7 @@ import type { Conversation, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { keepForward, removeEntry, type Entry } from '../composer/outbox.js';
 import { texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
 import { titleOf } from '../people.js';
@@ -11,26 +12,28 @@ import { open, tell } from '../place.js';
 import { reasonOf } from '../reason.js';
 import { acknowledge } from '../results/state.js';
 import { connection } from '../session.js';
-import { dropShown, showSent } from '../timeline.js';
+import { showSent } from '../timeline.js';
 import { Avatar } from '../views/avatar.js';
+import { isRepeatedClick } from '../views/dialog.js';
 import { watch } from '../watch.js';
 import { findTexts } from './texts.js';
 
 export interface Copy {
   original: Message;
   sent: Message;
+  entry: Entry;
 }
 
 export function forward(original: Message, target: Conversation): Copy {
   const sent = target.forward(original);
   rememberOriginal(sent, original);
   if (open.peek()?.conversation === target) showSent(sent);
-  return { original, sent };
+  return { original, sent, entry: keepForward(sent, original) };
 }
 
 const isAccepted = ({ sent }: Copy): boolean => sent.state !== 'sending' && sent.state !== 'failed';
 
-// Calls `done` once the server has accepted all copies. The SDK stores a refusal that arrives after this has closed.
+// Calls `done` once the server has accepted all copies. After this has closed, a refused copy stays in its chat.
 export function ForwardStatus({ first, done }: { first: Copy[]; done: () => void }): JSX.Element {
   const t = findTexts();
   const [copies, setCopies] = useState(first);
@@ -46,7 +49,7 @@ export function ForwardStatus({ first, done }: { first: Copy[]; done: () => void
   useEffect(() => failures.forEach(acknowledge), [failures.length]);
   const retry = (failed: Copy[]): void => {
     if (failed.some(({ original }) => isErased(original))) return tell(texts.value.messageUnavailable);
-    for (const { sent } of failed) dropShown(sent);
+    for (const { entry } of failed) removeEntry(entry);
     setCopies(copies.map((copy) => (failed.includes(copy) ? forward(copy.original, copy.sent.conversation) : copy)));
   };
   const status = (own: Copy[]): JSX.Element => {
@@ -83,7 +86,7 @@ export function ForwardStatus({ first, done }: { first: Copy[]; done: () => void
         })}
       </ul>
       {copies.some(({ sent }) => sent.state === 'sending') && <small>{t.continuesLater}</small>}
-      <button type="button" class="button main" ref={focus} onClick={done}>
+      <button type="button" class="button main" ref={focus} onClick={(event) => isRepeatedClick(event) || done()}>
         {t.done}
       </button>
     </>

@@ -5,6 +5,7 @@ import { useMemo, useState } from 'preact/hooks';
 
 import { isPersonCalled } from '../called.js';
 import { conversations } from '../chat_list.js';
+import { isTouched } from '../composer/field.js';
 import { texts } from '../i18n.js';
 import { account } from '../session.js';
 import { Face } from '../views/avatar.js';
@@ -53,7 +54,7 @@ export function SenderDialog({ conversation, choose }: Props): JSX.Element {
         placeholder={t.nameOrUsername}
         autocomplete="off"
         autocapitalize="none"
-        autofocus
+        autofocus={!isTouched.matches}
         value={words}
         onInput={({ currentTarget }) => setWords(currentTarget.value)}
         onKeyDown={(event) => {

@@ -23,7 +23,8 @@ export function SenderChip({ person, remove }: { person: Person | undefined; rem
   return (
     <ul class="chips sender-filter">
       <Chip removal={t.anySender} remove={remove}>
-        {t.from} <Identity person={person} />
+        <span class="row-prefix">{t.from} </span>
+        <Identity person={person} />
       </Chip>
     </ul>
   );

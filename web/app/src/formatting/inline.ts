@@ -27,11 +27,13 @@ const styles: Record<string, Style[]> = {
   '~~': ['s'],
 };
 const labelLengthMax = 200; // A longer label could push the link's host out of sight.
+const openBracketsMax = 4; // An earlier "[" stays as typed.
 
 // Web addresses and @handles are matched so that the markers inside them are skipped. An address does not include its
 // trailing punctuation, which can therefore close a style.
 const address = /(?::\/\/|\.[a-z]{2,24}(?=[/?#]))(?:(?:(?!\]\()[^\s`。，、！？；：،؛؟«»“”])*[\p{L}\p{N}/])?/u;
-const target = /\]\((?<href>https?:\/\/[^\s`()]+(?:\([^\s`()]*\)[^\s`()]*){0,4})\)/u;
+// The rest of the word contains a link's address. It stops at the next target, so that no text is read for two of them.
+const target = /\]\((?<rest>https?:\/\/(?:(?!\]\(http)[^\s`])+)/u;
 const tokens = new RegExp(`${address.source}|(?<![\\w.])@[\\w.]+|${target.source}|(?<marker>\\*+|_+|~+|[\`[])`, 'giu');
 // Other ASCII punctuation before a marker suggests a path, a formula or an emoticon: src/*, (a+b)*c, ^_^.
 const boundaryBefore = /(?:^|[\s([{"',:;!?]|\ufe0f|\u20e3|[^\p{ASCII}\p{L}\p{N}\p{M}])$/u;
@@ -52,6 +54,15 @@ function isPlainUrl(href: string): boolean {
   } catch {
     return false;
   }
+}
+
+// Returns the text before the first ")" that has no "(", if there is one.
+function untilClosed(text: string): string | undefined {
+  for (let at = 0, depth = 0; at < text.length; at++) {
+    depth += Number(text[at] === '(') - Number(text[at] === ')');
+    if (depth < 0) return text.slice(0, at);
+  }
+  return undefined;
 }
 
 // Replaces each element with this tag by its children.
@@ -84,7 +95,9 @@ class LineParser {
       const match = tokens.exec(line);
       if (!match) break;
       if (match[0].startsWith('@')) tokens.lastIndex = this.#handleEnd(match.index, tokens.lastIndex);
-      const { marker = '', href } = match.groups ?? {};
+      const { marker = '', rest } = match.groups ?? {};
+      const href = rest && untilClosed(rest);
+      if (rest) tokens.lastIndex = match.index + (href ? `](${href})` : ']').length;
       const tags = styles[marker];
       const isContent = !/^[*_~]/.test(marker);
       if (match.index > position || isContent) this.#contentEnd = match.index + Number(isContent);
@@ -118,12 +131,23 @@ class LineParser {
     }
   }
   #link(href: string, at: number, end: number): void {
-    const opener = this.#open.find(({ marker }) => marker === '[');
+    const opener = this.#labelOpener(at);
     if (!opener || at - opener.end > labelLengthMax) return;
     if (!this.line.slice(opener.end, at).trim() || !isPlainUrl(href)) return;
     const children = this.#finish(opener, at, end);
+    this.#open = this.#open.filter(({ marker }) => marker !== '['); // Links do not nest.
     this.#nodes.push({ tag: 'a', href, children });
     this.budget.elements -= 3; // the link, its label and its host
+  }
+  // Returns the "[" that pairs with the "]" at `closer`, or else the latest one.
+  #labelOpener(closer: number): Opener | undefined {
+    const brackets = this.#open.filter(({ marker }) => marker === '[');
+    let at = closer;
+    for (let depth = 1; depth > 0 && closer - at <= labelLengthMax;) {
+      at--;
+      depth += Number(this.line[at] === ']') - Number(this.line[at] === '[');
+    }
+    return brackets.find(({ end }) => end === at + 1) ?? brackets.at(-1);
   }
   #code(at: number): void {
     const code = this.codeAt(at);
@@ -134,10 +158,11 @@ class LineParser {
     this.budget.elements--;
   }
 
-  // An earlier opener of the same kind stays as typed.
+  // An earlier opener of the same style stays as typed.
   #begin(marker: string, at: number): void {
     this.#consume(at, at + marker.length);
-    this.#open = this.#open.filter((one) => one.marker !== marker);
+    const dropped = this.#open.filter((one) => one.marker === marker).at(marker === '[' ? -openBracketsMax : -1);
+    this.#open = this.#open.filter((one) => one !== dropped);
     this.#open.push({ marker, index: this.#nodes.length, end: at + marker.length });
     this.#nodes.push(marker);
   }

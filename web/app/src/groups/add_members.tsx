@@ -3,6 +3,7 @@ import type { Group, GroupInfo } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
+import { isTouched } from '../composer/field.js';
 import { isChecking, isEmpty, nobody } from '../find/entries.js';
 import { Form } from '../views/form.js';
 import { PeopleField } from '../views/people_field.js';
@@ -25,6 +26,7 @@ export function AddMembers({ group, info, submit }: Props): JSX.Element {
       <PeopleField
         value={added}
         change={setAdded}
+        autofocus={!isTouched.matches}
         isThere={({ id }) => info.members.some(({ person }) => person.id === id)}
       />
     </Form>

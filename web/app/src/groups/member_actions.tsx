@@ -66,7 +66,9 @@ export function MemberActions({ info, at, ...props }: Props & { info: GroupInfo;
   };
   return (
     <Dialog title={t.manage} kind="menu chat-menu" style={style} close={close}>
-      <p class="menu-title">{fullName(person)}</p>
+      <p class="menu-title">
+        <bdi>{fullName(person)}</bdi>
+      </p>
       <ul class="actions">
         {items.map(({ icon, label, run }) => (
           <li key={label}>

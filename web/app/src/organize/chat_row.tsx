@@ -100,14 +100,17 @@ export function ChatRow({ conversation, tabIndex }: { conversation: Conversation
             ) : (
               <span class="row-last">
                 {draft ? (
-                  <em>{t.draft}: </em>
+                  <em class="row-prefix">{t.draft}: </em>
                 ) : (
                   last?.isMine && last.content.kind !== 'change' && <Tick message={last} />
                 )}
-                <bdi>
-                  {draft ||
-                    (last ? `${isFromOther ? `${nameOf(last.from)}: ` : ''}${plainText(last, t)}` : placeholder)}
-                </bdi>
+                {!draft && isFromOther && (
+                  <span class="row-prefix">
+                    <bdi>{nameOf(last.from)}</bdi>
+                    {': '}
+                  </span>
+                )}
+                <bdi>{draft || (last ? plainText(last, t) : placeholder)}</bdi>
               </span>
             )}
             {hasFailed && <small class="trouble">{t.notSent}</small>}

@@ -3,13 +3,13 @@ import type { Conversation, Person } from '@chasqui/client';
 import type { JSX, RefObject } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 
-import { isCalled } from '../called.js';
+import { isCalled, isPersonCalled } from '../called.js';
 import { conversations } from '../chat_list.js';
 import { findTexts } from '../find/texts.js';
 import { texts } from '../i18n.js';
 import { attempt, parseAddress, sheet, show, showPerson } from '../place.js';
 import { readingTexts } from '../reading/texts.js';
-import { useSearch } from '../search.js';
+import { searchWords, useSearch } from '../search.js';
 import { account } from '../session.js';
 import { DirectoryResults, usePeople } from '../views/directory.js';
 import { messageExcerpt } from '../views/highlight.js';
@@ -19,6 +19,7 @@ import { MessageRow } from './message_row.js';
 import { organizeTexts } from './texts.js';
 
 const pageChats = 20;
+const mentionOffersMax = 2;
 
 // True for a link or an "@username". A plain word that could be a username may just as well be a word of a message.
 export function isExplicitAddress(words: string): boolean {
@@ -61,6 +62,23 @@ export function AddressRow({ words, listed, done }: AddressProps): JSX.Element |
   );
 }
 
+// A message shows a mention as the person's name, but contains the username. This offers to search for that instead.
+function MentionOffers({ words, people }: { words: string; people: Person[] }): JSX.Element {
+  const typed = words.trim().toLowerCase();
+  const named = [...new Set(people)]
+    .filter(isPersonCalled(words))
+    .filter(({ handle }) => !`@${handle}`.includes(typed));
+  return (
+    <>
+      {named.slice(0, mentionOffersMax).map(({ id, handle }) => (
+        <button key={id} type="button" class="button plain more" onClick={() => (searchWords.value = `@${handle}`)}>
+          {findTexts().findMentions(`\u2066@${handle}\u2069`)}
+        </button>
+      ))}
+    </>
+  );
+}
+
 interface Props {
   words: string;
   from: Person | undefined; // If it is set, only this person's messages are listed.
@@ -96,6 +114,10 @@ export function Found({ words, from, openFirst, done }: Props): JSX.Element {
       )}
       <AddressRow words={name} listed={[...chats.map(({ other }) => other), ...found.people]} done={done} />
       <DirectoryResults found={found} choose={(person) => attempt(showPerson(person).then(done))} />
+      <MentionOffers
+        words={name}
+        people={[account().me, ...chats.flatMap(({ other }) => other ?? []), ...found.people]}
+      />
       {messages.length > 0 && <h2>{t.messages}</h2>}
       {messages.map((message) => (
         <MessageRow key={`${message.conversation.id}/${String(message.number)}`} message={message}>

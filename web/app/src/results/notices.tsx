@@ -23,21 +23,35 @@ export function Refusals(): JSX.Element | null {
   return all.length > 0 ? <RefusalList all={all} /> : null;
 }
 
+// Groups the refusals that would read the same, the latest first.
+function merged(all: readonly Refusal[]): [Refusal, ...Refusal[]][] {
+  const groups = new Map<string, [Refusal, ...Refusal[]]>();
+  for (const refusal of [...all].reverse()) {
+    const { action, conversation, number, error } = refusal;
+    const key = [actionName(action), conversation?.id, number, reasonOf(error)].join();
+    const group = groups.get(key);
+    if (group) group.push(refusal);
+    else groups.set(key, [refusal]);
+  }
+  return [...groups.values()];
+}
+
 function RefusalList({ all }: { all: readonly Refusal[] }): JSX.Element {
   const t = resultTexts();
   const [isExpanded, setExpanded] = useState(false);
-  const shown = (isExpanded ? [...all] : all.slice(-collapsedMax)).reverse();
+  const groups = merged(all);
+  const shown = isExpanded ? groups : groups.slice(0, collapsedMax);
   return (
     <section class="refusals" aria-label={t.refusals}>
       <div role="alert">
-        {shown.map((refusal) => (
-          <RefusalRow key={refusal.id} refusal={refusal} />
+        {shown.map((group) => (
+          <RefusalRow key={group[0].id} group={group} />
         ))}
       </div>
-      {all.length > collapsedMax && (
+      {groups.length > collapsedMax && (
         <p class="buttons">
           <button type="button" class="button plain" onClick={() => setExpanded(!isExpanded)}>
-            {isExpanded ? t.showFewer : t.showAll(all.length.toLocaleString(region.value))}
+            {isExpanded ? t.showFewer : t.showAll(groups.length.toLocaleString(region.value))}
           </button>
           <button type="button" class="button plain" onClick={() => all.forEach(({ error }) => acknowledge(error))}>
             {t.dismissAll}
@@ -48,7 +62,8 @@ function RefusalList({ all }: { all: readonly Refusal[] }): JSX.Element {
   );
 }
 
-function RefusalRow({ refusal: { action, conversation, number, error } }: { refusal: Refusal }): JSX.Element {
+function RefusalRow({ group }: { group: [Refusal, ...Refusal[]] }): JSX.Element {
+  const [{ action, conversation, number, error }] = group;
   const t = resultTexts();
   watchNames();
   return (
@@ -56,6 +71,7 @@ function RefusalRow({ refusal: { action, conversation, number, error } }: { refu
       <Icon name="failed" />
       <p>
         <strong>{t.failed(actionName(action))}</strong>
+        {group.length > 1 && ` (${group.length.toLocaleString(region.value)})`}
         {conversation && (
           <>
             {' · '}
@@ -68,7 +84,11 @@ function RefusalRow({ refusal: { action, conversation, number, error } }: { refu
         <br />
         {reasonOf(error)}
       </p>
-      <IconButton icon="close" label={texts.value.dismiss} onClick={() => acknowledge(error)} />
+      <IconButton
+        icon="close"
+        label={texts.value.dismiss}
+        onClick={() => group.forEach((one) => acknowledge(one.error))}
+      />
     </div>
   );
 }

@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 
 import { isCalled } from '../called.js';
 import { conversations } from '../chat_list.js';
+import { isTouched } from '../composer/field.js';
 import { texts } from '../i18n.js';
 import { isOwnNotes, titleOf } from '../people.js';
 import { attempt } from '../place.js';
@@ -41,14 +42,28 @@ export function ChatPicker({ choose, chosen }: Props): JSX.Element {
   const isNew = (person: Person): boolean =>
     ![...chats, ...account().conversations.filter((one) => !maySend(one))].some(({ other }) => other === person);
   const found = usePeople(words, isNew);
+  const choosePerson = (person: Person): void => attempt(account().conversation(person).then(choose));
+  const chooseOnlyMatch = (): void => {
+    const [chat, person] = [chats[0], found.people[0]];
+    if (words.trim() === '' || chats.length + found.people.length !== 1) return;
+    if (person) choosePerson(person);
+    else if (chat && !chosen?.includes(chat)) choose(chat);
+    if (chosen) setWords(''); // The user can type the next name.
+  };
   return (
     <>
       <input
         type="search"
         aria-label={t.findConversation}
         placeholder={t.findConversation}
+        autofocus={!isTouched.matches}
         value={words}
         onInput={({ currentTarget }) => setWords(currentTarget.value)}
+        onKeyDown={(event) => {
+          if (event.key !== 'Enter') return;
+          event.preventDefault();
+          chooseOnlyMatch();
+        }}
       />
       {chats.length > 0 && (
         <Rows
@@ -77,7 +92,7 @@ export function ChatPicker({ choose, chosen }: Props): JSX.Element {
           )}
         />
       )}
-      <DirectoryResults found={found} choose={(person) => attempt(account().conversation(person).then(choose))} />
+      <DirectoryResults found={found} choose={choosePerson} />
       {chats.length + found.people.length === 0 && found.isComplete && <p class="nothing">{t.nothingFound}</p>}
     </>
   );

@@ -48,9 +48,14 @@ export function Composer({ conversation, timeline }: Props): JSX.Element {
   });
   useLayoutEffect(() => {
     const box = area.current;
-    if (!box) return;
-    box.style.height = 'auto';
-    box.style.height = `${String(box.scrollHeight)}px`;
+    if (!box) return undefined;
+    const fit = (): void => {
+      box.style.height = 'auto';
+      box.style.height = `${String(box.scrollHeight)}px`;
+    };
+    fit();
+    addEventListener('resize', fit); // The text wraps differently in another width.
+    return () => removeEventListener('resize', fit);
   }, [text, isRecording]);
 
   const write = (value: string): void => {

@@ -15,6 +15,11 @@ export function closeSheet(): void {
   sheet.value = undefined;
 }
 
+// The second click of a double click lands on whatever the first one has put under the pointer.
+export function isRepeatedClick({ detail }: MouseEvent): boolean {
+  return detail > 1;
+}
+
 interface Props {
   title: string;
   kind?: string;
@@ -46,7 +51,7 @@ export function Dialog({ title, kind = '', children, style, close = closeSheet, 
       }}
       onKeyDown={kind.startsWith('menu') ? moveInMenu : undefined}
       onClick={(event) => {
-        if (event.target === frame.current) close();
+        if (event.target === frame.current && !isRepeatedClick(event)) close();
       }}
     >
       <div class="dialog-body">

@@ -9,7 +9,7 @@ import { findTexts } from '../find/texts.js';
 import { texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
 import { titleOf } from '../people.js';
-import { attempt, open, show, tell } from '../place.js';
+import { open, show, tell } from '../place.js';
 import { endSelection } from '../reading/state.js';
 import { showSent } from '../timeline.js';
 import { watchNames } from '../watch.js';
@@ -42,7 +42,6 @@ export function Forward({ message, close }: { message: Message | Message[]; clos
     if (chosen.length > 1) return setCopies(all);
     // A single chat opens, and its messages show their state.
     if (open.peek()?.conversation !== chosen[0]) for (const { sent } of all) showSent(sent);
-    attempt(Promise.all(all.map(({ sent }) => sent.until('accepted'))));
     endSelection();
     show(chosen[0]);
   };

@@ -7,7 +7,7 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { isPersonCalled } from '../called.js';
-import { contacts, interpret, isChecking, type Chosen, type Entry } from '../find/entries.js';
+import { asUsernames, contacts, interpret, isChecking, type Chosen, type Entry } from '../find/entries.js';
 import { Chip, Identity, PersonRows } from '../find/person_row.js';
 import { findTexts } from '../find/texts.js';
 import { texts } from '../i18n.js';
@@ -19,15 +19,16 @@ import { IconButton } from './icon.js';
 
 const contactsShownMax = 6;
 const entriesMax = 1_024; // the members of a group
-const separator = /[,;،\n\t]|\S\s+@\S/;
+const separator = /[,;،\n\t]|\S\s+@\S|[(<]@[\w.]+[)>]/;
 
 interface Props {
   value: Chosen;
   change: (value: Chosen) => void;
   isThere?: (person: Person) => boolean; // true for the members whom the group already has
+  autofocus?: boolean;
 }
 
-export function PeopleField({ value, change, isThere = () => false }: Props): JSX.Element {
+export function PeopleField({ value, change, isThere = () => false, autofocus = false }: Props): JSX.Element {
   const t = findTexts();
   const { people, entries, typed } = value;
   const field = useRef<HTMLInputElement>(null);
@@ -58,7 +59,9 @@ export function PeopleField({ value, change, isThere = () => false }: Props): JS
     const find = async (): Promise<(Person | Entry)[]> => {
       const found = await account().findPeople(entry.text, { directory: hasDirectory() });
       const known = contacts();
-      return found.map((one) => interpret(one, known));
+      const results = found.map((one) => interpret(one, known));
+      const [first] = results;
+      return results.length === 1 && first && 'state' in first ? [await asUsernames(first)] : results;
     };
     const failed = (error: unknown): Entry[] => [{ text: entry.text, state: 'unchecked', error }];
     attempt(
@@ -100,6 +103,7 @@ export function PeopleField({ value, change, isThere = () => false }: Props): JS
         {t.addPeople}
         <input
           ref={field}
+          autofocus={autofocus}
           dir={typed ? 'auto' : undefined}
           autocapitalize="none"
           autocomplete="off"
@@ -188,12 +192,13 @@ export function PeopleField({ value, change, isThere = () => false }: Props): JS
 function explain(entry: Entry): string {
   const t = findTexts();
   if (entry.state === 'ambiguous') return t.whoIsMeant;
+  if (entry.state === 'several') return t.areSeveral;
   if (entry.state !== 'unchecked') return t.unknown;
   const isRationed = (entry.error as Partial<ChasquiError>).code === 'RESOURCE_EXHAUSTED';
   return `${t.unchecked} ${isRationed ? t.tooManyLookups : reasonOf(entry.error)}`;
 }
 
-// `settle` replaces the entry with the chosen person, or with nobody.
+// `settle` replaces the entry with the chosen people, or with nobody.
 function OpenEntry({ entry, settle }: { entry: Entry; settle: (...chosen: Person[]) => void }): JSX.Element {
   return (
     <li>
@@ -208,6 +213,18 @@ function OpenEntry({ entry, settle }: { entry: Entry; settle: (...chosen: Person
       </div>
       {entry.state === 'ambiguous' && <PersonRows people={entry.candidates} label={entry.text} choose={settle} />}
       {entry.state === 'ambiguous' && entry.hasMore && <small>{findTexts().moreMatches}</small>}
+      {entry.state === 'several' && (
+        <div class="several">
+          {entry.people.map((person) => (
+            <p key={person.id} class="identity">
+              <Identity person={person} />
+            </p>
+          ))}
+          <button type="button" class="button" onClick={() => settle(...entry.people)}>
+            {findTexts().selectAll}
+          </button>
+        </div>
+      )}
     </li>
   );
 }

@@ -19,6 +19,9 @@ const shownAtOnce = 2_500; // characters
 const linksMax = 1_000; // per message, including mentions
 const marksMax = 200; // highlighting stops after the run of text that reaches this number
 const colouredMax = { blocks: 10, characters: 20_000 }; // per message; further code stays plain
+// A line can break on both sides of a button, so a mention shares a box with the punctuation that touches it.
+const opening = /[\p{Ps}\p{Pi}"'¿¡]+$/u;
+const closing = /^[\p{Pe}\p{Pf}"'.,;:!?،؛؟]+/u;
 
 // Renders one message, up to a number of characters.
 class Renderer {
@@ -85,9 +88,15 @@ class Renderer {
     this.#links += spans.length;
     let end = 0;
     const pieces = this.#each(spans, (span) => {
-      const before = this.#text(text.slice(end, span.start));
-      end = span.end;
-      return [...before, this.#hasRoom() && this.#link(span, this.#text(text.slice(span.start, end)))];
+      const isMention = 'handle' in span;
+      const lead = (isMention && opening.exec(text.slice(Math.max(end, span.start - 3), span.start))?.[0]) || '';
+      const trail = (isMention && closing.exec(text.slice(span.end, span.end + 3))?.[0]) || '';
+      const before = this.#text(text.slice(end, span.start - lead.length));
+      end = span.end + trail.length;
+      if (!this.#hasRoom()) return before;
+      const element = this.#link(span, this.#text(text.slice(span.start, span.end)));
+      if (!lead && !trail) return [...before, element];
+      return [...before, <span class="punctuated">{[lead, element, ...this.#text(trail)]}</span>];
     });
     return [...pieces, ...this.#text(text.slice(end))];
   }
