@@ -11,6 +11,14 @@ export function isRefusal(error: unknown): error is ChasquiError {
   return error instanceof Error && error.name === 'ChasquiError';
 }
 
+// Throw this for an action that the page does not try while it is offline.
+export class OfflineError extends Error {}
+
+export function isAboutConnection(error: unknown): boolean {
+  if (!isRefusal(error)) return error instanceof OfflineError;
+  return error.code === 'UNAVAILABLE' || error.code === 'DEADLINE_EXCEEDED';
+}
+
 export function reasonOf(error: unknown): string {
   if (isRefusal(error) && error.subject) return texts.value.unknownIdentity(error.subject);
   if (isRefusal(error)) return (texts.value.reasons as Words)[error.reason ?? ''] ?? refusalText(error);

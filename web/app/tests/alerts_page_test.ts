@@ -230,6 +230,23 @@ test('do_not_disturb_silences_the_page_and_ends_by_itself_despite_a_wrong_clock'
   assert.equal(anaElsewhere.isQuiet, false);
 });
 
+test('the_error_of_a_pause_that_was_chosen_offline_goes_when_the_connection_returns', async () => {
+  const trouble = page.locator('.pause-setting .trouble', { hasText: /Can’t connect|You’re offline/ });
+  // The first round keeps the WebSocket, and the reload closes it.
+  for (const reloads of [false, true]) {
+    await page.context().setOffline(true);
+    if (reloads) await page.reload();
+    await ana.click('Settings');
+    await ana.click('30 minutes');
+    await trouble.waitFor();
+    await page.context().setOffline(false);
+    await trouble.waitFor({ state: 'detached' });
+    await page.keyboard.press('Escape');
+  }
+  await page.locator('nav h1 small').waitFor({ state: 'detached' });
+  assert.equal(scene.anaElsewhere.isQuiet, false);
+});
+
 test('the_first_message_after_the_clock_was_set_forward_alerts', async () => {
   await scene.open('beto');
   await page.evaluate(() => {

@@ -7,6 +7,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { texts } from '../i18n.js';
 import { inBackground } from '../in_background.js';
 import { attempt } from '../place.js';
+import { OfflineError } from '../reason.js';
 import { ActionStatus, useAction } from '../results/action.js';
 import { account, connection } from '../session.js';
 import { Icon } from '../views/icon.js';
@@ -73,7 +74,7 @@ export function LinkDevice(): JSX.Element {
   const isShown = useRef(true);
   useEffect(() => () => void (isShown.current = false), []);
   const requestCode = async (): Promise<void> => {
-    if (!connection.peek().isOnline) throw new Error(t.refusals.any.UNAVAILABLE);
+    if (!connection.peek().isOnline) throw new OfflineError(t.refusals.any.UNAVAILABLE);
     const created = await account().linkDevice({ expiresInSeconds: lifetimeS });
     if (isShown.current) setShown({ code: created });
     else await created.end(); // Nobody has seen it, and it would occupy a place among the devices.

@@ -2,7 +2,7 @@
 import { isQuietAt, type Account, type QuietSettings } from '@chasqui/client';
 import { useLayoutEffect, useState } from 'preact/hooks';
 
-import { isRefusal } from '../reason.js';
+import { isRefusal, OfflineError } from '../reason.js';
 import { account } from '../session.js';
 import { clock, fullTime, isSameDay } from '../times.js';
 import { alertTexts } from './texts.js';
@@ -57,7 +57,7 @@ export function untilText(untilMs: number, nowMs: number): string {
 // Runs a change of these settings. It needs a connection: offline, the stored quiet hours may be outdated, and saving
 // them could undo another device's change.
 export async function changePause(change: (current: Account) => Promise<void>): Promise<void> {
-  if (!account().isOnline) throw new Error(alertTexts().needsConnection);
+  if (!account().isOnline) throw new OfflineError(alertTexts().needsConnection);
   try {
     await change(account());
   } catch (error) {

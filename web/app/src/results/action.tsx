@@ -3,38 +3,56 @@ import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 import { reportFailure, tell, waitingText } from '../place.js';
-import { reasonOf } from '../reason.js';
+import { isAboutConnection, reasonOf } from '../reason.js';
 import { connection, session } from '../session.js';
 import { acknowledge } from './state.js';
 
 export interface Action {
   isPending: boolean;
-  trouble: string; // why the last run has failed
+  trouble: string; // why the last run has failed; a connection error is cleared when the connection returns
   // Announces `done` after a success. If the view has closed by then, a failure is reported as by attempt().
   run: (action: Promise<unknown>, done?: string) => void;
 }
 
+// Returns the function that stops listening. A WebSocket can outlive a short outage, which only the browser reports.
+function onReconnect(listener: () => void): () => void {
+  let wasOnline = connection.peek().isOnline;
+  const stop = connection.subscribe(({ isOnline }) => {
+    if (isOnline && !wasOnline) listener();
+    wasOnline = isOnline;
+  });
+  addEventListener('online', listener);
+  return () => {
+    stop();
+    removeEventListener('online', listener);
+  };
+}
+
 export function useAction(): Action {
   const [runs, setRuns] = useState(0);
-  const [trouble, setTrouble] = useState('');
+  const [failure, setFailure] = useState<{ error: unknown }>();
   const isShown = useRef(true);
   useLayoutEffect(() => () => void (isShown.current = false), []);
+  useLayoutEffect(
+    () => (isAboutConnection(failure?.error) ? onReconnect(() => setFailure(undefined)) : undefined),
+    [failure],
+  );
   const run = (action: Promise<unknown>, done = ''): void => {
     const startMs = performance.now();
     setRuns((count) => count + 1);
-    setTrouble('');
+    setFailure(undefined);
     action
       .finally(() => setRuns((count) => count - 1))
       .then(
         () => done && tell(done),
         (error: unknown) => {
           if (!isShown.current) return reportFailure(error, startMs);
-          setTrouble(reasonOf(error));
+          setFailure({ error });
           acknowledge(error);
         },
       );
   };
-  return { isPending: runs > 0, trouble, run };
+  return { isPending: runs > 0, trouble: failure ? reasonOf(failure.error) : '', run };
 }
 
 // Put this beside the control that runs the action.

@@ -13,6 +13,7 @@ import { texts } from '../i18n.js';
 import { inBackground } from '../in_background.js';
 import { serverSettings } from '../login/server_settings.js';
 import { tell } from '../place.js';
+import { OfflineError } from '../reason.js';
 import { ActionStatus } from '../results/action.js';
 import { useChange } from '../results/change.js';
 import { Unknown } from '../results/unknown.js';
@@ -79,7 +80,7 @@ function ChangePassword(): JSX.Element {
 }
 
 async function exportData(): Promise<void> {
-  if (!connection.value.isOnline) throw new Error(texts.value.refusals.any.UNAVAILABLE);
+  if (!connection.value.isOnline) throw new OfflineError(texts.value.refusals.any.UNAVAILABLE);
   const lines: string[] = [];
   for await (const line of account().export()) lines.push(line);
   saveText(lines, `chasqui-${account().me.handle}.jsonl`, 'application/jsonl');
