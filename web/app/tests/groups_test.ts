@@ -57,7 +57,13 @@ test('the_name_the_description_and_each_permission_are_changed_and_announced', a
   await dialog().getByLabel('Description').fill('ñ'.repeat(513));
   await press('Save');
   await ana.reads('This description is too long');
+  await press('Discard changes');
+  assert.equal(await dialog().getByLabel('Description').inputValue(), '');
+  await dialog().getByLabel('Group name').fill('Club');
   await dialog().getByLabel('Description').fill('We play on <b>Sundays</b>.');
+  await closeDialogs(); // The form keeps its text.
+  await openDetails();
+  await press('Edit name and description');
   await save();
   await ana.reads('We play on <b>Sundays</b>.');
   await line('You renamed the group to “Club” and changed the group description');
@@ -182,6 +188,68 @@ test('the_details_are_the_same_offline_and_a_change_waits', async () => {
   await closeDialogs();
 });
 
+test('queued_changes_are_marked_after_a_reload_and_do_not_fail_if_they_were_made_meanwhile', async () => {
+  await assert.rejects((await server.register('juan')).join(await club.shareLink({ asksApproval: true })));
+  await club.info();
+  const { id: link } = club.inviteLinks?.[0] ?? assert.fail();
+  await openDetails();
+  await button('Decline: juan').waitFor();
+  await page.context().setOffline(true);
+  await page.reload();
+  await openDetails();
+  await manage('beto', 'Make admin');
+  await manage('gabi', 'Make admin');
+  await press('Decline: juan');
+  await press(/^Manage invite links/);
+  await button('Revoke link').first().click(); // It is used up, so nothing is asked.
+  await ana.reads('4 changes will be sent');
+  await page.locator('.invite-links .pending-mark').waitFor();
+  await closeDialogs();
+  await page.reload();
+  await openDetails();
+  for (const name of [/beto.*Saving/, /gabi.*Saving/, /juan.*Saving/, /^Manage invite links.*Saving/])
+    await button(name).waitFor();
+  assert.equal(await dialog().locator('.pending-mark').count(), 4);
+  await page.getByLabel('Manage: beto').click();
+  assert(await button('Make admin').isDisabled());
+  await ana.picture('group_pending');
+  await page.keyboard.press('Escape');
+  await ana.isAccessible('pending group changes');
+  // The page that queued this one is still open when it is refused.
+  await manage('carla', 'Make admin');
+  await Promise.all([club.setRole('beto', 'admin'), club.setRole('carla', 'admin'), club.remove('gabi')]);
+  await Promise.all([club.answer('juan', false), club.revokeLink(link)]);
+  await closeDialogs();
+  await page.context().setOffline(false);
+
+  const failure = page.locator('.refusal');
+  await failure.filter({ hasText: 'This person is no longer in the group.' }).waitFor();
+  await until(async () => (await failure.count()) === 1);
+  assert.equal(await page.getByText('already been made').count(), 0);
+  await failure.getByRole('button', { name: 'Dismiss' }).click();
+  await page.locator('.refusals').waitFor({ state: 'detached' });
+  await Promise.all([club.setRole('beto', 'member'), club.setRole('carla', 'member')]);
+});
+
+test('a_banned_person_is_named_before_adding_and_the_ban_can_be_lifted', async () => {
+  await club.remove('gabi', { ban: true });
+  await openDetails();
+  await press('Add members');
+  await dialog().locator('input').first().fill('@gabi');
+  await page.keyboard.press('Enter');
+  await dialog()
+    .getByRole('alert')
+    .filter({ hasText: /gabi.*Banned from this group/ })
+    .waitFor();
+  assert(await button('Add to group').isDisabled());
+  await ana.picture('group_add_banned');
+  await ana.isAccessible('a banned person in the selection');
+  await press('Lift ban: gabi');
+  await save('Add to group');
+  await serverHas((info) => roleOf(info, 'gabi') === 'member');
+  await closeDialogs();
+});
+
 test('a_member_is_offered_only_what_the_group_allows', async () => {
   const { choir } = scene;
   const message = await choir.send('rehearsal at six').until('accepted');
@@ -230,6 +298,10 @@ test('a_link_is_previewed_and_says_when_it_waits_or_no_longer_works', async () =
   await openLink(link);
   await ana.reads('Your request is waiting for approval');
   assert.equal(await page.locator('nav .row').count(), rows);
+  await books.answer('ana', false);
+  await ana.reads('Your request is no longer open.');
+  await press('Ask to join');
+  await ana.reads('Your request is waiting for approval');
   await books.answer('ana', true);
   await press('Open chat');
   await page.getByRole('region', { name: 'Books' }).waitFor();

@@ -30,6 +30,7 @@ import { findPeople, type FindPeopleOptions, type FoundPeople } from './find_peo
 import { CreateGroupSchema } from './gen/proto/client_pb.js';
 import { Group } from './group.js';
 import { permissionsMessage, type GroupPreview, type Permissions } from './group_info.js';
+import { isReached } from './group_intent.js';
 import { splitLink } from './group_link.js';
 import { HttpApi } from './http_api.js';
 import type { HttpRequest } from './http_request.js';
@@ -339,14 +340,21 @@ export class Account extends Emitter<AccountEvents> {
   }
   // The refused actions of all tabs and runs that have not been dismissed, oldest first.
   get refusals(): Refusal[] {
-    return this.#refusals.map(({ id, action, conversation, number, timeMs, error }) => ({
-      id,
-      action,
-      conversation: conversation === undefined ? undefined : this.#conversation(conversation),
-      number,
-      time: new Date(timeMs),
-      error: Object.assign(errorFrom(error).during(action), { refusalId: id }),
-    }));
+    return this.#refusals.map(({ id, action, conversation: chat, number, change, timeMs, error }) => {
+      const conversation = chat === undefined ? undefined : this.#conversation(chat);
+      return {
+        id,
+        action,
+        conversation,
+        number,
+        ...(change && { change }),
+        time: new Date(timeMs),
+        error: Object.assign(errorFrom(error).during(action), { refusalId: id }),
+        get isRedundant() {
+          return change !== undefined && conversation instanceof Group && isReached(conversation, change);
+        },
+      };
+    });
   }
   // Call this once the user has seen the refusal.
   dismissRefusal(id: string): Promise<void> {

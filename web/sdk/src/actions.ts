@@ -1,6 +1,7 @@
 // Describes the user's actions that are pending or were refused. refusal_store.ts stores the latter.
 import type { ChasquiError, ErrorCode } from './error.js';
 import { About_Kind, type Payload } from './gen/proto/client_pb.js';
+import { intentOf, type GroupIntent } from './group_intent.js';
 import type { Parents } from './parents.js';
 
 export interface Action {
@@ -9,6 +10,7 @@ export interface Action {
   action: string;
   conversation: Parents['conversation'] | undefined;
   number: number | undefined; // of the message that the action refers to
+  change?: GroupIntent; // only for a change of a group
 }
 export interface PendingAction extends Action {
   survivesRestart: boolean; // If it is false, closing the account or the page cancels the action.
@@ -17,6 +19,8 @@ export interface Refusal extends Action {
   id: string;
   time: Date;
   error: ChasquiError;
+  // True while the group's stored description shows what the refused change has asked for.
+  readonly isRedundant: boolean;
 }
 
 // The operations that change something without passing through the outbox. Some wait for a connection in memory.
@@ -44,5 +48,6 @@ export function actOf({ about, content }: Payload): string {
 }
 
 export function actionOf(payload: Payload): Omit<Action, 'conversation'> {
-  return { action: actOf(payload), number: payload.about && Number(payload.about.seq) };
+  const change = payload.content.case === 'change' && { change: intentOf(payload.content.value) };
+  return { action: actOf(payload), number: payload.about && Number(payload.about.seq), ...change };
 }

@@ -2,6 +2,7 @@
 export { Account, type SearchOptions, type SearchPage } from './account.js';
 export type { AccountEvents } from './account_events.js';
 export type { Action, PendingAction, Refusal } from './actions.js';
+export type { GroupIntent } from './group_intent.js';
 export type { ResetPasswordOptions, ServerSettings } from './anonymous_api.js';
 export type { FileDetails, FileToSend } from './attach.js';
 export type { ChatSettings, MuteOptions } from './chat_controls.js';

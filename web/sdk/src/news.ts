@@ -12,6 +12,7 @@ import type {
   ReceiptsOf,
   SetPrivacy,
 } from './gen/proto/client_pb.js';
+import type { GroupIntent } from './group_intent.js';
 import type { HttpRequest } from './http_request.js';
 import type { Person } from './person.js';
 import type { QuietSettings } from './quiet.js';
@@ -81,6 +82,7 @@ export interface Wanted {
 
 // See Refusal in actions.ts.
 export interface StoredRefusal {
+  change?: GroupIntent;
   id: string;
   action: string;
   conversation?: string | undefined;

@@ -1,19 +1,41 @@
 // Runs the changes that the user makes to a group, and shows that they are pending.
-import type { Group } from '@chasqui/client';
+import type { Group, GroupIntent, Person } from '@chasqui/client';
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
 import { attempt } from '../place.js';
-import { pending } from '../results/state.js';
+import { isRefusal } from '../reason.js';
+import { acknowledge, pending } from '../results/state.js';
 import { connection, raiseList } from '../session.js';
 import { groupTexts } from './texts.js';
 
-// Resolves once the stored description includes the change, so that no control shows its old value in between.
+const mayBeRedundant = ['FAILED_PRECONDITION', 'NOT_FOUND', 'PERMISSION_DENIED'];
+
+// Resolves once the stored description includes the change, so that no control shows its old value in between. That
+// includes a change that the server has refused because it was already made.
 async function applied(group: Group, change: Promise<unknown>): Promise<void> {
-  await change;
+  const refusal = await change.then(
+    () => undefined,
+    (error: unknown) => {
+      const found = isRefusal(error) && group.account.refusals.find(({ id }) => id === error.refusalId);
+      if (!found || !mayBeRedundant.includes(found.error.code)) throw error;
+      return found;
+    },
+  );
   // If this fails, the SDK fetches the description by itself.
   if (group.isMember && group.account.isOnline) await Promise.allSettled([group.info()]);
   raiseList();
+  if (refusal && !refusal.isRedundant) throw refusal.error;
+  acknowledge(refusal?.error);
+}
+
+// The changes that wait for the server, including those of other tabs and of earlier visits.
+export function pendingChanges(group: Group): GroupIntent[] {
+  return pending.value.flatMap(({ conversation, change }) => (conversation === group && change ? [change] : []));
+}
+
+export function isPendingFor(group: Group, { id }: Person, what: string): boolean {
+  return pendingChanges(group).some((one) => one.users.includes(id) && one.what === what);
 }
 
 export function runChange(group: Group, change: Promise<unknown>): void {
@@ -29,6 +51,7 @@ export async function submitChange(group: Group, change: Promise<unknown>): Prom
 interface ButtonProps {
   group: Group;
   change: () => Promise<unknown>;
+  isPending?: boolean; // The change is already queued, for example since before a reload.
   kind?: string;
   label?: string;
   tabIndex?: number;
@@ -36,12 +59,14 @@ interface ButtonProps {
 }
 
 // Ignores further presses while its change is pending. It is not `disabled`, because that would drop the focus.
-export function ChangeButton({ group, change, kind = 'button', label, tabIndex, children }: ButtonProps): JSX.Element {
-  const [isBusy, setBusy] = useState(false);
+export function ChangeButton(props: ButtonProps): JSX.Element {
+  const { group, change, isPending = false, kind = 'button', label, tabIndex, children } = props;
+  const [isRunning, setRunning] = useState(false);
+  const isBusy = isRunning || isPending;
   const run = (): void => {
     if (isBusy) return;
-    setBusy(true);
-    attempt(applied(group, change()).finally(() => setBusy(false)));
+    setRunning(true);
+    attempt(applied(group, change()).finally(() => setRunning(false)));
   };
   return (
     <button
@@ -60,12 +85,10 @@ export function ChangeButton({ group, change, kind = 'button', label, tabIndex, 
 
 export function WaitingChanges({ group }: { group: Group }): JSX.Element | null {
   if (connection.value.isOnline) return null;
-  const { length } = pending.value.filter(
-    ({ conversation, action }) => conversation === group && action.startsWith('group '),
-  );
+  const { length } = pendingChanges(group);
   if (length === 0) return null;
   return (
-    <p class="group-note" role="status">
+    <p class="group-note waiting-changes" role="status">
       {groupTexts().waitingChanges(length)}
     </p>
   );

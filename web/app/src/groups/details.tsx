@@ -1,5 +1,5 @@
 // The details of a group for its members, and the dialogs that open over them. All read the stored description.
-import type { Group, GroupInfo, Person } from '@chasqui/client';
+import type { Group, GroupInfo, GroupIntent, Person } from '@chasqui/client';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
@@ -7,7 +7,8 @@ import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { inBackground } from '../in_background.js';
 import { titleOf } from '../people.js';
-import { attempt, show } from '../place.js';
+import { show } from '../place.js';
+import { PendingMark } from '../results/change.js';
 import { connection, raiseList } from '../session.js';
 import { Avatar } from '../views/avatar.js';
 import { Dialog } from '../views/dialog.js';
@@ -15,7 +16,7 @@ import { Icon, type IconName } from '../views/icon.js';
 import { PicturePicker } from '../views/picture_picker.js';
 import { Section } from '../views/settings_section.js';
 import { AddMembers } from './add_members.js';
-import { runChange, submitChange, WaitingChanges } from './changes.js';
+import { pendingChanges, runChange, submitChange, WaitingChanges } from './changes.js';
 import { EditGroup } from './edit.js';
 import { Links, ShareLink } from './links.js';
 import { MemberActions } from './member_actions.js';
@@ -26,6 +27,19 @@ import { useGroupInfo } from './stored.js';
 import { groupTexts } from './texts.js';
 
 type Page = 'edit' | 'permissions' | 'add' | 'links' | 'invited' | 'banned';
+
+// Whether the page shows what a change concerns. Members and join requests are marked in their own rows.
+function concerns(page: Page, { what, users, isPicture }: GroupIntent, info: GroupInfo | undefined): boolean {
+  const rules: Record<Page, boolean> = {
+    edit: what === 'edit' && !isPicture,
+    permissions: what === 'setPermissions',
+    add: what === 'add',
+    links: what === 'createLink' || what === 'revokeLink',
+    invited: what === 'remove' && info?.invited.some(({ id }) => users.includes(id)) === true,
+    banned: what === 'liftBan',
+  };
+  return rules[page];
+}
 
 // `children` are the rows that a direct chat has too.
 export function GroupDetails({ group, children }: { group: Group; children: ComponentChildren }): JSX.Element {
@@ -51,7 +65,9 @@ export function GroupDetails({ group, children }: { group: Group; children: Comp
   const opener = (to: Page, icon: IconName, count?: number): JSX.Element | false =>
     isOffered[to] && (
       <button type="button" class="button opens" onClick={() => setPage(to)}>
-        <Icon name={icon} /> <span>{t.pages[to]}</span> {count !== undefined && <small>{count}</small>}
+        <Icon name={icon} /> <span>{t.pages[to]}</span>
+        {pendingChanges(group).some((change) => concerns(to, change, info)) && <PendingMark />}{' '}
+        {count !== undefined && <small>{count}</small>}
         <Icon name="back" />
       </button>
     );
@@ -121,6 +137,7 @@ function PictureButtons({ group }: { group: Group }): JSX.Element {
     <>
       <PicturePicker label={t.changePicture} kind="button" take={(picture) => group.edit({ picture })}>
         <Icon name="image" /> {t.changePicture}
+        {pendingChanges(group).some(({ isPicture }) => isPicture) && <PendingMark />}
       </PicturePicker>
       {group.pictureId && (
         <button type="button" class="button" onClick={() => ifConfirmed(t.removePicture, t.removePictureMeans, remove)}>
@@ -137,21 +154,28 @@ function Exits({ group, info }: { group: Group; info: GroupInfo | undefined }): 
   const isOwner = may(group, 'dissolve');
   const leaveMeans =
     info?.members.length === 1 ? t.lastLeaves : `${t.leaveMeans(title)}${isOwner ? ` ${t.ownerLeaves}` : ''}`;
-  const exit = (icon: IconName, action: string, text: string, change: () => Promise<void>): JSX.Element => {
+  const exit = (
+    what: string,
+    icon: IconName,
+    action: string,
+    text: string,
+    change: () => Promise<void>,
+  ): JSX.Element => {
+    const isPending = pendingChanges(group).some((one) => one.what === what);
     const run = (): void => {
-      attempt(change());
+      runChange(group, change());
       show(undefined);
     };
     return (
-      <button type="button" class="button grave" onClick={() => ifConfirmed(action, text, run)}>
-        <Icon name={icon} /> {action}
+      <button type="button" class="button grave" disabled={isPending} onClick={() => ifConfirmed(action, text, run)}>
+        <Icon name={icon} /> {action} {isPending && <PendingMark />}
       </button>
     );
   };
   return (
     <div class="settings-group">
-      {exit('logout', t.leave, leaveMeans, () => group.leave())}
-      {isOwner && exit('trash', t.delete, t.deleteMeans(title), () => group.dissolve())}
+      {exit('leave', 'logout', t.leave, leaveMeans, () => group.leave())}
+      {isOwner && exit('deleteGroup', 'trash', t.delete, t.deleteMeans(title), () => group.dissolve())}
     </div>
   );
 }

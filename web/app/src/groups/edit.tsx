@@ -1,14 +1,15 @@
 // Changes a group's name and description.
 import type { Group, GroupInfo } from '@chasqui/client';
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
+import { useKept } from '../results/kept.js';
 import { Form } from '../views/form.js';
 import { TitleField } from '../views/title_field.js';
 import { groupTexts } from './texts.js';
 
 const descriptionBytesMax = 1_024; // group_description_bytes_max in core/base/bounds.h
+const untouched: { title?: string; description?: string } = {};
 
 interface Props {
   group: Group;
@@ -19,7 +20,7 @@ interface Props {
 export function EditGroup({ group, info, submit }: Props): JSX.Element {
   const t = groupTexts();
   // An untouched field follows the stored value, and is not sent, so it cannot undo another member's change.
-  const [typed, setTyped] = useState<{ title?: string; description?: string }>({});
+  const [typed, setTyped] = useKept(`edit group ${group.id}`, untouched);
   const save = async (): Promise<void> => {
     const changes: typeof typed = {};
     for (const name of ['title', 'description'] as const) {
@@ -29,6 +30,7 @@ export function EditGroup({ group, info, submit }: Props): JSX.Element {
     if (changes.title === '') throw new Error(t.needsTitle);
     if (new Blob([changes.description ?? '']).size > descriptionBytesMax) throw new Error(t.descriptionTooLong);
     await submit(Object.keys(changes).length > 0 ? group.edit(changes) : Promise.resolve());
+    setTyped(untouched);
   };
   return (
     <Form action={texts.value.save} submit={save}>
@@ -42,6 +44,11 @@ export function EditGroup({ group, info, submit }: Props): JSX.Element {
           onInput={({ currentTarget }) => setTyped({ ...typed, description: currentTarget.value })}
         />
       </label>
+      {typed !== untouched && (
+        <button type="button" class="button plain" onClick={() => setTyped(untouched)}>
+          {t.discardChanges}
+        </button>
+      )}
     </Form>
   );
 }

@@ -18,10 +18,31 @@ import { groupTexts } from './texts.js';
 // 'unknown' means that the server gave no preview, for example because it is too old. Joining may still work.
 type Previewed = GroupPreview | 'invalid' | 'unknown';
 
+const refreshMs = 5_000;
+
 function preview(link: string): Promise<Previewed> {
   return account()
     .previewGroup(link)
     .catch((error: unknown) => (isRefusal(error) && error.code === 'PERMISSION_DENIED' ? 'invalid' : 'unknown'));
+}
+
+// The server does not announce that a request was declined, so this reads the preview again while the page is visible.
+// Returns the function that stops it.
+function watchRequest(link: string, onEnd: (now: Previewed) => void): () => void {
+  let isStopped = false;
+  let timer: ReturnType<typeof setTimeout>;
+  const refresh = async (): Promise<void> => {
+    const now = document.hidden || !connection.peek().isOnline ? 'unknown' : await preview(link);
+    if (isStopped) return;
+    if (now === 'unknown' || (now !== 'invalid' && now.hasRequested)) wait();
+    else onEnd(now);
+  };
+  const wait = (): void => void (timer = setTimeout(() => inBackground(refresh()), refreshMs));
+  wait();
+  return () => {
+    isStopped = true;
+    clearTimeout(timer);
+  };
 }
 
 export function Join({ link: pasted }: { link: string }): JSX.Element {
@@ -39,6 +60,7 @@ function Offer({ link }: { link: string }): JSX.Element {
   const [id = '', secret] = link.split('.');
   const group = account().conversations.find((one) => one.id === id) as Group | undefined;
   const [previewed, setPreviewed] = useState<Previewed>();
+  const [hasWaited, setWaited] = useState(false);
   const action = useAction();
   useEffect(() => inBackground(preview(link).then(setPreviewed)), [link]);
 
@@ -49,6 +71,12 @@ function Offer({ link }: { link: string }): JSX.Element {
   const sender = isInvited ? group.invitation?.by : undefined;
   const isInvalid = !isMember && previewed === 'invalid';
   const mayJoin = !isMember && !isInvalid && !known?.hasRequested && (isInvited || previewed !== undefined);
+  const isWaiting = known?.hasRequested === true;
+  useEffect(() => {
+    if (!isWaiting) return undefined;
+    setWaited(true);
+    return watchRequest(link, setPreviewed);
+  }, [link, isWaiting]);
 
   const join = async (): Promise<void> => {
     const opened = sheet.peek();
@@ -73,8 +101,10 @@ function Offer({ link }: { link: string }): JSX.Element {
 
   const status = (): string => {
     if (isMember) return t.alreadyMember;
+    if (isInvalid && hasWaited) return t.requestUnknown;
     if (isInvalid) return secret ? t.invalidLink : t.invalidInvitation;
-    if (known?.hasRequested) return t.awaitsApproval;
+    if (isWaiting) return t.awaitsApproval;
+    if (hasWaited) return t.requestClosed;
     if (!connection.value.isOnline) return t.joinOnline;
     if (isInvited) return t.declineIsPrivate;
     if (!previewed) return t.loading;

@@ -8,12 +8,13 @@ import { texts } from '../i18n.js';
 import { inBackground } from '../in_background.js';
 import { nameOf } from '../people.js';
 import { attempt, groupLink, tell } from '../place.js';
+import { PendingMark } from '../results/change.js';
 import { connection } from '../session.js';
 import { fullTime } from '../times.js';
 import { Form } from '../views/form.js';
 import { Icon, IconButton } from '../views/icon.js';
 import { watchNames } from '../watch.js';
-import { ChangeButton, submitChange } from './changes.js';
+import { ChangeButton, pendingChanges, submitChange } from './changes.js';
 import { groupTexts } from './texts.js';
 
 const linksMax = 10; // group_links_max in core/base/bounds.h
@@ -85,18 +86,27 @@ export function Links({ group }: { group: Group }): JSX.Element {
   watchNames();
   const t = groupTexts();
   const links = group.inviteLinks ?? [];
+  const created = pendingChanges(group).filter(
+    ({ what, link }) => what === 'createLink' && !links.some(({ id }) => id === link),
+  );
+  const count = links.length + created.length;
   return (
     <>
-      {links.length === 0 ? (
+      {count === 0 ? (
         <p>{t.noLinks}</p>
       ) : (
         <ul class="invite-links" aria-label={t.pages.links}>
           {links.map((link) => (
             <LinkRow key={link.id} group={group} link={link} />
           ))}
+          {created.map(({ link }) => (
+            <li key={link}>
+              <span class="row-text">{t.newLink}</span> <PendingMark />
+            </li>
+          ))}
         </ul>
       )}
-      {links.length < linksMax ? (
+      {count < linksMax ? (
         <NewLink group={group} />
       ) : (
         <p class="group-note">{texts.value.refusals['group createLink'].FAILED_PRECONDITION}</p>
@@ -115,6 +125,7 @@ function LinkRow({ group, link: { id, link, by, ...limits } }: { group: Group; l
     works && (expires ? t.expires(fullTime(expires)) : t.neverExpires),
     asksApproval && t.needsApproval,
   ];
+  const isPending = pendingChanges(group).some((one) => one.what === 'revokeLink' && one.link === id);
   const revoke = async (): Promise<void> => {
     if (!works || (await confirm({ action: t.revoke, text: t.revokeMeans }))) await group.revokeLink(id);
   };
@@ -122,7 +133,7 @@ function LinkRow({ group, link: { id, link, by, ...limits } }: { group: Group; l
     <li>
       <span class="row-text">
         <span>
-          {t.createdBy(nameOf(by))}
+          {t.createdBy(nameOf(by))} {isPending && <PendingMark />}
           {!works && <span class="account-status">{isUsedUp ? t.usedUp : t.expired}</span>}
         </span>
         <small>{facts.filter(Boolean).join(' · ')}</small>
@@ -135,7 +146,7 @@ function LinkRow({ group, link: { id, link, by, ...limits } }: { group: Group; l
           onClick={() => attempt(copy(Promise.resolve(groupLink(link))))}
         />
       )}
-      <ChangeButton group={group} change={revoke} kind="icon-button" label={t.revoke}>
+      <ChangeButton group={group} change={revoke} isPending={isPending} kind="icon-button" label={t.revoke}>
         <Icon name="trash" />
       </ChangeButton>
     </li>

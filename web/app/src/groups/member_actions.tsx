@@ -11,12 +11,14 @@ import { Dialog } from '../views/dialog.js';
 import { Form } from '../views/form.js';
 import { Icon } from '../views/icon.js';
 import { watchNames } from '../watch.js';
-import { runChange, submitChange } from './changes.js';
+import { isPendingFor, runChange, submitChange } from './changes.js';
 import { may } from './rights.js';
 import { groupTexts } from './texts.js';
 
 const hour = 3_600;
 const muteDurations = [hour, 8 * hour, 24 * hour, 7 * 24 * hour, 30 * 24 * hour];
+
+type Item = MenuItem & { what: string }; // with the kind of change that it makes
 
 interface Props {
   group: Group;
@@ -46,18 +48,18 @@ export function MemberActions({ info, at, ...props }: Props & { info: GroupInfo;
   };
   const setRole = (role: Role) => (): void => runChange(group, group.setRole(person, role));
   const handOver = (): void => ifConfirmed(t.makeOwner, t.makeOwnerMeans(fullName(person)), setRole('owner'));
-  const roleItems: MenuItem[] = [
+  const roleItems: Item[] = [
     member.role === 'admin'
-      ? { icon: 'user', label: t.makeMember, run: closing(setRole('member')) }
-      : { icon: 'settings', label: t.makeAdmin, run: closing(setRole('admin')) },
-    { icon: 'star', label: t.makeOwner, run: closing(handOver) },
+      ? { what: 'setRole', icon: 'user', label: t.makeMember, run: closing(setRole('member')) }
+      : { what: 'setRole', icon: 'settings', label: t.makeAdmin, run: closing(setRole('admin')) },
+    { what: 'setRole', icon: 'star', label: t.makeOwner, run: closing(handOver) },
   ];
-  const items: MenuItem[] = [
+  const items: Item[] = [
     ...(may(group, 'setRole', person) ? roleItems : []),
     member.mutedUntil
-      ? { icon: 'chat', label: t.unmute, run: closing(() => runChange(group, group.mute(person, 0))) }
-      : { icon: 'muted', label: t.mute, run: () => setStep('mute') },
-    { icon: 'clear', label: t.remove, run: () => setStep('remove') },
+      ? { what: 'mute', icon: 'chat', label: t.unmute, run: closing(() => runChange(group, group.mute(person, 0))) }
+      : { what: 'mute', icon: 'muted', label: t.mute, run: () => setStep('mute') },
+    { what: 'remove', icon: 'clear', label: t.remove, run: () => setStep('remove') },
   ];
   const style = {
     '--x': texts.value.direction === 'rtl' ? `${String(at.left)}px` : `calc(${String(at.right)}px - 17rem)`,
@@ -70,9 +72,9 @@ export function MemberActions({ info, at, ...props }: Props & { info: GroupInfo;
         <bdi>{fullName(person)}</bdi>
       </p>
       <ul class="actions">
-        {items.map(({ icon, label, run }) => (
+        {items.map(({ what, icon, label, run }) => (
           <li key={label}>
-            <button type="button" onClick={run}>
+            <button type="button" disabled={isPendingFor(group, person, what)} onClick={run}>
               <Icon name={icon} /> {label}
             </button>
           </li>

@@ -6,12 +6,13 @@ import { useMemo, useState } from 'preact/hooks';
 import { language, texts } from '../i18n.js';
 import { nameOf, shownHandle } from '../people.js';
 import { attempt, show } from '../place.js';
+import { PendingMark } from '../results/change.js';
 import { fullTime, shortTime } from '../times.js';
 import { Face, Name } from '../views/avatar.js';
 import { Icon, IconButton } from '../views/icon.js';
 import { Rows } from '../views/rows.js';
 import { Section } from '../views/settings_section.js';
-import { ChangeButton } from './changes.js';
+import { ChangeButton, isPendingFor, pendingChanges } from './changes.js';
 import { may } from './rights.js';
 import { groupTexts } from './texts.js';
 
@@ -34,6 +35,7 @@ function PeopleList<Item extends { person: Person }>(props: ListProps<Item>): JS
   const matches = ({ person }: Item): boolean =>
     shownHandle(person).includes(wanted) || folded(nameOf(person)).includes(wanted);
   const found = wanted ? items.filter(matches) : items;
+  const changing = new Set(pendingChanges(group).flatMap(({ users }) => users));
   return (
     <div class={isLong ? 'group-people is-long' : 'group-people'}>
       {isLong && (
@@ -69,6 +71,7 @@ function PeopleList<Item extends { person: Person }>(props: ListProps<Item>): JS
                   </span>
                   <small>{detail?.(item)}</small>
                 </span>
+                {changing.has(item.person.id) && <PendingMark />}
               </button>
               {actions(item, tabIndex)}
             </>
@@ -132,6 +135,7 @@ export function JoinRequests({ group, people }: { group: Group; people: Person[]
     <ChangeButton
       group={group}
       change={() => group.answer(person, isAdmitted)}
+      isPending={isPendingFor(group, person, 'answer')}
       kind={isAdmitted ? 'icon-button send' : 'icon-button'}
       label={`${isAdmitted ? texts.value.accept : t.decline}: ${shownHandle(person)}`}
       tabIndex={tabIndex}
@@ -168,6 +172,7 @@ export function Invited({ group, invitations }: { group: Group; invitations: Gro
         <ChangeButton
           group={group}
           change={() => group.remove(person)}
+          isPending={isPendingFor(group, person, 'remove')}
           label={`${t.withdraw}: ${shownHandle(person)}`}
           tabIndex={tabIndex}
         >
@@ -189,6 +194,7 @@ export function Banned({ group, people }: { group: Group; people: Person[] }): J
         <ChangeButton
           group={group}
           change={() => group.liftBan(person)}
+          isPending={isPendingFor(group, person, 'liftBan')}
           label={`${t.liftBan}: ${shownHandle(person)}`}
           tabIndex={tabIndex}
         >

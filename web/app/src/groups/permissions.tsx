@@ -44,6 +44,7 @@ export function PermissionsForm({ group, info, submit }: Props): JSX.Element {
           {t.history} <strong>{stored.historyToNewcomers ? t.yes : t.no}</strong>
         </p>
         <small>{isAdmin ? t.changeOnline : t.onlyAdminsChange}</small>
+        <small>{t.adminsAlwaysMay}</small>
       </>
     );
   const shown = { ...stored, ...chosen };
@@ -75,6 +76,7 @@ export function PermissionsForm({ group, info, submit }: Props): JSX.Element {
         />
         {t.history}
       </label>
+      <small>{t.adminsAlwaysMay}</small>
     </Form>
   );
 }

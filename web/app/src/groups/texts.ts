@@ -23,6 +23,7 @@ const en = {
       other: '# changes will be sent when you are back online.',
     }),
   description: 'Description',
+  discardChanges: 'Discard changes',
   needsTitle: 'Enter a group name.',
   descriptionTooLong: 'This description is too long. Shorten it.',
   changePicture: 'Change group photo',
@@ -47,10 +48,14 @@ const en = {
   yes: 'Yes',
   no: 'No',
   onlyAdminsChange: 'Only admins can change the permissions.',
+  adminsAlwaysMay: 'Admins can always change these permissions and create invite links, even with “Only the owner”.',
   changeOnline: 'You can change the permissions when you are back online.',
 
   newcomers: 'Invite people',
   addToGroup: 'Add to group',
+  isBanned: 'Banned from this group. Lift the ban, or remove them from your selection.',
+  beingAdded: (count: number) =>
+    enPlural(count, { one: '# person is waiting to be added.', other: '# people are waiting to be added.' }),
   inviteLink: 'Invite link',
   copyInviteLink: 'Copy invite link',
   copyByHand: 'Your browser blocked copying. Select the link and copy it.',
@@ -111,6 +116,9 @@ const en = {
   approvalFirst: 'An admin must approve your request before you can join.',
   awaitsApproval:
     'Your request is waiting for approval. The group will appear in your chats once an admin approves it.',
+  requestClosed: 'Your request is no longer open. You can ask again.',
+  requestUnknown:
+    'This link no longer works, so your request can’t be checked. If an admin approves it, the group will appear in your chats.',
   alreadyMember: 'You are a member of this group.',
   invalidLink:
     'You can’t join with this link. It may have expired, been revoked or been used up. Ask an admin for a new one.',
@@ -140,6 +148,7 @@ const es: typeof en = {
       other: 'Se enviarán # cambios cuando vuelvas a tener conexión.',
     }),
   description: 'Descripción',
+  discardChanges: 'Descartar cambios',
   needsTitle: 'Escribe un nombre para el grupo.',
   descriptionTooLong: 'La descripción es demasiado larga. Acórtala.',
   changePicture: 'Cambiar foto del grupo',
@@ -164,10 +173,14 @@ const es: typeof en = {
   yes: 'Sí',
   no: 'No',
   onlyAdminsChange: 'Solo los administradores pueden cambiar los permisos.',
+  adminsAlwaysMay:
+    'Los administradores siempre pueden cambiar estos permisos y crear enlaces de invitación, incluso con «Solo el propietario».',
   changeOnline: 'Podrás cambiar los permisos cuando vuelvas a tener conexión.',
 
   newcomers: 'Invitar a personas',
   addToGroup: 'Añadir al grupo',
+  isBanned: 'Tiene un veto en este grupo. Quita el veto o quita a esta persona de la selección.',
+  beingAdded: (count) => esPlural(count, { one: 'Falta añadir a # persona.', other: 'Falta añadir a # personas.' }),
   inviteLink: 'Enlace de invitación',
   copyInviteLink: 'Copiar enlace de invitación',
   copyByHand: 'El navegador no permitió copiar. Selecciona el enlace y cópialo.',
@@ -228,6 +241,9 @@ const es: typeof en = {
   declineIsPrivate: 'Si la rechazas, no se avisará a quien la envió.',
   approvalFirst: 'Un administrador debe aprobar tu solicitud para que puedas unirte.',
   awaitsApproval: 'Tu solicitud está pendiente. El grupo aparecerá en tus chats cuando un administrador la apruebe.',
+  requestClosed: 'Tu solicitud ya no está pendiente. Puedes volver a pedirlo.',
+  requestUnknown:
+    'Este enlace ya no funciona, así que no se puede consultar tu solicitud. Si un administrador la aprueba, el grupo aparecerá en tus chats.',
   alreadyMember: 'Ya eres miembro de este grupo.',
   invalidLink:
     'No puedes unirte con este enlace. Puede que haya caducado, se haya revocado o se haya agotado. Pide uno nuevo.',
@@ -253,6 +269,7 @@ const ar: typeof en = {
   needsConnection: 'ستُحمَّل التفاصيل عند عودة الاتصال.',
   waitingChanges: (count) => arPlural(count, { other: 'تغييرات ستُرسل عند عودة الاتصال: #' }),
   description: 'الوصف',
+  discardChanges: 'تجاهل التغييرات',
   needsTitle: 'أدخل اسمًا للمجموعة.',
   descriptionTooLong: 'الوصف طويل جدًا. اختصره.',
   changePicture: 'تغيير صورة المجموعة',
@@ -277,10 +294,13 @@ const ar: typeof en = {
   yes: 'نعم',
   no: 'لا',
   onlyAdminsChange: 'يمكن للمشرفين فقط تغيير الأذونات.',
+  adminsAlwaysMay: 'يمكن للمشرفين دائمًا تغيير هذه الأذونات وإنشاء روابط دعوة، حتى مع خيار «المالك فقط».',
   changeOnline: 'يمكنك تغيير الأذونات عند عودة الاتصال.',
 
   newcomers: 'دعوة أشخاص',
   addToGroup: 'إضافة إلى المجموعة',
+  isBanned: 'هذا الشخص محظور من المجموعة. ارفع الحظر أو أزله من اختيارك.',
+  beingAdded: (count) => arPlural(count, { other: 'أشخاص بانتظار إضافتهم: #' }),
   inviteLink: 'رابط الدعوة',
   copyInviteLink: 'نسخ رابط الدعوة',
   copyByHand: 'منع المتصفح النسخ. حدّد الرابط وانسخه.',
@@ -336,6 +356,9 @@ const ar: typeof en = {
   declineIsPrivate: 'إذا رفضتها فلن يُبلَّغ المرسل.',
   approvalFirst: 'يجب أن يوافق أحد المشرفين على طلبك قبل انضمامك.',
   awaitsApproval: 'طلبك بانتظار الموافقة. ستظهر المجموعة في محادثاتك بعد موافقة أحد المشرفين.',
+  requestClosed: 'لم يعد طلبك قيد الانتظار. يمكنك الطلب مجددًا.',
+  requestUnknown:
+    'لم يعد هذا الرابط يعمل، لذا يتعذّر التحقق من طلبك. إذا وافق عليه أحد المشرفين فستظهر المجموعة في محادثاتك.',
   alreadyMember: 'أنت عضو في هذه المجموعة.',
   invalidLink: 'لا يمكنك الانضمام بهذا الرابط. ربما انتهت صلاحيته أو أُبطل أو استُنفد. اطلب رابطًا جديدًا.',
   invalidInvitation: 'لم تعد هذه الدعوة صالحة.',

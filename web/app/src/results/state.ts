@@ -35,13 +35,20 @@ export function hasUnstoredAction(): boolean {
 export function followResults(account: Account): () => void {
   followed = account;
   let timer: ReturnType<typeof setTimeout> | undefined;
+  // A change that the server has refused because it was already made has not failed.
+  const list = (due: readonly Refusal[]): void => {
+    const redundant = due.filter(({ isRedundant }) => isRedundant);
+    refusals.value = due.filter((refusal) => !redundant.includes(refusal));
+    for (const { id } of redundant) dismissRefusal(id);
+  };
   const listAfterGrace = (): void => {
     const due = new Set(account.refusals.map(({ id }) => id));
     timer = setTimeout(() => {
       const all = account.refusals;
       timer = undefined;
-      refusals.value = all.filter(({ id }) => due.has(id));
-      if (refusals.peek().length < all.length) listAfterGrace();
+      const listed = all.filter(({ id }) => due.has(id));
+      if (listed.length < all.length) listAfterGrace();
+      list(listed);
     }, graceMs);
   };
   const onRefusals = (all: Refusal[]): void => {
@@ -54,7 +61,11 @@ export function followResults(account: Account): () => void {
   };
   pending.value = account.pending;
   listAfterGrace();
-  const stops = [account.on('pending', (all) => (pending.value = all)), account.on('refusals', onRefusals)];
+  const stops = [
+    account.on('pending', (all) => (pending.value = all)),
+    account.on('refusals', onRefusals),
+    account.on('groupInfo', () => list(refusals.peek())),
+  ];
   addEventListener('beforeunload', askBeforeClosing);
   return () => {
     for (const stop of stops) stop();
