@@ -18,8 +18,9 @@ import { openBrowser } from './people.js';
 import { Actions } from './random/actions.js';
 import { checkAll, eventually } from './random/checks.js';
 import { installClock, randomOffsetMs } from './random/clock.js';
+import { describeState } from './random/describe.js';
 import { features, type Feature } from './random/features.js';
-import { Chat, count, Model, newItem, tally, tokenPattern } from './random/model.js';
+import { Chat, count, Model, newItem, spentMs, tally, timed, tokenPattern } from './random/model.js';
 import { installProbe } from './random/probe.js';
 import { Scene } from './scene.js';
 
@@ -46,6 +47,8 @@ after(async () => {
   await browser.close();
   for (const [name, times] of [...tally].sort(([a], [b]) => a.localeCompare(b)))
     console.log(`# ${name}: ${String(times)}`);
+  for (const [name, ms] of [...spentMs].sort(([, a], [, b]) => b - a).slice(0, 25))
+    console.log(`# seconds in ${name}: ${(ms / 1_000).toFixed(1)}`);
 });
 
 // Appends the name of each action to `log` before it runs.
@@ -57,9 +60,10 @@ async function play(actions: Actions, length: number, log: string[]): Promise<vo
   const weighted = choices.flatMap((choice) => Array<typeof choice>(choice[1].weight).fill(choice));
   const check = async (): Promise<void> => {
     await checkAll(scene, model);
-    for (const part of parts) if (part.check) await eventually(part.check);
-    await eventually(() => actions.alerts.check());
-    await eventually(() => actions.refusals.check());
+    for (const [i, { check }] of parts.entries())
+      if (check) await timed(`check of ${features[i]?.name ?? ''}`, () => eventually(check));
+    await timed('check of the alerts', () => eventually(() => actions.alerts.check()));
+    await timed('check of the refusals', () => eventually(() => actions.refusals.check()));
   };
   setTestLanguage('en');
   await check();
@@ -73,7 +77,7 @@ async function play(actions: Actions, length: number, log: string[]): Promise<vo
     const unused = choices.filter(([name]) => !log.includes(name));
     const [name, action] = model.pick(unused.length > 0 && model.random(4) === 0 ? unused : weighted) ?? assert.fail();
     log.push(name);
-    if ((await action.run()) === false) log.pop();
+    if ((await timed(name, action.run)) === false) log.pop();
     else await check();
   }
   await actions.reconnect();
@@ -117,6 +121,7 @@ for (let round = 0; round * roundSteps < steps; round++) {
     } catch (error) {
       context.diagnostic(`repeat with CHASQUI_SEED=${String(seed)} CHASQUI_STEPS=${String(log.length)}`);
       context.diagnostic(`last actions: ${log.slice(-20).join(' ')}`);
+      context.diagnostic(await describeState(scene, model).catch(String));
       await scene.ana.picture(`random_${String(seed)}`);
       throw error;
     } finally {

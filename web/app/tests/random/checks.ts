@@ -7,7 +7,7 @@ import type { Message } from '@chasqui/client';
 import { texts } from '../../src/i18n.js';
 import { resultTexts } from '../../src/results/texts.js';
 import { findStored, type Scene } from '../scene.js';
-import { summaryOf, tokenPattern, tokensIn, withoutMarkers, type Chat, type Model } from './model.js';
+import { summaryOf, timed, tokenPattern, tokensIn, withoutMarkers, type Chat, type Model } from './model.js';
 
 const patienceMs = 30_000;
 
@@ -29,6 +29,7 @@ interface Screen {
   layers: number;
   isOnline: boolean;
   rows: { title: string; preview: string; unread: number }[];
+  canScroll: boolean;
   firstNumber: number;
   lines: { number: number; text: string }[]; // A pending line has the number 0.
   composer: { text: string; files: string[]; isEdit: boolean; target: string };
@@ -53,6 +54,7 @@ function readScreen({ pattern, editing }: { pattern: string; editing: string }):
       preview: text('.row-last', row),
       unread: parseInt(text('.badge:not([title])', row)) || 0,
     })),
+    canScroll: all('.messages').some(({ scrollHeight, clientHeight }) => scrollHeight > clientHeight),
     firstNumber: Number(document.querySelector('.messages li[data-number]')?.getAttribute('data-number')),
     lines: all('.messages .change').map((line) => ({
       number: Number(line.closest('li')?.dataset['number']) || 0,
@@ -84,8 +86,10 @@ function checkOpenChat(chat: Chat, screen: Screen): void {
     target: target ? summaryOf(target) : '',
   };
   assert.deepEqual({ composer: screen.composer }, { composer });
-  // The page shows at least the last ten messages, without gaps.
-  const bubbles = chat.bubbles.slice(-Math.max(10, screen.bubbles.length)).map((item) =>
+  // The page shows the last messages without gaps. If it lacks earlier ones, Ana can scroll up to load them.
+  const skipped = Math.max(0, chat.bubbles.length - Math.max(chat.lastBubbles.length, screen.bubbles.length));
+  assert.ok(skipped === 0 || screen.canScroll, `${String(skipped)} earlier messages are out of reach`);
+  const bubbles = chat.bubbles.slice(skipped).map((item) =>
     item.state === 'visible'
       ? {
           text: withoutMarkers(item.text),
@@ -189,10 +193,10 @@ async function checkStorage({ page }: Scene, model: Model): Promise<void> {
 }
 
 export async function checkAll(scene: Scene, model: Model): Promise<void> {
-  await eventually(() => checkPeer(scene, model));
+  await timed('check of the peer', () => eventually(() => checkPeer(scene, model)));
   for (const chat of model.chats) await eventually(() => checkLinesOnServer(chat));
-  await eventually(() => checkScreen(scene, model));
-  await eventually(() => checkStorage(scene, model));
+  await timed('check of the screen', () => eventually(() => checkScreen(scene, model)));
+  await timed('check of the storage', () => eventually(() => checkStorage(scene, model)));
   assert.deepEqual(scene.ana.faults, []);
 }
 

@@ -67,7 +67,11 @@ export class Choir {
     const learnsOfRequest = roleOf(this.state, 'ana') === 'member' && this.state.requests.length > 0;
     const line = (): string => wording(chatTexts().roles[role]('\0'));
     await this.changeFrom(this.driver.scene.choir, { bySdk: (group) => group.setRole('ana', role), line });
-    if (learnsOfRequest) this.driver.alerts.expectJoinRequest(this.chat, false);
+    if (!learnsOfRequest) return;
+    const { alerts, model, scene } = this.driver;
+    alerts.expectJoinRequest(this.chat, false);
+    // The alert depends on what Ana sees when the page learns of the request, so she waits for that.
+    if (model.isOnline) await scene.page.locator('nav .join-mark').waitFor();
   }
 
   // Opens the details and checks them. Returns the state that they show.
@@ -105,17 +109,14 @@ export class Choir {
     }
     await driver.closeDialogs();
   }
-  #decide(name: string, { act, isAllowed, hasTarget, isRedundant }: Change): boolean {
+  #decide(name: string, { act, isAllowed, hasTarget, isReached }: Change): boolean {
     const { state } = this;
-    const isDenied = !isAllowed(state, roleOf(state, 'ana'));
-    const code = isDenied
-      ? 'PERMISSION_DENIED'
-      : hasTarget?.(state) === false
-        ? 'NOT_FOUND'
-        : isRedundant?.(state) && 'FAILED_PRECONDITION';
-    if (code) this.driver.refusals.expect(`${name} (${code})`, refusalText({ act: `group ${act}`, code, message: '' }));
+    const { refusals } = this.driver;
+    const code = !isAllowed(state, 'ana') ? 'PERMISSION_DENIED' : hasTarget?.(state) === false && 'NOT_FOUND';
+    if (isReached?.(state)) refusals.expectDismissed(name);
+    else if (code) refusals.expect(`${name} (${code})`, refusalText({ act: `group ${act}`, code, message: '' }));
     else this.#isOutdated = true;
-    return Boolean(code);
+    return Boolean(code || isReached?.(state));
   }
   // Call this after reconnecting, before anything compares the group with the model.
   async catchUp(): Promise<void> {

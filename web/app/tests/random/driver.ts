@@ -97,7 +97,7 @@ export class Driver {
     );
   }
   recent(chat: Chat | undefined, isWanted: (item: Item) => boolean): Item | undefined {
-    const recent = chat?.bubbles.slice(-5) ?? [];
+    const recent = chat?.lastBubbles.slice(-5) ?? [];
     return this.model.pick(
       recent.filter((item) => item.remote && item.state === 'visible' && !item.isBusy && isWanted(item)),
     );

@@ -11,9 +11,10 @@ export type State = GroupInfo & { links: string[] }; // with the IDs of the invi
 
 export interface Change {
   act: string; // the SDK's name, which selects the wording of a refusal
-  isAllowed: (state: State, role: Role) => boolean;
+  isAllowed: (state: State, handle: string) => boolean;
   hasTarget?: (state: State) => boolean; // If not, the server refuses the change with NOT_FOUND.
-  isRedundant?: (state: State) => boolean; // If so, the server refuses it with FAILED_PRECONDITION.
+  // Ana can see that the group already is as she has asked. The server refuses, but nothing has failed.
+  isReached?: (state: State) => boolean;
   needsConnection?: boolean;
   line: () => string; // a part of the line that announces it
   bySdk: (group: Group) => Promise<unknown>;
@@ -27,9 +28,13 @@ export const memberOf = ({ members }: State, handle: string): State['members'][n
 export const roleOf = (state: State, handle: string): Role => memberOf(state, handle)?.role ?? 'member';
 export const outranks = (role: Role, other: Role): boolean => !isAtLeast(other, role);
 
-const byAdmin = (_: State, role: Role): boolean => isAtLeast(role, 'admin');
-const byEditor = (state: State, role: Role): boolean => isAtLeast(role, state.permissions.edit);
-const bySuperior = (state: State, role: Role): boolean => outranks(role, roleOf(state, 'carla'));
+// A muted member cannot edit the group or set its timer.
+export function mayEdit(state: State, handle: string): boolean {
+  return isAtLeast(roleOf(state, handle), state.permissions.edit) && !memberOf(state, handle)?.mutedUntil;
+}
+
+const byAdmin = (state: State, handle: string): boolean => isAtLeast(roleOf(state, handle), 'admin');
+const bySuperior = (state: State, handle: string): boolean => outranks(roleOf(state, handle), roleOf(state, 'carla'));
 const hasCarla = (state: State): boolean => memberOf(state, 'carla') !== undefined;
 
 // Returns the longest part of a line that is free of names and times, which the test marks with "\0".
@@ -51,7 +56,7 @@ export function changesIn(state: State, driver: Driver, serial: number): Record<
   };
   const edit = (field: 'title' | 'description', text: string, line: () => string): Change => ({
     act: 'edit',
-    isAllowed: byEditor,
+    isAllowed: mayEdit,
     line,
     bySdk: (group) => group.edit({ [field]: text }),
     async onPage() {
@@ -97,6 +102,7 @@ export function changesIn(state: State, driver: Driver, serial: number): Record<
       act: 'revokeLink',
       isAllowed: byAdmin,
       hasTarget: ({ links }) => links.includes(link),
+      isReached: (now) => byAdmin(now, 'ana') && !now.links.includes(link),
       line: () => chatTexts().revokedLink,
       bySdk: (group) => group.revokeLink(link),
       async onPage() {
@@ -111,6 +117,7 @@ export function changesIn(state: State, driver: Driver, serial: number): Record<
       act: 'answer',
       isAllowed: byAdmin,
       hasTarget: ({ requests }) => requests.length > 0,
+      isReached: (now) => (admits ? hasCarla(now) : byAdmin(now, 'ana') && !hasCarla(now) && now.requests.length === 0),
       line: () => (admits ? chatTexts().approved(whom()) : chatTexts().declined(whom())),
       bySdk: (group) => group.answer(carla, admits),
       onPage: () => driver.click(`[aria-label="${admits ? driver.t.accept : t.decline}: carla"]`),
@@ -120,7 +127,7 @@ export function changesIn(state: State, driver: Driver, serial: number): Record<
   if (!member) {
     changes['add'] = {
       act: 'add',
-      isAllowed: ({ permissions }, role) => isAtLeast(role, permissions.add),
+      isAllowed: (now, handle) => isAtLeast(roleOf(now, handle), now.permissions.add),
       needsConnection: true,
       line: () => chatTexts().added(whom()),
       bySdk: (group) => group.add(carla),
@@ -138,8 +145,8 @@ export function changesIn(state: State, driver: Driver, serial: number): Record<
     ...changes,
     role: {
       act: 'setRole',
-      isAllowed: (_, own) => own === 'owner',
-      isRedundant: (now) => roleOf(now, 'carla') === role,
+      isAllowed: (now, handle) => roleOf(now, handle) === 'owner',
+      isReached: (now) => memberOf(now, 'carla')?.role === role,
       hasTarget: hasCarla,
       line: () => chatTexts().roles[role](whom()),
       bySdk: (group) => group.setRole(carla, role),
@@ -160,6 +167,7 @@ export function changesIn(state: State, driver: Driver, serial: number): Record<
       act: 'remove',
       isAllowed: bySuperior,
       hasTarget: hasCarla,
+      isReached: (now) => byAdmin(now, 'ana') && !hasCarla(now),
       line: () => chatTexts().removed(whom()),
       bySdk: (group) => group.remove(carla),
       async onPage() {

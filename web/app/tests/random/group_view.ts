@@ -1,6 +1,6 @@
 // Reads a group's details and its permissions from the page, and tells how a state of the server must look there.
 import { groupTexts } from '../../src/groups/texts.js';
-import { isAtLeast, outranks, roleOf, wording, type State } from './group_changes.js';
+import { isAtLeast, mayEdit, outranks, roleOf, wording, type State } from './group_changes.js';
 
 export interface View {
   title: string;
@@ -51,9 +51,9 @@ export function viewOf(state: State, isOnline: boolean): View {
   const t = groupTexts();
   const { title, description, permissions, links } = state;
   const own = roleOf(state, 'ana');
-  const [isAdmin, mayEdit] = [isAtLeast(own, 'admin'), isAtLeast(own, permissions.edit)];
+  const [isAdmin, isEditor] = [isAtLeast(own, 'admin'), mayEdit(state, 'ana')];
   const pages = [
-    mayEdit && t.pages.edit,
+    isEditor && t.pages.edit,
     t.pages.permissions,
     isAtLeast(own, permissions.add) && t.pages.add,
     isAdmin && `${t.pages.links} ${String(links.length)}`,
@@ -69,7 +69,7 @@ export function viewOf(state: State, isOnline: boolean): View {
     description,
     pages: pages.filter((page) => page !== false),
     canDelete: own === 'owner',
-    canSetTimer: mayEdit,
+    canSetTimer: isEditor,
     members: members.sort((a, b) => a.handle.localeCompare(b.handle)),
     requests: isAdmin ? state.requests.length : 0,
     permissions: [permissions.send, permissions.edit, permissions.add].map((role) => t.audiences[role]),

@@ -33,7 +33,7 @@ export async function groups(driver: Actions): Promise<Feature> {
   // Answering is possible only briefly, so it is preferred.
   function pickChange(state: State, handle: string, isQueued = false): [string, Change] | undefined {
     const all = Object.entries(changesIn(state, driver, ++serial)).filter(
-      ([, { isAllowed, needsConnection }]) => isAllowed(state, roleOf(state, handle)) && !(isQueued && needsConnection),
+      ([, { isAllowed, needsConnection }]) => isAllowed(state, handle) && !(isQueued && needsConnection),
     );
     return (model.random(2) === 0 && all.find(([name]) => name === 'answer' || name === 'add')) || model.pick(all);
   }
@@ -89,7 +89,21 @@ export async function groups(driver: Actions): Promise<Feature> {
     await alerts.setAttention('active');
   }
 
-  // Ana queues a change or a timer, and Beto demotes her or makes the same change before she is back.
+  function muteAna(seconds: number): Promise<void> {
+    const line = (): string => wording(seconds > 0 ? chatTexts().muted('\0', '\0') : chatTexts().unmuted('\0'));
+    return choir.changeFrom(scene.choir, { bySdk: (group) => group.mute('ana', seconds), line });
+  }
+  async function unmuteAna(): Promise<void> {
+    await page
+      .locator('.chat:not(:has(.composer)) .read-only', { hasText: wording(driver.t.mutedUntil('\0')) })
+      .waitFor();
+    await choir.openDetails();
+    await driver.closeDialogs();
+    await muteAna(0);
+    await page.locator('.composer').waitFor();
+  }
+
+  // Ana queues a change or a timer, and Beto demotes her, mutes her or makes the same change before she is back.
   async function loseRace(): Result {
     if (!model.isOnline || anasRole() === 'owner') return false;
     if (anasRole() === 'member') await choir.setAnasRole('admin');
@@ -101,13 +115,16 @@ export async function groups(driver: Actions): Promise<Feature> {
       await choir.openDetails();
       await choir.changeOnPage(...picked);
     } else await timers.setOnPage(chat);
-    if (picked?.[1].hasTarget && model.random(2) === 0) await choir.changeFrom(scene.choir, picked[1]);
+    const mutes = (!picked || picked[1].act === 'edit') && model.random(3) === 0;
+    if (mutes) await muteAna(3_600);
+    else if (picked?.[1].hasTarget && model.random(2) === 0) await choir.changeFrom(scene.choir, picked[1]);
     else await choir.setAnasRole('member');
     if (model.random(3) === 0) {
       await page.reload();
       await eventually(() => checkScreen(scene, model));
     }
     await driver.reconnect();
+    if (mutes) await unmuteAna();
   }
   // Beto mutes Ana for a moment. If she is offline and has a plain draft, she sends it in vain.
   async function beMuted(): Result {
@@ -122,9 +139,7 @@ export async function groups(driver: Actions): Promise<Feature> {
       await eventually(() => checkScreen(scene, model));
     }
     const [refused] = chat.queued.splice(0);
-    const mute = (seconds: number, line: () => string): Promise<void> =>
-      choir.changeFrom(scene.choir, { bySdk: (group) => group.mute('ana', seconds), line: () => wording(line()) });
-    await mute(3_600, () => chatTexts().muted('\0', '\0'));
+    await muteAna(3_600);
     if (refused) {
       await driver.restoreConnection();
       refusals.expect('a message', refusalText({ act: 'send', code: 'PERMISSION_DENIED', message: '' }));
@@ -132,11 +147,7 @@ export async function groups(driver: Actions): Promise<Feature> {
       await driver.click('.confirmation .grave');
       for (const token of tokensIn(refused.text)) model.erased.add(token);
     }
-    await page
-      .locator('.chat:not(:has(.composer)) .read-only', { hasText: wording(driver.t.mutedUntil('\0')) })
-      .waitFor();
-    await mute(0, () => chatTexts().unmuted('\0'));
-    await page.locator('.composer').waitFor();
+    await unmuteAna();
   }
 
   // The chat list marks join requests, and a queued change is listed as pending.

@@ -9,6 +9,8 @@ import { resultTexts } from '../../src/results/texts.js';
 export const tokenPattern = 'tk\\d+x';
 export const formattedToken = new RegExp(`([*_~\`])((?:@ana )?${tokenPattern})\\1`, 'g');
 
+const rowsMin = 12;
+
 export interface Item {
   text: string;
   files: string[]; // each file has a token as its name and in its content
@@ -54,6 +56,10 @@ export class Chat {
   get bubbles(): Item[] {
     return this.listed.filter(({ line }) => !line);
   }
+  // The messages that the page must have loaded at the end of the chat. It loads rows, and lines are rows too.
+  get lastBubbles(): Item[] {
+    return this.listed.slice(-rowsMin).filter(({ line }) => !line);
+  }
   get unread(): Item[] {
     return this.items.filter(({ isUnread }) => isUnread);
   }
@@ -98,6 +104,15 @@ export function summaryOf({ state, isHidden, text, files }: Item): string {
 export const tally = new Map<string, number>();
 export function count(name: string): void {
   tally.set(name, (tally.get(name) ?? 0) + 1);
+}
+
+// The time that each action and check has taken, in all rounds.
+export const spentMs = new Map<string, number>();
+export async function timed<T>(name: string, run: () => Promise<T>): Promise<T> {
+  const startMs = performance.now();
+  const result = await run();
+  spentMs.set(name, (spentMs.get(name) ?? 0) + performance.now() - startMs);
+  return result;
 }
 
 export class Model {

@@ -6,13 +6,21 @@ export interface Probe {
   soundsMs: number[]; // when each sound was requested
   silentSounds: number; // those that were requested, but have not started
   failures: { isNotice: boolean; text: string }[];
+  storedRefusals: number[]; // how many the SDK has stored, after each write
   keepsBanner: boolean; // A banner is normally dismissed at once, but that click would end an idle period.
 }
 export type Probed = typeof window & { probe: Probe };
 
 // Runs in the page.
 function record(): void {
-  const probe: Probe = { alerts: [], soundsMs: [], silentSounds: 0, failures: [], keepsBanner: false };
+  const probe: Probe = {
+    alerts: [],
+    soundsMs: [],
+    silentSounds: 0,
+    failures: [],
+    storedRefusals: [],
+    keepsBanner: false,
+  };
   Object.assign(window, { probe });
   const observe = (prototype: object, name: string, note: (...args: never[]) => unknown): void => {
     const apply = (method: () => unknown, self: unknown, args: never[]): unknown => {
@@ -35,6 +43,9 @@ function record(): void {
         probe.alerts.push({ kind: 'notification', text: `${title} ${String(body)}`, atMs: performance.now() });
     },
   );
+  observe(IDBObjectStore.prototype, 'put', (text: string, key: unknown) => {
+    if (key === 'note refusals') probe.storedRefusals.push((JSON.parse(text) as unknown[]).length);
+  });
 
   let banner: Element | null = null;
   let shown = new Set<string>();

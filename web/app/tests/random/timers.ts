@@ -7,7 +7,7 @@ import type { Actions } from './actions.js';
 import { checkLinesOnServer, eventually } from './checks.js';
 import type { Choir } from './choir.js';
 import type { Result } from './driver.js';
-import { isAtLeast, roleOf, type State } from './group_changes.js';
+import { mayEdit } from './group_changes.js';
 import { count, newLine, type Chat } from './model.js';
 import { Remembered } from './remembered.js';
 
@@ -56,7 +56,7 @@ export class Timers {
     await driver.open(chat);
     const state = chat === choir.chat ? await choir.openDetails() : void (await driver.click('.chat .head'));
     const seconds = this.#next(await this.checkShown(chat));
-    if ((!state || this.#isAllowed(state)) && !chat.queued.some(({ line }) => line)) {
+    if ((!state || mayEdit(state, 'ana')) && !chat.queued.some(({ line }) => line)) {
       await driver.fill('.stored-setting select', String(seconds));
       const item = newLine('timer', true, () => driver.t.timerSet(seconds));
       if (model.isOnline) {
@@ -75,7 +75,7 @@ export class Timers {
   }
   async setElsewhere(chat: Chat): Result {
     const { driver, choir } = this;
-    const isAna = driver.model.random(3) === 0 && (chat !== choir.chat || this.#isAllowed(choir.state));
+    const isAna = driver.model.random(3) === 0 && (chat !== choir.chat || mayEdit(choir.state, 'ana'));
     const seconds = this.#next(chat.timerSeconds);
     await driver.setTimerFrom(
       isAna ? await driver.scene.anaElsewhere.conversation(chat.remote.id) : chat.remote,
@@ -93,15 +93,12 @@ export class Timers {
   #next(seconds: number | undefined): number {
     return seconds ? 0 : (this.driver.model.pick(longSeconds) ?? 0);
   }
-  #isAllowed(state: State): boolean {
-    return isAtLeast(roleOf(state, 'ana'), state.permissions.edit);
-  }
   #accept(chat: Chat, seconds: number): void {
     chat.timerSeconds = seconds;
     this.#storedOf(chat).update(seconds);
   }
   #decide(chat: Chat, seconds: number): boolean {
-    const isRefused = chat === this.choir.chat && !this.#isAllowed(this.choir.state);
+    const isRefused = chat === this.choir.chat && !mayEdit(this.choir.state, 'ana');
     this.#wanted.delete(chat);
     if (isRefused) chat.refusedTimers++;
     if (!isRefused) this.#accept(chat, seconds);
