@@ -53,6 +53,27 @@ test('a_quote_leads_to_its_message_every_time', async () => {
   }
 });
 
+test('a_reader_who_has_caught_up_and_scrolled_back_is_not_taken_to_a_new_message', async () => {
+  const scroll = (px: number): Promise<unknown> =>
+    page.locator('.messages').evaluate((frame, px) => {
+      frame.scrollBy(0, px);
+      return new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+    }, px);
+  await scene.open('Choir');
+  await scene.setLooking(false);
+  const missed = Array.from({ length: 50 }, (_, i) => scene.choir.send(`missed ${String(i)}`));
+  await scene.bubble('missed 49').waitFor();
+  await scene.setLooking(true);
+  await scroll(1e6);
+  await until(() => missed.at(-1)?.state === 'read');
+  await scroll(-300);
+  const later = scene.choir.send('later');
+  await scene.bubble('later').waitFor();
+  assert.equal(await ana.isInSight(scene.bubble('later')), false);
+  await scroll(1e6);
+  await until(() => later.state === 'read');
+});
+
 test('a_notification_opens_its_message_and_follows_edits_and_deletions', async () => {
   await ana.click('Settings');
   await page.getByLabel('Notifications').check();

@@ -52,7 +52,7 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
   const t = texts.value;
   const frame = useRef<HTMLDivElement>(null);
   const list = useRef<HTMLOListElement>(null);
-  const settledTop = useRef(Infinity); // where the page itself has scrolled to
+  const settledTop = useRef(Infinity); // where the page itself has scrolled to, or the user has reached the end
   const held = useRef<{ row: Element; top: number } | undefined>(undefined);
   const [showsEnd, setShowsEnd] = useState(false);
   const { read, conversation } = timeline;
@@ -116,6 +116,7 @@ export function Messages({ timeline, canSend }: { timeline: Timeline; canSend: b
     // Only the user's scrolling snaps to the end. Otherwise the first unread message could slip off the top.
     const snapPx = box.scrollTop === settledTop.current ? 1 : endPx;
     timeline.isAtEnd = (stays || below < snapPx) && !timeline.hasNewer.value;
+    if (timeline.isAtEnd) settledTop.current = box.scrollTop; // Scrolling up from here leaves the end.
     setShowsEnd(below > (read.firstUnseen(rendered.current) ? clippedPx : box.clientHeight) || timeline.hasNewer.value);
     hold();
     const unread = timeline.unreadBelow.peek();
