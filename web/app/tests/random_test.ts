@@ -37,6 +37,7 @@ const steps = setting('CHASQUI_STEPS', 120, 1);
 const firstSeed = setting('CHASQUI_SEED', 1, 0);
 const roundSteps = 250;
 const languageSteps = 40;
+const slowMs = 4_000;
 
 let browser: Browser;
 
@@ -64,6 +65,7 @@ async function play(actions: Actions, length: number, log: string[]): Promise<vo
       if (check) await timed(`check of ${features[i]?.name ?? ''}`, () => eventually(check));
     await timed('check of the alerts', () => eventually(() => actions.alerts.check()));
     await timed('check of the refusals', () => eventually(() => actions.refusals.check()));
+    await actions.refusals.checkStored();
   };
   setTestLanguage('en');
   await check();
@@ -77,8 +79,11 @@ async function play(actions: Actions, length: number, log: string[]): Promise<vo
     const unused = choices.filter(([name]) => !log.includes(name));
     const [name, action] = model.pick(unused.length > 0 && model.random(4) === 0 ? unused : weighted) ?? assert.fail();
     log.push(name);
+    const startMs = Date.now();
     if ((await timed(name, action.run)) === false) log.pop();
     else await check();
+    if (Date.now() - startMs > slowMs)
+      console.log(`# slow step ${String(log.length)}, ${String(Date.now() - startMs)} ms: ${log.slice(-4).join(' ')}`);
   }
   await actions.reconnect();
   await check();
@@ -121,7 +126,7 @@ for (let round = 0; round * roundSteps < steps; round++) {
     } catch (error) {
       context.diagnostic(`repeat with CHASQUI_SEED=${String(seed)} CHASQUI_STEPS=${String(log.length)}`);
       context.diagnostic(`last actions: ${log.slice(-20).join(' ')}`);
-      context.diagnostic(await describeState(scene, model).catch(String));
+      console.log(await describeState(scene, model).catch(String));
       await scene.ana.picture(`random_${String(seed)}`);
       throw error;
     } finally {

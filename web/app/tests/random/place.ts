@@ -6,16 +6,34 @@ import { eventually } from './checks.js';
 import type { Result } from './driver.js';
 import type { Feature } from './features.js';
 
+const endPx = 60; // A chat that was left this close to its end opens at the end.
+
+interface Place {
+  number: number;
+  px: number;
+  abovePx: number;
+  belowPx: number;
+}
+
 // Runs in the page. Returns the topmost message and its position, or undefined at the end of the chat.
-function readPlace(): { number: number; px: number } | undefined {
+function readPlace(): Place | undefined {
   const frame = document.querySelector('.messages[aria-busy=false]');
   if (!frame) throw new Error('no messages are shown');
-  if (frame.scrollHeight - frame.scrollTop - frame.clientHeight <= 1) return undefined;
+  const [abovePx, belowPx] = [frame.scrollTop, frame.scrollHeight - frame.scrollTop - frame.clientHeight];
+  if (belowPx <= 1) return undefined;
   const { top } = frame.getBoundingClientRect();
   const row = [...frame.querySelectorAll<HTMLElement>('li[data-number]')].find(
     (one) => one.getBoundingClientRect().bottom > top + 2,
   );
-  return { number: Number(row?.dataset['number']), px: row?.getBoundingClientRect().bottom ?? 0 };
+  return { number: Number(row?.dataset['number']), px: row?.getBoundingClientRect().bottom ?? 0, abovePx, belowPx };
+}
+
+function isSamePlace(before: Place | undefined, after: Place | undefined): boolean {
+  if (!before || !after) return !after && (before?.belowPx ?? 0) < endPx;
+  // The line "New messages" is gone after the return. At the top of the chat, scrolling cannot make up for its height.
+  const isAtTop = after.abovePx === 0 && before.abovePx < endPx && after.px < before.px;
+  // Rows have fractional heights, but a scroll position is a whole number.
+  return after.number === before.number && (isAtTop || Math.abs(after.px - before.px) <= 1);
 }
 
 export function place(driver: Actions): Feature {
@@ -45,9 +63,7 @@ export function place(driver: Actions): Feature {
     await driver.click('nav .row-title', chat.title);
     await eventually(async () => {
       const after = await page.evaluate(readPlace);
-      // Rows have fractional heights, but a scroll position is a whole number.
-      const isSame = after?.number === before?.number && Math.abs((after?.px ?? 0) - (before?.px ?? 0)) <= 1;
-      assert.ok(isSame, JSON.stringify({ before, after }));
+      assert.ok(isSamePlace(before, after), JSON.stringify({ before, after }));
     });
     await driver.returnToEnd();
   }

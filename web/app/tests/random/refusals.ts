@@ -4,6 +4,8 @@ import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
 
 import { texts } from '../../src/i18n.js';
+import { findStored } from '../scene.js';
+import { eventually } from './checks.js';
 import { count } from './model.js';
 import type { Probed } from './probe.js';
 
@@ -15,6 +17,7 @@ function isReason(text: string): boolean {
 export class Refusals {
   #expected: { name: string; reason: string }[] = [];
   #redundant: string[] = [];
+  #wasDismissed = false;
 
   constructor(private readonly page: Page) {}
 
@@ -51,5 +54,12 @@ export class Refusals {
       probe.storedRefusals = [];
       for (const button of document.querySelectorAll<HTMLElement>('.refusal .icon-button')) button.click();
     }, failures.length);
+    this.#wasDismissed = true;
+  }
+  // Each refusal must leave the store. A reload in the next step would also race with that, and list it again.
+  async checkStored(): Promise<void> {
+    if (!this.#wasDismissed) return;
+    this.#wasDismissed = false;
+    await eventually(async () => assert.deepEqual(await this.page.evaluate(findStored, '"action":"[^"]*"'), []));
   }
 }
