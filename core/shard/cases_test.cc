@@ -1,49 +1,5 @@
-// Runs each core/shard/cases/NAME.txt as a test of its own.
+// Runs each core/shard/cases/NAME.txt as a test of its own. core/shard/cases/README.md describes their syntax.
 // Over 400 lines because it is one language: its words, and how answers and rows are shown.
-//
-// The language: a block's command lines are one log entry, applied at one place and time (`at MS` sets the time; else a
-// second later than the one before). People are named, and their ids are their names' letters, so that ana < beto <
-// carla; secrets are words, whose hash is taken. The shard is 0 of 1.
-//   create NAME secret=WORD [id=NAME]   login NAME secret=WORD [name=WORD] [ends=DEVICE]   logout NAME/DEVICE
-//   renew NAME/DEVICE secret=WORD      touch NAME/DEVICE      cursor INDEX      unknown      garbage      barrier
-//   name NAME/DEVICE "name"      password NAME "credential" [keeps=DEVICE]      unregister NAME
-//   send NAME/DEVICE in CONVERSATION n=NUMBER "text" [refused=CODE]     n=A..B: so many sends, the text numbered
-//     [about=KIND/SEQ]: reply, edit, deletion, reaction, pin, unpin, vote, or a number
-//     [poll=OPTIONS/CHOICES] [votes=COUNT/HIGHEST] [timer=SECONDS]: what the log is told of the content
-//   expire CONVERSATION SEQ due=MS [SEQ ...]: one command     hide NAME CONVERSATION FIRST LAST
-//   privacy NAME [presence=NUMBER] [adds=NUMBER] [profile=NUMBER] [receipts=0|1]
-//   profile NAME [picture=WORD] ["name"]: "" and picture= take away     gate NAME OTHER accepted|blocked|nothing
-//   send ... [gate=STANCE@VERSION]: what the other's shard said when it was asked
-//     [known=SEQ]: of a group, the last seq that the device knows there; without it, all there are
-//   change NAME/DEVICE in GROUP n=NUMBER create|add|remove|leave|edit|role|permissions|mute|unban|link|unlink|join|
-//     answer|delete [WHOM ...] ["title"] [key=value ...]: see add_change below; lasts=MS: beside until= and expires=;
-//     who of them may not be added:
-//     not_added=WHO,WHO invitations=WHO
-//     [names=NAME,NAME]: whom a send mentions
-//   mark NAME in CONVERSATION [delivered=N] [read=N] [epoch=N] [private=1]     notify NAME CONVERSATION [head=N]
-//   [read=N] [opened=1] [invited=N] [invitation_ended=N] [gate=STANCE@VERSION]
-//     [messages=N] [seen=N] [named=N] [named_seen=N]: of a notify, park or unpark: what is told of unread messages
-//   park NAME CONVERSATION [head=N] [read=N]     unpark likewise     park NAME CONVERSATION many=N: so many marks
-//   hash INDEX right | wrong: what the leader says its state hashed to there
-//   store CONVERSATION WORD [size=N] [by=NAME]: a blob, whose bytes are that word     forget CONVERSATION WORD due=MS
-//     send ... [blobs=WORD,WORD]: which it names
-//   level NUMBER: the shard's feature level rises     program LEVEL: from here on applied by one that knows no higher
-//   scrub: starts one     scrub GROUP ...: a result that lists these as deleted     erase GROUP
-//   scrub-result: the result of scanning the store     corrected: this entry may set log time back
-//   lose event CONVERSATION SEQ | lose blob CONVERSATION WORD: the row disappears, as after damage to all replicas
-//   transaction [NAME "an AccountChange as text"] [key=TABLE_AND_NAME value=N [expect=N]] [code=WORD]: 0 is no record
-//   finish NAME CONVERSATION done=N      retain CONVERSATION before=MS      show records
-//   flag NAME CONVERSATION      send ... gate=... [status=NUMBER] [flag=INDEX]: the rest of a log.KnownGate
-//   chat NAME CONVERSATION "a ChangeChat as text"
-//   quiet NAME "a Quiet as text"
-//   decline NAME GROUP seq=N [by=NAME]      notify ... [join_request=INDEX]
-//   subscribe NAME ["endpoint"]      pushed NAME CONVERSATION "a FinishPush as text": both for device 1
-//   login ... [checked=CREDENTIAL]: what its password was verified against
-//   login ... [identity=WORD] [by=DEVICE [link=SECONDS]]: a single sign-on; a device or a link that another one adds
-//   transaction ... [secret=WORD]: of the token that it adds or keeps      [actor=NAME/DEVICE]      show grants
-// A group is named NAME#NUMBER after who may create it: ana#1.
-//   show CONVERSATION | show NAME | show feed | show parked | show blobs      restart: a new machine on the same store
-// A reply a line, then what the leader must do because of it, indented. Of over 8 replies only the last is shown.
 #include <gtest/gtest.h>
 
 #include <algorithm>

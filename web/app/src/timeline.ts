@@ -119,8 +119,8 @@ export class Timeline {
 
   // Goes to a message, to the first unread one, or to the end. Supersedes a load that is in flight.
   // A 'message' is centred and outlined, and the first message of a 'day' goes to the top.
-  // 'resume' returns to the place where the user left the chat. Without one, or if unread messages are above it, it acts
-  // like 'unread'.
+  // 'resume' returns to the place where the user left the chat. Without one, or if unread messages are above it, it
+  // acts like 'unread'.
   goTo(where: number | 'unread' | 'end' | 'resume', kind: 'message' | 'day' = 'message'): Promise<void> {
     const { conversation, read } = this;
     this.isLoading.value = true;

@@ -1,4 +1,4 @@
-// Tests sharing into the app. A form on another page stands in for the system's share sheet, which makes the same request.
+// Tests sharing into the app. A form on another page makes the same request as the system's share sheet.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,4 +1,5 @@
 // A conversation with somebody, or a group (group.ts).
+// Over 400 lines because it is one public class, whose methods share the loaded messages and their remarks.
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 
 import { attach } from './attach.js';

@@ -16,7 +16,7 @@ export interface ChangeDetails {
   permissions?: Permissions; // setPermissions: all of the new values
   // setPermissions: only the values that differ from before. Missing if the event is older than feature level 13.
   changedPermissions?: Partial<Permissions & { everyoneRole: Role }>;
-  link?: { id: string; asksApproval?: boolean; expires?: Date; usesMax?: number }; // createLink; revokeLink has only `id`
+  link?: { id: string; asksApproval?: boolean; expires?: Date; usesMax?: number }; // revokeLink has only `id`
 }
 
 // The users whom the details name.

@@ -149,7 +149,7 @@ export function linksOf(
   });
 }
 
-// These are the rules of core/shard/group_change.cc and group_send.cc. group_rights_test.ts compares them with a server.
+// These are the rules of core/shard/group_change.cc and group_send.cc. group_rights_test.ts checks them on a server.
 export function mayDo(group: GroupDescription, nowMs: number, me: bigint, action: GroupAction, other = me): boolean {
   const [self, target] = [me, other].map((id) => group.members.find(({ user }) => user === id));
   if (!self) return false;

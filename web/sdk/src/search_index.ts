@@ -1,7 +1,7 @@
 // A cache of the archive's text, in blocks (search_block.ts), so that a search need not decode every message.
 //
 // A block is either current or absent. The transaction that adds, edits or erases a message deletes its block, so the
-// index never outlives a text. Absent blocks are rebuilt in the background, and a search meanwhile reads their messages.
+// index never outlives a text. Absent blocks are rebuilt in the background, and until then a search reads the messages.
 // The database of an older version is therefore just an index in which all blocks are absent.
 //
 // The blocks are in the object store "notes", because a new store needs a new database version, which would lock out

@@ -30,7 +30,7 @@ export interface Submission {
   preview?: StoredPreview | undefined;
   poll?: Poll;
   place?: Place;
-  // The entry has no copy of the original, which may be erased. A server restore can give its number to another message.
+  // The entry has no copy of the original, which may be erased. A restore can give its number to another message.
   forwardOf?: { conversation: string; number: number; timeMs: number };
 }
 export interface Entry extends Submission {

@@ -3,8 +3,8 @@ import { folded, type Person } from '@chasqui/client';
 
 // Characters that resemble a Latin letter, in either letter case.
 const resembling = {
-  a: 'аαɑ', b: 'вьβ', c: 'с', d: 'ԁ', e: 'еε', g: 'ɡ', h: 'нһ', j: 'ј', k: 'кκ', l: 'i1|іӏιǀ', m: 'мμ', n: 'η', o: '0оο',
-  p: 'рρ', q: 'ԛ', s: 'ѕ', t: 'тτ', w: 'ԝ', x: 'хχ', y: 'уυ', z: 'ζ', v: 'ν',
+  a: 'аαɑ', b: 'вьβ', c: 'с', d: 'ԁ', e: 'еε', g: 'ɡ', h: 'нһ', j: 'ј', k: 'кκ', l: 'i1|іӏιǀ', m: 'мμ', n: 'η',
+  o: '0оο', p: 'рρ', q: 'ԛ', s: 'ѕ', t: 'тτ', w: 'ԝ', x: 'хχ', y: 'уυ', z: 'ζ', v: 'ν',
 }; // prettier-ignore
 const latin = new Map(Object.entries(resembling).flatMap(([letter, all]) => [...all].map((one) => [one, letter])));
 

@@ -118,7 +118,7 @@ const en = {
     'Your request is waiting for approval. The group will appear in your chats once an admin approves it.',
   requestClosed: 'Your request is no longer open. You can ask again.',
   requestUnknown:
-    'This link no longer works, so your request can’t be checked. If an admin approves it, the group will appear in your chats.',
+    'This link no longer works, so your request can’t be checked. If it is approved, the group will appear.',
   alreadyMember: 'You are a member of this group.',
   invalidLink:
     'You can’t join with this link. It may have expired, been revoked or been used up. Ask an admin for a new one.',
@@ -174,7 +174,7 @@ const es: typeof en = {
   no: 'No',
   onlyAdminsChange: 'Solo los administradores pueden cambiar los permisos.',
   adminsAlwaysMay:
-    'Los administradores siempre pueden cambiar estos permisos y crear enlaces de invitación, incluso con «Solo el propietario».',
+    'Los administradores siempre pueden cambiar estos permisos y crear enlaces, incluso con «Solo el propietario».',
   changeOnline: 'Podrás cambiar los permisos cuando vuelvas a tener conexión.',
 
   newcomers: 'Invitar a personas',
@@ -243,7 +243,7 @@ const es: typeof en = {
   awaitsApproval: 'Tu solicitud está pendiente. El grupo aparecerá en tus chats cuando un administrador la apruebe.',
   requestClosed: 'Tu solicitud ya no está pendiente. Puedes volver a pedirlo.',
   requestUnknown:
-    'Este enlace ya no funciona, así que no se puede consultar tu solicitud. Si un administrador la aprueba, el grupo aparecerá en tus chats.',
+    'Este enlace ya no funciona, así que no se puede consultar tu solicitud. Si la aprueban, verás el grupo.',
   alreadyMember: 'Ya eres miembro de este grupo.',
   invalidLink:
     'No puedes unirte con este enlace. Puede que haya caducado, se haya revocado o se haya agotado. Pide uno nuevo.',

@@ -1,7 +1,7 @@
 // Keeps the keyboard's focus in the page when the focused element disappears.
 //
-// The browser returns the focus from a dialog only to an opener that still exists, and drops it when a menu, a button or
-// a message is removed. This module then focuses the most recently focused element that remains.
+// The browser returns the focus from a dialog only to an opener that still exists, and drops it when a menu, a button
+// or a message is removed. This module then focuses the most recently focused element that remains.
 import { isTouched } from '../composer/field.js';
 
 const trailMax = 4; // for the page, and for each open dialog

@@ -1,6 +1,6 @@
 // The text that the user has selected in a message, which its menu offers to copy.
 
-// A right click on a Mac, and a long press on Android, select the word under the pointer. The user did not ask for that.
+// A right click on a Mac, and a long press on Android, select the word under the pointer. The user did not ask for it.
 let isPressWithoutSelection = false;
 addEventListener('pointerdown', () => (isPressWithoutSelection = getSelection()?.isCollapsed ?? true), true);
 for (const type of ['pointerup', 'pointercancel', 'keydown'])

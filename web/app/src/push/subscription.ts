@@ -41,7 +41,7 @@ const renewMs = 86_400_000; // The server drops a subscription that is not renew
 
 export const pushState = signal<PushState>({ kind: 'off' });
 const renewals = signal(0);
-// Whether the latest push that this page knows of has succeeded. A subscription alone does not prove that pushes arrive.
+// Whether the latest push that this page knows of has succeeded. A subscription alone does not prove that.
 const hasPushSucceeded = signal(false);
 export const isPushWorking = computed(() => pushState.value.kind === 'active' && hasPushSucceeded.value);
 

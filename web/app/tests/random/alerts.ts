@@ -116,7 +116,7 @@ export class Alerts {
       });
     }
   }
-  // Call this when the server has noted Carla's request, if Ana is an admin. `isNew` is false if she has just become one.
+  // Call this once the server has Carla's request, if Ana is an admin. `isNew` is false if she has just become one.
   expectJoinRequest(chat: Chat, isNew = true): void {
     const reason = this.model.isOnline ? this.#reasonForNone(chat, false) : 'offline';
     if (reason) return count(`no alert, ${reason}: join request`);

@@ -14,7 +14,8 @@ function describeItem({ remote, isMine, state, isHidden, isUnread, line, text, f
 function describePage(rowsMax: number): string[] {
   const all = (selector: string): HTMLElement[] => [...document.querySelectorAll<HTMLElement>(selector)];
   return [
-    `page: ${String((window as { clockOffsetMs?: number }).clockOffsetMs)} ms ahead, ${JSON.stringify((window as Probed).probe)}`,
+    `page: ${String((window as { clockOffsetMs?: number }).clockOffsetMs)} ms ahead`,
+    `probe: ${JSON.stringify((window as Probed).probe)}`,
     ...all('nav .row, dialog, .notice, .refusal, .pending-actions, .unsent, .read-only').map(
       ({ className, textContent }) => `  .${className}: ${textContent.slice(0, 500)}`,
     ),

@@ -66,9 +66,8 @@ export async function settings(driver: Actions): Promise<Feature> {
         assert.deepEqual(shown[i], { value: wanted.get(name), isPending: true });
         return true;
       });
-      count(
-        `settings shown ${model.isOnline ? 'online' : wanted.size > 0 ? 'as pending' : known.length < names.length ? 'as unknown' : 'offline'}`,
-      );
+      const offline = wanted.size > 0 ? 'as pending' : known.length < names.length ? 'as unknown' : 'offline';
+      count(`settings shown ${model.isOnline ? 'online' : offline}`);
       return known;
     });
   }
