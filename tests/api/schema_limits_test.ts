@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 
-import { Client, Operator } from './harness/client.ts';
+import { bodyOf, Client, Operator } from './harness/client.ts';
 import { Endpoint } from './harness/endpoint.ts';
 import type { OperationId } from './harness/openapi.ts';
 import { codeOf } from './harness/routes.ts';
@@ -144,8 +144,8 @@ async function attempt(id: OperationId, value: unknown): Promise<string> {
   const input = value as { text?: string; link_preview?: { url: string }; user?: string };
   if (id === 'send_message') input.text ??= input.link_preview?.url ?? 'hi';
   if (id === 'create_report') input.user = other.handle;
-  const code = await codeOf(admin.call(id, input as never));
-  return code === 'PERMISSION_DENIED' ? codeOf(bot.call(id, input as never)) : code;
+  const code = await codeOf(admin.attemptAny(id, input).then(bodyOf));
+  return code === 'PERMISSION_DENIED' ? codeOf(bot.attemptAny(id, input).then(bodyOf)) : code;
 }
 
 // No token is valid for the cluster operations, and SCIM has conventions of its own.

@@ -159,7 +159,7 @@ test('a_group_is_made_and_chats', async () => {
     .getByRole('button', { name: /Sunday football/ })
     .click();
   await beto.sees('who brings the ball?');
-  await ana.page.getByRole('navigation').getByRole('button', { name: 'Sunday football' }).last().click();
+  await ana.page.locator('.chat .head').click();
   await ana.page.getByText('2 members').waitFor();
   await ana.isAccessible('about a group');
   await ana.page.keyboard.press('Escape');

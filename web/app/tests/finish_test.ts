@@ -191,7 +191,7 @@ test('photos_are_reviewed_and_sent_in_order_in_several_messages', async () => {
 
   const albums = (): string[] =>
     scene.received
-      .filter(({ files }) => files.length > 0)
+      .filter(({ files }) => files[0]?.name.endsWith('.jpg'))
       .map(({ text, files }) => `${text}: ${files.map(({ name }) => parseInt(name)).join()}`);
   await until(() => albums().length === 2);
   assert.deepEqual(albums(), ['*Lake* -10: 1,3,4,5,6,7,8,9,10,11', ': 12,13']);
