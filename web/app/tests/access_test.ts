@@ -133,7 +133,11 @@ test('every_tab_continues_with_its_unsent_data_after_the_required_totp_setup', a
   await ana.isAccessible('the required TOTP setup');
   await setUpTotp(ana);
   await ana.click('Done');
-  for (const one of [page, tab]) await one.getByText('Draft: a draft').waitFor();
+  for (const one of [page, tab])
+    await one
+      .getByText('Draft: a draft')
+      .waitFor()
+      .catch(async () => assert.fail(`${one.url()} lacks the draft, and shows: ${await one.innerText('body')}`));
   await tab.close();
   await page.getByText('Draft: a draft').click();
   await page.locator('.bubble .tick:not(.is-sending, .is-failed)').waitFor();
