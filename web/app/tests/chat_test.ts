@@ -256,6 +256,11 @@ test('a_finger_votes_by_the_words_of_an_answer', async () => {
 });
 
 test('it_speaks_arabic_from_right_to_left_in_the_dark', async () => {
+  const lines = ['صباح الخير', 'صباح النور', 'أين نلعب يوم الأحد؟', 'في الملعب قرب المحطة', 'سأحضر الكرة', 'شكرًا!'];
+  for (const [i, line] of [...lines, 'إلى اللقاء'].entries()) {
+    await (i % 2 ? beto : ana).write(line);
+    await (i % 2 ? ana : beto).sees(line);
+  }
   await ana.page.getByRole('button', { name: 'Settings' }).click();
   await ana.isAccessible('settings');
   await ana.page.getByLabel('Theme').selectOption('dark');
