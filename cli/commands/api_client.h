@@ -14,6 +14,8 @@
 
 namespace chasqui::cli {
 
+inline constexpr char do_not_disturb_path[] = "/v1/me/do-not-disturb";
+
 class ApiClient {
  public:
   using Send = std::function<absl::StatusOr<net::HttpReply>(net::HttpCall)>;

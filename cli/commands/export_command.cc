@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/commands/api_client.h"
 #include "cli/commands/chat_list.h"
 #include "cli/commands/commands.h"
 #include "cli/commands/file_command.h"
@@ -59,7 +60,7 @@ absl::Status download_files(const Options& options, const std::vector<ExportedFi
 
 // A server without do-not-disturb has nothing to export.
 absl::Status export_quiet_settings(const ApiClient& api) {
-  const absl::StatusOr<json::object> quiet = api.call("GET", "/v1/me/do-not-disturb");
+  const absl::StatusOr<json::object> quiet = api.call("GET", do_not_disturb_path);
   const absl::Status& status = quiet.status();
   if (absl::IsNotFound(status) || absl::IsUnimplemented(status) || absl::IsFailedPrecondition(status))
     return absl::OkStatus();

@@ -25,7 +25,6 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr char do_not_disturb_path[] = "/v1/me/do-not-disturb";
 constexpr char quiet_hours_path[] = "/v1/me/quiet-hours";
 
 struct QuietRequest {

@@ -59,8 +59,9 @@ ChatSettings Hidden::settings(const ConversationId& conversation) const {
   return it == lanes_.end() ? ChatSettings() : it->second.chat.current(all(conversation));
 }
 
-void Hidden::report(const ConversationId& conversation, absl::Status status) {
-  changes_[conversation].Update(std::move(status));
+void Hidden::report(const ConversationId& conversation, absl::Status status, bool is_of_hide) {
+  Change& change = changes_[conversation];
+  if (change.status.ok()) change = {std::move(status), is_of_hide};
 }
 
 void Hidden::report_if_changed(const ConversationId& conversation, const ChatSettings& before) {
@@ -68,12 +69,11 @@ void Hidden::report_if_changed(const ConversationId& conversation, const ChatSet
 }
 
 void Hidden::take_changes(std::vector<ChatChanged>& out) {
-  for (const auto& [conversation, status] : changes_) {
-    out.push_back({conversation, settings(conversation), !lanes_[conversation].chat.has_unconfirmed(), status,
-                   is_hide_refused_ && conversation == failed_});
+  for (const auto& [conversation, change] : changes_) {
+    out.push_back({conversation, settings(conversation), !lanes_[conversation].chat.has_unconfirmed(), change.status,
+                   change.is_of_hide});
   }
   changes_.clear();
-  is_hide_refused_ = false;
 }
 
 void Hidden::note(const ConversationId& conversation, std::uint64_t hides) {
@@ -184,10 +184,10 @@ void Hidden::on_error(const ConversationId& conversation, bool is_final, MonoTim
     report(conversation, std::move(status));
   } else {
     const ChatSettings before = settings(conversation);
-    is_hide_refused_ = !lane.wanted.empty();
+    const bool was_hiding = !lane.wanted.empty();
     lane.wanted = {};
     know(lane, false);
-    if (is_hide_refused_) report(conversation, std::move(status));
+    if (was_hiding) report(conversation, std::move(status), true);
     report_if_changed(conversation, before);
   }
   journal_.write(record(conversation, lane));

@@ -80,16 +80,19 @@ class Hidden {
   Journal& journal_;
   std::map<ConversationId, Lane> lanes_;
   void know(Lane& lane, bool lacks);
-  void report(const ConversationId& conversation, absl::Status status = {});
+  void report(const ConversationId& conversation, absl::Status status = {}, bool is_of_hide = false);
   void report_if_changed(const ConversationId& conversation, const ChatSettings& before);
-  std::map<ConversationId, absl::Status> changes_;  // not yet reported
+  struct Change {
+    absl::Status status;      // the first refusal
+    bool is_of_hide = false;  // a hide was refused, and not a change of settings
+  };
+  std::map<ConversationId, Change> changes_;  // not yet reported
   ConversationId failed_;     // of the last error; the conversations after it go first, so that it cannot block them
   bool is_changing_ = false;  // the last request was a ChangeChat
-  bool is_hide_refused_ = false;  // The status in changes_[failed_] is that of a hide.
-  bool is_asking_ = false;        // a request is unanswered
-  std::size_t lacking_ = 0;       // lanes with `lacks`
-  bool may_want_ = true;          // some lane may have something to say or to ask
-  MonoTime retry_at_{};           // no request before this, after an error
+  bool is_asking_ = false;    // a request is unanswered
+  std::size_t lacking_ = 0;   // lanes with `lacks`
+  bool may_want_ = true;      // some lane may have something to say or to ask
+  MonoTime retry_at_{};       // no request before this, after an error
 };
 
 }  // namespace chasqui::client
