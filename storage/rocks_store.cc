@@ -1,5 +1,6 @@
 #include "storage/rocks_store.h"
 
+#include <rocksdb/version.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
@@ -50,8 +51,9 @@ std::optional<CachedRow> RocksStore::get_cached(std::string_view key) const {
   options.read_tier = rocksdb::kBlockCacheTier;
   std::string value;
   const rocksdb::Status status = get_row(options, key, value);
-  // If the table file is not open, RocksDB 7.8 reports success with an empty value (fixed by its pull request 12443).
-  if (status.IsIncomplete() || (status.ok() && value.empty())) return std::nullopt;
+  // If the table file is not open, older versions report success with an empty value (RocksDB's pull request 12443).
+  constexpr bool is_empty_value_reliable = ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR >= 902;
+  if (status.IsIncomplete() || (status.ok() && value.empty() && !is_empty_value_reliable)) return std::nullopt;
   return status.ok() ? CachedRow{std::move(value)} : CachedRow{};
 }
 

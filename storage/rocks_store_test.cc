@@ -1,5 +1,7 @@
 #include "storage/rocks_store.h"
 
+#include <rocksdb/version.h>
+
 #include <condition_variable>
 #include <mutex>
 #include <thread>
@@ -67,6 +69,18 @@ TEST(RocksStore, a_row_in_a_closed_table_file_is_not_reported_as_empty) {
   store.flush_state();
   EXPECT_FALSE(store.get_cached("a"));
   EXPECT_EQ(store.get("a"), "1");
+}
+
+TEST(RocksStore, an_empty_row_is_cached_like_any_other) {
+  if (ROCKSDB_MAJOR * 100 + ROCKSDB_MINOR < 902) GTEST_SKIP() << "this RocksDB cannot tell it from a closed table file";
+  const TempDir directory;
+  const auto node = open_store(directory.path());
+  WriteBatch batch;
+  batch.put("a", "");
+  node->store().write(batch);
+  node->store().flush_state();
+  node->store().prefetch("a");
+  EXPECT_EQ(node->store().get_cached("a").value().value, "");
 }
 
 TEST(RocksStore, a_snapshot_does_not_see_later_writes) {
