@@ -48,14 +48,15 @@
   X(election_timeout_ms, 500, 500, "ms", "Raft election timeout.")                                                     \
   X(heartbeat_ms, 100, 100, "ms", "Raft heartbeat interval.")                                                          \
   X(quiesce_after_ms, 100, 100, "ms", "Idle time after which a shard stops sending Raft heartbeats.")                  \
-  X(index_linger_ms, 30, 30, "ms", "Batching delay before index updates are proposed.")                                \
-  X(write_linger_ms, 25, 25, "ms",                                                                                     \
-    "Batching delay for repeated pushes to a session while the server writes to many sessions.")                       \
+  X(index_linger_ms, 250, 250, "ms",                                                                                   \
+    "Period at which a shard proposes index updates. Those that a user is waiting for take at most 50 ms.")            \
+  X(write_linger_ms, 25, 25, "ms", "Batching delay for repeated pushes to a session while its thread is saturated.")   \
   X(index_interval_ms, 200, 200, "ms",                                                                                 \
     "Interval between the index writes of a busy shard. Delivery does not wait for them.")                             \
-  X(mark_linger_ms, 30, 30, "ms", "Batching delay for delivered and read watermarks while a sender is connected.")     \
+  X(mark_linger_ms, 50, 50, "ms",                                                                                      \
+    "Period at which a shard proposes the watermarks of direct conversations whose sender is connected.")              \
   X(mark_linger_away_ms, 1000, 1000, "ms",                                                                             \
-    "Batching delay for delivered and read watermarks while no sender is connected.")                                  \
+    "Period at which a shard proposes all other delivered and read watermarks.")                                       \
   X(feed_batch_items_max, 256, 256, "items", "Feed items in one NotifyBatch.")                                         \
   X(feed_outstanding_items_max, 65536, 65536, "items",                                                                 \
     "Unacknowledged feed items per shard. At the limit, further items wait in the store.")                             \
@@ -63,7 +64,7 @@
     "Events that a shard buffers for leaderless shards. Above it, their users receive only the conversation head.")    \
   X(parked_rows_per_s, 4096, 65536, "rows per s",                                                                      \
     "Rate at which a shard sends its backlog to shards that are reachable again. The rest waits in the store.")        \
-  X(cursor_linger_ms, 1000, 1000, "ms", "Batching delay before the feed cursor advances.")                             \
+  X(cursor_linger_ms, 1000, 1000, "ms", "Period at which the feed cursor advances.")                                   \
   X(cursor_rows_max, 4096, 4096, "rows",                                                                               \
     "Acknowledged feed rows that are not yet deleted. At the limit, the feed cursor advances immediately.")            \
   X(page_events_max, 200, 200, "events", "Events in one HistoryPage or SyncPage.")                                     \
@@ -206,7 +207,8 @@
     "Sessions that watch one user's presence. Beyond that, a Watch skips the user or fails.")                          \
   X(watchers_shard_max, 65536, 1048576, "pairs",                                                                       \
     "Presence subscriptions (session and watched user) per shard. Beyond that, a Watch skips the user or fails.")      \
-  X(ping_interval_ms, 30000, 30000, "ms", "Idle time after which the server pings a session.")                         \
+  X(ping_interval_ms, 30000, 30000, "ms",                                                                              \
+    "Idle time after which a session is pinged. Clients learn it when they connect, and ping first.")                  \
   X(idle_timeout_ms, 75000, 75000, "ms", "Idle time after which the server closes a session.")                         \
   X(message_complete_ms, 30000, 30000, "ms",                                                                           \
     "Time allowed from the first to the last byte of a WebSocket message before the session is closed.")               \

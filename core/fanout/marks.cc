@@ -27,7 +27,7 @@ bool Marks::add(const ConversationId& conversation, UserId user, Seq delivered, 
   if (due.origins.size() >= origins_max) due.origins.erase(due.origins.begin());
   due.origins.push_back(origin);
   const std::uint64_t linger_ms = somebody_looks ? limits_.mark_linger_ms : limits_.mark_linger_away_ms;
-  due_at_ = earlier(due_at_, now.mono + milliseconds(static_cast<std::int64_t>(linger_ms)));
+  due_at_ = earlier(due_at_, tick_.next(now, linger_ms));
   return true;
 }
 

@@ -1,14 +1,15 @@
 // Delivered and read marks of members, on their way into the log of the conversation's shard.
 //
-// Many acks become one command: they merge by max while they linger (shortly if a sender of the conversation may be
-// looking at his ticks, up to a second if not), and ride along with any entry that leaves before. Whoever sent an ack
-// hears what is committed.
+// Many acks become one command: they merge by max until a background tick (the next one if a sender may be waiting for
+// the receipt, and otherwise one within a second), and join any entry that leaves before. Each session that sent an ack
+// receives the committed watermarks.
 #pragma once
 
 #include <cstdint>
 #include <map>
 #include <vector>
 
+#include "core/base/background_tick.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -29,7 +30,7 @@ struct DueMark {
 
 class Marks {
  public:
-  explicit Marks(const Limits& limits) : limits_(limits) {}
+  Marks(const Limits& limits, ShardTick tick) : limits_(limits), tick_(tick) {}
 
   // False: no room; the device says it again.
   bool add(const ConversationId& conversation, UserId user, Seq delivered, Seq read, HistoryEpoch epoch,
@@ -46,6 +47,7 @@ class Marks {
 
  private:
   const Limits& limits_;
+  ShardTick tick_;
   std::map<std::pair<ConversationId, UserId>, DueMark> waiting_;  // not proposed yet; at most waiting_max
   MonoTime due_at_ = MonoTime::never();  // when the shortest linger ends; never() exactly if none waits
 };

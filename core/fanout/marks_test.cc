@@ -9,7 +9,8 @@ const ConversationId both = ConversationId::direct(UserId(3), UserId(4));
 
 struct MarksTest : ::testing::Test {
   Limits limits;
-  Marks marks{limits};
+  BackgroundTick tick;
+  Marks marks{limits, {tick, ShardId(0)}};
   Now now{MonoTime{}, WallTime{}};
   std::vector<DueMark> due;
   bool add(std::uint64_t delivered, std::uint64_t read, std::uint64_t session, bool looked_at = false,
@@ -34,7 +35,7 @@ TEST_F(MarksTest, marks_are_quick_only_while_somebody_looks) {
   add(1, 0, 1);
   EXPECT_EQ(marks.next_deadline(), now.mono + milliseconds(1000));
   add(2, 0, 1, true);
-  EXPECT_EQ(marks.next_deadline(), now.mono + milliseconds(30));
+  EXPECT_EQ(marks.next_deadline(), now.mono + milliseconds(50));
   marks.take(now, false, 100, due);
   EXPECT_TRUE(due.empty());
   now.mono = marks.next_deadline();

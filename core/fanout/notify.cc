@@ -29,10 +29,14 @@ bool Notify::add(const peer::NotifyBatch& batch, NodeId from, Now now) {
   }
   batches_.push_back(
       {ShardId(batch.from_shard()), ShardId(batch.to_shard()), RaftTerm(batch.from_term()), batch.batch(), from});
-  if (due_at_ == MonoTime::never()) {
-    due_at_ = now.mono + milliseconds(static_cast<std::int64_t>(limits_.index_linger_ms));
-  }
+  due_at_ = earlier(due_at_, tick_.next(now, limits_.index_linger_ms));
+  if (is_urgent_) hurry(now);
   return true;
+}
+
+void Notify::hurry(Now now) {
+  constexpr auto tick_ms = static_cast<std::uint64_t>(BackgroundTick::interval.ns / 1'000'000);
+  if (!batches_.empty()) due_at_ = earlier(due_at_, tick_.next(now, tick_ms));
 }
 
 std::optional<Notify::Command> Notify::take(Now now, bool at_once) {
@@ -89,7 +93,8 @@ std::vector<BatchName> Notify::applied(const Command& command, Now now) {
 void Notify::wait_for(std::vector<BatchName> batches, Now now) {
   batches_.insert(batches_.end(), batches.begin(), batches.end());
   if (waiting_.empty() && batches_.empty()) return;
-  due_at_ = now.mono + milliseconds(static_cast<std::int64_t>(limits_.index_linger_ms));
+  due_at_ = tick_.next(now, limits_.index_linger_ms);
+  hurry(now);
 }
 
 void Notify::is_back(const Command& command) {

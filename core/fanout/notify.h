@@ -1,8 +1,8 @@
 // The receiving side of the feed: index marks of a shard's users, and stances for its conversations, on their way into
 // its log.
 //
-// Marks linger a little so that neighbours share an entry; a batch is acknowledged once all of its marks are applied.
-// Until then a Hello is answered with them too.
+// Updates wait for a background tick, so that they share an entry. A batch is acknowledged once all of its updates are
+// applied, and until then the response to Hello includes them.
 //
 // After a burst of commands, a shard takes only one per index_interval_ms, so that the updates of an active
 // conversation merge. Updates that a user can learn of only through the index are exempt.
@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "core/base/background_tick.h"
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
@@ -33,10 +34,13 @@ struct BatchName {
 
 class Notify {
  public:
-  explicit Notify(const Limits& limits) : limits_(limits) {}
+  Notify(const Limits& limits, ShardTick tick) : limits_(limits), tick_(tick) {}
 
   // Takes a batch in. False: no room; it is not acknowledged, so it comes again.
   bool add(const peer::NotifyBatch& batch, NodeId from, Now now);
+  // What waits is due at the next tick instead of the end of its period.
+  void hurry(Now now);
+  [[nodiscard]] bool is_due(Now now) const { return next_deadline() <= now.mono; }
   struct Command {
     log::Notify marks;
     std::vector<BatchName> completes;  // all of their marks are in this one and earlier ones
@@ -73,6 +77,7 @@ class Notify {
   [[nodiscard]] bool is_paced() const { return paced_until_ && !is_urgent_; }
 
   const Limits& limits_;
+  ShardTick tick_;
   absl::btree_map<Key, Owed> waiting_;                             // merged, and in no command yet
   absl::btree_map<std::pair<Key, std::uint64_t>, Owed> proposed_;  // by command: one mark may be in several
   std::vector<BatchName> batches_;       // whose marks are all in waiting_ or were proposed before

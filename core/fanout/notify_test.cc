@@ -23,7 +23,8 @@ peer::NotifyBatch batch(std::uint64_t id, std::uint64_t head, std::uint64_t user
 
 struct NotifyTest : ::testing::Test {
   Limits limits;
-  Notify notify{limits};
+  BackgroundTick tick;
+  Notify notify{limits, {tick, ShardId(0)}};
   Now now{MonoTime{}, WallTime{}};
 };
 
@@ -137,6 +138,15 @@ TEST_F(NotifyTest, where_the_log_is_slow_marks_gather_in_a_few_commands) {
   EXPECT_EQ(static_cast<std::size_t>(rest->marks.marks_size()), 100 - Notify::commands_max);
 }
 
+TEST_F(NotifyTest, an_update_whose_event_was_not_pushed_waits_only_for_the_next_tick) {
+  peer::NotifyBatch pushed = batch(1, 5);
+  pushed.mutable_items(0)->set_event("event");
+  ASSERT_TRUE(notify.add(pushed, NodeId(1), now));
+  EXPECT_EQ(notify.next_deadline(), now.mono + limit_ms(limits.index_linger_ms));
+  ASSERT_TRUE(notify.add(batch(2, 6), NodeId(1), now));
+  EXPECT_EQ(notify.next_deadline(), now.mono + BackgroundTick::interval);
+}
+
 TEST_F(NotifyTest, there_is_a_limit) {
   std::uint64_t taken = 0;
   while (taken < 1'000'000 && notify.add(batch(taken + 1, 1, 10 + taken), NodeId(1), now)) ++taken;
@@ -144,6 +154,7 @@ TEST_F(NotifyTest, there_is_a_limit) {
 }
 
 TEST_F(NotifyTest, a_busy_shard_delays_only_updates_whose_events_were_pushed) {
+  limits.index_linger_ms = 50;
   std::uint64_t head = 0;
   const auto is_taken = [&](const char* event) {
     ++head;

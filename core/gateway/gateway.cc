@@ -738,7 +738,6 @@ void Gateway::tick(Now now, Outputs& out) {
 MonoTime Gateway::next_deadline() const {
   MonoTime next = MonoTime::never();
   if (!leaving_.empty()) next = leaving_.begin()->first;
-  if (!recounts_.empty()) next = earlier(next, recounts_.begin()->first);
   if (!expiring_.empty()) next = earlier(next, expiring_.begin()->first);
   if (!not_logged_in_.empty()) {
     next = earlier(next,

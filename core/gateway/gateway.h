@@ -136,6 +136,10 @@ class Gateway {
   void drain(Now now, std::uint64_t spread_draw, bool are_others, Outputs& out);
   void tick(Now now, Outputs& out);
   [[nodiscard]] MonoTime next_deadline() const;
+  // When tick() has unread counts to send. Unlike next_deadline(), this may wait for a background tick.
+  [[nodiscard]] MonoTime next_recount() const {
+    return recounts_.empty() ? MonoTime::never() : recounts_.begin()->first;
+  }
 
   // The HTTP API counts its requests here too.
   [[nodiscard]] RequestRates& rates() { return rates_; }

@@ -228,7 +228,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   gateway::Gateway gateway_;
   router::Router router_;
   Shards shards_;
-  PeerOutbox peers_;
+  BackgroundTick tick_;
+  PeerOutbox peers_{config_.limits, tick_};
   Pressure pressure_;
   ClockGuard clock_{config_, placement_};
   Liveness liveness_{config_, shards_};

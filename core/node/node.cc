@@ -13,14 +13,10 @@ namespace chasqui {
 
 namespace {
 
-// Heartbeats of all groups that are led here are due in the same few moments, so that those to one peer share a frame,
-// and the answers too: an idle node wakes 20 times a second, however many shards it leads. Rounded up, since a
-// heartbeat that is asked for too early is none.
-MonoTime with_others(MonoTime due, const Limits& limits) {
-  constexpr std::int64_t half_ms_ns = 500'000;
-  const std::int64_t step_ns = static_cast<std::int64_t>(std::max<std::uint64_t>(limits.heartbeat_ms, 4)) * half_ms_ns;
-  if (due == MonoTime::never() || due.ns <= 0) return due;
-  return MonoTime{(due.ns + step_ns - 1) / step_ns * step_ns};
+// Heartbeats are rounded up to half of their interval, which by default is the background tick. Those to one peer then
+// share a frame with each other and with the tick's entries, however many shards the node leads.
+Duration heartbeat_grid(const Limits& limits) {
+  return limit_ms(std::max<std::uint64_t>(limits.heartbeat_ms, 4) / 2);
 }
 
 // Who has peers makes a step each second. If not, this process stood still, and not what it waited for.
@@ -163,6 +159,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   const bool stood_still = now.mono - now_ > frozen_after;
   now_ = now.mono;
   applied_.clear();
+  tick_.observe(now);
   proposals_.step_begins(now.mono);
   leadership_.step_begins(now.mono, stood_still);
   if (stood_still) liveness_.resumed(now);
@@ -193,7 +190,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
     shards_.touch(shard.id);
   }
   liveness_.expire(now);
-  if (gateway_.next_deadline() <= now.mono) gateway_.tick(now, out);
+  if (earlier(gateway_.next_deadline(), gateway_.next_recount()) <= now.mono) gateway_.tick(now, out);
   if (asks_.next_deadline() <= now.mono) asks_.expire(now, out);
   if (leadership_.disk_due() <= now.mono) leadership_.judge_disk(now, out);
   if (beat_due_ <= now.mono) beat(now, out);
@@ -208,19 +205,19 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
     Shard* shard = shards_.led(id);
     return shard == nullptr ? std::nullopt : std::optional(shard->leading->registry.stamp(to, now));
   };
-  peers_.flush(stamp, out);
+  peers_.flush(now, stamp, out);
 }
 
 void Node::Impl::set_timer(Shard& shard, Now now) {
   MonoTime next = shard.replica.next_deadline();
   if (shard.led()) {
     const Leading& leading = *shard.leading;
-    next = with_others(next, config_.limits);
+    next = tick_.round_up(next, heartbeat_grid(config_.limits));
     next = earlier(next, leading.marks.next_deadline());
     next = earlier(next, leading.notify.next_deadline());
     next = earlier(next, leading.feed.next_deadline());
     next = earlier(next, leading.watchers.next_deadline());
-    next = earlier(next, leading.receipts.next_deadline());
+    next = earlier(next, tick_.round_up(leading.receipts.next_deadline()));
     next = earlier(next, expiry_.next_deadline(shard, now));
     if (!leading.cursor_proposed) next = earlier(next, leading.cursor_due);
     if (!leading.unfresh.empty()) next = earlier(next, leading.unfresh_due);
@@ -238,11 +235,13 @@ void Node::Impl::set_timer(Shard& shard, Now now) {
 MonoTime Node::Impl::next_deadline() const {
   if (!started_ || is_unsettled_ || proposals_.committed() > 0) return now_;
   const MonoTime of_shards = timers_.empty() ? MonoTime::never() : timers_.begin()->first;
-  return std::min({of_shards, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, moves_due_,
+  // This work needs no sync, so any step does it when it is due, and it wakes the node only at a tick.
+  const MonoTime unsynced = tick_.round_up(earlier(rows_.next_deadline(), gateway_.next_recount()));
+  return std::min({of_shards, unsynced, gateway_.next_deadline(), asks_.next_deadline(), beat_due_, moves_due_,
                    leadership_.disk_due(), state_transfer_.next_deadline(), state_check_.next_deadline(),
-                   rows_.next_deadline(), news_.next_deadline(), scrub_.next_deadline(), verifications_.next_deadline(),
-                   repair_.next_deadline(), log_trim_.next_deadline(), tasks_.next_deadline(),
-                   liveness_.next_deadline()});
+                   peers_.next_deadline(), news_.next_deadline(), scrub_.next_deadline(),
+                   verifications_.next_deadline(), repair_.next_deadline(), log_trim_.next_deadline(),
+                   tasks_.next_deadline(), liveness_.next_deadline()});
 }
 
 std::uint64_t Node::Impl::memory_bytes() const {

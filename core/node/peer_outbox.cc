@@ -24,9 +24,27 @@ void in_parts(NodeId to, Repeated& elements, Own own, Outputs& out) {
 
 }  // namespace
 
+PeerOut& PeerOutbox::to(NodeId node) {
+  if (auto held = held_.extract(node)) return peers_.insert(std::move(held)).position->second;
+  return peers_[node];
+}
+
+PeerOut& PeerOutbox::before_tick(NodeId node, Now now) {
+  if (const auto leaving = peers_.find(node); leaving != peers_.end()) return leaving->second;
+  const Duration period = std::min(limit_ms(limits_.mark_linger_ms), BackgroundTick::interval);
+  held_due_ = earlier(held_due_, tick_.round_up(now.mono, period, Duration{-period.ns / 5}));
+  ++held_items_;
+  return held_[node];
+}
+
 // Who leads comes first, then our sessions, then what is asked of them. An answer that says a session is registered
 // precedes what that session is told.
-void PeerOutbox::flush(const Stamp& stamp, Outputs& out) {
+void PeerOutbox::flush(Now now, const Stamp& stamp, Outputs& out) {
+  if (held_due_ <= now.mono || held_items_ >= held_max) peers_.merge(held_);
+  if (held_.empty()) {
+    held_due_ = MonoTime::never();
+    held_items_ = 0;
+  }
   for (auto& [node, peer] : peers_) {
     const NodeId to = node;
     in_parts(
@@ -72,6 +90,12 @@ void PeerOutbox::flush_tells(NodeId to, ShardId shard, peer::Tells& tells, const
 }
 
 void PeerOutbox::check_invariants(NodeId self) const {
+  CHASQUI_ASSERT(held_.empty() || held_due_ != MonoTime::never(), "held frames leave at some time");
+  for (const auto& [node, peer] : held_) {
+    CHASQUI_ASSERT(!peers_.contains(node), "no frame overtakes a held one");
+    CHASQUI_ASSERT(peer.raft.messages().empty() && peer.answers.answers().empty() && peer.tells.empty(),
+                   "replication, responses and pushes are never held");
+  }
   for (const auto& [node, peer] : peers_) {
     CHASQUI_ASSERT(node != self || peer.asks.asks().empty(), "a leader at this node is asked by a call");
     CHASQUI_ASSERT(node != self || (peer.answers.answers().empty() && peer.tells.empty()), "and answers by one");

@@ -6,6 +6,8 @@
 #include <optional>
 #include <vector>
 
+#include "core/base/background_tick.h"
+#include "core/base/bounds.h"
 #include "core/gateway/registry.h"
 #include "core/io.h"
 #include "proto/peer.pb.h"
@@ -29,18 +31,32 @@ struct PeerOut {
 
 class PeerOutbox {
  public:
-  PeerOut& to(NodeId node) { return peers_[node]; }
+  static constexpr std::size_t held_max = 1'024;
+
+  // Both arguments must outlive this object.
+  PeerOutbox(const Limits& limits, const BackgroundTick& tick) : limits_(limits), tick_(tick) {}
+
+  PeerOut& to(NodeId node);
+  // For one item that may be late or lost. It leaves with the next other frame to that node, and at the latest shortly
+  // before the next background tick, so that the receiver can still propose it in that tick.
+  PeerOut& before_tick(NodeId node, Now now);
+  [[nodiscard]] MonoTime next_deadline() const { return held_due_; }
   // Says nothing, so that there is a link. Every program takes it.
   void knock(NodeId node) { to(node).first.emplace_back().mutable_leads(); }
   // `stamp`: the number of the next Tells of a shard to that node; nullopt: it is not led here any more.
   using Stamp = std::function<std::optional<gateway::Registry::Stamp>(ShardId, NodeId)>;
-  void flush(const Stamp& stamp, Outputs& out);
+  void flush(Now now, const Stamp& stamp, Outputs& out);
   void check_invariants(NodeId self) const;  // before flush()
 
  private:
   static void flush_tells(NodeId to, ShardId shard, peer::Tells& tells, const Stamp& stamp, Outputs& out);
 
-  std::map<NodeId, PeerOut> peers_;
+  const Limits& limits_;
+  const BackgroundTick& tick_;
+  std::map<NodeId, PeerOut> peers_;  // these leave at the end of the step
+  std::map<NodeId, PeerOut> held_;   // no node is in both maps
+  std::size_t held_items_ = 0;       // added since held_ was last empty; fewer than held_max between steps
+  MonoTime held_due_ = MonoTime::never();
 };
 
 }  // namespace chasqui

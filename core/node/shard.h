@@ -76,8 +76,16 @@ struct Unfresh {
 
 // What only the leader of a shard has: made when it begins to lead, and gone as a whole when it leads no more.
 struct Leading {
-  Leading(ShardId shard, ShardCount count, const Limits& limits, std::uint64_t last_feed_batch)
-      : batch(limits), feed(shard, count, limits, last_feed_batch), notify(limits), marks(limits), receipts(limits) {}
+  Leading(ShardId shard, ShardCount count, const Limits& limits, std::uint64_t last_feed_batch,
+          const BackgroundTick& node_tick)
+      : tick(node_tick, shard),
+        batch(limits),
+        feed(shard, count, limits, last_feed_batch),
+        notify(limits, tick),
+        marks(limits, tick),
+        receipts(limits) {}
+
+  ShardTick tick;
 
   // Commands on their way into the log (proposals.h).
   replica::Batch<Proposer> batch;  // not yet proposed

@@ -89,7 +89,9 @@ void Node::Impl::pump(Shard& shard, Now now, Outputs& out) {
 
 // Commands of the shard's own join those that wait: what is due, and all of it if an entry is about to leave anyway.
 void Node::Impl::gather(Shard& shard, Now now, Outputs& out) {
-  const bool at_once = proposals_.leaves_now(*shard.leading);
+  const Leading& leading = *shard.leading;
+  const bool at_once =
+      proposals_.leaves_now(leading) || leading.marks.next_deadline() <= now.mono || leading.notify.is_due(now);
   receipts_.propose_due(shard, now, at_once, out);
   feed_.propose_due(shard, now, at_once, out);
   expiry_.propose_due(shard, now);
@@ -118,7 +120,7 @@ void Node::Impl::leads(Shard& shard, Now now, Outputs& out) {
   CHASQUI_ASSERT(!shard.led(), "a leadership begins with nothing of an earlier one");
   const RaftIndex applied = shard.machine.applied_index();
   if (applied > RaftIndex(1)) CHASQUI_MARK("leads_after_replay");
-  shard.leading = std::make_unique<Leading>(shard.id, config_.shards, config_.limits, shard.last_feed_batch);
+  shard.leading = std::make_unique<Leading>(shard.id, config_.shards, config_.limits, shard.last_feed_batch, tick_);
   leadership_.leads(now, shard);
   router_.leads(shard.id, config_.node, shard.replica.term());
   shard.leading->feed.lead(shard.replica.term(), RaftIndex(shard.machine.numbers().feed_cursor()), applied);

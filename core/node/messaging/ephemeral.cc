@@ -119,7 +119,7 @@ void Ephemeral::typing(Now now, const gateway::Request& in, Outputs& out) {
     return tell_typing(now, *shard, in.user, in.frame.typing(), out);
   }
   if (!route.leader || route.here) return;
-  peer::Ask& ask = *peers_.to(route.leader).asks.add_asks();
+  peer::Ask& ask = *peers_.before_tick(route.leader, now).asks.add_asks();
   ask.set_shard(static_cast<std::uint32_t>(route.shard.value()));
   ask.set_user(in.user.value());
   ask.set_session(in.session.value());

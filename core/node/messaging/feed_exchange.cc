@@ -79,7 +79,7 @@ void FeedExchange::propose_cursor(Shard& shard, Now now) {
   const RaftIndex movable = leading.feed.movable();
   if (leading.cursor_proposed || movable <= leading.feed.committed()) return;
   if (leading.cursor_due == MonoTime::never()) {
-    leading.cursor_due = now.mono + milliseconds(static_cast<std::int64_t>(config_.limits.cursor_linger_ms));
+    leading.cursor_due = leading.tick.next(now, config_.limits.cursor_linger_ms);
   }
   // Sharing an entry is cheaper than an entry of its own, and rows that are dropped early never reach the store.
   const Duration early = leading.batch.empty() ? Duration() : limit_ms(config_.limits.cursor_linger_ms * 7 / 8);
@@ -197,8 +197,12 @@ void FeedExchange::take(Shard& destination, const peer::NotifyBatch& batch, Node
     CHASQUI_MARK("notify_refused");
     return;  // it comes again
   }
+  const auto is_offline = [&](std::uint64_t user) { return !destination.leading->registry.online(UserId(user)); };
   for (const peer::NotifyItem& item : batch.items()) {
     if (item.head() == 0 || item.event().empty()) continue;
+    // Push notifications and webhooks start from the index.
+    if (item.users().empty() ? is_offline(item.user()) : std::ranges::any_of(item.users(), is_offline))
+      destination.leading->notify.hurry(now);
     if (!item.users().empty()) {
       sessions_.tell_group_push(now, destination, item, out);
       continue;
@@ -216,7 +220,7 @@ void FeedExchange::acknowledge(const fanout::BatchName& name, Now now) {
   ack.set_from_term(name.from_term.value());
   ack.add_batches(name.batch);
   if (name.from == config_.node) return take(now, ack);
-  std::vector<peer::PeerFrame>& frames = peers_.to(name.from).others;
+  std::vector<peer::PeerFrame>& frames = peers_.before_tick(name.from, now).others;
   if (!frames.empty() && frames.back().has_notify_ack()) {
     peer::NotifyAck& last = *frames.back().mutable_notify_ack();
     if (last.from_shard() == ack.from_shard() && last.to_shard() == ack.to_shard() &&

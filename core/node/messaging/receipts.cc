@@ -83,7 +83,7 @@ void Receipts::ack(Now now, gateway::Request& in, ShardId id) {
     return ack(now, shards_.at(id), *request, in.request_id);
   }
   if (!route.leader) return;
-  peer::Ask& ask = *peers_.to(route.leader).asks.add_asks();
+  peer::Ask& ask = *peers_.before_tick(route.leader, now).asks.add_asks();
   ask.set_shard(static_cast<std::uint32_t>(id.value()));
   ask.set_user(in.user.value());
   ask.set_device(static_cast<std::uint32_t>(in.device.value()));
