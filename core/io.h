@@ -39,7 +39,7 @@ struct SessionOpened {  // a WebSocket stands
 struct SessionFrame {  // one binary message of it, at most websocket_message_bytes_max
   SessionId session;
   std::string bytes;  // a client.ClientMessage
-  // Another input of a session is waiting. The node leaves its proposals and peer frames to the next step, so that
+  // Another input is waiting. The node may leave its proposals and peer frames to the next step, so that
   // these inputs share log entries and frames. next_deadline() is due until then.
   bool more_follow = false;
 };
@@ -153,7 +153,8 @@ struct CallAbandoned {  // nobody waits for the answer any more
 
 struct PeerFrame {
   NodeId from;
-  std::string bytes;  // a peer.PeerFrame
+  std::string bytes;         // a peer.PeerFrame
+  bool more_follow = false;  // as in SessionFrame
 };
 struct PeerReachable {
   NodeId node;
@@ -282,12 +283,14 @@ using Input = std::variant<Tick, SessionOpened, SessionFrame, SessionWritable, S
 [[nodiscard]] inline bool* more_follow_of(Input& input) {
   if (auto* frame = std::get_if<SessionFrame>(&input)) return &frame->more_follow;
   if (auto* writable = std::get_if<SessionWritable>(&input)) return &writable->more_follow;
+  if (auto* frame = std::get_if<PeerFrame>(&input)) return &frame->more_follow;
   return nullptr;
 }
 
 // A driver may call this if it is going to step `next` directly after `input`.
 inline void batch_with_next(Input& input, Input& next) {
-  if (bool* more_follow = more_follow_of(input)) *more_follow = more_follow_of(next) != nullptr;
+  if (bool* more_follow = more_follow_of(input))
+    *more_follow = more_follow_of(next) != nullptr || std::holds_alternative<SessionWritable>(input);
 }
 
 // --------------------------------------------------------------------------------------------------------- outputs

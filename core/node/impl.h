@@ -171,7 +171,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void take(Now now, NodeId from, const peer::Ask& ask, Outputs& out);
 
   // peers.cc
-  void take(Now now, NodeId from, peer::RaftFrame& frame, Outputs& out);
+  // Returns whether a replica has changed its role.
+  [[nodiscard]] bool take(Now now, NodeId from, peer::RaftFrame& frame, Outputs& out);
   void take(Now now, NodeId from, const peer::Clock& clock, Outputs& out);
   void beat(Now now, Outputs& out);  // each second, with peers
 

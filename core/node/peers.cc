@@ -11,6 +11,12 @@ namespace {
 constexpr std::uint64_t beats_per_renewal = 5;
 constexpr std::size_t strangers_max = 65'536;
 
+// These frames may share the rest of their step with the next input. Any other frame takes full effect first.
+bool is_chat_traffic(const peer::PeerFrame& frame) {
+  return frame.has_raft() || frame.has_asks() || frame.has_answers() || frame.has_tells() || frame.has_notify() ||
+         frame.has_notifies() || frame.has_notify_ack() || frame.has_receipts() || frame.has_ephemerals();
+}
+
 }  // namespace
 
 bool Node::Impl::is_peer(NodeId node) const {
@@ -28,8 +34,11 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     return;
   }
   if (neighbours_.is_large()) correct(in.from, frame);
+  if (!is_chat_traffic(frame)) in.more_follow = false;
   switch (frame.body_case()) {
-    case peer::PeerFrame::kRaft: return take(now, in.from, *frame.mutable_raft(), out);
+    case peer::PeerFrame::kRaft:
+      if (take(now, in.from, *frame.mutable_raft(), out)) in.more_follow = false;
+      return;
     case peer::PeerFrame::kNotify: return feed_.take(now, in.from, frame.notify(), out);
     case peer::PeerFrame::kNotifies: return feed_.take(now, in.from, *frame.mutable_notifies(), out);
     case peer::PeerFrame::kNotifyAck: return feed_.take(now, frame.notify_ack());
@@ -102,7 +111,8 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
   out.push_back(Note{NoteKind::PeerFrameDropped, {}, {}, in.from.value(), in.bytes.size()});
 }
 
-void Node::Impl::take(Now now, NodeId from, peer::RaftFrame& frame, Outputs& out) {
+bool Node::Impl::take(Now now, NodeId from, peer::RaftFrame& frame, Outputs& out) {
+  bool has_role_changed = false;
   for (peer::RaftMessage& message : *frame.mutable_messages()) {
     Shard* shard = shards_.find(ShardId(message.shard()));
     if (shard == nullptr || message.from() != stores_.replica_of(shard->id, from).value()) continue;
@@ -115,9 +125,11 @@ void Node::Impl::take(Now now, NodeId from, peer::RaftFrame& frame, Outputs& out
     }
     replica::Outputs outputs;
     shard->replica.receive(now, message, outputs, state_transfer_.may_begin(*shard));
+    has_role_changed = has_role_changed || outputs.role_changed || outputs.install.has_value();
     proposals_.take(*shard, outputs, out);
     shards_.touch(shard->id);
   }
+  return has_role_changed;
 }
 
 void Node::Impl::take(Now now, NodeId from, const peer::Clock& clock, Outputs& out) {

@@ -301,10 +301,10 @@ void Server::flush_later(SessionId session) {
   });
 }
 
-void Server::flush(bool held) {
+void Server::flush(bool held, bool is_saturated) {
   // A busy group would otherwise cost one system call per message and member.
   constexpr std::size_t many_sessions = 32;
-  const bool is_busy = to_flush_.size() >= many_sessions;
+  const bool is_busy = is_saturated && to_flush_.size() >= many_sessions;
   const MonoTime now = is_busy ? mono_now() : MonoTime();
   // By index: a flush may end a session, which may ask for more.
   for (std::size_t i = 0; i < to_flush_.size(); i++) {
@@ -337,6 +337,9 @@ std::uint64_t Server::close_ms_max() const {
 }
 
 void Server::wake_at(Connection& connection, MonoTime time) {
+  // Distant checks share a wake-up. Otherwise each idle session would cause one per ping interval.
+  constexpr std::int64_t grid_ns = 250'000'000;
+  if (time != MonoTime::never() && time - mono_now() > Duration{20 * grid_ns}) time.ns += grid_ns - time.ns % grid_ns;
   if (time >= connection.wake_) {
     return;
   }

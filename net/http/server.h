@@ -136,8 +136,9 @@ class Server {
   void write_body(CallId call, BodyPiece piece);
   void cut(CallId call);  // what was promised cannot be given: the other side must not take it for all
   [[nodiscard]] CallId new_call() { return next_call_ = next_call_.next(); }  // also for the owner's own calls
-  // Writes what waits, and reads on where one may. While `held`, nothing is read.
-  void flush(bool held);
+  // Writes what waits, and reads on where one may. While `held`, nothing is read. While `is_saturated`, repeated
+  // pushes to many sessions wait for write_linger_ms. The owner may receive on_session_writable() during this call.
+  void flush(bool held, bool is_saturated = false);
 
   [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
   [[nodiscard]] std::size_t sockets_without_session() const { return https_.size(); }

@@ -62,22 +62,50 @@ TEST(ServerWebSocket, what_one_turn_says_leaves_as_one_message) {
   EXPECT_TRUE(becomes([&] { return echo.written_bytes == 8; }));
 }
 
-TEST(ServerWebSocket, repeated_pushes_to_many_sessions_share_a_write) {
+TEST(ServerWebSocket, repeated_pushes_to_many_sessions_share_a_write_only_on_a_saturated_thread) {
   Limits limits;
   limits.write_linger_ms = 1'000;
   Echo echo{limits};
   std::deque<RawClient> clients;
   for (int i = 0; i < 32; ++i) ASSERT_EQ(clients.emplace_back(echo.port()).upgrade(), "");
   std::this_thread::sleep_for(std::chrono::milliseconds(1'100));  // nobody awaits a response any more
-  echo.push_to_all("a");
-  ASSERT_TRUE(becomes([&] { return echo.written_bytes == clients.size(); }));
-  echo.push_to_all("b");
-  echo.push_to_all("c");
+  for (const char* text : {"x", "y", "z"}) echo.push_to_all(text);
+  for (const char* text : {"x", "y", "z"}) {
+    EXPECT_EQ(clients[0].next_frame()->payload, text);
+    EXPECT_EQ(clients[1].next_frame()->payload, text);
+  }
+  for (const char* text : {"a", "b", "c"}) echo.push_to_all(text, true);
   EXPECT_EQ(clients[0].next_frame()->payload, "a");
   clients[0].send(RawClient::frame(2, "?"));
   EXPECT_EQ(clients[0].next_frame()->payload, "bc??");
   EXPECT_EQ(clients[1].next_frame()->payload, "a");
   EXPECT_EQ(clients[1].next_frame()->payload, "bc");
+}
+
+TEST(ServerWebSocket, small_messages_and_pongs_stay_whole_when_the_socket_is_full) {
+  Echo echo{Limits()};
+  RawClient client(echo.port());
+  ASSERT_EQ(client.upgrade(), "");
+  ASSERT_TRUE(becomes([&] { return echo.opened == 1; }));
+  std::string sent;
+  const auto push = [&](std::size_t bytes) {
+    const std::string text(bytes, static_cast<char>('a' + sent.size() % 23));
+    echo.push_to_all(text);
+    sent += text;
+  };
+  for (const std::size_t bytes : {1U, 125U, 126U, 127U, 255U, 256U}) push(bytes);
+  while (echo.written_bytes == sent.size()) push(16'001);
+  client.send(RawClient::frame(9, "p"));
+  push(7);
+  std::string received;
+  for (bool has_pong = false; received.size() < sent.size() || !has_pong;) {
+    const auto frame = client.next_frame();
+    ASSERT_TRUE(frame.has_value());
+    has_pong = has_pong || frame->opcode == 10;
+    if (frame->opcode != 10) received += frame->payload;
+  }
+  EXPECT_TRUE(received == sent);
+  EXPECT_TRUE(becomes([&] { return echo.written_bytes == sent.size(); }));
 }
 
 TEST(ServerWebSocket, a_message_may_come_in_fragments_with_a_ping_between) {

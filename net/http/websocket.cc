@@ -4,6 +4,7 @@
 #include <boost/beast/websocket/rfc6455.hpp>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "net/clock.h"
 
 namespace chasqui {
@@ -18,6 +19,20 @@ namespace {
 Duration ping_delay(const Limits& limits) {
   const std::uint64_t slack_ms = std::max(limits.idle_timeout_ms, limits.ping_interval_ms) - limits.ping_interval_ms;
   return ms(limits.ping_interval_ms + std::min(limits.ping_interval_ms, slack_ms) / 15);
+}
+
+// Returns a whole, unmasked message (RFC 6455, section 5.2), which is valid until the thread's next call. Beast could
+// write it only with a completion handler, which costs another turn of the event loop.
+std::string_view small_binary_frame(std::string_view payload) {
+  CHASQUI_ASSERT(payload.size() <= 0xffff, "a longer message needs another header");
+  thread_local std::string frame;
+  const auto byte = [](std::size_t value) { return static_cast<char>(value & 0xff); };
+  if (payload.size() < 126) {
+    frame = {'\x82', byte(payload.size())};
+  } else {
+    frame = {'\x82', byte(126), byte(payload.size() >> 8), byte(payload.size())};
+  }
+  return frame.append(payload);
 }
 
 }  // namespace
@@ -154,9 +169,12 @@ void WebSocketSession::flush() {
   if (out_.empty()) {
     return close_by_ != MonoTime::never() && is_open_ ? begin_close() : void();
   }
+  const bool is_direct = has_small_output() && stream().is_write_idle() && socket_.is_open();
+  if (is_direct && stream().write_now(small_binary_frame(out_.front()))) return on_written({});
   writing_ = true;
-  socket_.async_write(asio::buffer(out_.front()),
-                      [self = shared_from_this()](ErrorCode error, std::size_t) { self->on_written(error); });
+  auto done = [self = shared_from_this()](ErrorCode error, std::size_t) { self->on_written(error); };
+  if (is_direct) return stream().async_write_some(asio::const_buffer(), std::move(done));  // the rest of the frame
+  socket_.async_write(asio::buffer(out_.front()), std::move(done));
 }
 
 void WebSocketSession::on_written(ErrorCode error) {

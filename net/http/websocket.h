@@ -28,8 +28,8 @@ class WebSocketSession final : public Connection, public std::enable_shared_from
   void close(std::uint16_t code, std::string reason);
   void set_reading(bool on);
   void flush();  // begins to write, if there is something and no write is under way
-  // Called instead of flush() while the server is busy. Returns true if the output should wait for more: the last such
-  // write was recent, and the client has not sent anything recently. The same output never waits twice.
+  // Called instead of flush() while the thread is saturated. Returns true if the output should wait for more: the last
+  // such write was recent, and the client has not sent anything recently. The same output never waits twice.
   [[nodiscard]] bool starts_lingering(MonoTime now);
   void read();  // reads on, if one may
   void abort();

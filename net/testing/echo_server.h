@@ -34,10 +34,10 @@ class Echo final : public ServerOwner {
   auto ask(Function function) {
     return thread_.ask(std::move(function));
   }
-  void push_to_all(const std::string& bytes) {
+  void push_to_all(const std::string& bytes, bool is_saturated = false) {
     ask([&](Server& server) {
       for (const SessionId session : sessions_) server.send(session, bytes);
-      server.flush(false);
+      server.flush(false, is_saturated);
     });
   }
 

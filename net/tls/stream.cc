@@ -7,6 +7,7 @@
 #include <boost/asio/ssl/error.hpp>
 #include <cerrno>
 
+#include "core/base/check.h"
 #include "net/clock.h"
 
 namespace chasqui {
@@ -102,11 +103,33 @@ Stream::Try Stream::try_write(asio::const_buffer bytes) {
   if (!socket_.is_open()) {
     return closed();
   }
+  if (!ssl_) {
+    const ssize_t sent = ::send(socket_.native_handle(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (sent >= 0) return {Try::Result::Done, static_cast<std::size_t>(sent), {}};
+    if (errno == EAGAIN || errno == EINTR) return {Try::Result::WaitWrite, 0, {}};
+    return {Try::Result::Failed, 0, ErrorCode(errno, asio::error::get_system_category())};
+  }
   ERR_clear_error();
   errno = 0;
   std::size_t written = 0;
   const int result = SSL_write_ex(ssl_.get(), bytes.data(), bytes.size(), &written);
   return result == 1 ? Try{Try::Result::Done, written, {}} : outcome(result, false);
+}
+
+bool Stream::write_now(std::string_view bytes) {
+  CHASQUI_ASSERT(is_write_idle(), "bytes must not enter the middle of another write");
+  bytes.remove_prefix(try_write(asio::buffer(bytes.data(), bytes.size())).bytes);
+  unsent_ = bytes;
+  return bytes.empty();
+}
+
+Stream::Try Stream::try_write_unsent() {
+  while (!unsent_.empty()) {
+    const Try tried = try_write(asio::buffer(unsent_));
+    if (tried.result != Try::Result::Done) return tried;
+    unsent_ = unsent_.substr(tried.bytes);
+  }
+  return {Try::Result::Done, 0, {}};
 }
 
 void Stream::begin_shutdown() {

@@ -19,6 +19,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "core/base/bounds.h"
 #include "core/base/now.h"
@@ -69,9 +70,16 @@ class Stream {
   }
   template <class Buffers, class Token>
   auto async_write_some(const Buffers& buffers, Token&& token) {
+    ++writes_in_progress_;
     return boost::asio::async_compose<Token, void(ErrorCode, std::size_t)>(WriteOp<Buffers>{*this, buffers}, token,
                                                                            socket_);
   }
+  // Whether write_now() may be called: no other write is in progress.
+  [[nodiscard]] bool is_write_idle() const { return writes_in_progress_ == 0 && unsent_.empty(); }
+  // Writes `bytes` without a completion handler, and returns true if the socket has taken them all. Otherwise the
+  // stream keeps the rest, and sends it before the bytes of the next async_write_some(), which also reports any error.
+  // That call may have an empty buffer, and may overlap another write.
+  [[nodiscard]] bool write_now(std::string_view bytes);
   // Says that nothing more will be sent, then reads until the other side has closed too, so that what was written last
   // is not lost to a reset. Bounded in bytes; the owner bounds the time by close(). Handler: void(ErrorCode).
   template <class Token>
@@ -93,6 +101,7 @@ class Stream {
   [[nodiscard]] Try try_handshake();
   [[nodiscard]] Try try_read(boost::asio::mutable_buffer buffer);
   [[nodiscard]] Try try_write(boost::asio::const_buffer bytes);
+  [[nodiscard]] Try try_write_unsent();
   void begin_shutdown();
   [[nodiscard]] Try try_drain();  // reads and drops
 
@@ -210,17 +219,19 @@ class Stream {
     template <class Self>
     void operator()(Self& self, ErrorCode error = {}, std::size_t bytes = 0) {
       if (at == At::Posted) {
-        return self.complete(posted_error, posted_bytes);
+        return finish(self, posted_error, posted_bytes);
       }
       if (at == At::Writing || error) {
-        return self.complete(error, bytes);
+        return finish(self, error, bytes);
       }
-      if (!stream.ssl_) {
-        at = At::Writing;
-        return stream.socket_.async_write_some(buffers, std::move(self));
+      Try tried = stream.try_write_unsent();
+      if (tried.result == Try::Result::Done && boost::asio::buffer_size(buffers) > 0) {
+        if (!stream.ssl_) {
+          at = At::Writing;
+          return stream.socket_.async_write_some(buffers, std::move(self));
+        }
+        tried = stream.try_write(gathered(buffers));
       }
-      const boost::asio::const_buffer piece = gathered(buffers);
-      const Try tried = piece.size() == 0 ? Try{Try::Result::Done, 0, {}} : stream.try_write(piece);
       if (tried.result == Try::Result::WaitRead || tried.result == Try::Result::WaitWrite) {
         at = At::Waiting;
         return stream.wait_for(tried.result, self);
@@ -231,7 +242,12 @@ class Stream {
         posted_bytes = tried.bytes;
         return boost::asio::post(stream.get_executor(), std::move(self));
       }
-      self.complete(tried.error, tried.bytes);
+      finish(self, tried.error, tried.bytes);
+    }
+    template <class Self>
+    void finish(Self& self, ErrorCode error, std::size_t bytes) {
+      --stream.writes_in_progress_;
+      self.complete(error, bytes);
     }
   };
 
@@ -265,6 +281,8 @@ class Stream {
   SslPointer ssl_;
   TokenBucket rate_;
   std::string unread_;
+  std::string unsent_;  // the rest of a write_now()
+  int writes_in_progress_ = 0;
   std::function<void()> on_shutdown_;
   MonoTime heard_;
   MonoTime message_begun_ = MonoTime::never();

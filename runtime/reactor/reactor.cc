@@ -135,15 +135,23 @@ void Reactor::run() {
   inputs_.emplace_back(Tick{});
   turn();
   maintenance_.start();
-  constexpr int handlers_max = 1'024;  // so that a flood of what is ready cannot keep the node from stepping
   while (!is_done_) {
-    io_.run_one();
-    for (int i = 0; i < handlers_max && io_.poll_one() != 0; i++) {
-    }
+    take_events();
     turn();
   }
   server_.abort_all();
   admin_.stop();
+}
+
+// A thread that has slept was almost always woken by a single event, so it does not poll for more. A busy thread takes
+// all events that are ready, so that they share log entries and writes.
+void Reactor::take_events() {
+  const MonoTime before = mono_now();
+  if (!is_due_) io_.run_one();
+  if (load_.waited(before, mono_now()) && !is_due_) return;
+  constexpr int handlers_max = 1'024;  // so that a flood of what is ready cannot keep the node from stepping
+  for (int i = 0; i < handlers_max && io_.poll_one() != 0; i++) {
+  }
 }
 
 // ------------------------------------------------------------------------------------------------------ what came in
@@ -159,6 +167,7 @@ void Reactor::on_session_frame(SessionId session, std::string bytes) {
   inputs_.emplace_back(SessionFrame{session, std::move(bytes)});
 }
 
+// A small write completes at the end of a turn. It cannot end a backlog, so its input waits for the next turn.
 void Reactor::on_session_writable(SessionId session, std::uint64_t bytes) {
   inputs_.emplace_back(SessionWritable{session, bytes});
 }
@@ -214,7 +223,7 @@ void Reactor::turn() {
   hand_over_appends();
   hand_over_reads();
   hand_over_peer_sends();
-  server_.flush(log_thread_.bytes_in_flight() >= config_.limits.log_in_flight_bytes_max);
+  server_.flush(log_thread_.bytes_in_flight() >= config_.limits.log_in_flight_bytes_max, load_.is_saturated());
   arm_deadline();
   if (!is_ready_ && node_.ready()) {
     is_ready_ = true;
@@ -334,11 +343,13 @@ void Reactor::hand_over_peer_sends() {
 
 void Reactor::arm_deadline() {
   const MonoTime next = node_.next_deadline();
-  if (next >= deadline_armed_) {
+  const MonoTime time = mono_now();
+  is_due_ = next <= time;
+  if (is_due_ || next >= deadline_armed_) {
     return;  // it rings before, and looks again then
   }
   deadline_armed_ = next;
-  deadline_timer_.expires_after(std::chrono::nanoseconds(std::max<std::int64_t>((next - mono_now()).ns, 0)));
+  deadline_timer_.expires_after(std::chrono::nanoseconds((next - time).ns));
   deadline_timer_.async_wait([this](ErrorCode cancelled) {
     if (!cancelled) {
       deadline_armed_ = MonoTime::never();

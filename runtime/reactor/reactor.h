@@ -34,6 +34,7 @@
 #include "runtime/json_api/request_body.h"
 #include "runtime/maintenance/store_maintenance.h"
 #include "runtime/media/blob_puller.h"
+#include "runtime/reactor/load_meter.h"
 #include "runtime/reactor/log_thread.h"
 #include "runtime/reactor/pressure.h"
 #include "runtime/reactor/read_pool.h"
@@ -168,6 +169,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   [[nodiscard]] bool return_forwarded(Output& output);
 
   void add_watch(boost::json::object& stats);
+  void take_events();
   void turn();
   void carry_out(Now now);
   void take(const Note& note, Now now);
@@ -199,6 +201,8 @@ class Reactor final : public ServerOwner, public AdminOwner {
   Timer log_timer_{io_.get_executor()};
   bool log_watched_ = false;
   StuckWrite stuck_write_;
+  LoadMeter load_;
+  bool is_due_ = false;  // the node has work left from the last turn
 
   Node node_;
   Server server_;
