@@ -29,7 +29,8 @@
 //      them; a direct conversation flags a member who is suspended or deleted; a bot without a webhook has an event
 //      queue; nodes relay the partial text of bots; a poll cannot be edited
 //  13  a reply mentions its target's author; an account has do-not-disturb and quiet hours; a mute also stops edits;
-//      admins are told of join requests, an invitation can be declined, and an event lists the permissions it changed
+//      admins are notified of join requests; an invitation can be declined; an event lists the changed permissions
+//  14  a direct message from a device advances its sender's delivered watermark
 #pragma once
 
 #include <cstdint>
@@ -61,6 +62,7 @@ constexpr std::uint32_t archive_bundles = 10;
 constexpr std::uint32_t grants = 11;
 constexpr std::uint32_t organizations = 12;
 constexpr std::uint32_t alerts = 13;
-constexpr std::uint32_t newest = alerts;  // that this program applies
+constexpr std::uint32_t sender_watermarks = 14;
+constexpr std::uint32_t newest = sender_watermarks;  // that this program applies
 
 }  // namespace chasqui::levels

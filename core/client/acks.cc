@@ -88,8 +88,10 @@ void Acks::say(const ConversationId& conversation, Lane& lane, MonoTime now, His
   ack.set_history_epoch(static_cast<std::uint32_t>(epoch.value()));
   CHASQUI_ASSERT(lane.read <= lane.delivered, "what was seen was delivered");
   const std::int64_t delay_ms = std::min(repeat_ms << std::min(lane.repeats, 4U), repeat_ms_max);
-  if (lane.repeats < 4) ++lane.repeats;
-  repeats_.set(conversation, now + milliseconds(delay_ms));
+  const bool may_defer = deferred_wait_.ns > 0 && conversation.is_group() && lane.read <= lane.read_confirmed;
+  ack.set_may_defer_response(may_defer);
+  if (!may_defer && lane.repeats < 4) ++lane.repeats;
+  repeats_.set(conversation, now + (may_defer ? deferred_wait_ : milliseconds(delay_ms)));
 }
 
 void Acks::replay(const ConversationId& conversation, const JournalMarks& record) {

@@ -25,6 +25,11 @@ class Acks {
   // would only wake his radio, and the server, as often as somebody says something.
   Acks(Duration linger, Duration group_linger) : linger_(linger), group_linger_(std::max(linger, group_linger)) {}
 
+  static constexpr Duration quiet_group_linger = seconds(2);
+  // A group's delivery acknowledgements let the server defer its response, and are repeated only after `wait`. A `wait`
+  // of zero ends this.
+  void accept_deferred_responses(Duration wait) { deferred_wait_ = wait; }
+
   // All of 1..seq is on this device's disk.
   void on_taken(const ConversationId& conversation, Seq seq, MonoTime now);
   // The person has seen all of 1..seq, as far as it was delivered. True if that is news.
@@ -61,6 +66,7 @@ class Acks {
 
   Duration linger_;
   Duration group_linger_;
+  Duration deferred_wait_;
   std::map<ConversationId, Lane> lanes_;
   Timers<ConversationId> lingering_;  // something new to say
   Timers<ConversationId> repeats_;    // said and not confirmed

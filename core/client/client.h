@@ -52,9 +52,12 @@ struct Config {
   Duration retry_cap = seconds(30);
   Duration ack_linger = milliseconds(20);         // that an ack waits for a frame to ride on
   Duration group_ack_linger = milliseconds(200);  // the same, of what a group's member has got and not read yet
-  Duration request_timeout = seconds(10);         // without an answer: the connection is given up
-  bool asks_names = false;                        // NamesAsked for what names people; else nobody is meant
-  bool fetch_events = true;                       // false: only heads are followed (a load generator that just sends)
+  // For a client that stays connected. In groups, it acknowledges deliveries less often, and lets the server defer the
+  // responses (decisions/0017-acks-of-groups.md). It also pings at the interval that the server announces.
+  bool is_quiet = false;
+  Duration request_timeout = seconds(10);  // without an answer: the connection is given up
+  bool asks_names = false;                 // NamesAsked for what names people; else nobody is meant
+  bool fetch_events = true;                // false: only heads are followed (a load generator that just sends)
 };
 
 // ---------------------------------------------------------------------------------------- what the application hears

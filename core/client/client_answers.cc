@@ -263,6 +263,11 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   absl::StatusOr<SyncRun::Started> started = sync_.on_hello(epoch_, hello.sync(), hello.is_rolled_back());
   if (!started.ok()) return false;
   link_.on_greeted(now);
+  const std::uint64_t ping_interval_ms = config_.is_quiet ? hello.ping_interval_ms() : 0;
+  link_.set_ping_interval(ping_interval_ms);
+  // A deferred response arrives with the next Pong at the latest.
+  const Duration pong_wait{link_.ping_interval().ns + config_.request_timeout.ns};
+  acks_.accept_deferred_responses(ping_interval_ms == 0 ? Duration() : pong_wait);
   identity_.on_greeted();
   out.happenings.emplace_back(Connected{epoch_});
   on_cutoff(now, hello.erase_before_ms(), out);

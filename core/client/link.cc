@@ -9,7 +9,6 @@
 namespace chasqui::client {
 namespace {
 
-constexpr Duration ping_after = seconds(30);  // of silence
 constexpr Duration stood_well = seconds(60);
 constexpr std::uint64_t generation_block = 1'000;  // journaled ahead
 constexpr std::uint64_t generation_max = std::uint64_t{1} << 62;
@@ -62,8 +61,13 @@ void Link::release(MonoTime now) {
   connect_at_ = now;
 }
 
+void Link::set_ping_interval(std::uint64_t announced_ms) {
+  ping_interval_ =
+      announced_ms == 0 ? default_ping_interval : std::clamp(limit_ms(announced_ms), seconds(5), seconds(600));
+}
+
 MonoTime Link::ping_at() const {
-  return heard_ + (CHASQUI_CANARY("ping_at_once") ? milliseconds(100) : ping_after);
+  return heard_ + (CHASQUI_CANARY("ping_at_once") ? milliseconds(100) : ping_interval_);
 }
 
 bool Link::ping_due(MonoTime now) const {

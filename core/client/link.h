@@ -44,6 +44,10 @@ class Link {
   void hold() { held_ = true; }
   void release(MonoTime now);
 
+  // Takes the interval that the server has announced, or 0 for the default.
+  void set_ping_interval(std::uint64_t announced_ms);
+  [[nodiscard]] Duration ping_interval() const { return ping_interval_; }
+
   void on_heard(MonoTime now) { heard_ = now; }
   // True if it has been silent for so long that it must be asked whether it lives.
   [[nodiscard]] bool ping_due(MonoTime now) const;
@@ -57,12 +61,15 @@ class Link {
   void check_invariants() const;  // invariants.cc
 
  private:
+  static constexpr Duration default_ping_interval = seconds(30);
+
   [[nodiscard]] MonoTime ping_at() const;
 
   Journal& journal_;
   Random& random_;
   Duration retry_base_;
   Duration retry_cap_;
+  Duration ping_interval_ = default_ping_interval;  // of silence
   State state_ = State::Stopped;
   MonoTime connect_at_{};                // State::Waiting: when to connect
   MonoTime heard_{};                     // when the server last sent something

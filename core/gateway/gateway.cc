@@ -275,6 +275,10 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     }
     case client::ClientFrame::kSend: return passes(rates_.take_send(now.mono, requester, frame.send()));
     case client::ClientFrame::kAck:
+      if (!frame.ack().may_defer_response())
+        session.deferrable_from = 0;
+      else if (session.deferrable_from == 0)
+        session.deferrable_from = frame.request_id();
       return session.acks.take(now.mono, Rate::per_token_ms(limits_.ack_device_burst, limits_.ack_device_refill_ms));
     case client::ClientFrame::kTyping: return session.ephemerals.take(now.mono, ephemerals);
     case client::ClientFrame::kWatch:
@@ -369,16 +373,13 @@ void Gateway::answer(Now now, SessionId id, std::uint64_t request_id, client::Se
   frame.set_request_id(request_id);
   if (frame.has_hello()) session->is_paging = frame.hello().sync().next_below() != 0;
   if (frame.has_sync()) session->is_paging = frame.sync().next_below() != 0;
+  if (frame.has_hello()) frame.mutable_hello()->set_ping_interval_ms(limits_.ping_interval_ms);
   if (session->reads_private) strip_reads(frame, session->user);
+  const std::unique_ptr<client::Head> counts(frame.has_accepted() ? frame.mutable_accepted()->release_counts()
+                                                                  : nullptr);
   send(now, *session, encode(frame), out);
+  if (counts) send_counts(now, *session, *counts, out);
   settle(*session, out);
-}
-
-void Gateway::acked(Now now, SessionId id, std::uint64_t request_id, client::ServerFrame& frame, Outputs& out) {
-  Session* session = find(id);
-  if (session == nullptr) return;
-  frame.set_request_id(request_id);
-  send(now, *session, encode(frame), out);
 }
 
 void Gateway::refuse(Now now, SessionId id, std::uint64_t request_id, const Refusal& refusal, Outputs& out) {
@@ -412,6 +413,7 @@ void Gateway::settle(Session& session, Outputs& out) {
 // ------------------------------------------------------------------------------------------------ frames out, budget
 
 void Gateway::send(Now now, Session& session, std::string bytes, Outputs& out) {
+  if (!session.deferred.empty()) bytes = std::exchange(session.deferred, {}) + bytes;
   session.bytes_out += bytes.size();
   const bool over = session.bytes_out > limits_.push_budget_bytes_max;
   if (!session.behind && over) {

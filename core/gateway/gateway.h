@@ -82,7 +82,7 @@ class Gateway {
                                              client::ServerFrame& answer, Outputs& out);
   void answer(Now now, SessionId session, std::uint64_t request_id, client::ServerFrame& answer, Outputs& out);
   void refuse(Now now, SessionId session, std::uint64_t request_id, const Refusal& refusal, Outputs& out);
-  void acked(Now now, SessionId session, std::uint64_t request_id, client::ServerFrame& answer, Outputs& out);
+  void acked(Now now, SessionId session, std::uint64_t request_id, const client::Acked& acked, Outputs& out);
   void end(SessionId session, client::GoAway::Reason reason, std::string_view message, Outputs& out,
            std::uint32_t after_ms = 0);
 
@@ -168,6 +168,7 @@ class Gateway {
   void send(Now now, Session& session, std::string bytes, Outputs& out);
   void tell_missed(Now now, Session& session, Outputs& out);
   void recount_later(Now now, Session& session, const ConversationId& conversation, const Session::Missed& what);
+  void send_counts(Now now, Session& session, const client::Head& counts, Outputs& out);
   void recount_due(Now now, Outputs& out);
   void measure_delivery(Now now, std::string_view event);
   bool miss(Session& session, const ConversationId& conversation, const Session::Missed& what, Outputs& out);

@@ -55,6 +55,35 @@ bool Gateway::reads_private(SessionId session) const {
 
 // ------------------------------------------------------------------------------------------------ what is unread
 
+void Gateway::acked(Now now, SessionId id, std::uint64_t request_id, const client::Acked& acked, Outputs& out) {
+  Session* session = find(id);
+  if (session == nullptr) return;
+  client::ServerFrame frame;
+  frame.set_request_id(request_id);
+  frame.mutable_acked()->set_conversation(acked.conversation());
+  frame.mutable_acked()->set_delivered_seq(acked.delivered_seq());
+  frame.mutable_acked()->set_read_seq(acked.read_seq());
+  std::string bytes = encode(frame);
+  const bool may_wait = session->deferrable_from != 0 && request_id >= session->deferrable_from;
+  if (may_wait && session->deferred.size() + bytes.size() <= Session::deferred_bytes_max) {
+    CHASQUI_MARK("acked_deferred");
+    session->deferred += bytes;
+  } else {
+    send(now, *session, std::move(bytes), out);
+  }
+  if (acked.has_counts()) send_counts(now, *session, acked.counts(), out);
+}
+
+// The counts share a write with the response. When the index reports them later, this session needs no further frame.
+void Gateway::send_counts(Now now, Session& session, const client::Head& counts, Outputs& out) {
+  const auto conversation = ConversationId::parse(counts.conversation());
+  if (!conversation || session.state != Session::State::Live || session.behind) return;
+  session.pushed.note(*conversation, Seq(), {}, beside_events({0, counts.read(), counts_of(counts)}));
+  client::ServerFrame frame;
+  *frame.mutable_head() = counts;
+  send(now, session, encode(frame), out);
+}
+
 void Gateway::recount_later(Now now, Session& session, const ConversationId& conversation,
                             const Session::Missed& what) {
   const auto [entry, fresh] = session.recounted.try_emplace(conversation);

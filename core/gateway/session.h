@@ -95,6 +95,7 @@ struct Session {
   enum class State : std::uint8_t { Opened, Checking, Greeting, Live, Linking };
   // Heads kept for a session that cannot be told now; one more ends it: it comes back and syncs.
   static constexpr std::size_t missed_max = 1024;
+  static constexpr std::size_t deferred_bytes_max = 512;
   // Receipts that are still sent each time the session is behind. They are tiny, and nothing else would replace them.
   static constexpr std::uint16_t receipts_behind_max = 256;
 
@@ -148,6 +149,8 @@ struct Session {
   std::uint64_t quiet_version = 0;  // of the newest client.Quiet that it has been sent or will be sent
   std::string unsent_quiet;         // that setting's frame, while the session cannot take it
   PushedHeads pushed;
+  std::uint64_t deferrable_from = 0;  // the request ID from which all Acks have had may_defer_response, or 0
+  std::string deferred;  // their Acked frames, which precede the next other frame; at most deferred_bytes_max
   // A new session must synchronize, acknowledge and watch again, so it has these buckets to itself. RequestRates has
   // those that belong to the device.
   Bucket acks;

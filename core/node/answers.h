@@ -35,6 +35,16 @@ inline constexpr Version last_version{~std::uint64_t{0}};
   return receipt;
 }
 
+// Attaches a reply's new unread counts, if it has any, to an Accepted or Acked frame.
+template <class Response>
+void put_new_counts(const ConversationId& conversation, const IndexMarks& marks, Response& response) {
+  if (marks.says_nothing()) return;
+  client::Head& head = *response.mutable_counts();
+  head.set_conversation(conversation.str());
+  head.set_read(marks.read);
+  put_counts(marks.counts, head);
+}
+
 // The rows of all devices that are logged in to that user's account.
 [[nodiscard]] inline RangeRead devices_of(ShardId shard, UserId user) {
   constexpr DeviceId last{std::numeric_limits<std::uint32_t>::max()};

@@ -39,10 +39,12 @@ struct Accepted {
   bool again = false;   // by an earlier command
   OutboxSeq next = {};  // then: the number that is expected
   bool recipient_is_suspended = false;
+  IndexMarks counts = {};  // the sender's read watermark and unread counts, if the command has changed them
 };
 struct Marked {  // the user's marks as they stand now
   Seq delivered;
   Seq read;
+  IndexMarks counts = {};  // as in Accepted
 };
 struct Refused {
   client::Code code{};

@@ -89,10 +89,10 @@ Audience audience_of(const state::Group& group, const std::vector<UserId>& gone)
 }
 
 // What of the message at the head is unread for whom: whoever has none to leave out, and is not named, is told with all
-// others.
-void count(const Changer& by, const log::Send& command, const client::Event& event, const state::Header& header,
-           Effects& effects) {
-  if (!is_message(command)) return;
+// others. Returns the sender's new counts.
+IndexMarks count(const Changer& by, const log::Send& command, const client::Event& event, const state::Header& header,
+                 Effects& effects) {
+  if (!is_message(command)) return {};
   const auto tell = [&](UserId user, state::MemberCounts counts) {
     effects.owe(user, by.conversation, {0, 0, told_counts(counts, header.messages())});
     effects.put(keys::member_counts(by.view.shard(), by.conversation, user), std::move(counts));
@@ -105,6 +105,7 @@ void count(const Changer& by, const log::Send& command, const client::Event& eve
   const Seq read(rows == nullptr ? 0 : marks_of(*rows, by.user).read);
   state::MemberCounts own = counts_of_member(by.user);
   count_own(standing_of(by.view, by.conversation, header), &by.member->intervals(), read, own);
+  const IndexMarks of_sender{0, read.value(), told_counts(own, header.messages())};
   tell(by.user, std::move(own));
   const auto mention = [&](UserId user) {
     if (user == by.user) return;
@@ -115,26 +116,28 @@ void count(const Changer& by, const log::Send& command, const client::Event& eve
   };
   if (event.mentions_everyone()) {
     for (const state::Member& member : by.group->members()) mention(UserId(member.user()));
-    return;
+    return of_sender;
   }
   for (const std::uint64_t named : command.mentions()) {
     const UserId user(named);
     if (find_member(*by.group, user) != nullptr) mention(user);
   }
   if (adds_mention(event, command)) mention(UserId(event.replied_user()));
+  return of_sender;
 }
 
-void store_message(const Changer& by, const log::Send& command, std::optional<client::Event> target,
-                   state::Header& header, Effects& effects) {
+IndexMarks store_message(const Changer& by, const log::Send& command, std::optional<client::Event> target,
+                         state::Header& header, Effects& effects) {
   client::Event event = next_event(by.view, command, header);
   CHASQUI_ASSERT(by.group != nullptr && (by.member != nullptr || event.by_moderator()),
                  "only a member writes into a group");
   event.set_mentions_everyone(mentions_everyone(by.view.level(), *by.group, command));
   const UserId author = replied_user(by.view.level(), command, target);
   if (author && find_member(*by.group, author) != nullptr) event.set_replied_user(author.value());
-  count(by, command, event, header, effects);
+  const IndexMarks counts = count(by, command, event, header, effects);
   carry_out(by.view, by.conversation, command, std::move(target), event, header, effects);
   store_event(by.view, by.conversation, event, audience_of(*by.group, {}), effects);
+  return counts;
 }
 
 client::ChangedPermissions changed_permissions(const state::GroupPermissions& before,
@@ -244,16 +247,18 @@ Effects send_to_group(const ShardView& view, const ConversationId& conversation,
     answer.set_code(*refused);
     effects.reply = kept_refusal(*refused, number.next(), refusal_words(*refused, wanted));
   } else {
+    Accepted accepted{{}, view.time()};
     if (wanted) {
       store_change(by, command, *std::move(change), header, effects);
       if (server) store_server_audit_entry(view, command.key(), effects);
     } else {
-      store_message(by, command, std::move(target), header, effects);
+      accepted.counts = store_message(by, command, std::move(target), header, effects);
     }
     const Seq seq(header.head());
     answer.set_seq(seq.value());
     effects.owe_group(conversation, seq, header.messages());
-    effects.reply = Accepted{seq, view.time(), false};
+    accepted.seq = seq;
+    effects.reply = accepted;
     effects.put(keys::header(view.shard(), conversation), std::move(header));
   }
   if (command.has_key()) return effects;
@@ -320,16 +325,18 @@ Effects mark_in_group(const ShardView& view, const ConversationId& conversation,
     row.set_read_told(now.read_told);
     effects.put(keys::former(view.shard(), conversation, user), std::move(row));
   }
+  Marked marked{Seq(now.delivered), Seq(now.read)};
   if (now.read > before.read) {
     const state::MemberCounts* stored = view.member_counts(conversation, user);
     state::MemberCounts counts = stored == nullptr ? state::MemberCounts() : *stored;
     const Intervals& intervals = member != nullptr ? member->intervals() : former->intervals();
     count_from(standing_of(view, conversation, *header), &intervals, Seq(now.read), counts);
     const std::uint64_t messages = member != nullptr ? header->messages() : 0;  // who has left was told his last
-    effects.owe(user, conversation, {0, now.read, told_counts(counts, messages)});
+    marked.counts = {0, now.read, told_counts(counts, messages)};
+    effects.owe(user, conversation, {0, now.read, marked.counts.counts});
     effects.put(keys::member_counts(view.shard(), conversation, user), std::move(counts));
   }
-  effects.reply = Marked{Seq(now.delivered), Seq(now.read)};
+  effects.reply = marked;
   return effects;
 }
 

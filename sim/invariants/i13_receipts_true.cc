@@ -1,5 +1,7 @@
 #include "sim/invariants/i13_receipts_true.h"
 
+#include <algorithm>
+
 #include "absl/strings/str_cat.h"
 #include "sim/api/exchange.h"
 
@@ -10,6 +12,17 @@ bool ReceiptsTrue::says_more(const ConversationId& conversation, UserId user, Se
   if (model_ == nullptr || !model_->fed()) return !conversation.is_group();  // what they see of a group is not known
   const Seq next = model_->next_for(conversation, user, known);
   return next && next <= told;
+}
+
+Seq ReceiptsTrue::with_own_messages(const ConversationId& conversation, UserId user, Seq stored) {
+  if (conversation.is_group()) return stored;
+  if (model_ == nullptr || !model_->fed())
+    return Seq(stored.value() +
+               static_cast<std::uint64_t>(std::max<std::int64_t>(0, own_unseen_[{user, conversation}])));
+  for (;; stored = stored.next()) {
+    const Model::Event* next = model_->event(conversation, stored.next());
+    if (next == nullptr || next->sender != user) return stored;
+  }
 }
 
 void ReceiptsTrue::bot_has(UserId bot, const api::Event& event) {
@@ -23,6 +36,7 @@ void ReceiptsTrue::see(Time at, const Fact& fact) {
     with_device_.insert(joined->user);
   } else if (const auto* seen = std::get_if<EventSeen>(&fact)) {
     Seq& stored = stored_[{owners_[seen->device], seen->conversation}];
+    if (seen->seq > stored && seen->sender == owners_[seen->device]) --own_unseen_[{seen->sender, seen->conversation}];
     if (seen->seq > stored) stored = seen->seq;
   } else if (const auto* called = std::get_if<WebhookCalled>(&fact)) {
     if (model_ != nullptr && called->delivery->is_processed)
@@ -32,6 +46,7 @@ void ReceiptsTrue::see(Time at, const Fact& fact) {
       bot_has(response->exchange->caller(), item.data());
   } else if (const auto* sent = std::get_if<MessageSent>(&fact)) {
     ++sent_[sent->conversation];
+    ++own_unseen_[{owners_[sent->device], sent->conversation}];
   } else if (const auto* wrote = std::get_if<HostileSent>(&fact)) {
     ++sent_[wrote->conversation];
   } else if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
@@ -53,7 +68,7 @@ void ReceiptsTrue::see(Time at, const Fact& fact) {
     if (person->seq > read) read = person->seq;
   } else if (const auto* heard = std::get_if<MarksHeard>(&fact)) {
     const Seq* known = stored_.find({heard->user, heard->conversation});
-    const Seq stored = known == nullptr ? Seq() : *known;
+    const Seq stored = with_own_messages(heard->conversation, heard->user, known == nullptr ? Seq() : *known);
     known = read_.find({heard->user, heard->conversation});
     const Seq read = known == nullptr ? Seq() : *known;
     const auto describe = [&](const char* why) {

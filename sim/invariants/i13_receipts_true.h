@@ -22,6 +22,8 @@ class ReceiptsTrue : public Invariant {
   void see(Time at, const Fact& fact) override;
 
  private:
+  // How far the user may be said to have the conversation: a device has the direct messages that it has sent.
+  [[nodiscard]] Seq with_own_messages(const ConversationId& conversation, UserId user, Seq stored);
   // Does the mark `told` say more than `known`: is there anything between that the user sees?
   [[nodiscard]] bool says_more(const ConversationId& conversation, UserId user, Seq told, Seq known) const;
   void bot_has(UserId bot, const api::Event& event);  // through its webhook or a poll
@@ -30,7 +32,8 @@ class ReceiptsTrue : public Invariant {
   HashIndex<std::uint32_t, UserId> owners_;
   HashIndex<std::pair<UserId, ConversationId>, Seq> stored_;  // by any of the user's devices
   HashIndex<std::pair<UserId, ConversationId>, Seq> read_;
-  HashIndex<ConversationId, std::uint64_t> sent_;  // messages: no seq is above
+  HashIndex<ConversationId, std::uint64_t> sent_;                          // messages: no seq is above
+  HashIndex<std::pair<UserId, ConversationId>, std::int64_t> own_unseen_;  // sent by the user, and not in stored_
   std::set<UserId> hostile_;
   std::set<UserId> with_device_;
 };

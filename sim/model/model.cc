@@ -101,6 +101,11 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
     conversation.gates[recipient].trusts = true;
     tell_marks(conversation, send.conversation, recipient);
   }
+  // protocol.md: a direct message from a device advances its sender's watermark from the previous event.
+  if (level_ >= 14 && !send.conversation.is_group() && !send.key &&
+      marks(send.conversation, send.sender).delivered.next() == seq) {
+    apply(entry, LoggedMark{send.conversation, send.sender, seq, Seq()});
+  }
   owed_[entry.shard].emplace_back(entry.index, Owed{send.conversation, seq});
   return seq;
 }

@@ -64,6 +64,7 @@ void Devices::rises(Device& device) {
   client::Config config;
   config.retry_cap = milliseconds(static_cast<std::int64_t>(plan_.knobs.retry_cap_ms));
   config.asks_names = plan_.knobs.names != 0;
+  config.is_quiet = (seed[0] & 1) != 0;
   auto client = client::Client::open(device.credentials, config, seed, device.journal);
   if (client.ok() && dice.chance(200'000)) {
     // A program that compacts its journal when it starts.

@@ -228,6 +228,7 @@ std::uint32_t Boundary::open(std::string_view bytes, std::string& answer) {
     const Credentials& me = open.credentials();
     client::Config config;
     config.asks_names = true;
+    config.is_quiet = true;
     if (!open.program().empty()) config.program = open.program();
     if (open.retry_cap_ms() > 0) config.retry_cap = milliseconds(open.retry_cap_ms());
     const std::vector<std::string> journal(open.journal().begin(), open.journal().end());

@@ -132,6 +132,7 @@ void Receipts::propose_due(Shard& shard, Now now, bool at_once, Outputs& out) {
       frame.mutable_acked()->set_conversation(conversation.str());
       frame.mutable_acked()->set_delivered_seq(marked->delivered.value());
       frame.mutable_acked()->set_read_seq(marked->read.value());
+      put_new_counts(conversation, marked->counts, *frame.mutable_acked());
       for (const fanout::AckOrigin& ack : acks) tell_acked(then, user, ack, frame, more);
     };
     node_.prefetcher().propose(now, shard, std::move(command), std::move(proposer), out);
@@ -317,7 +318,7 @@ void Receipts::tell_group_here(Now now, Shard& shard, const std::vector<UserId>&
 
 void Receipts::tell_acked(Now now, UserId user, const fanout::AckOrigin& ack, client::ServerFrame& frame,
                           Outputs& out) {
-  if (ack.node == config_.node) return gateway_.acked(now, ack.session, ack.request_id, frame, out);
+  if (ack.node == config_.node) return gateway_.acked(now, ack.session, ack.request_id, frame.acked(), out);
   if (!ack.node) return;
   peer::AckedFrame& acked = *peers_.to(ack.node).answers.add_answers()->mutable_acked();
   acked.set_session(ack.session.value());
@@ -330,7 +331,8 @@ void Receipts::take(Now now, const peer::AckedFrame& acked, Outputs& out) {
   client::ServerFrame frame;
   if (!frame.ParseFromString(acked.frame()) || !frame.has_acked()) return;
   const SessionId session(acked.session());
-  if (gateway_.belongs(session, UserId(acked.user()))) gateway_.acked(now, session, acked.request_id(), frame, out);
+  if (gateway_.belongs(session, UserId(acked.user())))
+    gateway_.acked(now, session, acked.request_id(), frame.acked(), out);
 }
 
 void Receipts::check_invariants(const Shard& shard) {

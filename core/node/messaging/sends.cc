@@ -168,6 +168,7 @@ Proposer Sends::sender_of(Shard& shard, Sent sent) {
     frame.mutable_accepted()->set_again(accepted->again);
     frame.mutable_accepted()->set_next_outbox_seq(accepted->next.value());
     frame.mutable_accepted()->set_recipient_is_suspended(accepted->recipient_is_suspended);
+    put_new_counts(sent.conversation, accepted->counts, *frame.mutable_accepted());
     node_.respond(now, sent.asker, std::move(frame), out);
   };
 }

@@ -55,14 +55,16 @@ Effects mark(const ShardView& view, const log::Mark& command) {
   after.set_delivered(delivered);
   after.set_read_told(read_told);
   marks_moved(header, *conversation, user, told_before, view.time(), effects);
+  IndexMarks counts;
   if (read > read_before) {
     // With how many messages there are: what is withheld from the user counts as read, and no head has told of it.
     const Standing standing = standing_of(view, *conversation, header, user);
     count_from(standing, nullptr, Seq(read), *after.mutable_counts());
-    effects.owe(user, *conversation, {0, read, told_counts(after.counts(), header.messages())});
+    counts = {0, read, told_counts(after.counts(), header.messages())};
+    effects.owe(user, *conversation, {0, read, counts.counts});
   }
   effects.put(keys::header(view.shard(), *conversation), std::move(header));
-  effects.reply = Marked{Seq(delivered), Seq(read)};
+  effects.reply = Marked{Seq(delivered), Seq(read), counts};
   return effects;
 }
 

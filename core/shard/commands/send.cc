@@ -11,6 +11,7 @@
 //      What a member of a group may not send is refused likewise: core/shard/group_send.h.
 //   5. Else the message gets the next seq, the chain grows by its digest, and the members' indexes are owed the head,
 //      with what is unread now: but not that of who has blocked the sender (core/shard/gates.h).
+//   6. A direct message advances the delivered watermark of its sender, if that was at the previous event.
 #include <optional>
 #include <utility>
 
@@ -27,6 +28,7 @@
 #include "core/shard/group_send.h"
 #include "core/shard/keyed_send.h"
 #include "core/shard/leavers.h"
+#include "core/shard/receipts.h"
 #include "core/shard/sender_row.h"
 #include "core/shard/sending.h"
 
@@ -76,6 +78,18 @@ std::optional<Effects> out_of_turn(const ShardView& view, const ConversationId& 
   return std::nullopt;
 }
 
+// Rule 6. The sender's device has its own message, and skips its Ack when it receives the resulting Receipt.
+void advance_sender(const ShardView& view, const ConversationId& conversation, const log::Send& command,
+                    state::Header& header, Effects& effects) {
+  const UserId sender(command.sender());
+  state::DirectMember& own = member(header, conversation, sender);
+  if (view.level() < levels::sender_watermarks || command.has_key()) return;
+  if (own.delivered() + 1 != header.head()) return;  // an earlier event has not reached the sender
+  const ToldMarks before = told_of(header, conversation, sender, conversation.other_than(sender));
+  own.set_delivered(header.head());
+  marks_moved(header, conversation, sender, before, view.time(), effects);
+}
+
 // Rule 5.
 void store(const ShardView& view, const ConversationId& conversation, const log::Send& command,
            std::optional<client::Event> target, state::Header& header, Effects& effects) {
@@ -109,7 +123,10 @@ void store(const ShardView& view, const ConversationId& conversation, const log:
   } else if (gains_trust) {
     effects.owe(other, conversation, Owed{.trusted = true});  // the index must agree with the header after an unblock
   }
-  effects.reply = Accepted{seq, view.time(), false, {}, command.recipient().status() == log::ACCOUNT_SUSPENDED};
+  advance_sender(view, conversation, command, header, effects);
+  Accepted accepted{seq, view.time(), false, {}, command.recipient().status() == log::ACCOUNT_SUSPENDED};
+  if (is_message(command)) accepted.counts = {0, member(header, conversation, sender).read(), counts_of_user(sender)};
+  effects.reply = accepted;
 }
 
 Effects send_direct(const ShardView& view, const ConversationId& conversation, const log::Send& command) {
