@@ -8,13 +8,23 @@ namespace chasqui::testing {
 
 std::optional<std::string> MemStore::get(std::string_view key) const {
   ++counts_.lookups;
+  if (!is_cached(key)) blocking_reads_.emplace_back(key);
   const auto it = rows_.find(key);
   if (it == rows_.end()) return std::nullopt;
   return it->second;
 }
 
+bool MemStore::is_cached(std::string_view key) const {
+  return !(is_cold && is_cold(key)) && (!cached_ || cached_->contains(key));
+}
+
+void MemStore::prefetch(const std::string& key) {
+  if (cached_) cached_->insert(key);
+}
+
 void MemStore::write(const WriteBatch& batch) {
   for (const Write& write : batch.writes) {
+    prefetch(write.key);
     ++counts_.rows_written;
     counts_.bytes_written += write.key.size() + (write.value ? write.value->size() : 0);
     if (write.value) {

@@ -7,8 +7,10 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "core/store.h"
@@ -27,7 +29,7 @@ class MemStore final : public Store {
 
   [[nodiscard]] std::optional<std::string> get(std::string_view key) const override;
   [[nodiscard]] std::optional<CachedRow> get_cached(std::string_view key) const override {
-    return is_cold && is_cold(key) ? std::nullopt : Store::get_cached(key);
+    return is_cached(key) ? Store::get_cached(key) : std::nullopt;
   }
   void write(const WriteBatch& batch) override;
 
@@ -40,10 +42,20 @@ class MemStore final : public Store {
   // XXH3 over all rows in order with their lengths: equal stores have equal digests.
   [[nodiscard]] std::uint64_t digest() const;
 
+  // Empties the cache. From now on, only the rows that are written or prefetched are cached.
+  void evict_all() { cached_.emplace(); }
+  void prefetch(const std::string& key);
+  // The keys for which get() would have waited for the disk, in the order of the calls.
+  [[nodiscard]] const std::vector<std::string>& blocking_reads() const { return blocking_reads_; }
+
   std::function<bool(std::string_view key)> is_cold;  // whether the row is missing from the cache
 
  private:
+  [[nodiscard]] bool is_cached(std::string_view key) const;
+
   Rows rows_;
+  std::optional<std::set<std::string, std::less<>>> cached_;  // nullopt until evict_all()
+  mutable std::vector<std::string> blocking_reads_;
   mutable Counts counts_;
 };
 

@@ -164,7 +164,10 @@ void Nodes::carry_out(std::size_t node, Outputs& outputs) {
       }
       ReadDone done;
       done.read = read->read;
-      for (const RangeRead& range : read->ranges) done.results.push_back(machine.store.read(range));
+      for (const RangeRead& range : read->ranges) {
+        if (read->is_prefetch) machine.store.prefetch(range.begin);
+        done.results.push_back(machine.store.read(range));
+      }
       machine.inputs.push_back(std::move(done));
     } else if (auto* peer = std::get_if<PeerSend>(&output)) {
       const std::size_t to = peer->to.value();
