@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/check.h"
 #include "core/shard/apply.h"
@@ -39,6 +40,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const std::uint16_t length = input.number();
     const std::string_view entry = length == barrier ? std::string_view() : input.piece(length);
 
+    std::vector<std::string> missing;
+    machine.find_uncached_in_entry(entry, missing);  // `other` has no dry runs, and must reach the same state
+    CHASQUI_ASSERT(missing.empty(), "this store caches every row");
     const shard::Applied applied = machine.apply(index, term, length != barrier, entry);
     log::Entry decoded;
     const bool legal = decoded.ParseFromArray(entry.data(), static_cast<int>(entry.size()));

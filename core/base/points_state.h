@@ -27,6 +27,18 @@ inline Listener* listener =
     nullptr;                      // of the step under way; none: marks are forgotten, nothing rare is made to happen
 inline std::uint64_t canary = 0;  // id_of the bug that is switched on; 0: none
 
+// Detaches the listener for the lifetime of this object.
+class Muted {
+ public:
+  Muted() { listener = nullptr; }
+  Muted(const Muted&) = delete;
+  Muted& operator=(const Muted&) = delete;
+  ~Muted() { listener = previous_; }
+
+ private:
+  Listener* previous_ = listener;
+};
+
 inline void mark(std::string_view name) {
   if (listener != nullptr) listener->mark(name);
 }

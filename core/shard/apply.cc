@@ -12,6 +12,7 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/keys.h"
+#include "core/base/points.h"
 #include "core/shard/access_entry.h"
 #include "core/shard/blobs.h"
 #include "core/shard/commands/commands.h"
@@ -54,6 +55,29 @@ Effects run_with_access_entry(const ShardView& view, const log::Command& command
   Effects effects = run(view, command);
   store_access_entry(view, command, effects);
   return effects;
+}
+
+Effects effects_of(const ShardView& view, const log::Command& command) {
+  Effects effects = command.has_access_entry() ? run_with_access_entry(view, command) : run(view, command);
+  count_namings(view, effects);
+  index_changed_accounts(view, effects);
+  return effects;
+}
+
+// Runs the command and discards its effects. Appends the first uncached row that it reads or, if there is none, all
+// uncached rows that it overwrites, whose old values the checksums need. Returns true if no row is missing.
+bool passes_dry_run(const ShardView& view, const log::Command& command, Overlay& overlay,
+                    std::vector<std::string>& missing) {
+  CHASQUI_MUTE_MARKS();
+  const std::size_t missing_before = missing.size();
+  std::vector<Effects::Change> changes;
+  if (auto key = overlay.dry_run([&] { changes = effects_of(view, command).changes; }))
+    missing.push_back(*std::move(key));
+  for (Effects::Change& change : changes) {
+    if (view.level() >= levels::checksums && !change.is_new && !overlay.load_cached(change.key))
+      missing.push_back(std::move(change.key));
+  }
+  return missing.size() == missing_before;
 }
 
 void write(Effects& effects, Overlay& overlay, state::Shard& numbers, OwedMarks& owed, Applied& applied) {
@@ -151,18 +175,13 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
   numbers_.set_applied_index(index.value());
   numbers_.set_applied_term(term.value());
   const bool is_first_command = numbers_.log_time_ms() == 0 && entry.log_time_ms() > 0;
-  if (is_command && !applied.malformed) {
-    const bool may_decrease = entry.corrects_time() && level() >= levels::time_corrections;
-    numbers_.set_log_time_ms(std::max(may_decrease ? 1 : numbers_.log_time_ms(), entry.log_time_ms()));
-  }
+  if (is_command && !applied.malformed) numbers_.set_log_time_ms(time_of(entry).ms);
   const Place place{shard_, shards_, index, log_time(), level(), level_max_, &feed_rows_};
   const ShardView view(overlay, place, numbers_);
   OwedMarks owed;
   applied.replies.reserve(static_cast<std::size_t>(entry.commands_size()));
   for (const log::Command& command : entry.commands()) {
-    Effects effects = command.has_access_entry() ? run_with_access_entry(view, command) : run(view, command);
-    count_namings(view, effects);
-    index_changed_accounts(view, effects);
+    Effects effects = effects_of(view, command);
     if (writes_records(effects)) numbers_.set_has_records(true);
     for (const Effects::Change& change : effects.changes) {
       CHASQUI_ASSERT(keys::shard_of(change.key) == shard_, "a command writes rows of its own shard only");
@@ -188,6 +207,11 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
   hashes_.push_back(numbers_.rolling_hash());
   if (hashes_.size() > hashes_kept) hashes_.pop_front();
   return applied;
+}
+
+LogTime Machine::time_of(const log::Entry& entry) const {
+  const bool may_decrease = entry.corrects_time() && level() >= levels::time_corrections;
+  return {std::max(may_decrease ? 1 : numbers_.log_time_ms(), entry.log_time_ms())};
 }
 
 void Machine::write_out(WriteBatch& batch, std::uint64_t kept_bytes_max) {
@@ -226,7 +250,19 @@ const state::SenderRow* Machine::sender(const ConversationId& conversation, User
 }
 
 void Machine::find_uncached(const log::Command& command, std::vector<std::string>& missing) {
-  load_read_set(shard_, command, *overlay_, missing);
+  load_read_set(shard_, shards_, command, *overlay_, missing);
+}
+
+void Machine::find_uncached_in_entry(std::string_view entry, std::vector<std::string>& missing) {
+  ArenaMessage<log::Entry> decoded;
+  if (!decode(entry, *decoded)) return;
+  const Place place{shard_, shards_, applied_index().next(), time_of(*decoded), level(), level_max_, &feed_rows_};
+  const ShardView view(*overlay_, place, numbers_);
+  for (const log::Command& command : decoded->commands()) {
+    if (needs_dry_run(command) && !CHASQUI_MAYBE("row_not_cached") && passes_dry_run(view, command, *overlay_, missing))
+      continue;
+    find_uncached(command, missing);  // a dry run finds one row at a time, and a prediction finds many
+  }
 }
 
 std::optional<CachedRow> Machine::peek(const std::string& key) const {

@@ -223,6 +223,9 @@ class Machine {
   [[nodiscard]] std::optional<CachedRow> peek(const std::string& key) const;
   // Appends the keys of the rows that `command` would have to read from the disk: see read_set.h.
   void find_uncached(const log::Command& command, std::vector<std::string>& missing);
+  // The same for the next entry to be applied. It also uses dry runs, which change no row. Each command is examined in
+  // the current state, without the effects of the commands before it.
+  void find_uncached_in_entry(std::string_view entry, std::vector<std::string>& missing);
 
   [[nodiscard]] RaftIndex applied_index() const { return RaftIndex(numbers_.applied_index()); }
   [[nodiscard]] LogTime log_time() const { return {numbers_.log_time_ms()}; }
@@ -233,6 +236,7 @@ class Machine {
   [[nodiscard]] std::optional<std::uint64_t> hash_at(RaftIndex index) const;
 
  private:
+  [[nodiscard]] LogTime time_of(const log::Entry& entry) const;  // the log time once it is applied
   void check_hashes(const log::Entry& entry, Applied& applied) const;
 
   ShardId shard_;

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -19,6 +20,7 @@
 #include "core/shard/access.h"
 #include "core/shard/apply.h"
 #include "core/shard/group_grants.h"
+#include "core/shard/read_set.h"
 #include "core/shard/records.h"
 #include "core/shard/state_verifier.h"
 #include "core/shard/totp.h"
@@ -416,8 +418,24 @@ class World {
   }
 
  private:
+  // Empties the store's cache and fetches the entry's rows, as a replica does. This must change no result. Returns true
+  // if the search is exact, as it is for a single command with a dry run.
+  bool prefetch(const std::string& bytes) {
+    store_.evict_all();
+    std::vector<std::string> missing;
+    do {
+      for (const std::string& key : std::exchange(missing, {})) store_.prefetch(key);
+      machine_->find_uncached_in_entry(bytes, missing);
+    } while (!missing.empty());
+    log::Entry entry;
+    return entry.ParseFromString(bytes) && entry.commands_size() == 1 && needs_dry_run(entry.commands(0));
+  }
+
   std::string apply(bool is_command, const std::string& bytes) {
+    const bool has_all_rows = is_command && prefetch(bytes);
+    const std::size_t blocking_reads = store_.blocking_reads().size();
     const Applied applied = machine_->apply(machine_->applied_index().next(), RaftTerm(1), is_command, bytes);
+    EXPECT_TRUE(!has_all_rows || store_.blocking_reads().size() == blocking_reads) << "the dry run has missed a row";
     WriteBatch batch;
     machine_->write_out(batch, 1 << 20);
     store_.write(batch);

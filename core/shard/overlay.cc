@@ -4,6 +4,7 @@
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 
 #include <algorithm>
+#include <exception>
 #include <iterator>
 #include <utility>
 
@@ -20,6 +21,12 @@ constexpr bool are_rows_checked = true;
 constexpr bool are_rows_checked = false;
 #endif
 
+// Ends a dry run. It never leaves Overlay::dry_run().
+struct RowNotCached : std::exception {
+  explicit RowNotCached(std::string row_key) : key(std::move(row_key)) {}
+  std::string key;
+};
+
 std::string to_bytes(const RowValue& row) {
   return std::visit(
       [](const auto& value) -> std::string {
@@ -35,6 +42,7 @@ std::string to_bytes(const RowValue& row) {
 }  // namespace
 
 Overlay::Cell& Overlay::at(const std::string& key) {
+  if (is_dry_run_) load_or_abandon(key);
   if (const Cells::iterator* found = index_.find(key)) {
     CHASQUI_ASSERT(!(*found)->is_borrowed, "nobody reads a row that is borrowed");
     cells_.splice(cells_.begin(), cells_, *found);
@@ -48,6 +56,24 @@ bool Overlay::load_cached(const std::string& key) {
   std::optional<CachedRow> row = store_->get_cached(key);
   if (row) add_stored(key, std::move(row->value));
   return row.has_value();
+}
+
+void Overlay::load_or_abandon(const std::string& key) {
+  if (!load_cached(key)) throw RowNotCached(key);
+}
+
+std::optional<std::string> Overlay::dry_run(const std::function<void()>& read) {
+  CHASQUI_ASSERT(!is_dry_run_ && in_entry_.empty(), "a dry run happens between entries");
+  std::optional<std::string> missing;
+  is_dry_run_ = true;
+  try {
+    read();
+  } catch (const RowNotCached& row) {
+    missing = row.key;
+  }
+  is_dry_run_ = false;
+  CHASQUI_ASSERT(in_entry_.empty() && rows_borrowed_ == 0, "a dry run changes no row");
+  return missing;
 }
 
 Overlay::Cell& Overlay::add_stored(const std::string& key, std::optional<std::string> bytes) {
@@ -77,7 +103,8 @@ const std::string* Overlay::find_bytes(const std::string& key) {
   return cell.bytes ? &*cell.bytes : nullptr;
 }
 
-bool Overlay::has(const std::string& key) const {
+bool Overlay::has(const std::string& key) {
+  if (is_dry_run_) load_or_abandon(key);
   const Cells::iterator* found = index_.find(key);
   if (found == nullptr) return store_->get(key).has_value();
   const Cell& cell = **found;

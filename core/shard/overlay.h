@@ -14,6 +14,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <optional>
 #include <string>
@@ -51,6 +52,7 @@ class Overlay {
     Cell& cell = at(key);
     auto* row = row_of<Message>(cell);
     if (row == nullptr) return std::nullopt;
+    if (is_dry_run_) return *row;
     cell.is_borrowed = true;
     ++rows_borrowed_;
     return std::move(*row);
@@ -64,9 +66,13 @@ class Overlay {
   [[nodiscard]] const std::string* find_bytes(const std::string& key);
   // Brings the row, or its absence, into the overlay. Returns false if that would have to wait for the disk.
   [[nodiscard]] bool load_cached(const std::string& key);
+  // Calls `read`, which may read and borrow rows but must not change any. Borrowed rows are copies. If `read` needs a
+  // row from the disk, it is abandoned at that point by an exception, and the row's key is returned. It therefore never
+  // sees an incomplete state.
+  [[nodiscard]] std::optional<std::string> dry_run(const std::function<void()>& read);
 
-  // Whether there is such a row; keeps nothing of it.
-  [[nodiscard]] bool has(const std::string& key) const;
+  // Whether there is such a row. Only a dry run keeps the row here.
+  [[nodiscard]] bool has(const std::string& key);
   // Returns a copy of the row, and does not cache it. Returns nullopt instead of waiting for the disk.
   [[nodiscard]] std::optional<CachedRow> peek(const std::string& key) const;
 
@@ -122,6 +128,7 @@ class Overlay {
   }
   [[nodiscard]] Cell& at(const std::string& key);  // reads it if it is not here
   [[nodiscard]] Cell& cell_of(std::string key);    // without reading
+  void load_or_abandon(const std::string& key);    // in a dry run
   Cell& add_stored(const std::string& key, std::optional<std::string> bytes);
   void change(Cell& cell);
   void sort_ahead();
@@ -139,6 +146,7 @@ class Overlay {
   std::uint64_t bytes_ = 0;                             // the sum of Cell::size over cells_
   std::uint64_t changed_bytes_ = 0;                     // the same over ahead_
   std::size_t rows_borrowed_ = 0;
+  bool is_dry_run_ = false;
 };
 
 // Equal messages give equal bytes.
