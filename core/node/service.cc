@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/node/replication/prefetcher.h"
+
 namespace chasqui {
 
 void Service::refuse(Now now, const Asker& asker, client::Code code, std::string message, Outputs& out,
@@ -20,6 +22,11 @@ void Service::read_fresh(Now now, Shard& shard, const Asker& asker, std::vector<
   const auto again = [this, &shard, asker, ranges = std::move(ranges), then = std::move(then)](
                          Now later, Outputs& more) { read_fresh(later, shard, asker, ranges, then, more); };
   wait_until_fresh(now, shard, asker, again, out);
+}
+
+void Service::when_cached(Now now, Shard& shard, log::Command command,
+                          std::function<void(Now, log::Command&, Outputs&)> then, Outputs& out) {
+  prefetcher().when_cached(now, shard, std::move(command), std::move(then), out);
 }
 
 void Service::propose_for(Now now, Shard& shard, const Asker& asker, const log::Command& command, MonoTime deadline,

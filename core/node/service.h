@@ -53,6 +53,10 @@ class Service {
   virtual void wait_until_fresh(Now now, Shard& shard, const Asker& asker, std::function<void(Now, Outputs&)> again,
                                 Outputs& out) = 0;
 
+  // Calls `then` exactly once, when the command's rows are cached or the shard is no longer led here (prefetcher.h).
+  void when_cached(Now now, Shard& shard, log::Command command, std::function<void(Now, log::Command&, Outputs&)> then,
+                   Outputs& out);
+
   // Proposes it for somebody, who hears `answer` of what was applied, or why it was not. `stores_content`: refused
   // where the disk is nearly full.
   void propose_for(Now now, Shard& shard, const Asker& asker, const log::Command& command, MonoTime deadline,

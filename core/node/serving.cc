@@ -76,6 +76,12 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
     CHASQUI_ASSERT(created != nullptr, "an account's command gives a device or is refused");
     return *created;
   };
+  if (command.has_mark() || command.has_notify() || command.has_apply_retention()) {
+    const auto proceed = [this, &shard, asker, deadline, answer](Now then, log::Command& ready, Outputs& more) {
+      propose_for(then, shard, asker, ready, deadline, false, answer, more);
+    };
+    return prefetcher_.when_cached(now, shard, command, proceed, out);
+  }
   propose_for(now, shard, asker, command, deadline, gives_device, answer, out);
 }
 

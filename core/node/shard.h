@@ -47,7 +47,8 @@ struct InFlight {
   RaftTerm term;
   std::vector<Proposer> proposers;  // of its commands; emptied once they were told
   std::uint64_t bytes = 0;
-  MonoTime until;  // then the outcome is said to be unknown
+  MonoTime until;              // then the outcome is said to be unknown
+  bool needs_dry_run = false;  // one of its commands does (core/shard/read_set.h)
 };
 // Sends of one user into one conversation, from the first about which other shards must be asked.
 struct Gated {
@@ -92,6 +93,7 @@ struct Leading {
   std::deque<InFlight> in_flight;  // proposed, not yet applied; by index
   LogTime proposed_time;           // of the last entry that was proposed; 0: none was
   MonoTime proposed_at;
+  std::size_t dry_run_commands = 0;  // only this many commands at the front of `batch` may need a dry run
   std::uint32_t level_proposed = 0;  // the highest feature level; 0: none
 
   // What shards owe each other (feed_exchange.h).

@@ -94,7 +94,7 @@ void Node::Impl::gather(Shard& shard, Now now, Outputs& out) {
       proposals_.leaves_now(leading) || leading.marks.next_deadline() <= now.mono || leading.notify.is_due(now);
   receipts_.propose_due(shard, now, at_once, out);
   feed_.propose_due(shard, now, at_once, out);
-  expiry_.propose_due(shard, now);
+  expiry_.propose_due(shard, now, out);
   feature_level_.propose(shard, now);
   feed_.propose_cursor(shard, now);
 }

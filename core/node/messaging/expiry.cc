@@ -5,6 +5,7 @@
 
 #include "core/base/keys.h"
 #include "core/base/points.h"
+#include "core/node/replication/prefetcher.h"
 #include "core/node/replication/proposals.h"
 #include "core/node/service.h"
 #include "core/node/shards.h"
@@ -43,7 +44,7 @@ void Expiry::applied(Shard& shard) {
   shard.leading->unnamed_blobs.stored(shard::unnamed_until_ms(shard.machine.log_time()));
 }
 
-void Expiry::propose_due(Shard& shard, Now now) {
+void Expiry::propose_due(Shard& shard, Now now, Outputs& out) {
   log::Command expire;
   if (shard.leading->expiry.take(*expire.mutable_expire()->mutable_events())) {
     // Seq 0 stands for a deleted group, and Expire ignores it. The row stays due until the whole group is erased.
@@ -51,18 +52,18 @@ void Expiry::propose_due(Shard& shard, Now now) {
       if (due.seq() != 0) continue;
       log::Command erase;
       erase.mutable_erase_group()->set_conversation(due.conversation());
-      (void)node_.enqueue(shard, erase, nullptr, now, MonoTime::never(), false);
+      node_.prefetcher().propose(now, shard, std::move(erase), nullptr, out);
     }
-    propose(shard, &Leading::expiry, expire, now);
+    propose(shard, &Leading::expiry, std::move(expire), now, out);
   }
   log::Command forget;
   if (shard.leading->unnamed_blobs.take(*forget.mutable_forget_blobs()->mutable_blobs())) {
-    propose(shard, &Leading::unnamed_blobs, forget, now);
+    propose(shard, &Leading::unnamed_blobs, std::move(forget), now, out);
   }
 }
 
 template <class Row>
-void Expiry::propose(Shard& shard, Due<Row> due, const log::Command& command, Now now) {
+void Expiry::propose(Shard& shard, Due<Row> due, log::Command command, Now now, Outputs& out) {
   Proposer proposer = [this, &shard, due](Now then, Fate& fate, Outputs&) {
     if (!shard.led()) return;
     fanout::DueRows<Row>& rows = (*shard.leading).*due;
@@ -70,9 +71,7 @@ void Expiry::propose(Shard& shard, Due<Row> due, const log::Command& command, No
     rows.applied();
     shards_.touch(shard.id);
   };
-  if (node_.enqueue(shard, command, std::move(proposer), now, MonoTime::never(), false)) {
-    ((*shard.leading).*due).refused(now);
-  }
+  node_.prefetcher().propose(now, shard, std::move(command), std::move(proposer), out);
 }
 
 void Expiry::read_due(Shard& shard, Now now, Outputs& out) {

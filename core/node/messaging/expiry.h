@@ -17,7 +17,7 @@ class Expiry {
   void leads(Shard& shard);  // from now on
   void stored(Shard& shard, std::int64_t expires_ms);
   void applied(Shard& shard);  // an entry, whatever it held
-  void propose_due(Shard& shard, Now now);
+  void propose_due(Shard& shard, Now now, Outputs& out);
   void read_due(Shard& shard, Now now, Outputs& out);
   [[nodiscard]] MonoTime next_deadline(const Shard& shard, Now now) const;
   static void check_invariants(const Shard& shard);  // one that is led here
@@ -26,7 +26,7 @@ class Expiry {
   template <class Row>
   using Due = fanout::DueRows<Row> Leading::*;
   template <class Row>
-  void propose(Shard& shard, Due<Row> due, const log::Command& command, Now now);
+  void propose(Shard& shard, Due<Row> due, log::Command command, Now now, Outputs& out);
   template <class Row>
   void read(Shard& shard, Due<Row> due, RangeRead range, Now now, Outputs& out);
 

@@ -194,7 +194,8 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
   }
   if (query.kind() == peer::FileQuery::DOWNLOAD) return requests::find_file(node_, now, shard, asker, ask, out);
   const auto then = [this, &shard, asker, ask](Now later, Outputs& more) {
-    if (ask.query.kind() == peer::FileQuery::KEEP) return gather(later, shard, asker, ask, more);
+    const auto keep = [=, this, &shard](Now cached, Outputs& rest) { gather(cached, shard, asker, ask, rest); };
+    if (ask.query.kind() == peer::FileQuery::KEEP) return requests::with_blob(node_, later, shard, ask, keep, more);
     const gateway::Rate rate = gateway::Rate::per_token_ms(config_.limits.upload_conversation_burst_mib,
                                                            config_.limits.upload_conversation_refill_ms);
     const std::uint64_t tokens = ask.query.size_bytes() / mib + 1;
@@ -218,7 +219,6 @@ void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask
     forget_old(now);
     if (gathered_.size() >= config_.limits.blobs_gathered_max) {
       out.push_back(limit_reached(LimitId::blobs_gathered_max));
-
       return node_.refuse(now, asker, client::UNAVAILABLE, "too many files are being stored: try again", out, 1'000);
     }
   }

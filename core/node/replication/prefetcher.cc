@@ -6,7 +6,7 @@
 #include "core/node/replication/rows.h"
 #include "core/node/shards.h"
 #include "core/node_sizes.h"
-#include "core/wire/arena_message.h"
+#include "core/shard/read_set.h"
 
 namespace chasqui {
 
@@ -15,11 +15,18 @@ namespace {
 // One round finds the rows that a command names, and the next finds the rows that these name. The third is for rows
 // that left the cache in between. The limit guarantees progress with a cache that is too small.
 constexpr int prefetch_rounds_max = 3;
+// A dry run finds one row per round, so an entry gets further rounds as long as each of them loads a row.
+constexpr int entry_rounds_max = 64;
 constexpr std::size_t prefetch_keys_per_read = 8;  // separate reads run in parallel
 
 std::uint64_t waiting_bytes_of(const log::Command& command) {
   constexpr std::uint64_t overhead_bytes = 512;
   return command.ByteSizeLong() + overhead_bytes;
+}
+
+// A leader has fetched the rows of all other commands before proposing them.
+bool next_entry_needs_dry_run(const Leading& leading) {
+  return !leading.in_flight.empty() && leading.in_flight.front().needs_dry_run;
 }
 
 }  // namespace
@@ -47,14 +54,15 @@ bool Prefetcher::fetch(std::vector<std::string> keys, std::function<void(Now, Ou
 }
 
 bool Prefetcher::delays(Shard& shard, const replica::Committed& entry, Outputs& out) {
-  if (shard.led() || entry.type != EntryType::Command || entry.payload == nullptr) return false;
+  if (entry.type != EntryType::Command || entry.payload == nullptr) return false;
+  if (shard.led() && !next_entry_needs_dry_run(*shard.leading)) return false;
   const int rounds = std::exchange(shard.prefetch_rounds, 0);
-  CHASQUI_ASSERT(rounds <= prefetch_rounds_max, "an entry is applied after its last round of fetches");
-  if (rounds == prefetch_rounds_max || !Proposals::may_hold(shard)) return false;
-  ArenaMessage<log::Entry> decoded;
-  if (!decoded->ParseFromString(*entry.payload)) return false;
+  CHASQUI_ASSERT(rounds <= entry_rounds_max, "an entry is applied after its last round of fetches");
+  if (rounds == entry_rounds_max || !Proposals::may_hold(shard)) return false;
+  const std::uint64_t loaded_bytes_before = shard.machine.memory_bytes();
   std::vector<std::string> missing;
-  for (const log::Command& command : decoded->commands()) shard.machine.find_uncached(command, missing);
+  shard.machine.find_uncached_in_entry(*entry.payload, missing);
+  if (rounds >= prefetch_rounds_max && shard.machine.memory_bytes() == loaded_bytes_before) return false;
   const auto release = [this, id = shard.id](Now, Outputs&) { proposals_.release(id); };
   if (missing.empty() || !fetch(std::move(missing), release, out)) return false;
   CHASQUI_MARK("entry_waits_for_rows");
@@ -65,10 +73,15 @@ bool Prefetcher::delays(Shard& shard, const replica::Committed& entry, Outputs& 
 
 Prefetcher::QueueKey Prefetcher::queue_of(ShardId shard, const log::Command& command) {
   if (command.has_send()) return {shard, command.send().conversation(), command.send().sender()};
-  return {shard, command.mark().conversation(), command.mark().user()};
+  if (command.has_mark()) return {shard, command.mark().conversation(), command.mark().user()};
+  if (command.has_notify()) return {shard, "", 0};
+  if (command.has_store_blob()) return {shard, "files", command.store_blob().user()};
+  if (const UserId user = shard::named_device(command).user) return {shard, "devices", user.value()};
+  return {shard, "erasures", 0};
 }
 
 bool Prefetcher::is_ready(Shard& shard, const log::Command& command, std::vector<std::string>& missing) const {
+  if (!shard.led()) return true;
   if (!queues_.empty() && queues_.contains(queue_of(shard.id, command))) return false;
   shard.machine.find_uncached(command, missing);
   return missing.empty();

@@ -1,8 +1,12 @@
 // Fetches the rows of commands from the disk on other threads, so that a cache miss does not stall the core node.
 //
-// A leader delays a command before proposing it, which lets the shard's other conversations pass. A follower must apply
-// entries in order, so it delays the whole shard. A prefetch only warms the store's cache: apply still reads each row
-// itself and can therefore never see a stale copy. If too much is waiting, commands proceed without their rows.
+// There are two places to wait. A leader delays a command before proposing it, until its predicted rows are cached,
+// which lets the shard's other conversations pass. Any replica delays a committed entry before applying it, and with it
+// the shard's later entries. A leader does that only for entries that need a dry run (core/shard/read_set.h). Its reads
+// stay linearizable meanwhile, because only a leader responds to a command, and only after applying it.
+//
+// A prefetch only warms the store's cache: apply still reads each row itself and can therefore never see a stale copy.
+// If too much is waiting, or the rows do not stay in the cache, commands proceed without their rows.
 #pragma once
 
 #include <deque>
@@ -33,8 +37,8 @@ class Prefetcher {
       : limits_(limits), rows_(rows), proposals_(proposals) {}
 
   // Calls `then` exactly once: immediately if the command's rows are cached, and otherwise after they have been
-  // fetched or the leadership has ended. The order is preserved among the commands of one user in one conversation, and
-  // among the shard's Notify commands.
+  // fetched or the leadership has ended. The order is preserved among the sends and marks of one user in one
+  // conversation, among one user's commands about devices, among the shard's Notify commands, and among its erasures.
   template <class Then>
   void when_cached(Now now, Shard& shard, log::Command command, Then then, Outputs& out) {
     std::vector<std::string> missing;
@@ -46,7 +50,7 @@ class Prefetcher {
   // The shard is no longer led here. Continues all its commands.
   void leadership_ended(Now now, ShardId shard, Outputs& out);
 
-  // Returns true if a follower must not apply `entry` yet. Proposals::take_committed() then returns it again later.
+  // Returns true if the replica must not apply `entry` yet. Proposals::take_committed() then returns it again later.
   [[nodiscard]] bool delays(Shard& shard, const replica::Committed& entry, Outputs& out);
 
   [[nodiscard]] std::uint64_t memory_bytes() const { return waiting_bytes_; }
@@ -59,7 +63,7 @@ class Prefetcher {
     Continuation then;
     int rounds = 0;  // of fetches for this command
   };
-  using QueueKey = std::tuple<ShardId, std::string, std::uint64_t>;  // with a conversation and a user, if any
+  using QueueKey = std::tuple<ShardId, std::string, std::uint64_t>;  // with a conversation or a subject, and a user
   using Queue = std::deque<Waiting>;                                 // the rows of the first command are being fetched
 
   [[nodiscard]] static QueueKey queue_of(ShardId shard, const log::Command& command);

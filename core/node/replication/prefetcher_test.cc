@@ -73,6 +73,44 @@ TEST_F(Prefetch, a_waiting_send_moves_to_the_next_leader) {
   EXPECT_EQ(accepted(both), Seqs{1});
 }
 
+TEST_F(Prefetch, a_leader_applies_entries_in_order_behind_one_that_waits_for_its_rows) {
+  world.store(leader).is_cold = [this](std::string_view key) {
+    return key == keys::gate(of_both, ana.user, beto.user);
+  };
+  client::ClientFrame block;
+  block.set_request_id(7);
+  block.mutable_set_gate()->set_user(beto.user.value());
+  block.mutable_set_gate()->set_gate(client::BLOCKED);
+  world.send_frame(phone, block);
+  const ConversationId warm = ConversationId::direct(ana.user, ana.user);
+  send(1, warm);
+  EXPECT_EQ(reads.size(), 1U);
+  EXPECT_TRUE(world.received(phone, client::ServerFrame::kGateSet).empty());
+  EXPECT_EQ(accepted(warm), Seqs{});
+  EXPECT_TRUE(world.store(leader).blocking_reads().empty());
+  world.store(leader).is_cold = nullptr;
+  finish_reads(leader);
+  EXPECT_EQ(world.received(phone, client::ServerFrame::kGateSet).size(), 1U);
+  EXPECT_EQ(accepted(warm), Seqs{1});
+}
+
+TEST_F(Prefetch, a_warm_request_about_a_device_does_not_pass_a_cold_one_of_the_same_user) {
+  const DeviceId unknown(9);
+  world.store(leader).is_cold = [&](std::string_view key) { return key == keys::device(of_both, ana.user, unknown); };
+  for (const DeviceId device : {unknown, ana.device}) {
+    client::ClientFrame frame;
+    frame.set_request_id(100 + device.value());
+    frame.mutable_name_device()->set_device(static_cast<std::uint32_t>(device.value()));
+    frame.mutable_name_device()->set_name("desk");
+    world.send_frame(phone, frame);
+  }
+  world.run_for(milliseconds(50));
+  EXPECT_TRUE(world.received(phone, client::ServerFrame::kDeviceNamed).empty());
+  world.store(leader).is_cold = nullptr;
+  finish_reads(leader);
+  EXPECT_EQ(world.received(phone, client::ServerFrame::kDeviceNamed).size(), 1U);
+}
+
 TEST_F(Prefetch, a_follower_acknowledges_entries_while_it_waits_to_apply_them) {
   const std::size_t follower = phone.node;
   world.kill(other_than(leader, follower));

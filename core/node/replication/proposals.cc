@@ -13,6 +13,7 @@
 #include "core/node/peer_outbox.h"
 #include "core/node/service.h"
 #include "core/node/shards.h"
+#include "core/shard/read_set.h"
 
 namespace chasqui {
 namespace {
@@ -71,6 +72,7 @@ std::optional<Outcome> Proposals::admit(Shard& shard, const log::Command& comman
     return gateway::Refusal{client::RESOURCE_EXHAUSTED, "too many commands are queued for this shard: try again", 500,
                             OutboxSeq()};
   }
+  if (shard::needs_dry_run(command)) shard.leading->dry_run_commands = shard.leading->batch.size();
   shards_.touch(shard.id);
   return std::nullopt;
 }
@@ -121,6 +123,8 @@ void Proposals::propose_entry(Shard& shard, Now now, Outputs& out) {
   InFlight entry;
   std::string payload = leading.batch.take_entry(time.ms, entry.proposers, corrects_time);
   entry.bytes = payload.size();
+  entry.needs_dry_run = leading.dry_run_commands > 0;
+  leading.dry_run_commands -= std::min(leading.dry_run_commands, entry.proposers.size());
   entry.until = now.mono + milliseconds(static_cast<std::int64_t>(limits_.deadline_ms_max));
   entry.term = shard.replica.term();
   replica::Outputs outputs;
@@ -308,8 +312,7 @@ void Proposals::check_invariants() const {
   }
   for (const auto& [id, entries] : held_) {
     const Shard* shard = shards_.find(id);
-    CHASQUI_ASSERT(shard != nullptr && !shard->led() && !shard->replica.installing(),
-                   "entries wait for their rows only at a follower, and a snapshot replaces them");
+    CHASQUI_ASSERT(shard != nullptr && !shard->replica.installing(), "a snapshot replaces the entries that wait");
     CHASQUI_ASSERT(!last.contains(id), "no entry passes one that waits for its rows");
     CHASQUI_ASSERT(entries.front().index == shard->machine.applied_index().next(), "the next entry to apply waits");
   }

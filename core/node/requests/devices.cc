@@ -22,24 +22,52 @@ std::uint32_t device_of(const shard::Reply& reply) {
   return static_cast<std::uint32_t>(created->device.value());
 }
 
-// The account and its devices are read synchronously, as applying the command would read them anyway.
-void record_access(Service& node, Now now, Shard& shard, const ShardRequest& request, log::Command& command,
-                   const char* action, std::string detail) {
-  const state::Account* account = shard.machine.account(request.user);
-  if (account == nullptr) return;  // the command will be refused
-  records::Audit entry;
-  entry.set_actor(account->handle());
-  entry.set_action(action);
-  entry.set_target(account->handle());
-  entry.set_detail(std::move(detail));
-  entry.set_network(request.network);
-  node.add_access_entry(now, command, shard.id, std::move(entry));
-}
-
 std::string device_label(Shard& shard, UserId user, DeviceId id) {
   const state::Device* device = shard.machine.device(user, id);
   const bool has_name = device != nullptr && !device->name().empty();
   return absl::StrCat("device ", id.value(), has_name ? ": " + device->name() : "");
+}
+
+// Sets the action and the detail of the access log entry for a RemoveDevice, AddDevice or RenewDevice command.
+void describe_access(Shard& shard, const ShardRequest& request, const log::Command& command, records::Audit& entry) {
+  if (command.has_remove_device()) {
+    const DeviceId removed(command.remove_device().device());
+    entry.set_action(removed == request.device ? "logout" : "device.revoke");
+    entry.set_detail(device_label(shard, request.user, removed));
+  } else if (command.has_add_device()) {
+    entry.set_action("device_link.create");
+    entry.set_detail("on " + device_label(shard, request.user, request.device));
+  } else {
+    // The new device gets its number only when the command is applied.
+    const state::Device* previous = shard.machine.device(request.user, request.device);
+    const bool is_link = previous != nullptr && shard::is_link(*previous);
+    entry.set_action(is_link ? "login.link" : "device.renew");
+    entry.set_detail(is_link ? absl::StrCat("link ", request.device.value())
+                             : "replaced " + device_label(shard, request.user, request.device));
+  }
+}
+
+void record_access(Service& node, Now now, Shard& shard, const ShardRequest& request, log::Command& command) {
+  const state::Account* account = shard.machine.account(request.user);
+  if (account == nullptr) return;  // the command will be refused
+  records::Audit entry;
+  entry.set_actor(account->handle());
+  entry.set_target(account->handle());
+  entry.set_network(request.network);
+  describe_access(shard, request, command, entry);
+  node.add_access_entry(now, command, shard.id, std::move(entry));
+}
+
+// The access log entry names the account and the device, so the command first waits until their rows are cached.
+// NameDevice has no entry, but waits too, so that a user's requests about devices keep their order.
+void propose_device_change(Service& node, Now now, Shard& shard, const RequestPtr& request, log::Command command,
+                           Service::Answer answer, Outputs& out) {
+  auto proceed = [&node, &shard, request, answer = std::move(answer)](Now then, log::Command& ready, Outputs& more) {
+    if (shard.led() && !ready.has_name_device()) record_access(node, then, shard, *request, ready);
+    const bool stores_content = !ready.has_remove_device();
+    node.propose_for(then, shard, request->asker, ready, request->deadline, stores_content, answer, more);
+  };
+  node.when_cached(now, shard, std::move(command), std::move(proceed), out);
 }
 
 void remove_device(Service& node, Now now, Shard& shard, const RequestPtr& request, std::uint32_t device,
@@ -47,9 +75,7 @@ void remove_device(Service& node, Now now, Shard& shard, const RequestPtr& reque
   log::Command command;
   command.mutable_remove_device()->set_user(request->user.value());
   command.mutable_remove_device()->set_device(device);
-  record_access(node, now, shard, *request, command, DeviceId(device) == request->device ? "logout" : "device.revoke",
-                device_label(shard, request->user, DeviceId(device)));
-  node.propose_for(now, shard, request->asker, command, request->deadline, false, std::move(answer), out);
+  propose_device_change(node, now, shard, request, std::move(command), std::move(answer), out);
 }
 
 }  // namespace
@@ -100,7 +126,7 @@ void name_device(Service& node, Now now, Shard& shard, const RequestPtr& request
     frame.mutable_device_named()->set_name(called);
     return frame;
   };
-  node.propose_for(now, shard, request->asker, command, request->deadline, true, answer, out);
+  propose_device_change(node, now, shard, request, std::move(command), answer, out);
 }
 
 void end_device(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
@@ -132,15 +158,13 @@ void add_device(Service& node, Now now, Shard& shard, const RequestPtr& request,
   add.set_linked_by(static_cast<std::uint32_t>(request->device.value()));
   add.set_expired_before_ms(node.policy().expired_before_ms(now.wall));
   add.set_link_s(wanted.link_s());
-  record_access(node, now, shard, *request, command, "device_link.create",
-                "on " + device_label(shard, request->user, request->device));
   const auto answer = [link_s = wanted.link_s()](const shard::Reply& reply) -> Outcome {
     client::ServerFrame frame;
     frame.mutable_device_added()->set_device(device_of(reply));
     if (std::get<shard::AccountCreated>(reply).is_link) frame.mutable_device_added()->set_link_s(link_s);
     return frame;
   };
-  node.propose_for(now, shard, request->asker, command, request->deadline, true, answer, out);
+  propose_device_change(node, now, shard, request, std::move(command), answer, out);
 }
 
 void renew_device(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
@@ -152,18 +176,12 @@ void renew_device(Service& node, Now now, Shard& shard, const RequestPtr& reques
   renew.set_user(request->user.value());
   renew.set_device(static_cast<std::uint32_t>(request->device.value()));
   renew.set_secret_hash(request->frame.renew_device().secret_hash());
-  const state::Device* previous = shard.machine.device(request->user, request->device);
-  const bool is_link = previous != nullptr && shard::is_link(*previous);
-  // The new device gets its number only when the command is applied.
-  record_access(node, now, shard, *request, command, is_link ? "login.link" : "device.renew",
-                is_link ? absl::StrCat("link ", request->device.value())
-                        : "replaced " + device_label(shard, request->user, request->device));
   const auto answer = [](const shard::Reply& reply) -> Outcome {
     client::ServerFrame frame;
     frame.mutable_device_renewed()->set_device(device_of(reply));
     return frame;
   };
-  node.propose_for(now, shard, request->asker, command, request->deadline, true, answer, out);
+  propose_device_change(node, now, shard, request, std::move(command), answer, out);
 }
 
 void log_out(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {

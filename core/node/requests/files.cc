@@ -79,6 +79,16 @@ void with_member(Service& node, Now now, Shard& shard, const Asker& asker, UserI
       out);
 }
 
+void with_blob(Service& node, Now now, Shard& shard, const FileAsk& ask, std::function<void(Now, Outputs&)> then,
+               Outputs& out) {
+  log::Command reads_blob;  // It is never proposed.
+  reads_blob.mutable_store_blob()->set_conversation(ask.query.conversation());
+  reads_blob.mutable_store_blob()->set_hash(ask.query.hash());
+  reads_blob.mutable_store_blob()->set_user(ask.user.value());
+  auto proceed = [then = std::move(then)](Now cached, log::Command&, Outputs& more) { then(cached, more); };
+  node.when_cached(now, shard, std::move(reads_blob), std::move(proceed), out);
+}
+
 void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out) {
   const auto conversation = ConversationId::parse(ask.query.conversation());
   if (!conversation) {

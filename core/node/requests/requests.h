@@ -34,6 +34,9 @@ void prove_device(Service& node, Now now, Shard& shard, const Asker& asker, cons
 // Calls `then` if the user is a member of that conversation now; else the asker hears that they are not.
 void with_member(Service& node, Now now, Shard& shard, const Asker& asker, UserId user,
                  const ConversationId& conversation, std::function<void(Now, Outputs&)> then, Outputs& out);
+// Calls `then` once the row of the file that `ask` names is cached, or the shard is no longer led here.
+void with_blob(Service& node, Now now, Shard& shard, const FileAsk& ask, std::function<void(Now, Outputs&)> then,
+               Outputs& out);
 void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out);
 void get_rows(Service& node, Now now, Shard& shard, const Asker& asker, const peer::ApiQuery::Keys& query,
               Outputs& out);
