@@ -126,6 +126,7 @@ absl::Status NodeStore::open_rows(const Options& options) {
   rocks_options.directory = db_directory;
   rocks_options.sizing = sizing;
   rocks_options.block_cache_bytes = options.block_cache_bytes;
+  rocks_options.stores = options.stores;
   rocks_options.create = is_new;
   rocks_options.on_failure = [directory = options.directory](const absl::Status& status) {
     mark_failed(directory, status);

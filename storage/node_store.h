@@ -36,6 +36,7 @@ class NodeStore {
     std::optional<std::string> cluster;  // 16 bytes; must be the store's. Of a new one: nullopt draws one
     std::int64_t now_ms = 0;             // wall clock, for FORMAT of a new store
     std::uint64_t block_cache_bytes = 64 << 20;
+    std::uint64_t stores = 1;  // how many this process has open at a time, including this one (process_resources.h)
     DiskSpace::Options disk;
     FatalHandler fatal;           // failure.h
     rocksdb::Env* env = nullptr;  // of RocksDB's files, for tests; nullptr: the operating system's

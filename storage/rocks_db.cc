@@ -13,6 +13,7 @@
 #include "storage/durable_file.h"
 #include "storage/ledger_env.h"
 #include "storage/library_version.h"
+#include "storage/process_resources.h"
 #include "storage/rocks_log.h"
 #include "storage/rocks_options.h"
 
@@ -79,7 +80,8 @@ RocksDb::RocksDb(const Options& options) : options_(options), listener_(std::mak
 
 absl::StatusOr<std::unique_ptr<RocksDb>> RocksDb::open(const Options& options) {
   std::unique_ptr<RocksDb> rocks(new RocksDb(options));
-  RocksOptions settings = rocks_options(options.sizing, options.block_cache_bytes, options.create);
+  RocksOptions settings = rocks_options(options.sizing, options.block_cache_bytes, options.create, options.stores);
+  if (options.compacts) reserve_background_threads(options.stores);
   settings.db.listeners.push_back(rocks->listener_);
   settings.db.info_log = std::make_shared<RocksLog>(options.directory);
   const rocksdb::Env& base_env = options.env != nullptr ? *options.env : *settings.db.env;

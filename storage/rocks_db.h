@@ -43,6 +43,7 @@ class RocksDb {
     std::string directory;  // of RocksDB alone
     Sizing sizing;
     std::uint64_t block_cache_bytes = 64 << 20;
+    std::uint64_t stores = 1;                             // see NodeStore::Options
     bool create = false;                                  // if it is not there; otherwise that is an error
     std::function<void(const absl::Status&)> on_failure;  // before the fatal handler: marks the store
     FatalHandler fatal;

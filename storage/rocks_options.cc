@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "storage/process_resources.h"
+
 namespace chasqui::storage {
 namespace {
 
@@ -30,7 +32,7 @@ rocksdb::ColumnFamilyOptions family(const Sizing& sizing, const rocksdb::BlockBa
 
 }  // namespace
 
-RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes, bool create) {
+RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes, bool create, std::uint64_t stores) {
   RocksOptions all;
   rocksdb::DBOptions& db = all.db;
   db.env = rocksdb::Env::Default();
@@ -52,7 +54,7 @@ RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes
   // ingested past older rows in memory (its issue 5913), as staging.h does.
   db.max_background_jobs = 2;
   db.max_subcompactions = 1;  // so that one compaction's room is all that is needed (sizing.h)
-  db.max_open_files = 512;
+  db.max_open_files = open_files_for(stores, descriptor_limit(), block_cache_bytes);
   db.bytes_per_sync = 1 << 20;  // dirty pages trickle out, instead of in front of the log's next sync
   // Before 7.10, a WAL sync during a manifest rollover can make a healthy store fail to open, so rollovers are rare
   // there.

@@ -17,6 +17,8 @@ struct RocksOptions {
   rocksdb::ColumnFamilyOptions log;
   rocksdb::ColumnFamilyOptions state;
 };
-[[nodiscard]] RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes, bool create);
+// `stores`: how many stores share the descriptors of this process.
+[[nodiscard]] RocksOptions rocks_options(const Sizing& sizing, std::uint64_t block_cache_bytes, bool create,
+                                         std::uint64_t stores = 1);
 
 }  // namespace chasqui::storage

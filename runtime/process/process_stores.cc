@@ -66,6 +66,7 @@ absl::Status ProcessNodes::open_store(std::size_t place, ShardCount shards, std:
   options.cluster = place == 0 ? plan_.cluster : stores_[0]->format().cluster;
   options.now_ms = now().wall.ms;
   options.block_cache_bytes = std::max<std::uint64_t>(all_caches_bytes / nodes, 1 << 20);
+  options.stores = nodes;
   options.disk = {config_.ballast_bytes_max / nodes, config_.disk_bytes_max / nodes, nodes};
   options.fatal = [this, place](const absl::Status& failure) { store_failed(place, failure); };
   auto store = storage::NodeStore::open(options);

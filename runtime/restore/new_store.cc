@@ -27,6 +27,7 @@ absl::StatusOr<std::unique_ptr<NewStore>> NewStore::create(const std::string& di
   options.cluster = cluster;
   options.now_ms = now().wall.ms;
   options.block_cache_bytes = 32 << 20;
+  options.stores = 3;  // two work stores, and the store that is being built from them
   options.disk.ballast_bytes_max = 0;
   CHASQUI_ASSIGN(node, storage::NodeStore::open(options));
   return std::unique_ptr<NewStore>(new NewStore(std::move(node)));

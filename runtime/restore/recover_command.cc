@@ -57,6 +57,7 @@ absl::StatusOr<Survivor> open_survivor(const Arguments& args, std::size_t number
     }
     options.shards = format.shards;
     options.cluster = plan.cluster;
+    options.stores = args.data_dirs.size() * plan.nodes.size();
     options.compacts = false;
     options.disk.ballast_bytes_max = 0;
     CHASQUI_ASSIGN(store, storage::NodeStore::open(options));

@@ -98,14 +98,14 @@ class ThreadChange {
     }
     const std::uint64_t count = std::max(format.core_nodes, memory.nodes_per_process());
     CHASQUI_TRY(check_stores_exist(data_dir_, count));
-    for (std::size_t place = 0; place < count; ++place) CHASQUI_TRY(open_old_store(place));
+    for (std::size_t place = 0; place < count; ++place) CHASQUI_TRY(open_old_store(place, count));
     if (replicas_.size() == format.shards.value) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(data_dir_, " has ", replicas_.size(), " of its ",
                                                       format.shards.value,
                                                       " shards: let the server finish its first start, and try again"));
   }
 
-  absl::Status open_old_store(std::size_t place) {
+  absl::Status open_old_store(std::size_t place, std::uint64_t stores) {
     storage::NodeStore::Options options;
     options.directory = store_directory_in(data_dir_, place);
     if (fs::is_symlink(options.directory)) {
@@ -114,6 +114,7 @@ class ThreadChange {
     }
     options.shards = format_.shards;
     options.cluster = format_.cluster;
+    options.stores = stores;
     options.compacts = false;
     options.disk.ballast_bytes_max = 0;
     CHASQUI_ASSIGN(store, storage::NodeStore::open(options));
