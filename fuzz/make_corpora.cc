@@ -154,6 +154,11 @@ void peer_hellos(const std::filesystem::path& root) {
   std::string stream;
   wire::append_addressed({NodeId(2), NodeId()}, good.SerializeAsString(), stream);
   write(root / "peer_hello", "good_stream", std::string("\x03\x00", 2) + stream + stream);
+  peer::PeerFrame lane;
+  lane.mutable_hello()->set_lanes(3);
+  lane.mutable_hello()->set_lane_token(7);
+  lane.mutable_hello()->set_lane(2);
+  write(root / "peer_hello", "lane", std::string("\x10\x01", 2) + lane.SerializeAsString());
   write(root / "peer_hello", "http", std::string("\xFF\x00", 2) + "GET / HTTP/1.1\r\nHost: a\r\n\r\n");
 }
 

@@ -35,7 +35,17 @@ const std::map<ProcessId, std::vector<NodeId>> others = {
     {ProcessId(2), {node_of(ProcessId(2), 0), node_of(ProcessId(2), 1)}},
     {ProcessId(3), {node_of(ProcessId(3), 0), node_of(ProcessId(3), 1)}}};
 
+void negotiate_lanes(const peer::PeerHello& hello) {
+  for (const std::uint32_t wanted : {0U, 2U, 65U}) {
+    const std::uint32_t lanes = agreed_lanes(wanted, hello);
+    CHASQUI_ASSERT(lanes != 1 && lanes <= wanted && lanes <= hello.lanes(), "neither side gets more than it offered");
+    if (!is_lane_of({lanes, 7}, hello)) continue;
+    CHASQUI_ASSERT(hello.lane() - 1 < lanes && hello.lane_token() == 7, "an accepted lane has a slot and the token");
+  }
+}
+
 void greet(const peer::PeerHello& hello, const PeerIdentity& self) {
+  negotiate_lanes(hello);
   const PeerChecked checked = check_hello(hello, self, others);
   if (!checked.ok()) {
     CHASQUI_ASSERT(!checked.refusal.sentence.empty() && checked.refusal.sentence.size() < 1'024, "a refusal says why");

@@ -73,9 +73,6 @@ class Asking final : private PeerLinkOwner {
     end(absl::IsAborted(why) || absl::IsUnavailable(why) ? why : no_node());
   }
   void on_link_hello(PeerLink& /*link*/, const peer::PeerHello& /*hello*/) override { end(no_node()); }
-  void on_link_confirmed(PeerLink& /*link*/) override {}
-  void on_link_frame(PeerLink& /*link*/, const wire::PeerAddress& /*address*/, std::string /*frame*/) override {}
-  void on_link_writable(PeerLink& /*link*/) override {}
 
   static absl::Status no_node() {
     return absl::FailedPreconditionError(

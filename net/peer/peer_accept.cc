@@ -63,11 +63,11 @@ void PeerLinks::on_accepted(Socket socket) {
   if (error) {
     return;  // it has gone already
   }
-  if (strangers_.size() >= strangers_max) {
+  if (strangers_.size() >= strangers_max && strangers_.size() >= strangers_max + expected_lanes()) {
     strangers_.front()->abort();
     strangers_.erase(strangers_.begin());
   }
-  strangers_.push_back(make_link(std::move(socket), false, known_));
+  strangers_.push_back(make_link(std::move(socket), false, known_, *this));
   strangers_.back()->start();
 }
 
@@ -92,7 +92,7 @@ void PeerLinks::on_link_open(PeerLink& link) {
     }
     // Who is known by its key has shown nothing else yet.
     const PeerRefusal refusal = peer->process.key.empty() ? PeerRefusal() : check_certificate(link, process);
-    return refusal.cause.empty() ? say_hello(link, process) : on_hello_refused(link, refusal);
+    return refusal.cause.empty() ? say_hello(link, process, {own_lanes(), 0}) : on_hello_refused(link, refusal);
   }
 }
 
@@ -119,6 +119,7 @@ PeerRefusal PeerLinks::check_certificate(PeerLink& link, ProcessId process) cons
 }
 
 void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
+  if (hello.lane() != 0 && !link.is_dialled()) return on_lane_hello(link, hello);
   // Nothing of the cluster is told to who has neither a certificate of it nor a key.
   const ProcessId claimed(hello.node());
   if (config_.tls && SSL_get_verify_result(link.ssl()) != X509_V_OK) {
@@ -149,6 +150,13 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
     checked.refusal = {"address", absl::StrCat("node ", process.value(),
                                                " responded at the address of another node: check cluster.peers")};
   }
+  // The number of peers may have changed since this process made its offer, so a response only has to fit the threads.
+  const std::uint32_t lanes =
+      agreed_lanes(link.is_dialled() ? lanes_wanted(config_.threads.size(), 1) : own_lanes(), hello);
+  if (checked.ok() && link.is_dialled() && lanes != hello.lanes()) {
+    checked.refusal = {"garbage", absl::StrCat("node ", process.value(), " expects ", hello.lanes(),
+                                               " additional connections, which this node did not offer")};
+  }
   if (!checked.ok()) {
     return on_hello_refused(link, checked.refusal);
   }
@@ -163,22 +171,26 @@ void PeerLinks::on_link_hello(PeerLink& link, const peer::PeerHello& hello) {
   }
   link.trust(checked.identity);
   // A new store would take a Raft message for its predecessor as proof that it has lost data.
-  if (!peer->identity.stores.empty() && peer->identity.stores != checked.identity.stores) peer->queue.clear();
+  if (!peer->identity.stores.empty() && peer->identity.stores != checked.identity.stores) peer->outbox->clear();
   peer->identity = checked.identity;
   if (link.is_dialled()) {
+    if (lanes > 0) return dial_lanes(*peer, {lanes, hello.lane_token()});
     link.say(ping_frame(false));  // confirms
     return stand(*peer, std::exchange(peer->outgoing, nullptr));
   }
   stop_dialling(*peer);
-  if (peer->candidate) {
-    peer->candidate->abort();
-  }
+  drop_candidate(*peer);
   peer->candidate = take_stranger(link);
-  say_hello(link, process);
+  const LaneOffer agreed{lanes, lanes > 0 ? random_() : 0};
+  if (lanes > 0) {
+    link.await_confirmation();
+    peer->setup = std::make_unique<LaneSetup>(agreed, peer->candidate);
+  }
+  say_hello(link, process, agreed);
 }
 
-void PeerLinks::say_hello(PeerLink& link, ProcessId to) {
-  link.say(hello_frame(config_.self, to, owner_.generations_of(to)));
+void PeerLinks::say_hello(PeerLink& link, ProcessId to, const LaneOffer& offer) {
+  link.say(hello_frame(config_.self, to, owner_.generations_of(to), offer));
 }
 
 void PeerLinks::on_link_joining(PeerLink& link, const peer::PeerFrame& frame) {
@@ -215,9 +227,13 @@ void PeerLinks::on_link_joining(PeerLink& link, const peer::PeerFrame& frame) {
 
 void PeerLinks::on_link_confirmed(PeerLink& link) {
   Peer* peer = find(link.process());
-  if (peer != nullptr && peer->candidate.get() == &link) {
-    stand(*peer, std::exchange(peer->candidate, nullptr));
+  if (peer == nullptr) return;
+  std::shared_ptr<PeerLink>& waiting = link.is_dialled() ? peer->outgoing : peer->candidate;
+  if (waiting.get() != &link) return;
+  if (peer->setup && peer->setup->missing_lanes() > 0) {
+    return link.end(absl::InvalidArgumentError("the peer used the link before all of its connections were open"));
   }
+  stand(*peer, std::exchange(waiting, nullptr));
 }
 
 void PeerLinks::on_hello_refused(PeerLink& link, const PeerRefusal& refusal) {
@@ -240,12 +256,13 @@ void PeerLinks::on_hello_refused(PeerLink& link, const PeerRefusal& refusal) {
 
 void PeerLinks::check_stores() {
   for (const auto& [process, peer] : peers_) {
-    if (!peer->link) {
+    if (!peer->link && !peer->candidate && !peer->setup) {
       continue;
     }
     if (const absl::Status known = owner_.check_stores(peer->identity); !known.ok()) {
-      const std::shared_ptr<PeerLink> link = std::exchange(peer->link, nullptr);
-      link->finish(peer::PeerClosing::REFUSED, std::string(known.message()));
+      stop_dialling(*peer);  // A link that is waiting for its lanes has already passed the check of its hello.
+      drop_candidate(*peer);
+      close_link(*peer, peer::PeerClosing::REFUSED, std::string(known.message()));
       failed(*peer, known);
     }
   }

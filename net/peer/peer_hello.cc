@@ -23,7 +23,7 @@ std::string short_hex(const std::string& id) {
 
 }  // namespace
 
-std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGenerations yours) {
+std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGenerations yours, const LaneOffer& offer) {
   peer::PeerFrame frame;
   peer::PeerHello& hello = *frame.mutable_hello();
   hello.set_protocol_version(peer_protocol_version);
@@ -33,6 +33,8 @@ std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGener
   hello.set_shards(self.shards.value);
   hello.set_zones(self.zones_hash);
   hello.set_to(to.value());
+  hello.set_lanes(offer.lanes);
+  hello.set_lane_token(offer.token);
   for (const auto& [node, store] : self.stores) {
     peer::PeerStore& one = *hello.add_stores();
     one.set_node(node.value());
@@ -105,6 +107,23 @@ PeerChecked check_hello(const peer::PeerHello& hello, const PeerIdentity& self,
                                 known->second.size(), ": cluster.nodes_per_process must be the same on all nodes"));
   }
   return checked;
+}
+
+std::uint32_t agreed_lanes(std::uint32_t wanted, const peer::PeerHello& hello) {
+  const std::uint32_t lanes = std::min(wanted, hello.lanes());
+  return lanes < 2 ? 0 : lanes;
+}
+
+std::string lane_hello_frame(ProcessId self, std::uint64_t token, std::uint32_t lane) {
+  peer::PeerFrame frame;
+  frame.mutable_hello()->set_node(self.value());
+  frame.mutable_hello()->set_lane_token(token);
+  frame.mutable_hello()->set_lane(lane);
+  return frame.SerializeAsString();
+}
+
+bool is_lane_of(const LaneOffer& agreed, const peer::PeerHello& hello) {
+  return hello.lane_token() == agreed.token && hello.lane() >= 1 && hello.lane() <= agreed.lanes;
 }
 
 std::string ping_frame(bool is_answer) {

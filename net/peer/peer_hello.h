@@ -57,10 +57,23 @@ struct PeerChecked {
   [[nodiscard]] bool ok() const { return refusal.cause.empty(); }
 };
 
-[[nodiscard]] std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGenerations yours = {});
+// See `lanes` and `lane_token` in peer.PeerHello.
+struct LaneOffer {
+  std::uint32_t lanes = 0;
+  std::uint64_t token = 0;
+};
+
+[[nodiscard]] std::string hello_frame(const PeerIdentity& self, ProcessId to, peer::StoreGenerations yours = {},
+                                      const LaneOffer& offer = {});
 // `others`: the nodes of every other process of the cluster.
 [[nodiscard]] PeerChecked check_hello(const peer::PeerHello& hello, const PeerIdentity& self,
                                       const std::map<ProcessId, std::vector<NodeId>>& others);
+
+// Returns the number of lanes for a link whose peer sent `hello`: 0, or from 2 to `wanted`.
+[[nodiscard]] std::uint32_t agreed_lanes(std::uint32_t wanted, const peer::PeerHello& hello);
+[[nodiscard]] std::string lane_hello_frame(ProcessId self, std::uint64_t token, std::uint32_t lane);
+// Returns true if `hello` opens one of the agreed lanes.
+[[nodiscard]] bool is_lane_of(const LaneOffer& agreed, const peer::PeerHello& hello);
 
 [[nodiscard]] std::string ping_frame(bool is_answer);
 [[nodiscard]] std::string generations_frame(const peer::StoreGenerations& mine);

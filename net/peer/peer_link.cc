@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <boost/asio/write.hpp>
+#include <tuple>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "core/base/check.h"
 #include "net/clock.h"
 
 namespace chasqui {
@@ -24,7 +26,6 @@ PeerLink::PeerLink(Stream stream, bool dialled, const Address& address, ProcessI
       owner_(&owner),
       timer_(stream_.get_executor()),
       begun_(mono_now()),
-      sent_frame_(begun_),
       got_frame_(begun_) {}
 
 void PeerLink::start() {
@@ -41,10 +42,36 @@ void PeerLink::start() {
     }
     self->state_ = State::Greeting;
     self->owner_->on_link_open(*self);
-    if (self->state_ != State::Ended) {
+    if (self->state_ != State::Ended && self->state_ != State::Parked) {
       self->read();
     }
   });
+}
+
+void PeerLink::resume(ProcessId process) {
+  process_ = process;
+  state_ = State::Greeted;
+  is_confirmed_ = true;
+  expect_large_frames();
+  look();
+  read();
+}
+
+void PeerLink::await_confirmation() {
+  is_confirmed_ = false;
+  begun_ = mono_now();
+}
+
+DetachedConnection PeerLink::detach() {
+  DetachedConnection connection(stream_);
+  abort();
+  return connection;
+}
+
+std::optional<Endpoint> PeerLink::remote_endpoint() {
+  ErrorCode error;
+  const Endpoint endpoint = stream_.socket().remote_endpoint(error);
+  return error ? std::nullopt : std::optional(endpoint);
 }
 
 void PeerLink::say(std::string_view frame) {
@@ -62,24 +89,10 @@ void PeerLink::trust(const PeerIdentity& who) {
   expect_large_frames();
 }
 
-bool PeerLink::write(PeerQueue& queue) {
-  if (!writing_.empty() || state_ != State::Greeted) {
-    return false;
-  }
-  writing_.swap(own_);
-  const std::size_t before = writing_.size();
-  while (!queue.is_empty() && writing_.size() < write_bytes_max) {
-    const PeerMail mail = queue.pop();
-    wire::append_addressed({mail.from, mail.to}, mail.bytes, writing_);
-  }
-  if (writing_.size() != before) {
-    sent_frame_ = mono_now();
-  }
-  if (writing_.empty()) {
-    return false;
-  }
-  write_some();
-  return true;
+void PeerLink::write(const std::vector<PeerMail>& mails) {
+  CHASQUI_ASSERT(can_write(), "frames leave their queue only when they can be written");
+  for (const PeerMail& mail : mails) wire::append_addressed({mail.from, mail.to}, mail.bytes, writing_);
+  if (!writing_.empty()) write_some();
 }
 
 void PeerLink::write_some() {
@@ -197,7 +210,10 @@ void PeerLink::take_own(const std::string& body) {
     return owner_->on_link_hello(*this, frame->hello());
   }
   if (frame->has_ping() && !frame->ping().is_answer()) {
+    // A response awaits nothing. If it did, the two ends of a quiet connection would keep pinging each other.
+    const std::pair waiting(asked_, has_pinged_);
     say(ping_frame(true));
+    std::tie(asked_, has_pinged_) = waiting;
   } else if (frame->ping().has_mine()) {
     owner_->on_link_generations(*this, frame->ping().mine());
   } else if (frame->body_case() == peer::PeerFrame::BODY_NOT_SET) {
@@ -206,9 +222,11 @@ void PeerLink::take_own(const std::string& body) {
   // Other kinds are of a later version: ignored.
 }
 
-// Every `look`, from the beginning to the end.
+// Every `look`, from the beginning to the end. All connections use the same instants, so a thread wakes once for all.
 void PeerLink::look() {
-  timer_.expires_after(std::chrono::nanoseconds(times_.look.ns));
+  const std::chrono::nanoseconds interval(times_.look.ns);
+  const Timer::time_point time = Timer::clock_type::now();
+  timer_.expires_at(time - time.time_since_epoch() % interval + interval);
   timer_.async_wait([self = shared_from_this()](ErrorCode cancelled) {
     if (cancelled || self->state_ == State::Ended) {
       return;

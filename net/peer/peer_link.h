@@ -4,7 +4,7 @@
 // What is said in which order: the one that dialled says hello, the other answers with its own, the first confirms with
 // a ping; then frames go both ways. A link counts on the side that was dialled only when it is confirmed, so that a
 // hello which lay in a paused process's backlog takes nobody's place. Who may speak, and what follows, is decided by
-// its owner (peer_links.h).
+// its owner (peer_links.h). A link with lanes is confirmed in the other direction (lane_setup.h).
 //
 // Dead is: nothing heard for `dead` after something was said. After a quarter of it a ping asks; a link where nobody
 // has anything to say is asked as well. A backlog that still shrinks is life: a slow line is not a dead one.
@@ -12,13 +12,17 @@
 
 #include <array>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "core/wire/addressed.h"
 #include "core/wire/frames.h"
+#include "net/address.h"
+#include "net/peer/detached_connection.h"
 #include "net/peer/node_report.h"
 #include "net/peer/peer_hello.h"
 #include "net/peer/peer_queue.h"
@@ -42,14 +46,15 @@ class PeerLink;
 // Called from handlers; each may end any link, also the one it is about.
 class PeerLinkOwner {
  public:
-  virtual void on_link_open(PeerLink& link) = 0;  // TLS stands; one that was dialled says hello now
-  virtual void on_link_hello(PeerLink& link, const peer::PeerHello& hello) = 0;
-  virtual void on_link_joining(PeerLink& link, const peer::PeerFrame& frame) = 0;  // instead: a join, or a welcome
-  virtual void on_link_confirmed(PeerLink& link) = 0;
+  virtual void on_link_open(PeerLink& /*link*/) {}  // TLS stands; one that was dialled says hello now
+  virtual void on_link_hello(PeerLink& /*link*/, const peer::PeerHello& /*hello*/) {}
+  // Instead of a hello: a join request, or a welcome.
+  virtual void on_link_joining(PeerLink& /*link*/, const peer::PeerFrame& /*frame*/) {}
+  virtual void on_link_confirmed(PeerLink& /*link*/) {}
   virtual void on_link_generations(PeerLink& /*link*/, const peer::StoreGenerations& /*its*/) {}
   virtual void on_link_report(PeerLink& /*link*/, const peer::NodeReport& /*report*/) {}
-  virtual void on_link_frame(PeerLink& link, const wire::PeerAddress& address, std::string frame) = 0;
-  virtual void on_link_writable(PeerLink& link) = 0;  // what was to be written has left
+  virtual void on_link_frame(PeerLink& /*link*/, const wire::PeerAddress& /*address*/, std::string /*frame*/) {}
+  virtual void on_link_writable(PeerLink& /*link*/) {}  // what was to be written has left
   // The last call. `why`: Unavailable: the network or the other side's end; InvalidArgument and DataLoss: what it sent
   // is no link's; Aborted: the other side closed for a reason, which is said.
   virtual void on_link_end(PeerLink& link, const absl::Status& why, const peer::PeerClosing& closing) = 0;
@@ -66,18 +71,29 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   PeerLink& operator=(const PeerLink&) = delete;
 
   void start();
+  // Instead of start(), for a connection that was authenticated as `process` and then detached.
+  void resume(ProcessId process);
   // A frame of the link itself, before what waits in queues.
   void say(std::string_view frame);
   // The other side's hello was good: it may send large frames from now on.
   void trust(const PeerIdentity& who);
   void expect_large_frames() { splitter_.raise_limit(wire::addressed_bytes_max); }        // before that: a welcome
   [[nodiscard]] bool asks_to_join() { return !std::exchange(has_asked_to_join_, true); }  // false: it did before
-  // Writes what waits, as one piece of at most write_bytes_max, if nothing is being written. True: it took something.
-  bool write(PeerQueue& queue);
+  // Restarts the hello's timeout, which then runs until the next frame arrives and confirms the link.
+  void await_confirmation();
+  // From on_link_open(): reads nothing, so that the peer's frames stay in the socket until detach().
+  void park() { state_ = State::Parked; }
+  // Gives the connection away, and calls its owner no more. Call it after park(), or from on_link_hello().
+  [[nodiscard]] DetachedConnection detach();
+  // If this is false on an established link, on_link_writable() follows.
+  [[nodiscard]] bool can_write() const { return writing_.empty() && state_ == State::Greeted; }
+  void write(const std::vector<PeerMail>& mails);  // as one piece; requires can_write()
   // Says why, closes within a second, and calls its owner no more.
   void finish(peer::PeerClosing::Reason reason, std::string_view why, std::uint32_t lost_epoch = 0);
   // At once; calls its owner no more.
   void abort();
+  // Closes immediately, and calls on_link_end() unless the link was already finished or aborted.
+  void end(absl::Status why, const peer::PeerClosing& closing = {});
 
   [[nodiscard]] bool is_dialled() const { return dialled_; }
   [[nodiscard]] ProcessId process() const { return process_; }  // 0: it has not said, or not well
@@ -85,13 +101,11 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   [[nodiscard]] const Address& address() const { return address_; }
   [[nodiscard]] SSL* ssl() const { return stream_.ssl(); }
   [[nodiscard]] bool has_heard() const { return heard_anything_; }
-  [[nodiscard]] MonoTime last_frame() const { return std::max(sent_frame_, got_frame_); }
-  [[nodiscard]] MonoTime last_sent_frame() const { return sent_frame_; }
-
-  static constexpr std::uint64_t write_bytes_max = 1 << 20;
+  [[nodiscard]] std::optional<Endpoint> remote_endpoint();  // nullopt: the connection was reset
+  [[nodiscard]] MonoTime last_received_frame() const { return got_frame_; }
 
  private:
-  enum class State { Opening, Greeting, Greeted, Finishing, Ended };
+  enum class State { Opening, Greeting, Parked, Greeted, Finishing, Ended };
 
   void read();
   void on_bytes(std::size_t bytes);
@@ -102,7 +116,6 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void look();
   [[nodiscard]] absl::Status check(MonoTime now);
   [[nodiscard]] std::uint64_t acknowledged_bytes();
-  void end(absl::Status why, const peer::PeerClosing& closing = {});
   void close();
 
   Stream stream_;
@@ -128,7 +141,6 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool has_pinged_ = false;             // since asked_
   std::uint64_t plain_written_ = 0;     // bytes, in all
   std::uint64_t acknowledged_ = 0;      // when last looked at
-  MonoTime sent_frame_;
   MonoTime got_frame_;
 };
 

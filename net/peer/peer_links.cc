@@ -1,6 +1,7 @@
 #include "net/peer/peer_links.h"
 
 #include <algorithm>
+#include <boost/asio/post.hpp>
 
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
@@ -18,6 +19,9 @@ PeerLinks::PeerLinks(asio::io_context& io, PeerLinksConfig config, PeerLinksOwne
       acceptor_(io.get_executor()),
       accept_timer_(io.get_executor()),
       idle_timer_(io.get_executor()) {
+  if (config_.threads.empty()) config_.threads.push_back(&io);
+  CHASQUI_ASSERT(config_.threads.front() == &io, "the links run on the first thread");
+  to_flush_.resize(config_.threads.size());
   set_others(config_.others);
   close_idle();
 }
@@ -30,8 +34,10 @@ void PeerLinks::set_others(const std::vector<PeerProcess>& others) {
     if (!peer) {
       peer = std::make_unique<Peer>(config_.queue);
       peer->timer = std::make_unique<Timer>(io_.get_executor());
+      if (process.process.value() < by_number_.size()) by_number_[process.process.value()] = peer.get();
     }
     peer->process = process;
+    peer->outbox->set_closed(process.is_removed || is_stopped_);
     if (process.is_removed) {
       remove(*peer);
     } else {
@@ -43,12 +49,11 @@ void PeerLinks::set_others(const std::vector<PeerProcess>& others) {
 void PeerLinks::remove(Peer& peer) {
   others_.erase(peer.process.process);
   stop_dialling(peer);
-  peer.queue.clear();
-  for (std::shared_ptr<PeerLink>* link : {&peer.link, &peer.candidate}) {
-    if (*link) {
-      std::exchange(*link, nullptr)->finish(peer::PeerClosing::REFUSED, removed_sentence(peer.process.process));
-    }
-  }
+  peer.outbox->clear();
+  const std::string why = removed_sentence(peer.process.process);
+  close_link(peer, peer::PeerClosing::REFUSED, why);
+  if (peer.candidate) std::exchange(peer.candidate, nullptr)->finish(peer::PeerClosing::REFUSED, why);
+  peer.setup.reset();
 }
 
 std::string PeerLinks::removed_sentence(ProcessId process) {
@@ -88,12 +93,9 @@ void PeerLinks::stop() {
   for (const auto& [process, peer] : peers_) {
     stop_dialling(*peer);
     peer->timer->cancel();
-    for (std::shared_ptr<PeerLink>* link : {&peer->link, &peer->candidate}) {
-      if (*link) {
-        (*link)->abort();
-        link->reset();
-      }
-    }
+    peer->outbox->set_closed(true);
+    drop_candidate(*peer);
+    close_link(*peer);
   }
 }
 
@@ -101,40 +103,43 @@ PeerLinks::Stats PeerLinks::stats() const {
   Stats stats{0, 0, 0, refused_, dials_};
   for (const auto& [process, peer] : peers_) {
     stats.links += static_cast<std::size_t>(peer->link != nullptr);
-    stats.queued_bytes += peer->queue.bytes();
-    stats.dropped_frames += peer->queue.dropped();
+    stats.lanes += peer->lanes.size();
+    const LinkOutbox::State outbox = peer->outbox->state();
+    stats.queued_bytes += outbox.bytes;
+    stats.dropped_frames += outbox.dropped_frames;
   }
   return stats;
 }
 
 // ---------------------------------------------------------------------------------------------------------- sending
 
-void PeerLinks::send(PeerMail mail) {
-  Peer* peer = find(process_of(mail.to));
-  if (peer == nullptr || is_stopped_) {
-    return;
-  }
-  peer->queue.push(std::move(mail));
-  if (!peer->is_to_flush) {
-    peer->is_to_flush = true;
-    to_flush_.push_back(peer);
-  }
+void PeerLinks::send(PeerMail mail, std::size_t thread) {
+  Peer* peer = by_number_[process_of(mail.to).value()];
+  if (peer == nullptr) return;
+  if (auto lane = peer->outbox->push(std::move(mail))) to_flush_[thread].push_back({peer, *std::move(lane)});
 }
 
-void PeerLinks::flush() {
-  for (Peer* peer : std::exchange(to_flush_, {})) {
-    peer->is_to_flush = false;
-    if (peer->link) {
-      write(*peer);
-    } else if (is_free(*peer)) {
-      dial(*peer);
+void PeerLinks::flush(std::size_t thread) {
+  for (const Flush& due : to_flush_[thread]) {
+    if (due.lane) {
+      due.lane->flush(thread);
+    } else if (thread == 0) {
+      write(*due.peer);
+    } else {
+      asio::post(io_, [this, peer = due.peer, alive = std::weak_ptr<int>(alive_)] {
+        if (!alive.expired()) write(*peer);
+      });
     }
   }
+  to_flush_[thread].clear();
 }
 
 void PeerLinks::write(Peer& peer) {
-  if (peer.link) {
-    peer.link->write(peer.queue);
+  if (!peer.link) {
+    peer.outbox->flush_failed();
+    dial_if_needed(peer);
+  } else if (peer.link->can_write()) {
+    peer.link->write(peer.outbox->take(0, nullptr));
   }
 }
 
@@ -167,17 +172,21 @@ void PeerLinks::dial(Peer& peer) {
                         [this, &peer](absl::StatusOr<Socket> socket) { on_dialled(peer, std::move(socket)); });
 }
 
+void PeerLinks::dial_if_needed(Peer& peer) {
+  if (!is_stopped_ && is_free(peer) && (peer.probes || peer.outbox->state().bytes > 0)) dial(peer);
+}
+
 void PeerLinks::on_dialled(Peer& peer, absl::StatusOr<Socket> socket) {
   peer.dial.reset();
   if (!socket.ok()) {
     return failed(peer, socket.status());
   }
-  peer.outgoing = make_link(*std::move(socket), true,
-                            peer.process.key.empty() ? PeerTls::Known::ByAuthority : PeerTls::Known::ByKey);
+  peer.outgoing = make_link(*std::move(socket), true, known_as(peer), *this);
   peer.outgoing->start();
 }
 
-std::shared_ptr<PeerLink> PeerLinks::make_link(Socket socket, bool dialled, PeerTls::Known known) {
+std::shared_ptr<PeerLink> PeerLinks::make_link(Socket socket, bool dialled, PeerTls::Known known,
+                                               PeerLinkOwner& owner) {
   ErrorCode ignored;
   const Endpoint other = socket.remote_endpoint(ignored);
   SslPointer ssl;
@@ -186,10 +195,7 @@ std::shared_ptr<PeerLink> PeerLinks::make_link(Socket socket, bool dialled, Peer
                   : config_.tls->accepting(socket.native_handle(), known);
     if (!ssl) socket.close(ignored);  // no memory for it: better no link than one in plain text
   }
-  Limits unhurried;  // a peer is read as fast as it comes: it is bounded by its own queue, and by ours
-  unhurried.socket_read_burst_bytes = unhurried.socket_read_bytes_per_s = std::uint64_t{1} << 40;
-  PeerLinkOwner& owner = *this;
-  return std::make_shared<PeerLink>(Stream(std::move(socket), std::move(ssl), unhurried), dialled,
+  return std::make_shared<PeerLink>(make_peer_stream(std::move(socket), std::move(ssl)), dialled,
                                     to_address(other.address()), config_.self.process, config_.times, owner);
 }
 
@@ -201,13 +207,20 @@ void PeerLinks::stop_dialling(Peer& peer) {
   if (peer.outgoing) {
     peer.outgoing->abort();
     peer.outgoing.reset();
+    peer.setup.reset();
   }
+}
+
+void PeerLinks::drop_candidate(Peer& peer) {
+  if (!peer.candidate) return;
+  std::exchange(peer.candidate, nullptr)->abort();
+  peer.setup.reset();
 }
 
 // A try that came to nothing, or a link that ended: what waited is gone, and the next try waits its turn.
 void PeerLinks::failed(Peer& peer, const absl::Status& why) {
   const bool was_linked = peer.told == Peer::Told::Reachable;
-  peer.queue.clear();
+  peer.outbox->clear();
   if (was_linked || peer.told == Peer::Told::Nothing) {
     owner_.on_peer_event(
         false, absl::StrCat("node ", peer.process.process.value(), " cannot be reached: ", std::string(why.message())),
@@ -223,7 +236,7 @@ void PeerLinks::failed(Peer& peer, const absl::Status& why) {
   peer.probes = was_linked ? !absl::IsNotFound(why) : peer.probes && peer.failures < probes_max;
   const unsigned failures = peer.failures++;
   if (was_linked && failures == 0 && peer.probes) {
-    return dial(peer);
+    return dial_if_needed(peer);
   }
   const Duration delay = retry_delay(failures);
   peer.waits = true;
@@ -233,9 +246,7 @@ void PeerLinks::failed(Peer& peer, const absl::Status& why) {
       return;
     }
     peer.waits = false;
-    if (!is_stopped_ && is_free(peer) && (peer.probes || !peer.queue.is_empty())) {
-      dial(peer);
-    }
+    dial_if_needed(peer);
   });
 }
 
@@ -264,14 +275,11 @@ void PeerLinks::tell(Peer& peer, Peer::Told what) {
 // --------------------------------------------------------------------------------------------------- a link's course
 
 void PeerLinks::stand(Peer& peer, std::shared_ptr<PeerLink> link) {
+  const std::unique_ptr<LaneSetup> setup = std::move(peer.setup);
   stop_dialling(peer);
-  if (peer.candidate) {
-    peer.candidate->abort();
-    peer.candidate.reset();
-  }
+  drop_candidate(peer);
   if (peer.link) {  // the other side has lost it: whatever it still holds is older than what comes now
-    peer.link->abort();
-    peer.link.reset();
+    close_link(peer);
     tell(peer, Peer::Told::Unreachable);
   }
   peer.timer->cancel();
@@ -284,7 +292,8 @@ void PeerLinks::stand(Peer& peer, std::shared_ptr<PeerLink> link) {
   if (peer.told != Peer::Told::Reachable) {
     owner_.on_peer_event(false, absl::StrCat("node ", peer.process.process.value(), " is connected"), "");
   }
-  tell(peer, Peer::Told::Reachable);
+  tell(peer, Peer::Told::Reachable);  // before a lane can deliver a frame
+  open_lanes(peer, setup ? setup->take_connections() : std::vector<DetachedConnection>());
   write(peer);
 }
 
@@ -302,14 +311,14 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
   for (const auto& [process, owned] : peers_) {
     Peer& peer = *owned;
     if (peer.candidate.get() == &link) {
-      peer.candidate.reset();
-      return flush();
+      drop_candidate(peer);
+      return dial_if_needed(peer);
     }
     if (peer.outgoing.get() == &link) {
       if (closing.lost_epoch() != 0 && check_certificate(link, process).cause.empty()) {
         owner_.on_declared_lost(process, HistoryEpoch(closing.lost_epoch()));
       }
-      peer.outgoing.reset();
+      stop_dialling(peer);
       if (closing.reason() == peer::PeerClosing::TIE) {
         return;  // the other side's own link is on its way; if it is not, the next frame dials
       }
@@ -320,11 +329,11 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
       return failed(peer, why);
     }
     if (peer.link.get() == &link) {
-      peer.link.reset();
+      close_link(peer);
       const MonoTime now = mono_now();
       if (closing.reason() == peer::PeerClosing::IDLE &&
-          now - link.last_sent_frame() > Duration{config_.times.idle.ns / 4}) {
-        return;  // nothing was under way
+          now - peer.outbox->state().last_taken > Duration{config_.times.idle.ns / 4}) {
+        return dial_if_needed(peer);  // nothing was in flight, but frames may have been queued since
       }
       if (now - peer.stood_since >= config_.times.retry_cap) {
         peer.failures = 0;  // it was no flapping one
@@ -335,16 +344,17 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
 }
 
 void PeerLinks::on_link_frame(PeerLink& link, const wire::PeerAddress& address, std::string frame) {
-  const Peer* peer = find(link.process());
-  if (peer == nullptr || peer->link.get() != &link) {
-    return;
+  if (const Peer* peer = find(link.process()); peer != nullptr && peer->link.get() == &link) {
+    deliver(0, peer->process.nodes, address, std::move(frame));
   }
-  const std::vector<NodeId>& theirs = peer->process.nodes;
-  if (std::find(theirs.begin(), theirs.end(), address.from) == theirs.end() ||
-      config_.self.stores.find(address.to) == config_.self.stores.end()) {
+}
+
+void PeerLinks::deliver(std::size_t thread, const std::vector<NodeId>& senders, const wire::PeerAddress& address,
+                        std::string frame) {
+  if (std::ranges::find(senders, address.from) == senders.end() || !config_.self.stores.contains(address.to)) {
     return;  // a node that is none here: of another configuration, and the hello will say so
   }
-  owner_.on_peer_frame(address.from, address.to, std::move(frame));
+  owner_.on_peer_frame(thread, address.from, address.to, std::move(frame));
 }
 
 void PeerLinks::close_idle() {
@@ -353,13 +363,7 @@ void PeerLinks::close_idle() {
     if (cancelled || alive.expired() || is_stopped_) {
       return;
     }
-    const MonoTime now = mono_now();
-    for (const auto& [process, peer] : peers_) {
-      if (peer->link && peer->queue.is_empty() && now - peer->link->last_frame() >= config_.times.idle) {
-        const auto link = std::exchange(peer->link, nullptr);
-        link->finish(peer::PeerClosing::IDLE, "the connection was idle");
-      }
-    }
+    for (const auto& [process, peer] : peers_) close_if_idle(*peer);
     close_idle();
   });
 }

@@ -1,11 +1,17 @@
 // All links of a process to the other processes of its cluster: one for each pair, opened by whoever first has
 // something to say, shared by the nodes of both.
 //
-// Invariants: (1) frames to a process leave in the order in which they were given, and of an old link nothing arrives
-// after the first frame of the new one (consensus.md, rule 22). (2) When a link ends, what waited for it is dropped,
-// and the owner is told; so it is, once, when it cannot be reached, and when it is known to be gone. (3) Bounded: 64
-// MiB wait for each process (peer_queue.h), strangers_max sockets have not yet said who they are. (4) Whoever is
-// refused leaves one line in the log a minute.
+// If both processes have several threads, the link's frames travel on additional connections, called lanes, which are
+// spread over the threads (lane_layout.h). A link is established only with all of its lanes, and ends as a whole.
+//
+// Invariants:
+// 1. Frames from one core node to another arrive in order, except that file transfers are ordered only among
+//    themselves. They arrive after on_peer_reachable(), and never after their link has ended (consensus.md, rule 22).
+// 2. When a link fails, its queued frames are dropped and the owner is notified. The owner is also notified once when a
+//    process cannot be reached, and once when it is known to be gone.
+// 3. At most 64 MiB wait for each process (peer_queue.h). At most strangers_max connections, plus the lanes that are
+//    expected, have not yet identified themselves.
+// 4. Each cause of a refusal is logged once a minute.
 //
 // A link that ends unasked is dialled again at once, whether there is something to say or not: whoever is refused then
 // knows that the process is gone, and need not wait for a timeout.
@@ -13,10 +19,11 @@
 // If both dial at once, the link that the process with the lower number dialled stays. A new one from a process that
 // has a link takes its place once it is confirmed: only who has lost the old one dials.
 //
-// One thread, that of the io_context.
+// Call it on the thread of its io_context, except for send() and flush().
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <functional>
 #include <map>
@@ -29,8 +36,11 @@
 
 #include "absl/status/status.h"
 #include "net/address.h"
+#include "net/peer/lane_setup.h"
+#include "net/peer/link_outbox.h"
 #include "net/peer/peer_dial.h"
 #include "net/peer/peer_hello.h"
+#include "net/peer/peer_lane.h"
 #include "net/peer/peer_link.h"
 #include "net/peer/peer_queue.h"
 #include "net/peer/peer_tls.h"
@@ -52,12 +62,15 @@ struct PeerLinksConfig {
   std::shared_ptr<PeerTls> tls;  // none: plain, for loopback
   PeerTimes times;
   PeerQueue::Bounds queue;
+  // The event loop of each core node, starting with that of PeerLinks. They must outlive it. Empty: one thread.
+  std::vector<boost::asio::io_context*> threads = {};
 };
 
 // Called from handlers: takes notes.
 class PeerLinksOwner {
  public:
-  virtual void on_peer_frame(NodeId from, NodeId to, std::string frame) = 0;
+  // This is the only function that is called on any of PeerLinksConfig::threads. `thread` is the calling one.
+  virtual void on_peer_frame(std::size_t thread, NodeId from, NodeId to, std::string frame) = 0;
   // `level`: the highest feature level that its program applies.
   virtual void on_peer_reachable(ProcessId process, std::uint32_t level) = 0;
   // `is_dead`: its machine says that nobody listens at its address any more. May follow one that was not known to be.
@@ -115,8 +128,9 @@ class PeerLinks final : private PeerLinkOwner {
   [[nodiscard]] const peer::NodeReport* report_of(ProcessId process) const;
 
   // Takes a frame for a node of another process; it leaves at flush(), or later. To a process that is none: dropped.
-  void send(PeerMail mail);
-  void flush();
+  // Any of PeerLinksConfig::threads may call these two with its own number, and must flush what it has sent.
+  void send(PeerMail mail, std::size_t thread = 0);
+  void flush(std::size_t thread = 0);
   // Dials all to whom no link stands, though there is nothing to say.
   void dial_all();
   [[nodiscard]] bool is_dialling() const;  // anybody
@@ -129,6 +143,7 @@ class PeerLinks final : private PeerLinkOwner {
     std::uint64_t dropped_frames = 0;
     std::uint64_t refused = 0;
     std::uint64_t dials = 0;
+    std::size_t lanes = 0;  // of all links
   };
   [[nodiscard]] Stats stats() const;
   [[nodiscard]] bool is_linked(ProcessId process) const {
@@ -140,41 +155,65 @@ class PeerLinks final : private PeerLinkOwner {
 
  private:
   struct Peer {
-    explicit Peer(PeerQueue::Bounds bounds) : queue(bounds) {}
+    explicit Peer(PeerQueue::Bounds bounds) : outbox(std::make_shared<LinkOutbox>(bounds)) {}
     PeerProcess process;
-    PeerQueue queue;
-    std::shared_ptr<PeerLink> link;       // that stands
-    std::shared_ptr<PeerDial> dial;       // until it is connected
-    std::shared_ptr<PeerLink> outgoing;   // connected, and not yet greeted
-    std::shared_ptr<PeerLink> candidate;  // accepted and greeted, and not yet confirmed
-    PeerIdentity identity;                // as it said last
+    const std::shared_ptr<LinkOutbox> outbox;  // the only member that other threads use
+    std::shared_ptr<PeerLink> link;            // that stands
+    LinkOutbox::Lanes lanes;                   // of `link`
+    std::shared_ptr<PeerDial> dial;            // until it is connected
+    std::shared_ptr<PeerLink> outgoing;        // connected, and not yet greeted
+    std::shared_ptr<PeerLink> candidate;       // accepted and greeted, and not yet confirmed
+    std::unique_ptr<LaneSetup> setup;          // of `outgoing` or `candidate`, which never exist together
+    PeerIdentity identity;                     // as it said last
     std::optional<peer::NodeReport> report;
     std::unique_ptr<Timer> timer;  // until the next try
     bool waits = false;            // for the timer
-    bool is_to_flush = false;
-    unsigned failures = 0;  // in a row
+    unsigned failures = 0;         // in a row
     MonoTime stood_since;
     bool probes = false;  // dials though there is nothing to say: is it gone, or was it the line?
     enum class Told : std::uint8_t { Nothing, Reachable, Unreachable, Dead } told = Told::Nothing;
     std::uint32_t told_level = 0;  // with Reachable
   };
+  struct Flush {
+    Peer* peer;
+    std::shared_ptr<PeerLane> lane;  // null: the main connection
+  };
 
   void accept();
   void on_accepted(Socket socket);
   void dial(Peer& peer);
+  void dial_if_needed(Peer& peer);
   void on_dialled(Peer& peer, absl::StatusOr<Socket> socket);
-  [[nodiscard]] std::shared_ptr<PeerLink> make_link(Socket socket, bool dialled, PeerTls::Known other);
+  [[nodiscard]] std::shared_ptr<PeerLink> make_link(Socket socket, bool dialled, PeerTls::Known other,
+                                                    PeerLinkOwner& owner);
+  [[nodiscard]] static PeerTls::Known known_as(const Peer& peer) {
+    return peer.process.key.empty() ? PeerTls::Known::ByAuthority : PeerTls::Known::ByKey;
+  }
   void stand(Peer& peer, std::shared_ptr<PeerLink> link);
   void failed(Peer& peer, const absl::Status& why);
   [[nodiscard]] static bool is_free(const Peer& peer) {
     return !peer.link && !peer.dial && !peer.outgoing && !peer.candidate && !peer.waits && !peer.process.is_removed;
   }
   void stop_dialling(Peer& peer);
+  static void drop_candidate(Peer& peer);
   void remove(Peer& peer);
   void tell(Peer& peer, Peer::Told what);
   void write(Peer& peer);
+  // Any thread. `senders`: the core nodes of the process at the other end.
+  void deliver(std::size_t thread, const std::vector<NodeId>& senders, const wire::PeerAddress& address,
+               std::string frame);
   void close_idle();
   [[nodiscard]] PeerRefusal check_certificate(PeerLink& link, ProcessId process) const;
+
+  // peer_links_lanes.cc
+  void dial_lanes(Peer& peer, const LaneOffer& agreed);
+  void on_lane_hello(PeerLink& link, const peer::PeerHello& hello);
+  [[nodiscard]] std::size_t expected_lanes() const;
+  void open_lanes(Peer& peer, std::vector<DetachedConnection> connections);
+  // Closes the established link and its lanes, if there is one. No frame of that link is delivered afterwards.
+  static void close_link(Peer& peer, const std::optional<peer::PeerClosing>& closing = std::nullopt);
+  static void close_link(Peer& peer, peer::PeerClosing::Reason reason, const std::string& why);
+  void close_if_idle(Peer& peer);
 
   // PeerLinkOwner
   void on_link_open(PeerLink& link) override;
@@ -187,7 +226,8 @@ class PeerLinks final : private PeerLinkOwner {
   void on_link_writable(PeerLink& link) override;
   void on_link_end(PeerLink& link, const absl::Status& why, const peer::PeerClosing& closing) override;
 
-  void say_hello(PeerLink& link, ProcessId to);
+  void say_hello(PeerLink& link, ProcessId to, const LaneOffer& offer);
+  [[nodiscard]] std::uint32_t own_lanes() const { return lanes_wanted(config_.threads.size(), others_.size()); }
   void on_hello_refused(PeerLink& link, const PeerRefusal& refusal);
   // One line a minute for each cause and address.
   void log_refusal(std::string_view cause, const std::string& address, std::string sentence);
@@ -207,7 +247,9 @@ class PeerLinks final : private PeerLinkOwner {
   Timer idle_timer_;
   std::map<ProcessId, std::unique_ptr<Peer>> peers_;
   std::vector<std::shared_ptr<PeerLink>> strangers_;  // accepted, oldest first
-  std::vector<Peer*> to_flush_;
+  // The entries of `peers_` by process number, for all threads. An entry is set once.
+  std::vector<std::atomic<Peer*>> by_number_ = std::vector<std::atomic<Peer*>>(node_step);
+  std::vector<std::vector<Flush>> to_flush_;  // by thread
   std::map<std::pair<std::string, std::string>, MonoTime> refusals_told_;
   std::string report_frame_;  // empty until set_report()
   std::uint64_t refused_ = 0;
@@ -215,7 +257,7 @@ class PeerLinks final : private PeerLinkOwner {
   bool is_stopped_ = false;
   PeerTls::Known known_ = PeerTls::Known::ByAuthority;     // whoever dials
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);  // handlers that may be queued already hold it weakly
-  std::mt19937_64 random_{std::random_device{}()};         // for jitter alone
+  std::mt19937_64 random_{std::random_device{}()};         // for jitter and lane tokens
 };
 
 }  // namespace chasqui

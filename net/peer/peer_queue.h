@@ -1,13 +1,16 @@
 // Frames that wait for a peer: in order, bounded, and Raft's kept longest (design_reference.md, Overload).
 //
 // Whatever is dropped may be: Raft sends again, and everything else is asked for again by whoever misses it. What stays
-// keeps its order.
+// keeps its order. The frames may be divided among several connections, which share the bounds.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
@@ -35,10 +38,14 @@ class PeerQueue {
 
   // Takes the frame, dropping older ones that are not Raft's if it is Raft's and there is no room. False: it was
   // dropped itself.
-  bool push(PeerMail mail);
-  [[nodiscard]] bool is_empty() const { return mails_.empty(); }
-  [[nodiscard]] const PeerMail& front() const { return mails_.front(); }
-  PeerMail pop();
+  bool push(PeerMail mail, std::size_t connection = 0);
+  [[nodiscard]] bool is_empty() const { return bytes_ == 0; }
+  [[nodiscard]] bool has_frames_for(std::size_t connection) const { return !mails_[connection].empty(); }
+  [[nodiscard]] const PeerMail& front() const { return mails_[0].front(); }
+  PeerMail pop(std::size_t connection = 0);
+  // Changes the number of connections. Two frames that share a connection before and after keep their order.
+  void regroup(std::size_t connections, const std::function<std::size_t(const PeerMail&)>& connection_for);
+  void swap(PeerQueue& other) noexcept;  // exchanges the frames; both queues must have the same bounds
   void clear();  // counts nothing as dropped: the link is gone, and so is all that was under way
 
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
@@ -51,7 +58,7 @@ class PeerQueue {
   void make_room(std::uint64_t bytes);
 
   Bounds bounds_;
-  std::deque<PeerMail> mails_;
+  std::vector<std::deque<PeerMail>> mails_ = std::vector<std::deque<PeerMail>>(1);  // by connection
   std::uint64_t bytes_ = 0;
   std::uint64_t raft_bytes_ = 0;
   std::uint64_t dropped_ = 0;

@@ -57,6 +57,18 @@ TEST(PeerQueue, a_full_queue_drops_a_new_notify_and_keeps_what_it_has) {
   EXPECT_EQ(batch_of(queue.pop()), 1U);
 }
 
+TEST(PeerQueue, raft_makes_room_on_another_connection) {
+  PeerQueue queue({.bytes_max = 100'000, .raft_bytes_max = 75'000});
+  queue.regroup(2, [](const PeerMail&) { return std::size_t{0}; });
+  while (queue.push(notify_mail(1, 1000), 1)) {
+  }
+  EXPECT_TRUE(queue.push(raft_mail(20'000), 0));
+  EXPECT_LE(queue.bytes(), 100'000U);
+  EXPECT_TRUE(is_raft(queue.pop(0).bytes));
+  EXPECT_FALSE(queue.has_frames_for(0));
+  EXPECT_TRUE(queue.has_frames_for(1));
+}
+
 TEST(PeerQueue, raft_pushes_the_oldest_notifies_out) {
   PeerQueue queue({.bytes_max = 100'000, .raft_bytes_max = 75'000});
   std::uint64_t pushed = 0;

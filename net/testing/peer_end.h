@@ -83,7 +83,8 @@ class PeerEnd final : public PeerLinksOwner {
     return count;
   }
 
-  void on_peer_frame(NodeId from, NodeId to, std::string frame) override {
+  void on_peer_frame(std::size_t thread, NodeId from, NodeId to, std::string frame) override {
+    threads.push_back(thread);
     heard.push_back(absl::StrCat(from.value(), ">", to.value(), " ", frame.substr(0, 40)));
     bytes += frame.size();
   }
@@ -108,9 +109,10 @@ class PeerEnd final : public PeerLinksOwner {
     events.push_back(absl::StrCat(is_warning ? "WARN " : "", sentence, address.empty() ? "" : " from ", address));
   }
 
-  std::vector<std::string> heard;   // "FROM>TO BYTES"
-  std::vector<std::string> told;    // "+2", "-2", "x2": known to be gone
-  std::vector<std::string> events;  // log lines
+  std::vector<std::string> heard;    // "FROM>TO BYTES"
+  std::vector<std::size_t> threads;  // that delivered each of `heard`
+  std::vector<std::string> told;     // "+2", "-2", "x2": known to be gone
+  std::vector<std::string> events;   // log lines
   std::uint64_t bytes = 0;
   std::map<ProcessId, std::map<NodeId, std::string>> stores;
   std::map<ProcessId, std::uint32_t> levels;  // that their programs apply

@@ -1,7 +1,5 @@
 #include "runtime/cluster/peer_exchange.h"
 
-#include <boost/asio/post.hpp>
-
 #include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "runtime/base/logging.h"
@@ -13,8 +11,8 @@ namespace {
 constexpr auto generations_shared_every = std::chrono::seconds(2);
 
 PeerLinksConfig links_config(const ClusterPlan& plan, PeerIdentity self, std::shared_ptr<PeerTls> tls,
-                             const PeerTimes& times) {
-  return {std::move(self), plan.others, std::move(tls), times, {}};
+                             const PeerTimes& times, const std::vector<boost::asio::io_context*>& loops) {
+  return {std::move(self), plan.others, std::move(tls), times, {}, loops};
 }
 
 // The place of a node in its process.
@@ -25,13 +23,14 @@ std::size_t place_of(NodeId node) {
 }  // namespace
 
 PeerExchange::PeerExchange(const ClusterPlan& plan, PeerIdentity self, std::shared_ptr<PeerTls> tls, PeerMemory& memory,
-                           boost::asio::io_context& io, std::function<void(std::size_t)> wake, const PeerTimes& times)
+                           const std::vector<boost::asio::io_context*>& loops, std::function<void(std::size_t)> wake,
+                           const PeerTimes& times)
     : plan_(plan),
       memory_(memory),
-      io_(io),
       wake_(std::move(wake)),
-      generations_timer_(io.get_executor()),
-      links_(io, links_config(plan, std::move(self), std::move(tls), times), *this) {
+      generations_timer_(loops.front()->get_executor()),
+      links_(*loops.front(), links_config(plan, std::move(self), std::move(tls), times, loops), *this) {
+  CHASQUI_ASSERT(loops.size() == plan_.nodes.size(), "each core node has an event loop");
   for (const NodeId node : plan_.nodes) {
     inboxes_.push_back(std::make_unique<Box>());
     for (const NodeId sibling : plan_.nodes) {
@@ -105,7 +104,6 @@ bool PeerExchange::put(Box& box, PeerMail mail) {
 }
 
 void PeerExchange::send(std::size_t from, std::vector<PeerSend> sends) {
-  bool is_outbox_new = false;
   for (PeerSend& send : sends) {
     PeerMail mail{plan_.nodes[from], send.to, std::move(send.bytes)};
     if (process_of(send.to) == plan_.process) {
@@ -113,44 +111,22 @@ void PeerExchange::send(std::size_t from, std::vector<PeerSend> sends) {
       if (place < inboxes_.size() && place != from && put(*inboxes_[place], std::move(mail))) {
         wake_(place);
       }
-    } else if (from == 0) {
-      links_.send(std::move(mail));
     } else {
-      is_outbox_new = put(outbox_, std::move(mail)) || is_outbox_new;
+      links_.send(std::move(mail), from);
     }
   }
-  if (from == 0) {
-    links_.flush();
-  } else if (is_outbox_new) {
-    boost::asio::post(io_, [this, alive = std::weak_ptr<int>(alive_)] {
-      if (!alive.expired()) {
-        drain_outbox();
-      }
-    });
-  }
-}
-
-void PeerExchange::drain_outbox() {
-  PeerQueue taken;
-  {
-    const std::lock_guard lock(outbox_.mutex);
-    std::swap(taken, outbox_.queue);
-  }
-  while (!taken.is_empty()) {
-    links_.send(taken.pop());
-  }
-  links_.flush();
+  links_.flush(from);
 }
 
 void PeerExchange::take(std::size_t node, std::vector<Input>& inputs) {
-  PeerQueue taken;
+  Box& box = *inboxes_[node];
+  PeerQueue& taken = box.taken;
   {
-    Box& box = *inboxes_[node];
     const std::lock_guard lock(box.mutex);
     if (box.queue.is_empty()) {
       return;
     }
-    std::swap(taken, box.queue);
+    taken.swap(box.queue);
   }
   while (!taken.is_empty()) {
     PeerMail mail = taken.pop();
@@ -165,11 +141,11 @@ void PeerExchange::take(std::size_t node, std::vector<Input>& inputs) {
 
 // ------------------------------------------------------------------------------------------------ from the links
 
-void PeerExchange::on_peer_frame(NodeId from, NodeId to, std::string frame) {
+void PeerExchange::on_peer_frame(std::size_t thread, NodeId from, NodeId to, std::string frame) {
   const std::size_t place = place_of(to);
   CHASQUI_ASSERT(place < inboxes_.size(), "the links know which nodes are here");
-  // The first reactor's own turn follows this handler.
-  if (put(*inboxes_[place], {from, to, std::move(frame)}) && place != 0) {
+  // The calling reactor's own turn follows this handler.
+  if (put(*inboxes_[place], {from, to, std::move(frame)}) && place != thread) {
     wake_(place);
   }
 }

@@ -2,11 +2,12 @@
 // (net/peer/peer_links.h).
 //
 // A node's reactor hands over all that one turn of its loop said, and takes what has come for it at the beginning of
-// its next turn. Each inbox is bounded like a link's queue. The links live on the first reactor's thread, where nothing
-// is handed from thread to thread if the process has one node.
+// its next turn. Each inbox is bounded like a link's queue. The first reactor opens and closes the links, and all
+// reactors serve their lanes. A frame changes threads at most once in each process, and never in a process with one
+// node.
 //
 //   reactor i --send()--> inbox j (another node of this process) --take()--> reactor j
-//                   \--> outbox --> links --> other processes --> links --> inbox j
+//                   \--> lane --> other process --> lane --> inbox j
 #pragma once
 
 #include <atomic>
@@ -28,9 +29,10 @@ namespace chasqui {
 
 class PeerExchange final : private PeerLinksOwner {
  public:
-  // `wake(i)`: has reactor i take a turn; from any thread. `memory` outlives it. `io`: of the first reactor.
+  // `wake(i)`: has reactor i take a turn; from any thread. `memory` and `loops`, one for each reactor, outlive it.
   PeerExchange(const ClusterPlan& plan, PeerIdentity self, std::shared_ptr<PeerTls> tls, PeerMemory& memory,
-               boost::asio::io_context& io, std::function<void(std::size_t)> wake, const PeerTimes& times = {});
+               const std::vector<boost::asio::io_context*>& loops, std::function<void(std::size_t)> wake,
+               const PeerTimes& times = {});
   ~PeerExchange();
 
   // First reactor's thread.
@@ -52,22 +54,22 @@ class PeerExchange final : private PeerLinksOwner {
   void send(std::size_t from, std::vector<PeerSend> sends);
   void take(std::size_t node, std::vector<Input>& inputs);
 
-  [[nodiscard]] std::uint64_t dropped_frames() const { return dropped_; }  // by inboxes and the outbox
+  [[nodiscard]] std::uint64_t dropped_frames() const { return dropped_; }  // by inboxes
 
  private:
   struct Box {
     std::mutex mutex;
     PeerQueue queue;
+    PeerQueue taken;  // empty between calls of take(), which swaps the two so that it allocates nothing
   };
 
   // True: it was empty, so that somebody must be woken.
   bool put(Box& box, PeerMail mail);
-  void drain_outbox();
   void share_generations();  // now, and again and again
   void request_repairs();
   void tell(ProcessId process, PeerMail::Word word, std::uint32_t level = levels::first);
 
-  void on_peer_frame(NodeId from, NodeId to, std::string frame) override;
+  void on_peer_frame(std::size_t thread, NodeId from, NodeId to, std::string frame) override;
   void on_peer_reachable(ProcessId process, std::uint32_t level) override {
     tell(process, PeerMail::Word::Reachable, level);
   }
@@ -93,16 +95,14 @@ class PeerExchange final : private PeerLinksOwner {
   PeerMemory& memory_;
   std::function<void(RepairRequested)> on_repair_;
   std::function<void(ShardCount)> on_shards_;
-  boost::asio::io_context& io_;
   std::function<void(std::size_t)> wake_;
   std::vector<std::unique_ptr<Box>> inboxes_;      // by the node's place in the process
-  Box outbox_;                                     // of reactors that are not the first
   std::map<ProcessId, PeerIdentity> refused_;      // with which stores; first reactor's thread
   std::map<ProcessId, PeerIdentity> distant_;      // the last handshakes of members that were not neighbours; likewise
   std::unique_ptr<StoreGenerations> generations_;  // none: they are not watched
   Timer generations_timer_;
   std::atomic<std::uint64_t> dropped_{0};
-  std::shared_ptr<int> alive_ = std::make_shared<int>(0);  // what is posted holds it weakly
+  std::shared_ptr<int> alive_ = std::make_shared<int>(0);  // the timer's handler holds it weakly
   PeerLinks links_;
 };
 

@@ -1,4 +1,4 @@
-// Two processes with two nodes each, on threads: everything said arrives where it was meant, in order.
+// Two processes with two nodes each, on threads and with lanes: everything said arrives where it was meant, in order.
 #include "runtime/cluster/peer_exchange.h"
 
 #include <gtest/gtest.h>
@@ -30,12 +30,14 @@ class TestProcess {
       self.stores[node] = std::string(16, static_cast<char>('a' + node.value() % 16));
       nodes_.push_back(std::make_unique<TestNode>());
     }
+    std::vector<boost::asio::io_context*> loops;
+    for (const auto& node : nodes_) loops.push_back(&node->io);
     PeerTimes times;
     times.retry_base = milliseconds(5);
     times.retry_cap = milliseconds(50);
     exchange_ = std::make_unique<PeerExchange>(
-        plan, self, nullptr, memory_, nodes_[0]->io,
-        [this](std::size_t place) { boost::asio::post(nodes_[place]->io, [] {}); }, times);
+        plan, self, nullptr, memory_, loops, [this](std::size_t place) { boost::asio::post(nodes_[place]->io, [] {}); },
+        times);
     const absl::Status listening = exchange_->listen();
     EXPECT_TRUE(listening.ok()) << listening;
     port_ = exchange_->endpoint().port();

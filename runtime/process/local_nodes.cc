@@ -14,6 +14,12 @@ std::size_t LocalNodes::peers() const {
   return static_cast<std::size_t>(std::ranges::count(plan_.others, false, &PeerProcess::is_removed));
 }
 
+std::vector<boost::asio::io_context*> LocalNodes::loops() const {
+  std::vector<boost::asio::io_context*> loops;
+  for (const auto& reactor : reactors_) loops.push_back(&reactor->io());
+  return loops;
+}
+
 void LocalNodes::at_each(std::function<void(Reactor&)> visit, std::function<void()> done, std::size_t place) const {
   if (place == reactors_.size()) {
     return boost::asio::post(first().io(), std::move(done));

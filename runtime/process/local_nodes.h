@@ -37,6 +37,7 @@ class LocalNodes {
   [[nodiscard]] const Stores& stores() const { return stores_; }
   [[nodiscard]] const Reactors& reactors() const { return reactors_; }
   [[nodiscard]] Reactor& first() const { return *reactors_.front(); }
+  [[nodiscard]] std::vector<boost::asio::io_context*> loops() const;  // of the reactors, in order
 
   // Calls `visit` for one node after another, each on its own thread, and then `done` on the first node's. Any thread.
   // If the process stops in the meantime, `done` is not called.

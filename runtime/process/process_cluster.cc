@@ -94,7 +94,7 @@ void ProcessNodes::make_exchange() {
     if (const auto damaged = storage::quarantined_store(store_directory(place)))
       self.quarantined[plan_.nodes[place]] = *damaged;
   }
-  exchange_ = std::make_unique<PeerExchange>(plan_, std::move(self), peer_tls_, *memory_, reactors_[0]->io(),
+  exchange_ = std::make_unique<PeerExchange>(plan_, std::move(self), peer_tls_, *memory_, nodes_.loops(),
                                              [this](std::size_t place) { reactors_[place]->wake(); });
   exchange_->watch(std::make_unique<StoreGenerations>(config_.data_dir, std::move(own)));
   exchange_->on_join([this](const peer::Join& join, PeerLinksOwner::Welcomed done) { on_join(join, std::move(done)); });

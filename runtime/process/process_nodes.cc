@@ -28,7 +28,7 @@ ProcessNodes::ProcessNodes(const Config& config, std::shared_ptr<TlsContext> tls
       started_(mono_now()),
       integrations_(std::move(integrations)) {}
 
-// The links go before the reactors on whose loop they live.
+// The links go before the reactors on whose loops they live.
 ProcessNodes::~ProcessNodes() {
   backup_.cancel();
   integrations_.reset();  // its threads post to the reactors
@@ -113,11 +113,7 @@ void ProcessNodes::run() {
   for (std::size_t place = 1; place < reactors_.size(); place++) {
     threads_.emplace_back([this, place] { reactors_[place]->run(); });
   }
-  std::vector<boost::asio::io_context*> loops;
-  for (const auto& reactor : reactors_) {
-    loops.push_back(&reactor->io());
-  }
-  watchdog_ = std::make_unique<Watchdog>(std::move(loops));
+  watchdog_ = std::make_unique<Watchdog>(nodes_.loops());
   files_timer_ = std::make_unique<boost::asio::steady_timer>(reactors_[0]->io());
   keep_files();
   if (file_mover_) {
@@ -272,6 +268,7 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
                      all->push_back({{"node", plan_.nodes[0].value()},
                                      {"peer_links", links.links},
                                      {"peers", nodes_.peers()},
+                                     {"peer_lanes", links.lanes},
                                      {"peer_queued_bytes", links.queued_bytes},
                                      {"peer_dropped_frames", links.dropped_frames + exchange_->dropped_frames()},
                                      {"peers_refused", links.refused},
@@ -290,6 +287,7 @@ void ProcessNodes::sum_stats(std::function<void(std::string)> done) {
       all.pop_back();
       total["peers"] = json::object{{"links", links.at("peer_links")},
                                     {"of", links.at("peers")},
+                                    {"lanes", links.at("peer_lanes")},
                                     {"queued_bytes", links.at("peer_queued_bytes")},
                                     {"dropped_frames", links.at("peer_dropped_frames")},
                                     {"refused", links.at("peers_refused")},

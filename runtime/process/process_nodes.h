@@ -4,7 +4,7 @@
 //   ProcessNodes nodes(config, tls, peer_tls, integrations, stop_the_process);
 //   nodes.open() -> listen() -> run(), which returns when a signal has stopped all.
 //
-// The first node's reactor runs on the caller's thread: it hears signals, the admin socket and the peer links.
+// The first node's reactor runs on the caller's thread: it serves signals, the admin socket and the peer port.
 // ClusterAdmin serves the operator's requests and BackupDriver runs the backup. Both reach the nodes through
 // LocalNodes.
 #pragma once

@@ -117,6 +117,8 @@ constexpr Figure all_figures[] = {
      "rejected."},
     {"chasqui_peer_links", MetricType::Gauge, "peer_links", 1, "", "Number of established connections to other nodes."},
     {"chasqui_peers", MetricType::Gauge, "peers", 1, "", "Expected number of connections to other nodes."},
+    {"chasqui_peer_lanes", MetricType::Gauge, "peer_lanes", 1, "",
+     "Number of additional connections to other nodes, which spread their traffic over the threads."},
     {"chasqui_peer_queued_bytes", MetricType::Gauge, "peer_queued_bytes", 1, "",
      "Bytes queued for sending to other nodes."},
     {"chasqui_peer_dropped_frames_total", MetricType::Counter, "peer_dropped_frames", 1, "",

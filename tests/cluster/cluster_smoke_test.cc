@@ -63,7 +63,7 @@ TEST_F(ThreeNodes, people_of_different_nodes_chat) {
   EXPECT_NE(history.out.find("ana: hola\n"), std::string::npos) << history.out;
   EXPECT_NE(history.out.find("beto: hola, ana\n"), std::string::npos) << history.out;
   for (const std::uint64_t node : {1U, 2U, 3U}) {
-    EXPECT_NE(stats(node).find("\"links\":2,\"of\":2"), std::string::npos) << stats(node);
+    EXPECT_NE(stats(node).find("\"links\":2,\"of\":2,\"lanes\":0"), std::string::npos) << stats(node);
   }
 }
 
@@ -119,6 +119,10 @@ TEST_F(TwoNodesEach, share_one_client_port_and_one_admin_socket) {
 
 TEST_F(TwoNodesEach, die_together_and_nothing_accepted_is_lost) {
   kill_each_in_turn();
+  for (const std::uint64_t node : {1U, 2U, 3U}) {  // Each peer has a lane for each thread, and one for files.
+    EXPECT_TRUE(eventually([&] { return stats(node).find(R"("links":2,"of":2,"lanes":6)") != std::string::npos; }))
+        << stats(node);
+  }
 }
 
 }  // namespace
