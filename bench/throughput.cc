@@ -49,7 +49,8 @@ struct Result {
   double server_cpu_us = 0;     // per accepted message
   double generator_cpu_us = 0;  // likewise
   double server_cores = 0;
-  boost::json::object by_thread = {};  // an array of integers for each figure; empty with one thread
+  boost::json::object by_thread = {};                     // an array of integers for each figure; empty with one thread
+  boost::json::value busiest_thread_cpu_ratio = nullptr;  // to the mean of all reactor threads, if there are several
 };
 
 std::vector<double> as_percentages(std::vector<double> values) {
@@ -67,6 +68,9 @@ void print_threads(const Result& result) {
     const boost::json::array& row = figure.value().get_array();
     for (const auto& value : row) std::printf(" %6lld", static_cast<long long>(value.get_int64()));
     std::puts(row.empty() ? " not measured" : "");
+  }
+  if (const double* ratio = result.busiest_thread_cpu_ratio.if_double()) {
+    std::printf("busiest thread to the mean %6.2f\n", *ratio);
   }
 }
 
@@ -146,7 +150,11 @@ class Run {
       boost::json::array& row = result_.by_thread[name].emplace_array();
       for (const double value : values) row.push_back(whole(value));
     };
-    add("cpu_percent", as_percentages(spent_us));
+    const std::vector<double> cpu_percent = as_percentages(spent_us);
+    if (!cpu_percent.empty()) {
+      result_.busiest_thread_cpu_ratio = std::ranges::max(cpu_percent) * static_cast<double>(cpu_percent.size()) / 100;
+    }
+    add("cpu_percent", cpu_percent);
     add("accepted_percent", as_percentages(threads_.metric("chasqui_accepted_seconds_count")));
     add("sessions", threads_.metric("chasqui_sessions"));
     add("shards_led", threads_.metric("chasqui_shards_led"));
@@ -205,6 +213,7 @@ absl::Status run(const Settings& settings) {
                                      {"server_cpu_us_per_message", whole(median.server_cpu_us)},
                                      {"server_cpu_percent_of_a_core", whole(100 * median.server_cores)},
                                      {"by_thread", median.by_thread},
+                                     {"busiest_thread_cpu_ratio", median.busiest_thread_cpu_ratio},
                                      {"generator_cpu_us_per_message", whole(median.generator_cpu_us)}};
     std::printf("%s\n", boost::json::serialize(object).c_str());
     return absl::OkStatus();
