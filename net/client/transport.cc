@@ -48,6 +48,7 @@ void Transport::opened() {
 }
 
 void Transport::message(std::string_view bytes) {
+  if (hooks_.received) hooks_.received(bytes);
   client::Outputs out;
   client_->received(time(), bytes, out);
   carry_out(out);
@@ -108,7 +109,9 @@ void Transport::request(const client::ClientFrame& frame, OnResponse done) {
 void Transport::carry_out(client::Outputs& out) {
   if (failed_) return;
   for (std::string& message : out.send) {
-    if (socket_) socket_->send(std::move(message));
+    if (!socket_) break;
+    if (hooks_.sent) hooks_.sent(message);
+    socket_->send(std::move(message));
   }
   if (out.disconnect && socket_) {
     socket_->close();

@@ -55,6 +55,9 @@ class Transport final : private WebSocketListener {
     std::function<Now()> clock = chasqui::now;
     std::function<void(const client::Rewind&)> rewound = {};
     std::function<void(const client::ChatChanged&)> chat_changed = {};  // never from within a call
+    // Observers of each serialized ClientMessage and ServerMessage. They must not call the transport.
+    std::function<void(std::string_view)> sent = {};
+    std::function<void(std::string_view)> received = {};
   };
 
   // With several servers: whoever does not answer, or ends the connection, is left for the next one. Who answers that
