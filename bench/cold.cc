@@ -196,9 +196,9 @@ absl::Status run(const Settings& settings) {
                  {"seconds_per_phase", settings.seconds}});
   Servers servers(folders.servers, settings.servers);
   CHASQUI_ASSIGN(reads, start_with_slow_reads(servers, folder.path()));
-  Devices devices;
+  Devices devices(settings.clients);
   CHASQUI_TRY(load_devices(folders.store, settings.population, servers, devices).status());
-  CHASQUI_TRY(devices.connect(Population::is_online, std::chrono::seconds(settings.ramp_s)));
+  CHASQUI_TRY(connect_devices(settings, devices));
 
   Rounds rounds(settings, chats, *reads, devices);
   absl::Status status = rounds.run();

@@ -8,6 +8,14 @@
 #include "absl/strings/str_cat.h"
 
 namespace chasqui::bench {
+namespace {
+
+client::Config device_config([[maybe_unused]] Clients clients) {
+  client::Config config = LoadClient::config({});
+  return config;
+}
+
+}  // namespace
 
 std::size_t descriptor_limit() {
   rlimit limit{};
@@ -23,11 +31,15 @@ absl::Status reserve_descriptors(std::size_t devices) {
                                                    limit.rlim_max, ": raise `ulimit -Hn` or use fewer devices"));
 }
 
+Devices::Devices(Clients clients) : options_{device_config(clients), {}, &frames_} {
+  // A real client wakes every few seconds to notice a suspended machine. Here, that would only cost the generator CPU.
+  options_.patience.sleeps_most = seconds(3600);
+}
+
 void Devices::add(const Servers& servers, const client::Credentials& user, const std::vector<std::string>& journal) {
   const std::size_t device = clients_.size();
   const auto listener = [this, device](LoadClient&, const client::Happening& event) { on_happening(device, event); };
-  clients_.push_back(
-      std::make_unique<LoadClient>(io_, servers.list(device), user, listener, LoadClient::Retry{}, journal));
+  clients_.push_back(std::make_unique<LoadClient>(io_, servers.list(device), user, listener, options_, journal));
 }
 
 absl::Status Devices::connect(const std::function<bool(std::size_t)>& is_selected, std::chrono::seconds ramp) {
@@ -53,6 +65,28 @@ absl::Status Devices::connect(const std::function<bool(std::size_t)>& is_selecte
 void Devices::disconnect() {
   for (const auto& client : clients_) client->stop();
   io_.poll();
+}
+
+void Devices::spread_keep_alives() {
+  received_before_spread_.clear();
+  for (const auto& client : clients_) received_before_spread_.push_back(client->websocket_messages_received());
+  ping_if_silent(0, std::chrono::steady_clock::now());
+}
+
+// Schedules the turn of `device`, and from there those of the following devices.
+void Devices::ping_if_silent(std::size_t device, std::chrono::steady_clock::time_point start) {
+  constexpr std::chrono::microseconds interval = std::chrono::seconds(30);
+  const auto count = static_cast<std::int64_t>(received_before_spread_.size());
+  const auto index = static_cast<std::int64_t>(device);
+  if (index == count) return;
+  ping_timer_.expires_at(start + interval * index / count);
+  ping_timer_.async_wait([this, device, start](boost::system::error_code cancelled) {
+    if (cancelled) return;
+    LoadClient& client = *clients_[device];
+    const bool is_silent = client.websocket_messages_received() == received_before_spread_[device];
+    if (is_silent && client.client().is_connected()) client.ping();
+    ping_if_silent(device + 1, start);
+  });
 }
 
 absl::Status Devices::wait(const std::function<std::size_t()>& remaining, std::string_view problem) {

@@ -10,12 +10,8 @@
 namespace chasqui::bench {
 namespace {
 
-std::unique_ptr<client::Client> open_client(const client::Credentials& me, const LoadClient::Retry& retry,
+std::unique_ptr<client::Client> open_client(const client::Credentials& me, const client::Config& config,
                                             const std::vector<std::string>& journal) {
-  client::Config config;
-  config.program = "chasqui-load";
-  config.retry_base = retry.base;
-  config.retry_cap = retry.cap;
   CHASQUI_ASSERT(::sodium_init() >= 0, "the system has a random generator");
   Seed seed{};
   ::randombytes_buf(seed.data(), seed.size());
@@ -28,22 +24,46 @@ std::unique_ptr<client::Client> open_client(const client::Credentials& me, const
 
 LoadClient::LoadClient(boost::asio::io_context& io, net::ServerList servers, const client::Credentials& me, Hear hear,
                        const Retry& retry, const std::vector<std::string>& journal)
+    : LoadClient(io, std::move(servers), me, std::move(hear), Options{config(retry), {}}, journal) {}
+
+LoadClient::LoadClient(boost::asio::io_context& io, net::ServerList servers, const client::Credentials& me, Hear hear,
+                       const Options& options, const std::vector<std::string>& journal)
     : me_(me),
       hear_(std::move(hear)),
-      transport_(io, std::move(servers), open_client(me, retry, journal),
-                 net::Transport::Hooks{{},
-                                       [this](client::Happening&& happening) {
-                                         if (const auto* received = std::get_if<client::Received>(&happening)) {
-                                           // Nothing is kept: a generator that keeps all events would be the
-                                           // bottleneck.
-                                           transport_.call([&](client::Client& c, Now now, client::Outputs& out) {
-                                             c.mark_shown(now, received->conversation, Seq(received->event.seq()), out);
-                                             return 0;
-                                           });
-                                         }
-                                         hear_(*this, happening);
-                                       },
-                                       {}}) {}
+      transport_(io, std::move(servers), open_client(me, options.config, journal), hooks(), options.patience) {
+  if (options.frames != nullptr) meter_.emplace(*options.frames);
+}
+
+client::Config LoadClient::config(const Retry& retry) {
+  client::Config config;
+  config.program = "chasqui-load";
+  config.retry_base = retry.base;
+  config.retry_cap = retry.cap;
+  return config;
+}
+
+net::Transport::Hooks LoadClient::hooks() {
+  net::Transport::Hooks hooks;
+  hooks.hear = [this](client::Happening&& happening) {
+    if (const auto* received = std::get_if<client::Received>(&happening)) {
+      // Nothing is kept: a generator that keeps all events would be the bottleneck.
+      transport_.call([&](client::Client& c, Now now, client::Outputs& out) {
+        c.mark_shown(now, received->conversation, Seq(received->event.seq()), out);
+        return 0;
+      });
+    }
+    if (meter_ && std::holds_alternative<client::Disconnected>(happening)) meter_->disconnected();
+    hear_(*this, happening);
+  };
+  hooks.sent = [this](std::string_view message) {
+    if (meter_) meter_->sent(message);
+  };
+  hooks.received = [this](std::string_view message) {
+    ++websocket_messages_received_;
+    if (meter_) meter_->received(message);
+  };
+  return hooks;
+}
 
 OutboxSeq LoadClient::send(const ConversationId& conversation, std::string text) {
   const auto number = transport_.call([&](client::Client& client, Now now, client::Outputs& out) {
@@ -88,6 +108,12 @@ void LoadClient::watch(const std::vector<UserId>& users) {
     client.watch(now, users, out);
     return 0;
   });
+}
+
+void LoadClient::ping() {
+  client::ClientFrame frame;
+  frame.mutable_ping();
+  transport_.request(frame, [](const client::Response&) {});
 }
 
 }  // namespace chasqui::bench

@@ -4,10 +4,12 @@
 #include <boost/asio/io_context.hpp>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "bench/harness/frame_meter.h"
 #include "core/client/client.h"
 #include "net/client/transport.h"
 
@@ -28,6 +30,15 @@ class LoadClient {
   LoadClient(boost::asio::io_context& io, net::ServerList servers, const client::Credentials& me, Hear hear,
              const Retry& retry, const std::vector<std::string>& journal = {});
 
+  struct Options {
+    client::Config config;
+    net::Patience patience;
+    FrameCounts* frames = nullptr;  // if set, receives the counts of this device and must outlive it
+  };
+  LoadClient(boost::asio::io_context& io, net::ServerList servers, const client::Credentials& me, Hear hear,
+             const Options& options, const std::vector<std::string>& journal);
+  [[nodiscard]] static client::Config config(const Retry& retry);
+
   void start() { transport_.start(); }
   void stop() { transport_.stop(); }
   // Its number there; 0 if the client core refused.
@@ -39,14 +50,20 @@ class LoadClient {
   void mark_read(const ConversationId& conversation, Seq seq);
   void start_typing(const ConversationId& conversation);
   void watch(const std::vector<UserId>& users);
+  void ping();
 
+  [[nodiscard]] std::uint64_t websocket_messages_received() const { return websocket_messages_received_; }
   [[nodiscard]] const client::Credentials& me() const { return me_; }
   [[nodiscard]] const client::Client& client() const { return transport_.client(); }
   [[nodiscard]] const absl::Status& last_error() const { return transport_.last_error(); }
 
  private:
+  [[nodiscard]] net::Transport::Hooks hooks();
+
   client::Credentials me_;
   Hear hear_;
+  std::optional<FrameMeter> meter_;
+  std::uint64_t websocket_messages_received_ = 0;
   net::Transport transport_;
 };
 

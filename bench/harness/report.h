@@ -10,12 +10,18 @@ namespace chasqui::bench {
 
 using Report = boost::json::object;  // null stands for a figure that could not be measured
 
-inline void print_table(const Report& report) {
+// The members of a nested object are indented below its name, and keep their spelling.
+inline void print_table(const Report& report, bool is_nested = false) {
   for (const auto& entry : report) {
     std::string label(entry.key());
-    std::replace(label.begin(), label.end(), '_', ' ');
-    std::printf("%-39s ", label.c_str());
+    if (!is_nested) std::replace(label.begin(), label.end(), '_', ' ');
     const boost::json::value& value = entry.value();
+    if (value.is_object()) {
+      std::puts(label.c_str());
+      print_table(value.get_object(), true);
+      continue;
+    }
+    std::printf(is_nested ? "  %-37s " : "%-39s ", label.c_str());
     if (value.is_double()) {
       std::printf("%.2f\n", value.get_double());
     } else if (value.is_string()) {

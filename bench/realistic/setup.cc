@@ -18,7 +18,16 @@ void add_setup_options(CLI::App& app, Setup& setup) {
              "Connected devices; a quarter as many are offline");
   add_number(app, "--conversations", setup.population.direct_chats, 1, 100'000'000,
              "Direct conversations in the store");
-  add_number(app, "--ramp", setup.ramp_s, 0, 600, "Seconds over which the devices connect");
+  add_number(app, "--ramp", setup.ramp_s, 0, 600,
+             "Seconds over which the devices connect; 0 spreads only their keep-alives");
+  app.add_option_function<std::string>(
+         "--clients",
+         [&setup](const std::string& name) {
+           setup.clients = name == "current" ? Clients::Current : Clients::Released;
+         },
+         "Let the devices behave like the released clients, or like the current ones")
+      ->check(CLI::IsMember({"released", "current"}))
+      ->default_str("released");
   app.add_option("--store", setup.store, "Keep the filled store in this directory, or reuse the one there");
   app.add_option("--folder", setup.folder, "Directory for temporary server data")->check(CLI::ExistingDirectory);
   app.add_flag("--json", setup.json, "Print one JSON object");
@@ -40,6 +49,7 @@ absl::StatusOr<RunFolders> prepare_run(const Setup& setup, const std::string& fo
                  {"shards", setup.servers.shards},
                  {"cache_mib", setup.servers.cache_mib},
                  {"cold_page_cache", setup.cold_page_cache},
+                 {"clients", setup.clients == Clients::Current ? "current" : "released"},
                  {"devices_online", population.online},
                  {"devices_offline", population.users() - population.online},
                  {"direct_conversations", population.direct_chats},
@@ -50,6 +60,12 @@ absl::StatusOr<RunFolders> prepare_run(const Setup& setup, const std::string& fo
   report["store_mib_per_node"] = table_bytes / setup.servers.nodes / (1024 * 1024);
   report["fdatasync_p50_us"] = whole(fdatasync_figures(folder).in_place_p50_us);
   return folders;
+}
+
+absl::Status connect_devices(const Setup& setup, Devices& devices) {
+  CHASQUI_TRY(devices.connect(Population::is_online, std::chrono::seconds(setup.ramp_s)));
+  if (setup.ramp_s == 0) devices.spread_keep_alives();
+  return absl::OkStatus();
 }
 
 }  // namespace chasqui::bench::realistic

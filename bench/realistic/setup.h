@@ -5,6 +5,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "bench/harness/devices.h"
 #include "bench/harness/report.h"
 #include "bench/harness/servers.h"
 #include "bench/realistic/population.h"
@@ -14,11 +15,10 @@ namespace chasqui::bench::realistic {
 struct Setup {
   Population population;
   Servers::Options servers{.cache_mib = 64};
-  std::string store;   // empty: a temporary one
-  std::string folder;  // the parent of the temporary folder
-  // A device pings after 30 s of silence. Devices that connect in less time send their pings in waves, which then
-  // determine the p99 latency.
-  std::size_t ramp_s = 30;
+  std::string store;       // empty: a temporary one
+  std::string folder;      // the parent of the temporary folder
+  std::size_t ramp_s = 0;  // 0: the devices connect immediately, and only their keep-alives are spread out
+  Clients clients = Clients::Released;
   bool cold_page_cache = false;
   bool json = false;
 };
@@ -32,5 +32,8 @@ void add_setup_options(CLI::App& app, Setup& setup);
 
 // Fills the store if necessary, copies it into `folder`, and describes the machine and the setup in `report`.
 [[nodiscard]] absl::StatusOr<RunFolders> prepare_run(const Setup& setup, const std::string& folder, Report& report);
+
+// Connects the online users.
+[[nodiscard]] absl::Status connect_devices(const Setup& setup, Devices& devices);
 
 }  // namespace chasqui::bench::realistic

@@ -1,7 +1,7 @@
 // Schedules the messages of bench_realistic and checks their delivery.
 #include "bench/realistic/traffic.h"
 
-#include <boost/asio/steady_timer.hpp>
+#include <algorithm>
 #include <charconv>
 #include <memory>
 #include <utility>
@@ -14,24 +14,41 @@ namespace {
 
 constexpr std::chrono::seconds typing_time{1};
 constexpr std::chrono::seconds reading_time{1};
+constexpr std::chrono::seconds receipt_wait{3};
 constexpr std::size_t messages_per_open_chat = 10;
 
 }  // namespace
 
 Traffic::Traffic(const Options& options, const Population& population, std::vector<ConversationId> groups,
                  Devices& devices)
-    : options_(options), population_(population), groups_(std::move(groups)), devices_(devices) {}
+    : options_(options),
+      population_(population),
+      groups_(std::move(groups)),
+      devices_(devices),
+      random_(options.seed),
+      text_random_(options.seed),
+      plan_timer_(devices.io()) {}
 
 void Traffic::start(Clock::time_point measure_from, Clock::time_point measure_until) {
+  is_stopped_ = false;
   measure_from_ = measure_from;
   measure_until_ = measure_until;
   devices_.set_listener([this](std::size_t device, const client::Happening& event) { on_happening(device, event); });
   plan_messages(Clock::now() + lead_time);
 }
 
-absl::Status Traffic::finish() {
+absl::Status Traffic::drain() {
   is_stopped_ = true;
-  CHASQUI_TRY(devices_.wait([this] { return messages_.size() - counts_.accepted; }, "messages were not accepted"));
+  plan_timer_.cancel();
+  CHASQUI_TRY(devices_.wait([this] { return planned_ - counts_.accepted; }, "messages were not accepted"));
+  CHASQUI_TRY(devices_.wait([this] { return online_deliveries_missing_; }, "deliveries were lost"));
+  const auto deadline = Clock::now() + receipt_wait;
+  CHASQUI_TRY(devices_.wait([&] { return Clock::now() < deadline ? receipts_missing() : 0; }, "receipts are missing"));
+  return failure_;
+}
+
+absl::Status Traffic::finish() {
+  CHASQUI_TRY(drain());
   CHASQUI_TRY(devices_.connect([](std::size_t user) { return !Population::is_online(user); }));
   CHASQUI_TRY(devices_.wait([this] { return deliveries_expected_ - counts_.deliveries; }, "deliveries were lost"));
   return failure_;
@@ -51,13 +68,18 @@ void Traffic::plan_messages(Clock::time_point due) {
     if (choice || !options_.choose) plan_message(due, choice);
     due += std::chrono::duration_cast<Clock::duration>(std::chrono::duration<double>(gap_s(random_)));
   }
-  schedule(due - lead_time, [this, due] { plan_messages(due); });
+  plan_timer_.expires_at(due - lead_time);
+  plan_timer_.async_wait([this, due](boost::system::error_code cancelled) {
+    if (!cancelled) plan_messages(due);
+  });
 }
 
 void Traffic::plan_message(Clock::time_point due, const std::optional<Choice>& choice) {
-  const std::size_t id = messages_.size();
-  const Message& message = messages_.emplace_back(draw_message(due, choice));
+  const std::size_t id = planned_++;
+  const Message& message = undelivered_[id] = draw_message(due, choice);
   deliveries_expected_ += message.recipients.size();
+  online_deliveries_missing_ +=
+      static_cast<std::size_t>(std::ranges::count_if(message.recipients, Population::is_online));
   schedule(due, [this, id] { send(id); });
   if (!options_.has_typing) return;
   const std::size_t watcher = message.recipients.front();
@@ -65,7 +87,8 @@ void Traffic::plan_message(Clock::time_point due, const std::optional<Choice>& c
     devices_[watcher].watch({devices_.user(message.sender)});
     schedule(due + reading_time, [this, watcher] { devices_[watcher].watch({}); });
   }
-  schedule(due - typing_time, [this, &message] { devices_[message.sender].start_typing(message.chat); });
+  schedule(due - typing_time,
+           [this, sender = message.sender, chat = message.chat] { devices_[sender].start_typing(chat); });
 }
 
 Traffic::Message Traffic::draw_message(Clock::time_point due, const std::optional<Choice>& choice) {
@@ -82,27 +105,26 @@ Traffic::Message Traffic::draw_message(Clock::time_point due, const std::optiona
   const std::size_t drawn = members[random_() % members.size()];
   const std::size_t sender = Population::is_online(drawn) ? drawn : members.front();
   std::erase(members, sender);
-  return {due, chat, sender, std::move(members), choice ? choice->latencies : &latencies_};
+  return {{due, choice ? choice->latencies : &latencies_}, chat, sender, std::move(members)};
 }
 
 void Traffic::send(std::size_t id) {
-  const Message& message = messages_[id];
-  record(message, message.latencies->sent);
-  const OutboxSeq number = devices_[message.sender].send(message.chat, message_text(random_, absl::StrCat(id)));
-  unaccepted_[{message.sender, message.chat, number}] = id;
+  const Message& message = undelivered_.at(id);
+  record(message.timing, &Latencies::sent);
+  const OutboxSeq number = devices_[message.sender].send(message.chat, message_text(text_random_, absl::StrCat(id)));
+  unaccepted_[{message.sender, message.chat, number}] = message.timing;
 }
 
 void Traffic::on_happening(std::size_t device, const client::Happening& happening) {
   if (const auto* accepted = std::get_if<client::SendAccepted>(&happening)) {
     if (const auto entry = unaccepted_.extract({device, accepted->conversation, accepted->outbox_seq})) {
       ++counts_.accepted;
-      const Message& message = messages_[entry.mapped()];
-      record(message, message.latencies->accepted);
+      record(entry.mapped(), &Latencies::accepted);
     }
   } else if (const auto* received = std::get_if<client::Received>(&happening)) {
     if (UserId(received->event.sender()) != devices_.user(device)) on_received(device, *received);
   } else if (const auto* marks = std::get_if<client::MarksMoved>(&happening)) {
-    if (marks->user != devices_.user(device)) ++counts_.receipts;
+    if (marks->user != devices_.user(device)) on_receipt(device, *marks);
   } else if (std::holds_alternative<client::ReceiptsCounted>(happening)) {
     ++counts_.receipts;
   } else if (std::holds_alternative<client::TypingHeard>(happening)) {
@@ -114,26 +136,41 @@ void Traffic::on_happening(std::size_t device, const client::Happening& happenin
 }
 
 void Traffic::on_received(std::size_t device, const client::Received& received) {
-  std::size_t id = messages_.size();
+  std::size_t id = planned_;
   if (client::Payload payload; payload.ParseFromString(received.event.payload())) {
     std::from_chars(payload.text().data(), payload.text().data() + payload.text().size(), id);
   }
   const Seq seq(received.event.seq());
-  if (id >= messages_.size() || std::erase(messages_[id].recipients, device) == 0) {
+  const auto entry = undelivered_.find(id);
+  if (entry == undelivered_.end() || std::erase(entry->second.recipients, device) == 0) {
     failure_.Update(absl::DataLossError(absl::StrCat("device ", device, " received an unexpected or duplicate event: ",
                                                      received.conversation.hex(), "/", seq.value())));
     return;
   }
   ++counts_.deliveries;
-  if (!Population::is_online(device)) return;
-  record(messages_[id], messages_[id].latencies->delivered);
-  schedule(Clock::now() + reading_time,
-           [this, device, id, seq] { devices_[device].mark_read(messages_[id].chat, seq); });
+  const Message& message = entry->second;
+  if (Population::is_online(device)) {
+    --online_deliveries_missing_;
+    record(message.timing, &Latencies::delivered);
+    if (!message.chat.is_group()) awaited_receipts_[{message.sender, message.chat, seq}] = message.timing;
+    schedule(Clock::now() + reading_time,
+             [this, device, chat = message.chat, seq] { devices_[device].mark_read(chat, seq); });
+  }
+  if (message.recipients.empty()) undelivered_.erase(entry);
 }
 
-void Traffic::record(const Message& message, std::vector<double>& latencies) const {
-  if (message.due < measure_from_ || message.due >= measure_until_) return;
-  latencies.push_back(std::chrono::duration<double, std::milli>(Clock::now() - message.due).count());
+// A receipt is a watermark, so it covers the earlier messages of the chat too.
+void Traffic::on_receipt(std::size_t device, const client::MarksMoved& marks) {
+  ++counts_.receipts;
+  const auto first = awaited_receipts_.lower_bound({device, marks.conversation, Seq()});
+  const auto last = awaited_receipts_.upper_bound({device, marks.conversation, marks.delivered});
+  for (auto entry = first; entry != last; ++entry) record(entry->second, &Latencies::receipt);
+  awaited_receipts_.erase(first, last);
+}
+
+void Traffic::record(const Timing& timing, std::vector<double> Latencies::* kind) const {
+  if (timing.due < measure_from_ || timing.due >= measure_until_) return;
+  (timing.latencies->*kind).push_back(std::chrono::duration<double, std::milli>(Clock::now() - timing.due).count());
 }
 
 }  // namespace chasqui::bench::realistic

@@ -4,16 +4,20 @@
 // from the scheduled time, so a stall of the server or the generator is never hidden. The sender starts typing 1 s
 // before each message, and online recipients read it 1 s after it arrives. For one message in ten, another member has
 // the chat open, and so watches the sender's presence and typing.
+//
+// The seed and the rate determine the messages and their times. A message is kept only until all its recipients have
+// it.
 #pragma once
 
+#include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstddef>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <random>
 #include <tuple>
+#include <unordered_map>
 #include <vector>
 
 #include "bench/harness/devices.h"
@@ -40,6 +44,7 @@ class Traffic {
     std::vector<double> sent;  // the generator's own delay
     std::vector<double> accepted;
     std::vector<double> delivered;  // one value per online recipient
+    std::vector<double> receipt;    // until the sender sees ✓✓, in direct chats with an online recipient
   };
   struct Choice {
     std::size_t direct_chat = 0;
@@ -51,26 +56,37 @@ class Traffic {
     bool has_typing = true;  // and presence
     // If set, replaces the uniform choice of a chat when a message is planned. nullopt skips the message.
     std::function<std::optional<Choice>(std::mt19937_64&)> choose = {};
+    std::uint64_t seed = 1;
   };
 
   Traffic(const Options& options, const Population& population, std::vector<ConversationId> groups, Devices& devices);
 
   // The traffic flows while the caller runs the devices' event loop.
   void start(Clock::time_point measure_from, Clock::time_point measure_until);
+  // Stops planning messages, and waits until all are accepted and have reached their online recipients. The traffic can
+  // then start again, also at another rate.
+  [[nodiscard]] absl::Status drain();
+  void set_rate(std::size_t messages_per_s) { options_.messages_per_s = messages_per_s; }
   // Stops the traffic and connects the offline users. Fails unless every message has reached each of its recipients
   // exactly once and no device has lost its connection.
   [[nodiscard]] absl::Status finish();
 
   [[nodiscard]] const Counts& counts() const { return counts_; }
   [[nodiscard]] Latencies& latencies() { return latencies_; }
+  [[nodiscard]] std::size_t unaccepted() const { return unaccepted_.size(); }  // of the messages that were sent
+  // The server may drop a receipt, so one that is still missing after drain() is not an error.
+  [[nodiscard]] std::size_t receipts_missing() const { return awaited_receipts_.size(); }
 
  private:
-  struct Message {
+  struct Timing {
     Clock::time_point due;
+    Latencies* latencies = nullptr;
+  };
+  struct Message {
+    Timing timing;
     ConversationId chat;
     std::size_t sender = 0;
     Population::Members recipients;  // those who have not received it yet
-    Latencies* latencies = nullptr;
   };
 
   void schedule(Clock::time_point time, std::function<void()> action);
@@ -80,19 +96,25 @@ class Traffic {
   void send(std::size_t id);
   void on_happening(std::size_t device, const client::Happening& happening);
   void on_received(std::size_t device, const client::Received& received);
-  void record(const Message& message, std::vector<double>& latencies) const;
+  void on_receipt(std::size_t device, const client::MarksMoved& marks);
+  void record(const Timing& timing, std::vector<double> Latencies::* kind) const;
 
   Options options_;
   Population population_;
   std::vector<ConversationId> groups_;
   Devices& devices_;
-  std::mt19937_64 random_{1};
+  std::mt19937_64 random_;  // only for planning, so that the order of other events cannot change the plan
+  std::mt19937_64 text_random_;
+  boost::asio::steady_timer plan_timer_;
   Clock::time_point measure_from_;
   Clock::time_point measure_until_;
   bool is_stopped_ = false;
-  std::deque<Message> messages_;  // by ID, which is the start of the text
-  std::map<std::tuple<std::size_t, ConversationId, OutboxSeq>, std::size_t> unaccepted_;  // IDs
+  std::size_t planned_ = 0;
+  std::unordered_map<std::size_t, Message> undelivered_;  // by ID, which is the start of the text
+  std::map<std::tuple<std::size_t, ConversationId, OutboxSeq>, Timing> unaccepted_;  // by sender
+  std::map<std::tuple<std::size_t, ConversationId, Seq>, Timing> awaited_receipts_;  // by sender
   std::size_t deliveries_expected_ = 0;
+  std::size_t online_deliveries_missing_ = 0;
   absl::Status failure_;
   Counts counts_;
   Latencies latencies_;
