@@ -170,6 +170,12 @@ absl::StatusOr<state::Ingested> RocksStore::ingested(ShardId shard) const {
   return absl::DataLossError(absl::StrCat("row `L ingested` of shard ", shard.value(), " cannot be decoded"));
 }
 
+std::uint64_t RocksStore::compaction_pending_bytes() const {
+  std::uint64_t bytes = 0;
+  const std::string& property = rocksdb::DB::Properties::kEstimatePendingCompactionBytes;
+  return rocks_.db().GetAggregatedIntProperty(property, &bytes) ? bytes : 0;
+}
+
 StoreLoad RocksStore::load() const {
   StoreLoad load;
   rocksdb::DB& db = rocks_.db();

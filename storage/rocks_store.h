@@ -79,6 +79,9 @@ class RocksStore final : public Store {
   // The shard's numbers as get() sees them. NotFound: the shard has never applied anything. DataLoss: damaged.
   [[nodiscard]] absl::StatusOr<state::Shard> numbers(ShardId shard) const;
 
+  // RocksDB's estimate of the bytes that compactions have to rewrite until every level is within its target size.
+  [[nodiscard]] std::uint64_t compaction_pending_bytes() const;
+
   [[nodiscard]] StoreLoad load() const;
   // Whether new commands should wait: before RocksDB would slow a write down, which would stop the node's thread.
   [[nodiscard]] bool behind(const StoreLoad& load) const;

@@ -187,6 +187,7 @@ boost::json::object Reactor::stats() {
   stats["log_bytes_in_flight"] = log_thread_.bytes_in_flight();
   stats["disk"] = static_cast<int>(pressure_.disk);
   stats["store_behind"] = pressure_.store_behind;
+  stats["compaction_pending_bytes"] = store_.store().compaction_pending_bytes();
   stats["limits"] = config_.limits_profile;
   stats["disk_free_bytes"] = store_.disk().free_bytes();
   stats["disk_bytes"] = store_.disk().disk_bytes();
