@@ -9,5 +9,6 @@ int bench_idle(int argc, char** argv);
 int bench_isolation(int argc, char** argv);
 int bench_latency(int argc, char** argv);
 int bench_realistic(int argc, char** argv);
+int bench_soak(int argc, char** argv);
 int bench_storm(int argc, char** argv);
 int bench_throughput(int argc, char** argv);

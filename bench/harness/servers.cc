@@ -38,6 +38,7 @@ std::string config_of(const Servers::Options& options, std::uint64_t node, const
     absl::StrAppend(&config, "[tls]\ncertificate = \"", options.tls_folder, "/cert.pem\"\nkey = \"", options.tls_folder,
                     "/key.pem\"\n");
   }
+  if (!options.limit_keys.empty()) absl::StrAppend(&config, "[limits]\n", options.limit_keys);
   return config;
 }
 
@@ -89,6 +90,13 @@ absl::Status Servers::start() {
   return absl::OkStatus();
 }
 
+absl::Status Servers::stop() {
+  for (const auto& server : all_) {
+    if (absl::Status stopped = server->stop(); !stopped.ok()) return stopped;
+  }
+  return absl::OkStatus();
+}
+
 std::int64_t Servers::shards_led(std::size_t place) const {
   return number_in(all_[place]->stats(), "shards_led");
 }
@@ -132,6 +140,16 @@ std::int64_t Servers::rss_kib() const {
     if (statm >> size >> resident) pages += resident;
   }
   return pages * (::sysconf(_SC_PAGESIZE) / 1024);
+}
+
+std::int64_t Servers::stat_max(const std::string& name) const {
+  std::int64_t max = 0;
+  for (const auto& server : all_) {
+    const std::int64_t one = number_in(server->stats(), name);
+    if (one < 0) return -1;
+    max = std::max(max, one);
+  }
+  return max;
 }
 
 std::int64_t Servers::stat(const std::string& name) const {

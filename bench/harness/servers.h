@@ -21,12 +21,14 @@ class Servers {
     std::string limits = "bench";
     std::string program = {};     // empty: the chasquid next to this program
     std::string tls_folder = {};  // contains cert.pem and key.pem for client connections; empty: no TLS
+    std::string limit_keys = {};  // lines for the [limits] section of the configuration
   };
   // Their data go into `folder`, which must be there.
   Servers(const std::string& folder, const Options& options);
 
   // Until all are ready, and each leads its part of the shards.
   [[nodiscard]] absl::Status start();
+  [[nodiscard]] absl::Status stop();  // gracefully; the destructor kills them
   // Users PREFIX0 .. PREFIX(n-1), by the admin socket of the first.
   [[nodiscard]] absl::StatusOr<std::vector<client::Credentials>> provision(std::uint64_t count,
                                                                            const std::string& prefix) const;
@@ -42,6 +44,8 @@ class Servers {
   [[nodiscard]] std::int64_t rss_kib() const;  // resident memory of all, now
   // A number of their inside, by its name in the stats, summed over all; -1: one does not answer.
   [[nodiscard]] std::int64_t stat(const std::string& name) const;
+  // The largest value of a statistic among the nodes, or -1 if one of them does not report it.
+  [[nodiscard]] std::int64_t stat_max(const std::string& name) const;
 
  private:
   [[nodiscard]] bool each_leads_its_part() const;

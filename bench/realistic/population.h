@@ -20,6 +20,7 @@ struct Population {
 
   [[nodiscard]] static bool is_online(std::size_t user) { return user % 5 != 4; }
   [[nodiscard]] static std::size_t nth_online(std::size_t n) { return n + n / 4; }
+  [[nodiscard]] static std::size_t nth_offline(std::size_t n) { return 5 * n + 4; }
   [[nodiscard]] std::size_t users() const { return nth_online(online); }
   [[nodiscard]] std::size_t groups() const { return online / 10; }
   // With more direct chats than this, a pair of users would occur twice.

@@ -33,7 +33,7 @@ void add_setup_options(CLI::App& app, Setup& setup) {
   app.add_flag("--json", setup.json, "Print one JSON object");
 }
 
-absl::StatusOr<RunFolders> prepare_run(const Setup& setup, const std::string& folder, Report& report) {
+absl::Status check_setup(const Setup& setup, Report& report) {
   const Population& population = setup.population;
   if (population.direct_chats > population.direct_chats_max()) {
     return absl::InvalidArgumentError(absl::StrCat(population.online, " devices can have at most ",
@@ -54,8 +54,13 @@ absl::StatusOr<RunFolders> prepare_run(const Setup& setup, const std::string& fo
                  {"devices_offline", population.users() - population.online},
                  {"direct_conversations", population.direct_chats},
                  {"groups", population.groups()}});
+  return absl::OkStatus();
+}
+
+absl::StatusOr<RunFolders> prepare_run(const Setup& setup, const std::string& folder, Report& report) {
+  CHASQUI_TRY(check_setup(setup, report));
   RunFolders folders{setup.store.empty() ? folder + "/store" : setup.store, folder + "/run"};
-  CHASQUI_TRY(prepare_store(folders.store, population, setup.servers));
+  CHASQUI_TRY(prepare_store(folders.store, setup.population, setup.servers));
   CHASQUI_ASSIGN(table_bytes, copy_server_data(folders.store, folders.servers, setup.cold_page_cache));
   report["store_mib_per_node"] = table_bytes / setup.servers.nodes / (1024 * 1024);
   report["fdatasync_p50_us"] = whole(fdatasync_figures(folder).in_place_p50_us);

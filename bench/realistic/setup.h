@@ -1,4 +1,4 @@
-// The options and preparation that bench_realistic and bench_cold share.
+// The options and preparation that bench_realistic, bench_cold and bench_soak share.
 #pragma once
 
 #include <CLI/App.hpp>
@@ -30,7 +30,10 @@ struct RunFolders {
 
 void add_setup_options(CLI::App& app, Setup& setup);
 
-// Fills the store if necessary, copies it into `folder`, and describes the machine and the setup in `report`.
+// Checks that the setup is possible, and describes it and the machine in `report`.
+[[nodiscard]] absl::Status check_setup(const Setup& setup, Report& report);
+
+// Calls check_setup(), fills the store if necessary, and copies it into `folder`.
 [[nodiscard]] absl::StatusOr<RunFolders> prepare_run(const Setup& setup, const std::string& folder, Report& report);
 
 // Connects the online users.

@@ -125,10 +125,11 @@ bool load_device(std::istream& file, const Servers& servers, Devices& devices) {
   return true;
 }
 
-absl::Status fill_store(const std::string& store, const Population& population, const Servers::Options& options) {
-  Servers servers(store + "/servers", options);
-  CHASQUI_TRY(servers.start());
-  CHASQUI_ASSIGN(users, servers.provision(population.users(), "user"));
+}  // namespace
+
+absl::Status add_population(Servers& servers, const Population& population, const std::string& prefix,
+                            const std::string& folder) {
+  CHASQUI_ASSIGN(users, servers.provision(population.users(), prefix));
   Devices devices;
   for (const client::Credentials& user : users) devices.add(servers, user);
   CHASQUI_TRY(devices.connect());
@@ -138,20 +139,27 @@ absl::Status fill_store(const std::string& store, const Population& population, 
   devices.disconnect();
   CHASQUI_TRY(devices.connect());
   devices.disconnect();
-  for (std::size_t node = 0; node < servers.size(); ++node) CHASQUI_TRY(servers.at(node).stop());
-  return save_devices(store + "/devices", groups, devices);
+  return save_devices(folder + "/devices", groups, devices);
 }
-
-}  // namespace
 
 absl::Status prepare_store(const std::string& store, const Population& population, const Servers::Options& options) {
   const std::string threads = options.threads > 1 ? absl::StrCat(" --threads ", options.threads) : "";
   const std::string wanted =
       absl::StrCat("--nodes ", options.nodes, threads, " --shards ", options.shards, " --devices ", population.online,
                    " --conversations ", population.direct_chats, " (format ", store_format, ")");
+  return fill_once(store, wanted, [&]() -> absl::Status {
+    Servers servers(store + "/servers", options);
+    CHASQUI_TRY(servers.start());
+    CHASQUI_TRY(add_population(servers, population, "user", store));
+    return servers.stop();
+  });
+}
+
+absl::Status fill_once(const std::string& store, const std::string& options,
+                       const std::function<absl::Status()>& fill) {
   const std::string path = store + "/options";
   if (std::string found; std::getline(std::ifstream(path), found)) {
-    if (found == wanted) return absl::OkStatus();
+    if (found == options) return absl::OkStatus();
     return absl::FailedPreconditionError(
         absl::StrCat(store, " was filled with ", found, ": use these options or another --store"));
   }
@@ -164,11 +172,11 @@ absl::Status prepare_store(const std::string& store, const Population& populatio
   }
   std::fprintf(stderr, "Filling %s\n", store.c_str());
   const auto start = std::chrono::steady_clock::now();
-  CHASQUI_TRY(fill_store(store, population, options));
+  CHASQUI_TRY(fill());
   std::fprintf(stderr, "Filled in %.0f s\n",
                std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count());
   std::ofstream file(path);
-  file << wanted << '\n';
+  file << options << '\n';
   return close_file(file, path);
 }
 

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,16 @@
 #include "bench/realistic/population.h"
 
 namespace chasqui::bench::realistic {
+
+// Calls `fill` if `store` is missing or empty, and then records `options` in it. Otherwise, checks that the store was
+// completely filled with the same `options`.
+[[nodiscard]] absl::Status fill_once(const std::string& store, const std::string& options,
+                                     const std::function<absl::Status()>& fill);
+
+// Creates the users PREFIX0, PREFIX1 and so on and their chats on running servers, and writes the file
+// `folder`/devices.
+[[nodiscard]] absl::Status add_population(Servers& servers, const Population& population, const std::string& prefix,
+                                          const std::string& folder);
 
 // Fills `store` through real servers if it is missing or empty. Otherwise, checks that it matches the arguments.
 [[nodiscard]] absl::Status prepare_store(const std::string& store, const Population& population,

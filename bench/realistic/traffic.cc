@@ -27,7 +27,8 @@ Traffic::Traffic(const Options& options, const Population& population, std::vect
       devices_(devices),
       random_(options.seed),
       text_random_(options.seed),
-      plan_timer_(devices.io()) {}
+      plan_timer_(devices.io()),
+      visit_timer_(devices.io()) {}
 
 void Traffic::start(Clock::time_point measure_from, Clock::time_point measure_until) {
   is_stopped_ = false;
@@ -35,11 +36,13 @@ void Traffic::start(Clock::time_point measure_from, Clock::time_point measure_un
   measure_until_ = measure_until;
   devices_.set_listener([this](std::size_t device, const client::Happening& event) { on_happening(device, event); });
   plan_messages(Clock::now() + lead_time);
+  if (options_.visit_interval.count() > 0) plan_visit(0, Clock::now());
 }
 
 absl::Status Traffic::drain() {
   is_stopped_ = true;
   plan_timer_.cancel();
+  visit_timer_.cancel();
   CHASQUI_TRY(devices_.wait([this] { return planned_ - counts_.accepted; }, "messages were not accepted"));
   CHASQUI_TRY(devices_.wait([this] { return online_deliveries_missing_; }, "deliveries were lost"));
   const auto deadline = Clock::now() + receipt_wait;
@@ -49,6 +52,7 @@ absl::Status Traffic::drain() {
 
 absl::Status Traffic::finish() {
   CHASQUI_TRY(drain());
+  CHASQUI_TRY(devices_.wait([this] { return visitors_.size(); }, "offline users did not finish their sync"));
   CHASQUI_TRY(devices_.connect([](std::size_t user) { return !Population::is_online(user); }));
   CHASQUI_TRY(devices_.wait([this] { return deliveries_expected_ - counts_.deliveries; }, "deliveries were lost"));
   return failure_;
@@ -108,6 +112,30 @@ Traffic::Message Traffic::draw_message(Clock::time_point due, const std::optiona
   return {{due, choice ? choice->latencies : &latencies_}, chat, sender, std::move(members)};
 }
 
+// The offline users take turns at even intervals.
+void Traffic::plan_visit(std::size_t number, Clock::time_point due) {
+  visit_timer_.expires_at(due);
+  visit_timer_.async_wait([this, number, due](boost::system::error_code cancelled) {
+    if (cancelled || is_stopped_) return;
+    const std::size_t offline = population_.users() - population_.online;
+    const std::size_t user = Population::nth_offline(number % offline);
+    if (visitors_.emplace(user, false).second) devices_[user].start();
+    plan_visit(number + 1, due + Clock::duration(options_.visit_interval) / static_cast<Clock::rep>(offline));
+  });
+}
+
+// The visitor stays long enough to acknowledge its messages.
+void Traffic::end_visit(std::size_t user) {
+  const auto visitor = visitors_.find(user);
+  if (visitor == visitors_.end() || std::exchange(visitor->second, true)) return;
+  schedule(Clock::now() + reading_time, [this, user] {
+    leaving_ = user;
+    devices_[user].stop();
+    leaving_.reset();
+    visitors_.erase(user);
+  });
+}
+
 void Traffic::send(std::size_t id) {
   const Message& message = undelivered_.at(id);
   record(message.timing, &Latencies::sent);
@@ -129,7 +157,10 @@ void Traffic::on_happening(std::size_t device, const client::Happening& happenin
     ++counts_.receipts;
   } else if (std::holds_alternative<client::TypingHeard>(happening)) {
     ++counts_.typing;
-  } else if (std::holds_alternative<client::Disconnected>(happening)) {
+  } else if (std::holds_alternative<client::Synced>(happening)) {
+    end_visit(device);
+  } else if (std::holds_alternative<client::Disconnected>(happening) && device != leaving_) {
+    ++counts_.lost_connections;
     failure_.Update(
         absl::UnavailableError(absl::StrCat("device ", device, " lost its connection: try a lower --rate")));
   }

@@ -38,6 +38,7 @@ class Traffic {
     std::size_t deliveries = 0;
     std::size_t receipts = 0;
     std::size_t typing = 0;
+    std::size_t lost_connections = 0;
   };
   // Milliseconds since the scheduled time, for the messages that were scheduled in the measured period.
   struct Latencies {
@@ -57,6 +58,8 @@ class Traffic {
     // If set, replaces the uniform choice of a chat when a message is planned. nullopt skips the message.
     std::function<std::optional<Choice>(std::mt19937_64&)> choose = {};
     std::uint64_t seed = 1;
+    // If not 0, each offline user connects briefly once in this time, which bounds the messages that wait for them.
+    std::chrono::seconds visit_interval{0};
   };
 
   Traffic(const Options& options, const Population& population, std::vector<ConversationId> groups, Devices& devices);
@@ -93,6 +96,8 @@ class Traffic {
   void plan_messages(Clock::time_point due);
   void plan_message(Clock::time_point due, const std::optional<Choice>& choice);
   [[nodiscard]] Message draw_message(Clock::time_point due, const std::optional<Choice>& choice);
+  void plan_visit(std::size_t number, Clock::time_point due);
+  void end_visit(std::size_t user);
   void send(std::size_t id);
   void on_happening(std::size_t device, const client::Happening& happening);
   void on_received(std::size_t device, const client::Received& received);
@@ -106,6 +111,9 @@ class Traffic {
   std::mt19937_64 random_;  // only for planning, so that the order of other events cannot change the plan
   std::mt19937_64 text_random_;
   boost::asio::steady_timer plan_timer_;
+  boost::asio::steady_timer visit_timer_;
+  std::map<std::size_t, bool> visitors_;  // the offline users that are connected now, and whether they have synced
+  std::optional<std::size_t> leaving_;    // the visitor that is being disconnected on purpose
   Clock::time_point measure_from_;
   Clock::time_point measure_until_;
   bool is_stopped_ = false;
