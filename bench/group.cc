@@ -3,8 +3,8 @@
 //
 // One after the other, with the same servers: the groups are created; each group's first member sends with a window of
 // unanswered messages (CPU per delivery, which is the server's own: one Received at one member who is not the sender);
-// the same at 30 % of that rate, one message after the other (time from send to the last member's device); pairs of the
-// same people talk 1:1 (the cost to compare with, in the same minute); and a member is removed.
+// the same at 30 % of that rate or at --rate, one message after the other (time from send to the last member's device);
+// pairs of the same people talk 1:1 (the cost to compare with, in the same minute); and a member is removed.
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
@@ -34,6 +34,7 @@ struct Settings {
   std::uint64_t groups = 4;
   std::uint64_t members = 100;
   std::uint64_t window = 8;
+  std::uint64_t calm_per_s = 0;  // 0: 30 % of the full load
   std::uint64_t text_bytes = 100;
   std::uint64_t warm_up_s = 2;
   std::uint64_t seconds = 5;
@@ -61,7 +62,7 @@ struct Result {
   Step said;     // the first message to all, of the first group
   Step removed;
   Load full;
-  Load calm;  // at 30 % of it
+  Load calm;  // at a fixed rate
   std::vector<double> last_member_ms;
   Load direct;
   std::int64_t memory_kib = 0;  // RSS of all servers, at the end
@@ -93,7 +94,8 @@ class Run {
     if (absl::Status status = create(); !status.ok()) return status;
     if (absl::Status status = say_once(); !status.ok()) return status;
     result_.full = load(settings_.window, 0);
-    const double rate = 0.3 * result_.full.accepted_per_s;
+    const double rate =
+        settings_.calm_per_s > 0 ? static_cast<double>(settings_.calm_per_s) : 0.3 * result_.full.accepted_per_s;
     is_timed_ = true;
     result_.calm = load(0, rate);
     is_timed_ = false;
@@ -349,10 +351,11 @@ void print(const Settings& settings, const DiskFigures& disk, Result& result) {
                 load.generator_us_per_delivery);
   };
   row("full load", result.full);
-  row("at 30 % of that", result.calm);
-  std::printf("to the last member         p50 %8.2f ms   p99 %8.2f ms   of %zu messages, at 30 %%\n",
+  const bool has_rate = settings.calm_per_s > 0;
+  row(has_rate ? "at --rate" : "at 30 % of that", result.calm);
+  std::printf("to the last member         p50 %8.2f ms   p99 %8.2f ms   of %zu messages, at %s\n",
               percentile(result.last_member_ms, 500), percentile(result.last_member_ms, 990),
-              result.last_member_ms.size());
+              result.last_member_ms.size(), has_rate ? "--rate" : "30 %");
   std::printf("1:1, the same people       accepted %7.0f /s   servers %6.2f us CPU a message\n",
               result.direct.accepted_per_s, result.direct.server_us_per_message);
   std::printf("a delivery costs           %.3f of a 1:1 message\nmemory of the servers      %lld KiB (RSS)\n", ratio,
@@ -383,6 +386,8 @@ int bench_group(int argc, char** argv) {
   app.add_option("--groups", settings.groups, "at the same time (4)");
   app.add_option("--members", settings.members, "of each (100)")->check(CLI::Range(2, 1024));
   app.add_option("--window", settings.window, "unanswered messages of each group (8)");
+  app.add_option("--rate", settings.calm_per_s, "Messages/s of all groups while latency is measured (30 % of the peak)")
+      ->check(CLI::Range(1, 1'000'000));
   app.add_option("--bytes", settings.text_bytes, "of text (100)");
   app.add_option("--seconds", settings.seconds, "measured, of each load (5)");
   app.add_option("--folder", settings.folder, "where the server's data are put, for the disk that it is on");
