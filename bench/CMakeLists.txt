@@ -34,6 +34,8 @@ if(NOT CHASQUI_SANITIZE)
   chasqui_warm(bench_sessions)
 endif()
 
+add_subdirectory(peers)
+
 chasqui_program(storage_bench SOURCES storage_bench.cc DEPS storage)
 
 chasqui_program(bench_sim SOURCES sim.cc DEPS sim sim_core)
