@@ -10,8 +10,9 @@
 namespace chasqui::bench {
 namespace {
 
-client::Config device_config([[maybe_unused]] Clients clients) {
+client::Config device_config(Clients clients) {
   client::Config config = LoadClient::config({});
+  config.is_quiet = clients == Clients::Current;
   return config;
 }
 
