@@ -5,8 +5,8 @@ import { create } from '@bufbuild/protobuf';
 
 import { platform } from '#platform';
 import { accountEvents, connectionOf, type AccountEvents } from './account_events.js';
-import { actionOf, actOf, directActionOf, isRefused, unstoredActions } from './actions.js';
-import type { PendingAction, Refusal } from './actions.js';
+import { ActionTracker } from './action_tracker.js';
+import { actOf, isRefused, type PendingAction, type Refusal } from './actions.js';
 import {
   resetPassword,
   serverSettings,
@@ -14,7 +14,7 @@ import {
   type ServerOptions,
   type ServerSettings,
 } from './anonymous_api.js';
-import { directId, idBytes, isGroup, otherOf, toHex } from './bytes.js';
+import { directId, idBytes, isGroup, otherOf } from './bytes.js';
 import { ChatTracker } from './chat_tracker.js';
 import { guard } from './checks.js';
 import { Conversation } from './conversation.js';
@@ -23,17 +23,15 @@ import { Core } from './core.js';
 import { Device } from './device.js';
 import { EmbeddedLogin, type EmbeddedLoginOptions } from './embedded.js';
 import { Emitter } from './emitter.js';
-import { asError, ChasquiError, closedError, errorFrom, listenerError, totpSetupError } from './error.js';
+import { asError, ChasquiError, closedError, listenerError, totpSetupError } from './error.js';
 import { exportLines, type ExportOptions } from './export.js';
 import { Facts, type Fact } from './facts.js';
 import { findPeople, type FindPeopleOptions, type FoundPeople } from './find_people.js';
 import { CreateGroupSchema } from './gen/proto/client_pb.js';
 import { Group } from './group.js';
 import { permissionsMessage, type GroupPreview, type Permissions } from './group_info.js';
-import { isReached } from './group_intent.js';
 import { splitLink } from './group_link.js';
 import { HttpApi } from './http_api.js';
-import type { HttpRequest } from './http_request.js';
 import { Inbox, type InboxEvent } from './inbox.js';
 import { InterruptedError, Lifetime } from './lifetime.js';
 import { fetchPreview, type LinkPreview } from './link_preview.js';
@@ -46,7 +44,7 @@ import {
   type RegisterOptions,
 } from './login.js';
 import type { Message } from './message.js';
-import type { Ended, Erasure, FactState, News, Operations, Overview, OwnDevice, StoredRefusal } from './news.js';
+import type { Ended, Erasure, FactState, News, Operations, Overview, OwnDevice } from './news.js';
 import { emptyState } from './news_of.js';
 import { Outbox } from './outbox.js';
 import { keyOf } from './outgoing.js';
@@ -54,8 +52,8 @@ import { People } from './people.js';
 import type { Person } from './person.js';
 import type { Holder, Store } from './platform.js';
 import { setPrivacy, type PrivacySettings } from './privacy.js';
-import { doNotDisturbRequest, isQuietAt, quietHoursRequest, quietOf, quietOfResponse } from './quiet.js';
 import type { DoNotDisturbOptions, QuietHours, QuietSettings } from './quiet.js';
+import { QuietTracker } from './quiet_tracker.js';
 import { expectResponse, type RequestBody, type ResponseKind, type ResponseOf } from './requests.js';
 import { RestoreLog } from './restore_log.js';
 import { Rewinder } from './rewinder.js';
@@ -105,8 +103,14 @@ export class Account extends Emitter<AccountEvents> {
   );
   readonly #conversations = new Map<string, Conversation>();
   readonly lifetime = new Lifetime(); // internal
+  readonly #actions: ActionTracker = new ActionTracker(this, {
+    queued: () => this.#outbox.messages,
+    conversation: (id) => this.#conversation(id),
+    hasListener: (name) => this.hasListener(name),
+    emit: (name, value) => this.emit(name, value),
+  });
   readonly #outbox: Outbox = new Outbox(this, {
-    onChanged: () => this.#onPendingChanged(),
+    onChanged: () => this.#actions.onPendingChanged(),
     find: (id) => this.refusals.find((one) => one.id === id)?.error,
     onFailed: (message, why) => this.#onFailed(message, why),
   });
@@ -130,13 +134,10 @@ export class Account extends Emitter<AccountEvents> {
     hasListener: () => this.hasListener('restored'),
     emit: (name, value) => this.emit(name, value),
   });
+  readonly #quiet: QuietTracker;
   #connection: AccountEvents['connection'];
   #watched: bigint[] = [];
-  #quiet: QuietSettings;
   #serverAheadMs: number;
-  #refusals: StoredRefusal[] = [];
-  readonly #unstored = new Set<{ action: string; conversation?: string }>(); // this tab's actions in flight
-  #isPendingChanged = false;
   #refreshing = Promise.resolve();
   #ended: Ended | undefined;
   #isEndObserved = false; // by a listener, or by the call that causes it
@@ -151,7 +152,7 @@ export class Account extends Emitter<AccountEvents> {
     this.facts.replaceAll(facts);
     this.me = Object.assign(this.person(this.userId), { handle: overview.handle, name: overview.name ?? '' });
     this.#connection = connectionOf(overview);
-    this.#quiet = overview.quiet ?? quietOf();
+    this.#quiet = new QuietTracker(this, overview.quiet, (quiet) => void this.emit('quiet', quiet));
     this.#serverAheadMs = overview.serverAheadMs ?? 0;
     for (const restore of overview.restores ?? []) this.restores.add(restore);
     this.#take(overview);
@@ -325,36 +326,11 @@ export class Account extends Emitter<AccountEvents> {
   // Like `sending`, but it also has the edits, reactions, votes, pins and group changes, and this tab's other actions
   // that wait for the server.
   get pending(): PendingAction[] {
-    const queued = this.#outbox.messages.map(({ conversation, payload }) => ({
-      conversation,
-      ...actionOf(payload),
-      survivesRestart: true,
-    }));
-    const unstored = [...this.#unstored].map(({ action, conversation }) => ({
-      action,
-      conversation: conversation === undefined ? undefined : this.#conversation(conversation),
-      number: undefined,
-      survivesRestart: false,
-    }));
-    return [...queued, ...unstored];
+    return this.#actions.pending;
   }
   // The refused actions of all tabs and runs that have not been dismissed, oldest first.
   get refusals(): Refusal[] {
-    return this.#refusals.map(({ id, action, conversation: chat, number, change, timeMs, error }) => {
-      const conversation = chat === undefined ? undefined : this.#conversation(chat);
-      return {
-        id,
-        action,
-        conversation,
-        number,
-        ...(change && { change }),
-        time: new Date(timeMs),
-        error: Object.assign(errorFrom(error).during(action), { refusalId: id }),
-        get isRedundant() {
-          return change !== undefined && conversation instanceof Group && isReached(conversation, change);
-        },
-      };
-    });
+    return this.#actions.refusals;
   }
   // Call this once the user has seen the refusal.
   dismissRefusal(id: string): Promise<void> {
@@ -405,31 +381,22 @@ export class Account extends Emitter<AccountEvents> {
 
   // Do-not-disturb and quiet hours, as the server last reported them.
   get quiet(): QuietSettings {
-    return this.#quiet;
+    return this.#quiet.settings;
   }
   get isQuiet(): boolean {
-    return isQuietAt(this.#quiet, this.serverTimeMs);
+    return this.#quiet.isQuiet;
   }
   // These three need the server, and resolve once it has stored the change and `quiet` shows it.
   // Without `until` and `seconds`, do-not-disturb lasts until endDoNotDisturb().
   setDoNotDisturb(options: DoNotDisturbOptions = {}): Promise<void> {
-    return this.#changeQuiet(doNotDisturbRequest(options));
+    return this.#quiet.setDoNotDisturb(options);
   }
   endDoNotDisturb(): Promise<void> {
-    return this.#changeQuiet(doNotDisturbRequest(false));
+    return this.#quiet.setDoNotDisturb(false);
   }
   // Replaces all periods.
   setQuietHours(hours: QuietHours): Promise<void> {
-    return this.#changeQuiet(quietHoursRequest(hours));
-  }
-  async #changeQuiet(request: HttpRequest): Promise<void> {
-    const stored = quietOfResponse(await this.ask('http', request));
-    if (stored.version > this.#quiet.version) this.#onQuiet(stored);
-  }
-  #onQuiet(quiet: QuietSettings): void {
-    if (JSON.stringify(quiet) === JSON.stringify(this.#quiet)) return;
-    this.#quiet = quiet;
-    void this.emit('quiet', quiet);
+    return this.#quiet.setHours(hours);
   }
 
   // From now on `presence` and `typing` tell of them; of the last 64. Without a handle: of nobody. Returns the people
@@ -591,22 +558,7 @@ export class Account extends Emitter<AccountEvents> {
   // ------------------------------------------------------------------------ internal: for conversations and messages
 
   ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]> {
-    const action = directActionOf(name, args[0]);
-    const asked = this.#holder.ask(name, args[0]);
-    if (action && unstoredActions.includes(name)) {
-      const finish = (): void => {
-        this.#unstored.delete(action);
-        this.#onPendingChanged();
-      };
-      this.#unstored.add(action);
-      this.#onPendingChanged();
-      asked.then(finish, finish);
-    }
-    return asked.catch(async (thrown: unknown) => {
-      const error = asError(thrown).during(name);
-      if (action) await this.#addRefusal(error, action);
-      throw error;
-    }) as ReturnType<Operations[Name]>;
+    return this.#actions.track(name, args[0], this.#holder.ask(name, args[0])) as ReturnType<Operations[Name]>;
   }
   random(bytes: number): Uint8Array {
     return platform.random(bytes);
@@ -651,7 +603,7 @@ export class Account extends Emitter<AccountEvents> {
     return conversation;
   }
   #take({ conversations, sending, restores = [], refusals = [] }: Overview): void {
-    this.#takeRefusals(refusals);
+    this.#actions.replaceRefusals(refusals);
     for (const restore of restores) this.#rewinder.apply(restore); // A frozen tab may have missed one.
     for (const state of conversations) {
       const conversation = this.#conversation(state.conversation);
@@ -661,19 +613,6 @@ export class Account extends Emitter<AccountEvents> {
       for (const number of visible) if (conversation.isHidden(number)) this.#tellUpdate(conversation, number);
     }
     for (const sent of sending) this.#outbox.onQueued(this.#conversation(sent.conversation), sent);
-  }
-  #onPendingChanged(): void {
-    if (this.#isPendingChanged || !this.hasListener('pending')) return;
-    this.#isPendingChanged = true;
-    queueMicrotask(() => {
-      this.#isPendingChanged = false;
-      void this.emit('pending', this.pending);
-    });
-  }
-  #takeRefusals(refusals: StoredRefusal[]): void {
-    const isSame = JSON.stringify(refusals) === JSON.stringify(this.#refusals);
-    this.#refusals = refusals;
-    if (!isSame && this.hasListener('refusals')) void this.emit('refusals', this.refusals);
   }
   // Of those with whom there is a conversation.
   async #learnNames(): Promise<void> {
@@ -764,7 +703,7 @@ export class Account extends Emitter<AccountEvents> {
         return;
       }
       case 'quiet':
-        return this.#onQuiet(news.quiet);
+        return this.#quiet.update(news.quiet);
       case 'clock':
         this.#serverAheadMs = news.serverAheadMs;
         return;
@@ -778,7 +717,7 @@ export class Account extends Emitter<AccountEvents> {
       case 'fact':
         return this.facts.update(news.fact);
       case 'refusals':
-        return this.#takeRefusals(news.refusals);
+        return this.#actions.replaceRefusals(news.refusals);
       case 'chat':
         return this.#chats.onChanged(this.#conversation(news.conversation), news);
       case 'restored':
@@ -846,11 +785,11 @@ export class Account extends Emitter<AccountEvents> {
       () => undefined,
     ); // An older tab has none.
     const state = await overview;
-    this.#takeRefusals(state.refusals ?? []);
+    this.#actions.replaceRefusals(state.refusals ?? []);
     this.#hear({ kind: 'connection', ...connectionOf(state) });
     this.#outbox.onMoved(state.sending);
     this.#serverAheadMs = state.serverAheadMs ?? 0;
-    this.#onQuiet(state.quiet ?? this.#quiet);
+    if (state.quiet) this.#quiet.update(state.quiet);
     this.#take(state);
     if (this.#watched.length > 0) await this.ask('watch', this.#watched);
   }
@@ -867,18 +806,8 @@ export class Account extends Emitter<AccountEvents> {
       if (!this.lifetime.isOver) this.report(asError(error));
     });
   }
-  // Stores a failure that the device has not stored itself. The end of the account is not a refusal of one action.
-  async #addRefusal(why: ChasquiError, action: Omit<StoredRefusal, 'id' | 'timeMs' | 'error'>): Promise<void> {
-    if (this.lifetime.isOver || why.refusalId !== undefined || !isRefused(action.action, why.code)) return;
-    const { code, message, reason } = why;
-    const id = (why.refusalId = toHex(this.random(16)));
-    // If the store fails too, the caller still gets the original error.
-    await this.ask('addRefusal', { ...action, id, timeMs: Date.now(), error: { code, message, reason } }).catch(
-      () => undefined,
-    );
-  }
   #onFailed(message: Message, why: ChasquiError): void {
-    void this.#addRefusal(why, { conversation: message.conversation.id, ...actionOf(message.payload) });
+    this.#actions.onMessageFailed(message, why);
     const isObserved = message.isObserved || (this.hasListener('receipt') && !this.hasListener('error'));
     message.fail(why);
     if (!message.isRemark) this.ticked(message);
