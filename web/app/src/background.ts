@@ -12,11 +12,12 @@ import { inBackground } from './in_background.js';
 import { saveChosenName } from './login/chosen_name.js';
 import { isErasedAt } from './message_lookup.js';
 import { closeNotification, followNotifications, notifiedMessages } from './notifications.js';
-import { reportUnhandled, sheet } from './place.js';
+import { sheet } from './place.js';
 import { reportAttention } from './push/attention.js';
 import { followSubscription } from './push/subscription.js';
 import { followUnreadCount } from './push/unread_count.js';
 import { followRestores } from './restore/follow.js';
+import { reportUnhandled } from './results/report.js';
 import { followResults } from './results/state.js';
 import { raiseList } from './session.js';
 

@@ -6,7 +6,7 @@ import { cacheWriter, keyOf, legacyPrefix, readCached } from './media/cache.js';
 import { cleanCacheFor, sweepSoon } from './media/cleanup.js';
 import { attachmentsIn } from './media/kinds.js';
 import { mediaTexts } from './media/texts.js';
-import { tell } from './place.js';
+import { tell } from './results/report.js';
 import { session } from './session.js';
 import { size } from './times.js';
 

@@ -5,8 +5,8 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 
 import { serialRunner } from './media/serial.js';
 import { isErased } from './message_lookup.js';
-import { reportFailure } from './place.js';
 import { chatQuery } from './reading/state.js';
+import { reportFailure } from './results/report.js';
 import { account } from './session.js';
 import { watchNames } from './watch.js';
 

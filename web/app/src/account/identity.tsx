@@ -3,7 +3,7 @@ import type { AccountDetails } from '@chasqui/client';
 import type { JSX } from 'preact';
 
 import { leaveForProvider } from '../login/identity_return.js';
-import { tell } from '../place.js';
+import { tell } from '../results/report.js';
 import { account } from '../session.js';
 import { fullTime } from '../times.js';
 import { Field, textOf, TotpField } from '../views/fields.js';

@@ -6,9 +6,9 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
 import { inBackground } from '../in_background.js';
-import { attempt } from '../place.js';
 import { OfflineError } from '../reason.js';
 import { ActionStatus, useAction } from '../results/action.js';
+import { attempt } from '../results/report.js';
 import { account, connection } from '../session.js';
 import { Icon } from '../views/icon.js';
 import { QrCode } from '../views/qr_code.js';

@@ -3,8 +3,9 @@ import type { Message, Person } from '@chasqui/client';
 import type { JSX } from 'preact';
 
 import { shownHandle } from '../people.js';
-import { sheet, tell } from '../place.js';
+import { sheet } from '../place.js';
 import { useKept } from '../results/kept.js';
+import { tell } from '../results/report.js';
 import { account } from '../session.js';
 import { closeSheet, Dialog } from '../views/dialog.js';
 import { textOf } from '../views/fields.js';

@@ -4,7 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
-import { attempt, tell } from '../place.js';
+import { attempt, tell } from '../results/report.js';
 import { saveText } from '../save_text.js';
 import { account } from '../session.js';
 import { Field, textOf, TotpField } from '../views/fields.js';

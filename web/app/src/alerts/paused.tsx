@@ -1,7 +1,8 @@
 // The line below the chat list's header that says that alerts are paused.
 import type { JSX } from 'preact';
 
-import { attempt, sheet } from '../place.js';
+import { sheet } from '../place.js';
+import { attempt } from '../results/report.js';
 import { Icon } from '../views/icon.js';
 import { endDoNotDisturb, untilText, usePause } from './pause.js';
 import { alertTexts } from './texts.js';

@@ -5,7 +5,7 @@ import { ifConfirmed } from '../confirm.js';
 import { texts, type Texts } from '../i18n.js';
 import { toStored, type StoredPreview } from '../link_preview/stored.js';
 import { draftPrefix, releasedDraftPrefix, storedKeys } from '../local_data.js';
-import { tell } from '../place.js';
+import { tell } from '../results/report.js';
 import { raiseList } from '../session.js';
 import { attachmentTexts } from './attachment_texts.js';
 import { deleteFiles, newFile, storeChunk, type DraftFile } from './files.js';

@@ -5,7 +5,7 @@
 import { texts } from '../i18n.js';
 import { inBackground } from '../in_background.js';
 import { draftFilesCache, onErase } from '../local_data.js';
-import { tell } from '../place.js';
+import { tell } from '../results/report.js';
 import { unsaved } from './records.js';
 
 export interface DraftFile {

@@ -4,7 +4,7 @@ import { signal } from '@preact/signals';
 
 import { texts } from '../i18n.js';
 import { voiceNoteName } from '../media/kinds.js';
-import { tell } from '../place.js';
+import { tell } from '../results/report.js';
 import { draftOf, updateDraft } from './draft.js';
 import { deleteFiles, newFile, storeChunk } from './files.js';
 

@@ -6,7 +6,7 @@ import { signal } from '@preact/signals';
 
 import { texts } from '../i18n.js';
 import { onErase, storedKeys } from '../local_data.js';
-import { tell } from '../place.js';
+import { tell } from '../results/report.js';
 
 // Keys of the records and files that exist only in memory.
 export const unsaved = new Set<string>();

@@ -4,7 +4,7 @@ import type { Conversation } from '@chasqui/client';
 import { inBackground } from '../in_background.js';
 import { previewToSend } from '../link_preview/rules.js';
 import { partsOf } from '../parts.js';
-import { tell } from '../place.js';
+import { tell } from '../results/report.js';
 import { draftOf, updateDraft, whyNoRoom } from './draft.js';
 import { messageFilesMax } from './limits.js';
 import { removeEntry, submit, type Entry, type Submission } from './outbox.js';

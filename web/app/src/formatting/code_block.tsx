@@ -2,8 +2,8 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
-import { attempt } from '../place.js';
 import { texts } from '../i18n.js';
+import { attempt } from '../results/report.js';
 import { connection } from '../session.js';
 import { IconButton } from '../views/icon.js';
 import type { Token } from './grammars.js';

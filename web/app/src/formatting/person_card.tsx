@@ -3,7 +3,8 @@ import type { Person } from '@chasqui/client';
 import type { JSX } from 'preact';
 
 import { nameOf, shownHandle } from '../people.js';
-import { attempt, show } from '../place.js';
+import { show } from '../place.js';
+import { attempt } from '../results/report.js';
 import { account } from '../session.js';
 import { BotBadge, Face, StatusBadge } from '../views/avatar.js';
 import { Dialog } from '../views/dialog.js';

@@ -3,8 +3,8 @@ import type { Group, GroupIntent, Person } from '@chasqui/client';
 import type { ComponentChildren, JSX } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { attempt } from '../place.js';
 import { isRefusal } from '../reason.js';
+import { attempt } from '../results/report.js';
 import { acknowledge, pending } from '../results/state.js';
 import { connection, raiseList } from '../session.js';
 import { groupTexts } from './texts.js';

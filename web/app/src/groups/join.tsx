@@ -5,9 +5,10 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
 import { inBackground } from '../in_background.js';
-import { attempt, sheet, show } from '../place.js';
+import { sheet, show } from '../place.js';
 import { isRefusal } from '../reason.js';
 import { ActionStatus, useAction } from '../results/action.js';
+import { attempt } from '../results/report.js';
 import { account, connection, raiseList } from '../session.js';
 import { Avatar, Name } from '../views/avatar.js';
 import { closeSheet, Dialog } from '../views/dialog.js';

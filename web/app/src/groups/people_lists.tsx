@@ -5,8 +5,9 @@ import { useMemo, useState } from 'preact/hooks';
 
 import { language, texts } from '../i18n.js';
 import { nameOf, shownHandle } from '../people.js';
-import { attempt, show } from '../place.js';
+import { show } from '../place.js';
 import { PendingMark } from '../results/change.js';
+import { attempt } from '../results/report.js';
 import { fullTime, shortTime } from '../times.js';
 import { Face, Name } from '../views/avatar.js';
 import { Icon, IconButton } from '../views/icon.js';

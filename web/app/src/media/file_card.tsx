@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 
 import { save } from '../pictures.js';
-import { attempt } from '../place.js';
+import { attempt } from '../results/report.js';
 import { size } from '../times.js';
 import { MediaIcon } from './controls.js';
 import type { Attachment } from './kinds.js';

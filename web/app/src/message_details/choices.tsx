@@ -5,7 +5,7 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { may } from '../groups/rights.js';
 import { region, texts } from '../i18n.js';
-import { attempt } from '../place.js';
+import { attempt } from '../results/report.js';
 import { raiseList } from '../session.js';
 import { Face, Name } from '../views/avatar.js';
 import { closeSheet, Dialog } from '../views/dialog.js';

@@ -2,7 +2,8 @@
 import type { ChasquiError } from '@chasqui/client';
 import { useLayoutEffect } from 'preact/hooks';
 
-import { attempt, open } from '../place.js';
+import { open } from '../place.js';
+import { attempt } from '../results/report.js';
 import { account, listVersion, raiseList, session } from '../session.js';
 
 const muteCheckMsMax = 30_000; // Timers pause while the device sleeps.

@@ -4,8 +4,8 @@ import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
-import { attempt } from '../place.js';
 import { plainText } from '../plain_text.js';
+import { attempt } from '../results/report.js';
 import { resultTexts } from '../results/texts.js';
 import { Unknown } from '../results/unknown.js';
 import { account, connection } from '../session.js';

@@ -2,7 +2,7 @@
 import { effect } from '@preact/signals';
 import type { JSX } from 'preact';
 
-import { attempt, tell } from '../place.js';
+import { attempt, tell } from '../results/report.js';
 import { listVersion, session } from '../session.js';
 import { choice, notifies, permission, setNotifies } from './preferences.js';
 import { pushState } from './subscription.js';

@@ -4,8 +4,8 @@ import { useEffect, useState } from 'preact/hooks';
 
 import { playSound } from '../alerts/sound.js';
 import { inBackground } from '../in_background.js';
-import { attempt } from '../place.js';
 import { reasonOf } from '../reason.js';
+import { attempt } from '../results/report.js';
 import { account } from '../session.js';
 import { fullTime } from '../times.js';
 import {

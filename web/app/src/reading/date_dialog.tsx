@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useRef, useState } from 'preact/hooks';
 
-import { attempt } from '../place.js';
+import { attempt } from '../results/report.js';
 import type { Timeline } from '../timeline.js';
 import { Dialog } from '../views/dialog.js';
 import { firstMessageSince } from './find_date.js';

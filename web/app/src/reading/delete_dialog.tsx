@@ -5,7 +5,7 @@ import type { JSX } from 'preact';
 import { may } from '../groups/rights.js';
 import { texts } from '../i18n.js';
 import { isErased } from '../message_lookup.js';
-import { attempt, tell } from '../place.js';
+import { attempt, tell } from '../results/report.js';
 import { raiseList } from '../session.js';
 import { Dialog } from '../views/dialog.js';
 import { closeDialog, endSelection } from './state.js';

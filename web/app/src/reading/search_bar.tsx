@@ -6,7 +6,7 @@ import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { SenderButton, SenderChip } from '../find/sender_filter.js';
 import { region, texts } from '../i18n.js';
 import { mediaTexts } from '../media/texts.js';
-import { attempt } from '../place.js';
+import { attempt } from '../results/report.js';
 import { typingDelayMs } from '../search.js';
 import type { Timeline } from '../timeline.js';
 import { Icon, IconButton } from '../views/icon.js';

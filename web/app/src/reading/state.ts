@@ -2,7 +2,7 @@
 import type { Message } from '@chasqui/client';
 import { batch, signal } from '@preact/signals';
 
-import { tell } from '../place.js';
+import { tell } from '../results/report.js';
 import { readingTexts } from './texts.js';
 
 const selectedMax = 100;

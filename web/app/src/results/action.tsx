@@ -2,9 +2,9 @@
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
-import { reportFailure, tell, waitingText } from '../place.js';
 import { isAboutConnection, reasonOf } from '../reason.js';
 import { connection, session } from '../session.js';
+import { reportFailure, tell, waitingText } from './report.js';
 import { acknowledge } from './state.js';
 
 export interface Action {

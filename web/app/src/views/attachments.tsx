@@ -8,7 +8,8 @@ import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { useLayer } from '../layers.js';
 import { titleOf } from '../people.js';
-import { sheet, tell } from '../place.js';
+import { sheet } from '../place.js';
+import { tell } from '../results/report.js';
 import { Icon } from './icon.js';
 
 const locationWaitMsMax = 30_000;

@@ -13,7 +13,7 @@ import { inBackground } from '../in_background.js';
 import { useEscape } from '../keys/escape.js';
 import { ChatMenuButton } from '../organize/menu_button.js';
 import { hasLeft, isOwnNotes, nameOf, shownHandle, titleOf } from '../people.js';
-import { attempt, open, sheet, type Open } from '../place.js';
+import { open, sheet, type Open } from '../place.js';
 import { plainText } from '../plain_text.js';
 import { presenceOf, typingLine } from '../presence/state.js';
 import { memberLine } from '../reading/member_line.js';
@@ -21,6 +21,7 @@ import { openSearch, SearchBar, useSearchShortcut } from '../reading/search_bar.
 import { SelectionBar } from '../reading/selection.js';
 import { chatDialog, chatQuery, resetTools, select, selection } from '../reading/state.js';
 import { readingTexts } from '../reading/texts.js';
+import { attempt } from '../results/report.js';
 import { connection, listVersion, raiseList } from '../session.js';
 import { shortTime } from '../times.js';
 import { Timeline } from '../timeline.js';

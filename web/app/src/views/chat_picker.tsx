@@ -8,7 +8,7 @@ import { conversations } from '../chat_list.js';
 import { isTouched } from '../composer/field.js';
 import { texts } from '../i18n.js';
 import { isOwnNotes, titleOf } from '../people.js';
-import { attempt } from '../place.js';
+import { attempt } from '../results/report.js';
 import { account } from '../session.js';
 import { watchNames } from '../watch.js';
 import { Avatar, Name } from './avatar.js';

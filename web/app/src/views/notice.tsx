@@ -1,7 +1,7 @@
 // The line that says what has happened. An open dialog has its own: it covers the page, also for screen readers.
 import type { JSX } from 'preact';
 
-import { notice } from '../place.js';
+import { notice } from '../results/report.js';
 
 export function Notice(): JSX.Element {
   return (

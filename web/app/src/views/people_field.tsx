@@ -11,8 +11,8 @@ import { asUsernames, contacts, interpret, isChecking, type Chosen, type Entry }
 import { Chip, Identity, PersonRows } from '../find/person_row.js';
 import { findTexts } from '../find/texts.js';
 import { texts } from '../i18n.js';
-import { attempt } from '../place.js';
 import { reasonOf } from '../reason.js';
+import { attempt } from '../results/report.js';
 import { account, connection } from '../session.js';
 import { DirectoryResults, hasDirectory, usePeople } from './directory.js';
 import { IconButton } from './icon.js';

@@ -3,8 +3,8 @@ import type { ComponentChildren, JSX } from 'preact';
 import { useRef } from 'preact/hooks';
 
 import { texts } from '../i18n.js';
-import { attempt } from '../place.js';
 import { prepareFace } from '../prepare_files.js';
+import { attempt } from '../results/report.js';
 
 const profileBytesMax = 32_000;
 const groupBytesMax = 16_000_000;

@@ -5,7 +5,8 @@ import type { JSX } from 'preact';
 import { maySendHere } from '../groups/rights.js';
 import { texts } from '../i18n.js';
 import { detailTexts } from '../message_details/texts.js';
-import { attempt, sheet } from '../place.js';
+import { sheet } from '../place.js';
+import { attempt } from '../results/report.js';
 import { watch } from '../watch.js';
 
 export function Poll({ message, poll }: { message: Message; poll: PollContent }): JSX.Element {

@@ -9,7 +9,7 @@ import { discardRecording, recording, stopRecording } from '../composer/recordin
 import { sendRecording } from '../composer/send.js';
 import { ifConfirmed } from '../confirm.js';
 import { texts } from '../i18n.js';
-import { attempt } from '../place.js';
+import { attempt } from '../results/report.js';
 import { duration } from '../times.js';
 import { IconButton } from './icon.js';
 
