@@ -1,15 +1,15 @@
 // What a message says, in one line: for the list, quotes, notifications and screen readers.
 import type { Content, Message } from '@chasqui/client';
 
+import { withMentionNames } from './formatting/mention_names.js';
 import { stripFormatting } from './formatting/strip.js';
 import { changeLine } from './groups/change_line.js';
 import type { Texts } from './i18n.js';
 import { isVoiceNote } from './media/kinds.js';
 import { resultTexts } from './results/texts.js';
 
-function filesText({ text, files }: Extract<Content, { kind: 'files' }>, t: Texts): string {
+function filesText({ files }: Extract<Content, { kind: 'files' }>, t: Texts): string {
   const [first] = files;
-  if (text) return stripFormatting(text);
   if (files.length > 1) return t.files(files.length);
   if (first?.type.startsWith('image/')) return t.picture;
   if (first && isVoiceNote(first)) return t.voiceNote;
@@ -17,14 +17,16 @@ function filesText({ text, files }: Extract<Content, { kind: 'files' }>, t: Text
   return first?.name ?? t.file;
 }
 
-export function plainText(message: Message, t: Texts): string {
+// A mention reads as it does in the bubble, unless `keepsUsernames` is set.
+export function plainText(message: Message, t: Texts, { keepsUsernames = false } = {}): string {
   const { content } = message;
+  const rewrite = keepsUsernames ? undefined : (prose: string): string => withMentionNames(prose, message);
   if (message.conversation.isHidden(message.number ?? -1)) return t.wasDeleted;
   switch (content.kind) {
     case 'text':
-      return stripFormatting(content.text);
+      return stripFormatting(content.text, rewrite);
     case 'files':
-      return filesText(content, t);
+      return content.text ? stripFormatting(content.text, rewrite) : filesText(content, t);
     case 'place':
       return content.name ? `${t.place}: ${content.name}` : t.place;
     case 'contact':

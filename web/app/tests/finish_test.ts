@@ -104,6 +104,9 @@ test('a_mention_shows_a_name_unless_it_could_pass_for_somebody_else', async () =
     async () => (await mentionsIn(lastBubble())) === '"Ana Mamani" "Carla Quispe" @dora @eva @fito @everyone',
   );
   assert.deepEqual(await lastBubble().locator('.is-me').allTextContents(), ['@ana', '@everyone']);
+  await scene
+    .row('Hi \u2068Ana Mamani\u2069, \u2068Carla Quispe\u2069, @dora, @eva, @fito and @everyone, not @beto')
+    .waitFor();
   await allowClipboard();
   await lastBubble().locator('.text').selectText();
   await page.keyboard.press('Control+c');

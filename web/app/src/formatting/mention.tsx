@@ -2,36 +2,16 @@
 //
 // Its text is always the username, so that a copied selection still mentions the person. The style sheet displays the
 // name instead, and without "@", which therefore always introduces a real username or @everyone.
-import type { Conversation, Group, Message, Person } from '@chasqui/client';
-import { computed, type ReadonlySignal } from '@preact/signals';
+import type { Conversation, Message, Person } from '@chasqui/client';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 
 import { profileOf } from '../faces.js';
 import { sheet } from '../place.js';
 import { watchNames } from '../watch.js';
-import { distinctAmong } from './lookalikes.js';
+import { isDistinct } from './mention_names.js';
 
 const nobody: Person[] = [];
-const tests = new WeakMap<Conversation, ReadonlySignal<(person: Person) => boolean>>();
-
-function membersOf(conversation: Conversation): Person[] | undefined {
-  const { other, account } = conversation;
-  return other ? [account.me, other] : (conversation as Group).knownInfo?.members.map(({ person }) => person);
-}
-
-// No name is distinct while a member or a member's name is unknown.
-function isDistinct(person: Person, conversation: Conversation): boolean {
-  const test =
-    tests.get(conversation) ??
-    computed(() => {
-      watchNames();
-      const members = membersOf(conversation);
-      return members?.every(({ handle }) => !handle.startsWith('#')) ? distinctAmong(members) : () => false;
-    });
-  tests.set(conversation, test);
-  return test.value(person);
-}
 
 // Returns the people whom the message mentions, and renders the calling view again when their usernames arrive.
 export function useMentioned(message: Message | undefined): Person[] {

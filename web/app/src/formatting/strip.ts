@@ -7,11 +7,22 @@ export function textOf(node: Inline): string {
   return node.tag === 'code' ? node.text : node.children.map(textOf).join('');
 }
 
+type Rewrite = (prose: string) => string;
+
+function rewritten(node: Inline, rewrite: Rewrite): string {
+  if (typeof node === 'string') return rewrite(node);
+  if (node.tag === 'code' || node.tag === 'a') return textOf(node);
+  return node.children.map((child) => rewritten(child, rewrite)).join('');
+}
+
 // List items keep a bullet or their number. A link keeps only its label, and a code block loses its language.
-export function stripFormatting(text: string): string {
+// `rewrite` changes the text outside code and link labels.
+export function stripFormatting(text: string, rewrite?: Rewrite): string {
   return parseBlocks(text)
-    .flatMap(({ lines }) => lines)
-    .map(({ marker, nodes }) => (marker && `${marker} `) + nodes.map(textOf).join(''))
+    .flatMap(({ tag, lines }) => {
+      const strip = rewrite && tag !== 'pre' ? (node: Inline): string => rewritten(node, rewrite) : textOf;
+      return lines.map(({ marker, nodes }) => (marker && `${marker} `) + nodes.map(strip).join(''));
+    })
     .join('\n');
 }
 

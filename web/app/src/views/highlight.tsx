@@ -33,7 +33,7 @@ function excerpt(text: string, words: string): (string | JSX.Element)[] {
 // Shows the message's text. If only a file name or a poll option contains the words, it shows that instead.
 export function messageExcerpt(message: Message, words: string): (string | JSX.Element)[] {
   const { content, files } = message;
-  const text = plainText(message, texts.value);
+  const text = plainText(message, texts.value, { keepsUsernames: true }); // The search matches usernames.
   const parts = [text, ...files.map(({ name }) => name), ...(content.kind === 'poll' ? content.options : [])];
   // "Photo" or "2 files" only describes a message without a caption.
   const searched = content.kind === 'files' && !content.text ? parts.slice(1) : parts;

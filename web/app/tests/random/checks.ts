@@ -42,6 +42,9 @@ function readScreen({ pattern, editing }: { pattern: string; editing: string }):
   const all = (selector: string, root: ParentNode = document): Element[] => [...root.querySelectorAll(selector)];
   const text = (selector: string, root: ParentNode = document): string =>
     root.querySelector(selector)?.textContent ?? '';
+  // A summary shows a mention of Ana as her display name, once she has one.
+  const summary = (selector: string, root?: ParentNode): string =>
+    text(selector, root).replace(/\u2068ana \d+\u2069(?= )/, '@ana');
   const files = (selector: string, root: ParentNode = document): string[] => [
     ...new Set(root.querySelector(selector)?.innerHTML.match(new RegExp(pattern, 'g'))),
   ];
@@ -51,7 +54,7 @@ function readScreen({ pattern, editing }: { pattern: string; editing: string }):
     isOnline: text('nav h1 small') === '',
     rows: all('nav .row').map((row) => ({
       title: text('.row-title', row),
-      preview: text('.row-last', row),
+      preview: summary('.row-last', row),
       unread: parseInt(text('.badge:not([title])', row)) || 0,
     })),
     canScroll: all('.messages').some(({ scrollHeight, clientHeight }) => scrollHeight > clientHeight),
@@ -64,12 +67,12 @@ function readScreen({ pattern, editing }: { pattern: string; editing: string }):
       text: document.querySelector<HTMLTextAreaElement>('.chat textarea')?.value ?? '',
       files: files('.tray'),
       isEdit: text('.about strong') === editing,
-      target: text('.about span'),
+      target: summary('.about span'),
     },
     bubbles: all('.bubble').map((bubble) => ({
       text: text('.text', bubble),
       files: files('.files', bubble),
-      quote: text('.quote span', bubble),
+      quote: summary('.quote span', bubble),
       isSending: all('.tick.is-sending', bubble).length > 0,
     })),
     allText: document.body.textContent,
