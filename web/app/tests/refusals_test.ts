@@ -49,6 +49,9 @@ test('a_refused_message_and_a_refused_act_say_why', async () => {
     .getByRole('navigation')
     .getByRole('button', { name: /Avisos/ })
     .click();
+  await ana.page.getByRole('textbox', { name: 'Mensaje' }).fill('una errata');
+  await ana.page.keyboard.press('Enter');
+  await ana.page.locator('.bubble .tick:not(.is-sending)').waitFor();
   await ana.page.locator('.bubble', { hasText: 'nada nuevo' }).click({ button: 'right' });
   await ana.page.getByRole('button', { name: 'Fijar', exact: true }).waitFor();
   await ana.page.keyboard.press('Escape');
@@ -60,10 +63,14 @@ test('a_refused_message_and_a_refused_act_say_why', async () => {
   await ana.choose('nada nuevo', 'Fijar'); // The offline page still has the earlier permissions.
   await ana.page.getByRole('textbox', { name: 'Mensaje' }).fill('¿por qué?');
   await ana.page.keyboard.press('Enter');
+  await ana.choose('una errata', 'Editar');
+  await ana.page.getByRole('textbox', { name: 'Mensaje' }).fill('corregida');
+  await ana.page.keyboard.press('Enter');
   await ana.page.context().setOffline(false);
   await says('Solo los administradores pueden fijar mensajes en este grupo.');
   await says('Un administrador te ha silenciado hasta');
   await says('No puedes enviar mensajes: ya no eres miembro, te han silenciado');
+  await says('No puedes editar mensajes: ya no eres miembro, te han silenciado');
 });
 
 test('who_comes_too_late_or_finds_nobody_is_told_so', async () => {

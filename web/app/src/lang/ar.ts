@@ -315,11 +315,11 @@ export const ar: Texts = {
     },
     edit: {
       FAILED_PRECONDITION: 'يمكنك تعديل الرسالة خلال 15 دقيقة فقط من إرسالها.',
-      PERMISSION_DENIED: 'يمكنك تعديل رسائلك فقط.',
+      PERMISSION_DENIED: 'لا يمكنك تعديل الرسائل هنا: لم تعد عضوًا، أو تم كتمك، أو الإرسال متاح للمشرفين فقط.',
     },
     deletion: {
       FAILED_PRECONDITION: 'لم تعد هذه الرسالة متاحة.',
-      PERMISSION_DENIED: 'يمكن للمرسل أو مشرف المجموعة فقط حذف هذه الرسالة لدى الجميع.',
+      PERMISSION_DENIED: 'لا يمكنك حذف هذه الرسالة لدى الجميع: تم كتمك، أو أن دورك لا يسمح بذلك.',
     },
     reaction: { FAILED_PRECONDITION: 'لم تعد هذه الرسالة متاحة.' },
     timer: {
@@ -343,6 +343,7 @@ export const ar: Texts = {
       FAILED_PRECONDITION: 'الحد الأقصى 10 روابط دعوة للمجموعة. أبطل أحدها أولًا من «إدارة روابط الدعوة».',
     },
     'group add': { PERMISSION_DENIED: 'لا يمكنك إضافة أعضاء، أو أن أحد هؤلاء محظور من المجموعة.' },
+    'group edit': { PERMISSION_DENIED: 'تم كتمك، أو أن دورك لا يسمح بتعديل هذه المجموعة.' },
     'group answer': { NOT_FOUND: 'سبق الرد على هذا الطلب.' },
     'group revokeLink': { NOT_FOUND: 'سبق إبطال هذا الرابط.' },
     'group liftBan': { NOT_FOUND: 'سبق رفع هذا الحظر.' },

@@ -313,11 +313,12 @@ export const en = {
     },
     edit: {
       FAILED_PRECONDITION: 'You can only edit a message within 15 minutes of sending it.',
-      PERMISSION_DENIED: 'You can only edit your own messages.',
+      PERMISSION_DENIED:
+        'You can’t edit messages here. You are no longer a member, you are muted, or only admins can send.',
     },
     deletion: {
       FAILED_PRECONDITION: 'This message is no longer available.',
-      PERMISSION_DENIED: 'Only the sender or a group admin can delete this message for everyone.',
+      PERMISSION_DENIED: 'You can’t delete this message for everyone. You are muted, or your role does not allow it.',
     },
     reaction: { FAILED_PRECONDITION: 'This message is no longer available.' },
     timer: {
@@ -341,6 +342,7 @@ export const en = {
       FAILED_PRECONDITION: 'A group can have up to 10 invite links. Revoke one under “Manage invite links” first.',
     },
     'group add': { PERMISSION_DENIED: 'You may not add members, or one of these people is banned from the group.' },
+    'group edit': { PERMISSION_DENIED: 'You are muted, or your role does not allow you to edit this group.' },
     'group answer': { NOT_FOUND: 'This request has already been answered.' },
     'group revokeLink': { NOT_FOUND: 'This link has already been revoked.' },
     'group liftBan': { NOT_FOUND: 'This ban has already been lifted.' },

@@ -325,11 +325,12 @@ export const es: Texts = {
     },
     edit: {
       FAILED_PRECONDITION: 'Solo puedes editar un mensaje en los 15 minutos posteriores a su envío.',
-      PERMISSION_DENIED: 'Solo puedes editar tus propios mensajes.',
+      PERMISSION_DENIED:
+        'No puedes editar mensajes: ya no eres miembro, te han silenciado o solo los administradores pueden enviarlos.',
     },
     deletion: {
       FAILED_PRECONDITION: 'Este mensaje ya no está disponible.',
-      PERMISSION_DENIED: 'Solo el remitente o un administrador del grupo puede eliminar este mensaje para todos.',
+      PERMISSION_DENIED: 'No puedes eliminar este mensaje para todos: te han silenciado o tu rol no lo permite.',
     },
     reaction: { FAILED_PRECONDITION: 'Este mensaje ya no está disponible.' },
     timer: {
@@ -355,6 +356,7 @@ export const es: Texts = {
         'Un grupo puede tener hasta 10 enlaces de invitación. Revoca antes uno en «Gestionar enlaces».',
     },
     'group add': { PERMISSION_DENIED: 'No puedes añadir miembros, o una de estas personas está vetada en el grupo.' },
+    'group edit': { PERMISSION_DENIED: 'Te han silenciado o tu rol no permite editar este grupo.' },
     'group answer': { NOT_FOUND: 'Esta solicitud ya tiene respuesta.' },
     'group revokeLink': { NOT_FOUND: 'Este enlace ya se ha revocado.' },
     'group liftBan': { NOT_FOUND: 'Este veto ya se ha levantado.' },
