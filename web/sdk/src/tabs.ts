@@ -41,6 +41,7 @@ export class Tab implements Holder {
   #lastId = 0;
   #hearers: ((news: unknown) => void)[] = [];
   #holder: Holder | undefined; // this tab holds it
+  #opening: Promise<Holder | undefined> | undefined; // the latest attempt to become the holder
   #letGo: () => void = () => undefined;
   #queue: AbortController | undefined; // we wait for the lock
   #silence: ReturnType<typeof setTimeout> | undefined;
@@ -84,15 +85,11 @@ export class Tab implements Holder {
   #take(options: LockOptions): Promise<boolean> {
     return new Promise((resolve, reject) => {
       const held = navigator.locks.request(this.#name, options, async (lock) => {
-        if (!lock || this.#isClosed) {
+        const holder = lock && !this.#isClosing && (await (this.#opening = this.#openHolder()));
+        if (!holder) {
           resolve(false);
           return;
         }
-        const store = await this.#open();
-        const holder = await this.#hold(store).catch(async (error: unknown) => {
-          await store.close();
-          throw error;
-        });
         const released = new Promise<void>((letGo) => {
           this.#letGo = letGo;
         });
@@ -110,6 +107,18 @@ export class Tab implements Holder {
         if (this.#holder && !this.#isClosed) void this.#displaced(); // it was stolen
       });
     });
+  }
+  // Resolves to undefined if close() was called meanwhile. A device that stayed open would keep the lock and answer no
+  // tab, and its connection could replace that of the next holder.
+  async #openHolder(): Promise<Holder | undefined> {
+    const store = await this.#open();
+    const holder = await this.#hold(store).catch(async (error: unknown) => {
+      await store.close();
+      throw error;
+    });
+    if (!this.#isClosing) return holder;
+    await holder.close();
+    return undefined;
   }
   async #displaced(): Promise<void> {
     const holder = this.#holder;
@@ -235,12 +244,12 @@ export class Tab implements Holder {
 
   async close(): Promise<void> {
     if (this.#isClosed) return;
-    const holder = this.#holder;
     this.#isClosing = true;
     this.#hearers = [];
     this.#queue?.abort();
     clearTimeout(this.#silence);
-    await holder?.close();
+    await this.#opening?.catch(() => undefined); // #take() reports the failure.
+    await this.#holder?.close();
     this.#isClosed = true;
     this.#letGo();
     this.#channel.close();

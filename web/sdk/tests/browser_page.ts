@@ -6,6 +6,8 @@ const password = 'a long password';
 interface Tab {
   sdk: typeof Package;
   close(): void;
+  // Runs `action` when the tab next opens a database, and resolves when it has finished.
+  onNextDatabaseOpen(action: () => Promise<void>): Promise<void>;
 }
 
 async function openTab(): Promise<Tab> {
@@ -21,6 +23,16 @@ async function openTab(): Promise<Tab> {
     close: () => {
       frame.remove();
     },
+    onNextDatabaseOpen: (action) =>
+      new Promise((resolve) => {
+        const factory = (frame.contentWindow as Window).indexedDB;
+        const open = factory.open.bind(factory);
+        factory.open = (...args) => {
+          factory.open = open;
+          resolve(action());
+          return open(...args);
+        };
+      }),
   };
 }
 
@@ -113,11 +125,26 @@ async function run(log: (line: string) => void): Promise<void> {
 
   const carla = await other.sdk.Account.register({ handle: 'carla', password, store: 'frozen' });
   await carla.close();
-  void navigator.locks.request('chasqui/frozen', () => new Promise(() => undefined)).catch(() => undefined);
+  await new Promise((onGranted) => {
+    navigator.locks.request('chasqui/frozen', () => new Promise(onGranted)).catch(() => undefined); // never released
+  });
   const robber = await third.sdk.Account.open({ store: 'frozen' });
   await robber.untilSynced();
   holds(robber.me.handle === 'carla', 'who it is');
   log('a tab that holds an account and answers nobody is robbed of it');
+
+  // The follower is closed after it has obtained the lock, but before it has opened the store.
+  const leader = await third.sdk.Account.register({ handle: 'dora', password, store: 'dora' });
+  const follower = await other.sdk.Account.open({ store: 'dora' });
+  const closed = other.onNextDatabaseOpen(() => follower.close({ timeoutMs: 0 }));
+  await leader.close();
+  await closed;
+  const isFree = await Promise.race([
+    navigator.locks.request('chasqui/dora', () => true),
+    new Promise<boolean>((resolve) => setTimeout(resolve, 20_000, false)),
+  ]);
+  holds(isFree, 'a closed account has released its store');
+  log('a tab that is closed during a takeover does not keep the account');
 
   const { StoreBrowser } = await import('../src/store_browser.js');
   const displaced = await StoreBrowser.open('two');
