@@ -8,6 +8,7 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { password, Server } from '../../sdk/tests/server.js';
 import { totpCode } from '../../sdk/tests/totp.js';
 import { laptop, openBrowser, until, Visitor } from './people.js';
+import { installClock } from './random/clock.js';
 import { Scene } from './scene.js';
 import { checkScreens } from './screens.js';
 
@@ -176,6 +177,27 @@ test('a_clock_that_is_ahead_neither_hides_a_disappearing_message_nor_prevents_an
   await early.page.reload();
   await early.sees('for an hour');
   await early.choose('a typo', 'Edit');
+});
+
+test('a_clock_that_is_set_forward_while_the_page_is_closed_erases_nothing', async (t) => {
+  const jumper = await Visitor.arrive(browser, server.url, laptop);
+  t.after(() => jumper.page.context().close());
+  await jumper.register('jumper');
+  const group = await scene.beto.createGroup({ title: 'Hourly', members: ['jumper'] });
+  await group.setTimer(3_600).until('accepted');
+  const message = group.send('for an hour');
+  await jumper.page.locator('nav .row', { hasText: 'for an hour' }).click();
+  await jumper.sees('for an hour');
+  await message.until('delivered');
+  await jumper.page.evaluate(() => navigator.serviceWorker.ready.then(() => true));
+  await installClock(jumper.page.context(), 86_400_000);
+  await jumper.page.context().setOffline(true); // The page renders the chat before it learns the server's time.
+  await jumper.page.reload();
+  await jumper.page.locator('.bubble', { hasText: 'This message has expired' }).waitFor();
+  await jumper.page.context().setOffline(false);
+  await jumper.sees('for an hour');
+  await jumper.page.reload();
+  await jumper.sees('for an hour');
 });
 
 test('a_new_account_has_its_name_and_keeps_its_recovery_codes_until_they_are_saved', async (t) => {

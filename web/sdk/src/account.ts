@@ -705,8 +705,7 @@ export class Account extends Emitter<AccountEvents> {
       case 'quiet':
         return this.#quiet.update(news.quiet);
       case 'clock':
-        this.#serverAheadMs = news.serverAheadMs;
-        return;
+        return this.#onClock(news.serverAheadMs);
       case 'group':
         return this.#inBackground(this.#onGroupStored(news));
       case 'ownChange':
@@ -743,6 +742,12 @@ export class Account extends Emitter<AccountEvents> {
         }
         return;
     }
+  }
+  // Whether a disappearing message has expired depends on the estimate of the server's time.
+  #onClock(serverAheadMs: number): void {
+    this.#serverAheadMs = serverAheadMs;
+    for (const { messages } of this.#conversations.values())
+      for (const message of messages.values()) if (message.disappears) message.changed();
   }
   #onFact(key: string, fact: Fact): void {
     const [kind, id = ''] = key.split('/');
@@ -788,7 +793,7 @@ export class Account extends Emitter<AccountEvents> {
     this.#actions.replaceRefusals(state.refusals ?? []);
     this.#hear({ kind: 'connection', ...connectionOf(state) });
     this.#outbox.onMoved(state.sending);
-    this.#serverAheadMs = state.serverAheadMs ?? 0;
+    this.#onClock(state.serverAheadMs ?? 0);
     if (state.quiet) this.#quiet.update(state.quiet);
     this.#take(state);
     if (this.#watched.length > 0) await this.ask('watch', this.#watched);

@@ -58,6 +58,7 @@ export class Archive {
   onFailed: (why: ChasquiError) => void = () => undefined;
   readonly index: SearchIndex;
   serverTimeMs = (): number => Date.now(); // Messages expire by this clock. The device replaces it with its estimate.
+  untrustedForMs = (): number => 0; // how much longer that estimate must not be used for erasing
   #isStopped = false;
   #erasures: Erasure[] = []; // of the current transaction
   readonly #rewound = new Map<string, number>(); // by the current transaction, which adds no events above these
@@ -243,9 +244,11 @@ export class Archive {
     };
     this.#expiry = { timeMs, timer: setTimeout(expire, Math.min(timeMs - this.serverTimeMs(), waitMsMax)) };
   }
-  // What disappears by itself.
+  // Erases the disappearing messages that are due. This cannot be undone, so it waits until the time is trusted.
   expire(): void {
     const now = this.serverTimeMs();
+    const waitMs = this.untrustedForMs();
+    if (waitMs > 0) return this.#expireAt(now + waitMs);
     for (const { conversation, last, lastExpires = Infinity } of this.#conversations.values()) {
       if (lastExpires > now || !last?.[0]) continue;
       const expired = without(fromBinary(EventSchema, last[0]), { expired: true });

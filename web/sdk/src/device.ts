@@ -89,7 +89,10 @@ export class Device implements Operations, Holder {
         this.#end(why, cause);
       },
     });
-    if (store.archive) store.archive.serverTimeMs = () => Date.now() + this.#transport.serverAheadMs;
+    if (store.archive) {
+      store.archive.serverTimeMs = () => Date.now() + this.#transport.serverAheadMs;
+      store.archive.untrustedForMs = () => this.#transport.untrustedForMs;
+    }
     this.#incoming = new Incoming(store, this.#transport, () => this.#login, this.#tell.bind(this));
     this.#groupStore = new GroupStore(store, this.#transport, (news) => this.#tell(news));
     this.#chats = new ChatWriter({
@@ -196,6 +199,7 @@ export class Device implements Operations, Holder {
     switch (body.case) {
       case 'connected': {
         this.#groups.clear();
+        this.#store.archive?.expire();
         this.#facts.onConnected();
         this.#groupStore.onConnected(body.value);
         this.#tellConnection(true, false);

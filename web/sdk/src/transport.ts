@@ -94,6 +94,11 @@ export class Transport {
     return this.#upgradeCheck.diagnosis !== '';
   }
 
+  // How much longer an erasure must wait before it relies on `serverAheadMs`.
+  get untrustedForMs(): number {
+    return this.#clock.untrustedForMs();
+  }
+
   start(): void {
     this.call({ case: 'start', value: {} });
   }
@@ -201,6 +206,7 @@ export class Transport {
     } else if (happening.body.case === 'journalOutdated') {
       this.compact();
     } else {
+      if (happening.body.case === 'connected') this.#clock.onServerTime();
       this.#hooks.hear(happening);
     }
   }
