@@ -19,10 +19,11 @@ chasqui_library(runtime SUBDIRS base reactor telemetry
   ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml runtime_outbound absl::time)
 
 add_subdirectory(restore)
-chasqui_program(chasquid SOURCES chasquid/main.cc DEPS runtime runtime_restore)
+chasqui_program(chasquid SOURCES chasquid/huge_pages.cc chasquid/main.cc DEPS runtime runtime_restore)
 chasqui_cold(chasquid)  # its own file reads the arguments
 chasqui_link_first(chasquid core_node core_shard core_replica core_gateway core_fanout core_wire core_base proto net storage runtime
   core_client core_media core_meta)
 if(NOT CHASQUI_SANITIZE)  # sanitizers have an allocator of their own
   target_link_libraries(chasquid PRIVATE PkgConfig::JEMALLOC)  # docs/decisions/0015-jemalloc.md
+  target_link_options(chasquid PRIVATE LINKER:-z,max-page-size=0x200000)  # aligns the code for huge pages
 endif()

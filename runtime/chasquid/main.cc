@@ -23,6 +23,7 @@
 #include "runtime/admin/admin.h"
 #include "runtime/backup/binding.h"
 #include "runtime/base/logging.h"
+#include "runtime/chasquid/huge_pages.h"
 #include "runtime/cluster/own_report.h"
 #include "runtime/cluster/status_warnings.h"
 #include "runtime/config/cluster_config.h"
@@ -159,6 +160,7 @@ void log_expiring_certificates(const Config& config, const TlsContext* tls, std:
 
 int serve(const Config& config, std::shared_ptr<TlsContext> tls, std::shared_ptr<PeerTls> peer_tls,
           std::unique_ptr<Integrations> integrations) {
+  request_huge_pages_for_code();
   ProcessNodes nodes(config, std::move(tls), std::move(peer_tls), std::move(integrations), stop_the_process);
   if (absl::Status status = nodes.open(); !status.ok()) {
     logging::log_fatal("cannot open the store", status);
