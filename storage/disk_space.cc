@@ -63,6 +63,7 @@ absl::Status DiskSpace::look() {
     return io_error("cannot get the free disk space of", directory_, errno);
   const std::uint64_t total = std::uint64_t{info.f_blocks} * info.f_frsize / options_.sharers;
   available_bytes_ = std::uint64_t{info.f_bavail} * info.f_frsize / options_.sharers;
+  looked_at_ = std::chrono::steady_clock::now();
   disk_bytes_ = total;
   if (options_.disk_bytes_max != 0 && options_.disk_bytes_max < total) disk_bytes_ = options_.disk_bytes_max;
   return absl::OkStatus();
@@ -129,6 +130,10 @@ absl::Status DiskSpace::room_for_file(std::uint64_t bytes) {
 
 absl::Status DiskSpace::room_for(std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
+  // No disk is written fast enough to lose this much space in this time.
+  constexpr std::uint64_t plenty_bytes = 4096 * mib;
+  const bool is_recent = std::chrono::steady_clock::now() - looked_at_ < std::chrono::milliseconds(100);
+  if (is_recent && available_bytes_ >= bytes + room_needed_bytes_ + plenty_bytes) return absl::OkStatus();
   if (auto status = look(); !status.ok()) return status;
   if (available_bytes_ >= bytes + std::max(floor_bytes_min, room_needed_bytes_ / 4)) return absl::OkStatus();
   measure_store();  // RocksDB needs less for a small one

@@ -6,6 +6,7 @@
 // Thread-safe. observe() is one system call: cheap enough for every batch.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -70,12 +71,13 @@ class DiskSpace {
   mutable std::mutex mutex_;
   DiskThresholds thresholds_;
   std::uint64_t room_needed_bytes_ = 0;
-  std::uint64_t available_bytes_ = 0;  // as the file system says
-  std::uint64_t ballast_bytes_ = 0;    // on the disk
-  std::uint64_t ballast_missing_ = 0;  // released, to be made again
-  bool can_reserve_ = true;            // else the file system has refused it once
-  std::uint64_t store_bytes_ = 0;      // of RocksDB's files, as last measured
-  std::uint64_t looks_ = 0;            // by observe()
+  std::uint64_t available_bytes_ = 0;                // as the file system says
+  std::chrono::steady_clock::time_point looked_at_;  // when it said so
+  std::uint64_t ballast_bytes_ = 0;                  // on the disk
+  std::uint64_t ballast_missing_ = 0;                // released, to be made again
+  bool can_reserve_ = true;                          // else the file system has refused it once
+  std::uint64_t store_bytes_ = 0;                    // of RocksDB's files, as last measured
+  std::uint64_t looks_ = 0;                          // by observe()
   Pressure::Disk level_ = Pressure::Disk::Ok;
 };
 
