@@ -48,6 +48,8 @@ class ShardTick {
   // `tick` must outlive this object.
   ShardTick(const BackgroundTick& tick, ShardId shard) : tick_(&tick), slot_(shard.value() * 2'654'435'761U >> 16) {}
 
+  [[nodiscard]] MonoTime round_up(MonoTime time) const { return tick_->round_up(time); }
+  [[nodiscard]] MonoTime next(Now now) const { return round_up(now.mono + Duration{1}); }
   // Returns the end of the period that contains `now`. A period of 0 ends immediately.
   [[nodiscard]] MonoTime next(Now now, std::uint64_t period_ms) const {
     if (period_ms == 0) return now.mono;

@@ -309,7 +309,7 @@
     "Largest clock jump or downtime that is trusted immediately. A larger one delays erasure.")                        \
   X(clock_confirm_ms, 86400000, 86400000, "ms",                                                                        \
     "Uptime after which a jump above `clock_jump_ms_max` is trusted without confirmation by a peer or an operator.")   \
-  X(overlay_write_ms, 1000, 1000, "ms", "Time that changed rows stay in memory before they are written to the store.") \
+  X(overlay_write_ms, 5000, 5000, "ms", "Time that changed rows stay in memory before they are written to the store.") \
   X(overlay_unwritten_bytes_max, 4194304, 4194304, "bytes",                                                            \
     "Changed rows that a node buffers in memory. Above it, they are written to the store immediately.")                \
   X(overlay_bytes_max, 67108864, 67108864, "bytes",                                                                    \

@@ -35,13 +35,12 @@ bool Notify::add(const peer::NotifyBatch& batch, NodeId from, Now now) {
 }
 
 void Notify::hurry(Now now) {
-  constexpr auto tick_ms = static_cast<std::uint64_t>(BackgroundTick::interval.ns / 1'000'000);
-  if (!batches_.empty()) due_at_ = earlier(due_at_, tick_.next(now, tick_ms));
+  if (!batches_.empty()) due_at_ = earlier(due_at_, tick_.next(now));
 }
 
 std::optional<Notify::Command> Notify::take(Now now, bool at_once) {
   if (batches_.empty() || commands_ >= commands_max) return std::nullopt;
-  const bool is_early = (!at_once && now.mono < due_at_) || (is_paced() && now.mono < *paced_until_);
+  const bool is_early = at_once ? is_paced() && now.mono < *paced_until_ : !is_due(now);
   if (is_early && waiting_.size() < command_marks_max) return std::nullopt;
   Command command;
   command.number = ++last_command_;
@@ -126,7 +125,7 @@ void Notify::pending(UserId user, std::map<ConversationId, Owed>& marks) const {
 
 MonoTime Notify::next_deadline() const {
   if (batches_.empty() || commands_ >= commands_max) return MonoTime::never();
-  return is_paced() ? std::max(due_at_, *paced_until_) : due_at_;
+  return is_paced() && *paced_until_ > due_at_ ? tick_.round_up(*paced_until_) : due_at_;
 }
 
 void Notify::check_invariants() const {

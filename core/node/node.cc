@@ -222,6 +222,7 @@ void Node::Impl::set_timer(Shard& shard, Now now) {
     if (!leading.cursor_proposed) next = earlier(next, leading.cursor_due);
     if (!leading.unfresh.empty()) next = earlier(next, leading.unfresh_due);
     next = earlier(next, leading.batch.next_deadline());
+    if (!leading.batch.empty() && leading.batch_due > now.mono) next = earlier(next, leading.batch_due);
     if (!leading.in_flight.empty() && !leading.in_flight.front().proposers.empty()) {
       next = earlier(next, leading.in_flight.front().until);
     }

@@ -90,6 +90,7 @@ struct Leading {
 
   // Commands on their way into the log (proposals.h).
   replica::Batch<Proposer> batch;  // not yet proposed
+  MonoTime batch_due;              // if `batch` has only background commands, it waits for this tick
   std::deque<InFlight> in_flight;  // proposed, not yet applied; by index
   LogTime proposed_time;           // of the last entry that was proposed; 0: none was
   MonoTime proposed_at;

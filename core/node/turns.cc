@@ -96,7 +96,7 @@ void Node::Impl::gather(Shard& shard, Now now, Outputs& out) {
   feed_.propose_due(shard, now, at_once, out);
   expiry_.propose_due(shard, now, out);
   feature_level_.propose(shard, now);
-  feed_.propose_cursor(shard, now);
+  feed_.propose_cursor(shard, now, proposals_.leaves_now(leading));
 }
 
 // -------------------------------------------------------------------------------------------------------- leadership

@@ -45,8 +45,9 @@ void Expiry::applied(Shard& shard) {
 }
 
 void Expiry::propose_due(Shard& shard, Now now, Outputs& out) {
-  log::Command expire;
-  if (shard.leading->expiry.take(*expire.mutable_expire()->mutable_events())) {
+  if (log::Expire events; shard.leading->expiry.take(*events.mutable_events())) {
+    log::Command expire;
+    *expire.mutable_expire() = std::move(events);
     // Seq 0 stands for a deleted group, and Expire ignores it. The row stays due until the whole group is erased.
     for (const log::DueEvent& due : expire.expire().events()) {
       if (due.seq() != 0) continue;
@@ -56,8 +57,9 @@ void Expiry::propose_due(Shard& shard, Now now, Outputs& out) {
     }
     propose(shard, &Leading::expiry, std::move(expire), now, out);
   }
-  log::Command forget;
-  if (shard.leading->unnamed_blobs.take(*forget.mutable_forget_blobs()->mutable_blobs())) {
+  if (log::ForgetBlobs blobs; shard.leading->unnamed_blobs.take(*blobs.mutable_blobs())) {
+    log::Command forget;
+    *forget.mutable_forget_blobs() = std::move(blobs);
     propose(shard, &Leading::unnamed_blobs, std::move(forget), now, out);
   }
 }

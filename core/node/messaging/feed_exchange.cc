@@ -74,7 +74,7 @@ void FeedExchange::propose_due(Shard& shard, Now now, bool at_once, Outputs& out
   propose_parking(shard, now);
 }
 
-void FeedExchange::propose_cursor(Shard& shard, Now now) {
+void FeedExchange::propose_cursor(Shard& shard, Now now, bool at_once) {
   Leading& leading = *shard.leading;
   const RaftIndex movable = leading.feed.movable();
   if (leading.cursor_proposed || movable <= leading.feed.committed()) return;
@@ -82,7 +82,7 @@ void FeedExchange::propose_cursor(Shard& shard, Now now) {
     leading.cursor_due = leading.tick.next(now, config_.limits.cursor_linger_ms);
   }
   // Sharing an entry is cheaper than an entry of its own, and rows that are dropped early never reach the store.
-  const Duration early = leading.batch.empty() ? Duration() : limit_ms(config_.limits.cursor_linger_ms * 7 / 8);
+  const Duration early = at_once ? limit_ms(config_.limits.cursor_linger_ms * 7 / 8) : Duration();
   if (now.mono + early < leading.cursor_due && leading.feed.rows_done() < config_.limits.cursor_rows_max) return;
   log::Command command;
   command.mutable_move_cursor()->set_index(movable.value());
@@ -242,8 +242,9 @@ void FeedExchange::take(Now now, const peer::NotifyAck& ack) {
 // --------------------------------------------------------------------------------------------------------- parking
 
 void FeedExchange::propose_parking(Shard& shard, Now now) {
-  log::Command park;
-  if (shard.leading->feed.take_park(now, *park.mutable_park())) {
+  if (log::Park marks; shard.leading->feed.take_park(now, marks)) {
+    log::Command park;
+    *park.mutable_park() = std::move(marks);
     Proposer proposer = [&shard, parked = park.park()](Now then, Fate& fate, Outputs& out) {
       if (std::holds_alternative<Outcome>(fate)) {
         if (shard.led()) shard.leading->feed.park_refused(then);
@@ -256,8 +257,10 @@ void FeedExchange::propose_parking(Shard& shard, Now now) {
     if (node_.enqueue(shard, park, std::move(proposer), now, MonoTime::never(), false))
       shard.leading->feed.park_refused(now);
   }
+  log::Unpark marks;
+  if (!shard.leading->feed.take_unpark(now, marks)) return;
   log::Command unpark;
-  if (!shard.leading->feed.take_unpark(now, *unpark.mutable_unpark())) return;
+  *unpark.mutable_unpark() = std::move(marks);
   const auto count = static_cast<std::uint64_t>(unpark.unpark().marks_size());
   Proposer proposer = [&shard, count](Now then, Fate& fate, Outputs& out) {
     if (std::holds_alternative<Outcome>(fate)) {

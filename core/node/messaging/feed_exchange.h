@@ -36,7 +36,7 @@ class FeedExchange {
   // Of a shard that is led here, in each of its turns: first what goes into its log, then what must be read for it.
   // `at_once`: an entry leaves anyway.
   void propose_due(Shard& shard, Now now, bool at_once, Outputs& out);
-  void propose_cursor(Shard& shard, Now now);
+  void propose_cursor(Shard& shard, Now now, bool at_once);
   void read_due(Shard& shard, Now now, Outputs& out);
   void look(const Shard& shard, Now now);  // whether it has something to send
 

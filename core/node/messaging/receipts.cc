@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "core/base/bounds.h"
@@ -24,6 +25,7 @@ namespace {
 
 constexpr char too_many_asked[] = "a Marks request can list at most 64 conversations";
 constexpr std::uint64_t events_bytes_max = 256 * 1024;
+constexpr std::uint64_t cached_events_max = 16;
 constexpr std::size_t groups_per_step = 16;
 constexpr std::size_t own_counted_max = 8;  // messages of one member, at a time
 
@@ -44,6 +46,29 @@ std::map<UserId, std::vector<Seq>> passed_senders(const fanout::GroupReceipts::D
     if (own.size() < own_counted_max) own.push_back(seq);
   }
   return senders;
+}
+
+// Returns what Receipts::tell_due() would read from the store, if all of it is in memory. That is usual, because the
+// watermarks have just been applied. Reading the store would force the shard's changed rows out, and wake a thread.
+std::optional<ReadDone> cached_receipt_rows(const Shard& shard, const ConversationId& group, Seq above, Seq to) {
+  if (to.value() - above.value() > cached_events_max || CHASQUI_MAYBE("row_not_cached")) return std::nullopt;
+  ReadDone done;
+  done.results.resize(3);
+  std::size_t bytes = 0;
+  const auto add = [&](RangeResult& result, std::string key) {
+    std::optional<CachedRow> row = shard.machine.peek(key);
+    if (row && row->value) {
+      bytes += row->value->size();
+      result.rows.push_back({std::move(key), *std::move(row->value)});
+    }
+    return row.has_value() && bytes <= events_bytes_max;
+  };
+  if (!add(done.results[0], keys::group(shard.id, group)) || !add(done.results[1], keys::group_marks(shard.id, group)))
+    return std::nullopt;
+  for (std::uint64_t seq = to.value(); seq > above.value(); --seq) {
+    if (!add(done.results[2], keys::event(shard.id, group, Seq(seq)))) return std::nullopt;
+  }
+  return done;
 }
 
 }  // namespace
@@ -213,6 +238,10 @@ void Receipts::tell_due(Now now, Shard& shard, Outputs& out) {
     for (const fanout::GroupReceipts::Moved& moved : due.moved) {
       above = std::min(above, moved.above);
       to = std::max(to, moved.to);
+    }
+    if (const auto cached = cached_receipt_rows(shard, due.group, above, to)) {
+      tell_senders(now, due, *cached, out);
+      continue;
     }
     RangeRead events;
     events.begin = keys::event(shard.id, due.group, above.next());

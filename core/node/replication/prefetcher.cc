@@ -128,8 +128,11 @@ void Prefetcher::continue_first(Now now, const QueueKey& key, Outputs& out) {
 }
 
 void Prefetcher::propose(Now now, Shard& shard, log::Command command, Proposer proposer, Outputs& out) {
-  auto enqueue = [this, &shard, proposer = std::move(proposer)](Now then, log::Command& ready, Outputs& more) mutable {
-    proposals_.enqueue_or_tell(shard, ready, std::move(proposer), then, more);
+  auto enqueue = [this, &shard, asked_at = now.mono, proposer = std::move(proposer)](Now then, log::Command& ready,
+                                                                                     Outputs& more) mutable {
+    const bool has_missed_tick = shard.led() && then.mono > asked_at;
+    const MonoTime due = has_missed_tick ? shard.leading->tick.next(then) : then.mono;
+    proposals_.enqueue_or_tell(shard, ready, std::move(proposer), then, due, more);
   };
   when_cached(now, shard, std::move(command), std::move(enqueue), out);
 }

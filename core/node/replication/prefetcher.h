@@ -45,7 +45,8 @@ class Prefetcher {
     if (is_ready(shard, command, missing)) return then(now, command, out);
     delay(now, shard, {std::move(command), std::move(then)}, std::move(missing), out);
   }
-  // Queues the command for proposal once its rows are cached. `proposer` is also called if the command is rejected.
+  // Queues a background command for proposal once its rows are cached. If they had to be fetched, it waits for the next
+  // tick instead of costing a sync of its own. `proposer` is also called if the command is rejected.
   void propose(Now now, Shard& shard, log::Command command, Proposer proposer, Outputs& out);
   // The shard is no longer led here. Continues all its commands.
   void leadership_ended(Now now, ShardId shard, Outputs& out);

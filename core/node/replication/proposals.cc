@@ -52,19 +52,20 @@ std::optional<Outcome> Proposals::enqueue(Shard& shard, const log::Command& comm
                               OutboxSeq()};
     }
   }
-  return admit(shard, command, proposer, now, deadline);
+  return admit(shard, command, proposer, now, deadline, now.mono);
 }
 
-void Proposals::enqueue_or_tell(Shard& shard, const log::Command& command, Proposer proposer, Now now, Outputs& out) {
+void Proposals::enqueue_or_tell(Shard& shard, const log::Command& command, Proposer proposer, Now now, MonoTime due,
+                                Outputs& out) {
   if (!shard.led()) return tell(proposer, moved_from(router_, shard.id), now, out);
-  if (auto refused = admit(shard, command, proposer, now, MonoTime::never())) {
+  if (auto refused = admit(shard, command, proposer, now, MonoTime::never(), due)) {
     tell(proposer, *std::move(refused), now, out);
     shards_.touch(shard.id);  // the proposer may have set a timer
   }
 }
 
 std::optional<Outcome> Proposals::admit(Shard& shard, const log::Command& command, Proposer& proposer, Now now,
-                                        MonoTime deadline) {
+                                        MonoTime deadline, MonoTime due) {
   if (CHASQUI_MAYBE("shard_full") || !shard.leading->batch.add(command, std::move(proposer), now, deadline)) {
     const bool are_too_many = shard.leading->batch.size() >= limits_.shard_waiting_commands_max;
     limits_reached_.push_back(are_too_many ? LimitId::shard_waiting_commands_max : LimitId::shard_waiting_bytes_max);
@@ -72,6 +73,8 @@ std::optional<Outcome> Proposals::admit(Shard& shard, const log::Command& comman
     return gateway::Refusal{client::RESOURCE_EXHAUSTED, "too many commands are queued for this shard: try again", 500,
                             OutboxSeq()};
   }
+  MonoTime& batch_due = shard.leading->batch_due;
+  batch_due = shard.leading->batch.size() == 1 ? due : earlier(batch_due, due);
   if (shard::needs_dry_run(command)) shard.leading->dry_run_commands = shard.leading->batch.size();
   shards_.touch(shard.id);
   return std::nullopt;
@@ -103,7 +106,7 @@ void Proposals::tell_late(Shard& shard, Now now, Outputs& out) {
 }
 
 bool Proposals::leaves_now(const Leading& leading) const {
-  return !leading.batch.empty() && leading.in_flight.size() < entries_ahead_most();
+  return !leading.batch.empty() && leading.batch_due <= now_ && leading.in_flight.size() < entries_ahead_most();
 }
 
 void Proposals::propose(Shard& shard, Now now, Outputs& out) {

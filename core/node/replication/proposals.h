@@ -56,7 +56,9 @@ class Proposals {
   std::optional<Outcome> enqueue(Shard& shard, const log::Command& command, Proposer proposer, Now now,
                                  MonoTime deadline, bool stores_content);
   // For commands without content or deadline. If the command is rejected, `proposer` is called with the reason.
-  void enqueue_or_tell(Shard& shard, const log::Command& command, Proposer proposer, Now now, Outputs& out);
+  // The command starts no entry before `due`, but joins an earlier one.
+  void enqueue_or_tell(Shard& shard, const log::Command& command, Proposer proposer, Now now, MonoTime due,
+                       Outputs& out);
   void tell_late(Shard& shard, Now now, Outputs& out);  // those whose time is up
   // An entry is about to leave: what could wait for another had better go with it.
   [[nodiscard]] bool leaves_now(const Leading& leading) const;
@@ -101,7 +103,7 @@ class Proposals {
   };
   // Moves from `proposer` only on success.
   std::optional<Outcome> admit(Shard& shard, const log::Command& command, Proposer& proposer, Now now,
-                               MonoTime deadline);
+                               MonoTime deadline, MonoTime due);
   void propose_entry(Shard& shard, Now now, Outputs& out);
   [[nodiscard]] std::size_t entries_ahead_most() const;
 
