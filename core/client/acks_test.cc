@@ -58,5 +58,20 @@ TEST_F(AcksTest, whatever_waits_rides_on_a_frame_that_leaves) {
   EXPECT_EQ(said(300), 0U) << "it was said";
 }
 
+TEST_F(AcksTest, only_a_delivery_in_a_group_may_wait_for_its_response) {
+  acks.accept_deferred_responses(seconds(40));
+  acks.on_taken(chat, Seq(1), at(0));
+  acks.on_taken(club, Seq(1), at(0));
+  const std::vector<Ack> first = acks.take(at(200), false, HistoryEpoch(1));
+  ASSERT_EQ(first.size(), 2U);
+  EXPECT_FALSE(first[0].may_defer_response());
+  EXPECT_TRUE(first[1].may_defer_response());
+  EXPECT_TRUE(acks.on_confirmed(chat, Seq(1), Seq()));
+  EXPECT_EQ(acks.next_deadline(), at(40'200)) << "a lost Ack is still repeated";
+  EXPECT_TRUE(acks.on_read(club, Seq(1), at(300)));
+  EXPECT_FALSE(acks.take(at(320), false, HistoryEpoch(1)).at(0).may_defer_response());
+  EXPECT_EQ(acks.next_deadline(), at(2'320));
+}
+
 }  // namespace
 }  // namespace chasqui::client::acks_test

@@ -78,9 +78,11 @@ void Gateway::acked(Now now, SessionId id, std::uint64_t request_id, const clien
 void Gateway::send_counts(Now now, Session& session, const client::Head& counts, Outputs& out) {
   const auto conversation = ConversationId::parse(counts.conversation());
   if (!conversation || session.state != Session::State::Live || session.behind) return;
+  CHASQUI_MARK("counts_sent_with_response");
   session.pushed.note(*conversation, Seq(), {}, beside_events({0, counts.read(), counts_of(counts)}));
   client::ServerFrame frame;
   *frame.mutable_head() = counts;
+  if (CHASQUI_CANARY("counts_noted_not_sent")) return;
   send(now, session, encode(frame), out);
 }
 

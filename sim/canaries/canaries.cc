@@ -487,6 +487,8 @@ constexpr Canary all_canaries[] = {
     {345, "scim_ignores_owner", "a SCIM client sees and changes the accounts of another one", {59}, ""},
     {357, "stranger_is_trusted", "a stranger's first message is not a message request", {57}, ""},
     {407, "members_hear_of_join_requests", "ordinary members are notified of a join request", {65}, ""},
+    {470, "sender_acknowledges_unseen", "a message acknowledges earlier ones that its sender lacks", {13, 31, 35}, ""},
+    {471, "counts_noted_not_sent", "new unread counts are withheld as already sent", {17}, ""},
     {364, "embedded_account_twice", "concurrent first logins of an application's user create two accounts", {62}, ""},
     {361, "poll_confirms_itself", "a poll's events leave the queue before the bot has presented its cursor", {61}, ""},
     {380, "partial_text_repeated", "a part of a streamed answer repeats the text that it extends", {63}, ""},

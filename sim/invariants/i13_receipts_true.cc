@@ -21,7 +21,7 @@ Seq ReceiptsTrue::with_own_messages(const ConversationId& conversation, UserId u
                static_cast<std::uint64_t>(std::max<std::int64_t>(0, own_unseen_[{user, conversation}])));
   for (;; stored = stored.next()) {
     const Model::Event* next = model_->event(conversation, stored.next());
-    if (next == nullptr || next->sender != user) return stored;
+    if (next == nullptr || next->sender != user || !next->advances_sender) return stored;
   }
 }
 

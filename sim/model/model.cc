@@ -104,6 +104,7 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
   // protocol.md: a direct message from a device advances its sender's watermark from the previous event.
   if (level_ >= 14 && !send.conversation.is_group() && !send.key &&
       marks(send.conversation, send.sender).delivered.next() == seq) {
+    conversation.events.back().advances_sender = true;
     apply(entry, LoggedMark{send.conversation, send.sender, seq, Seq()});
   }
   owed_[entry.shard].emplace_back(entry.index, Owed{send.conversation, seq});

@@ -56,8 +56,9 @@ class Model {
     std::uint64_t erased_as = 0;                               // so many payloads were erased when this one was
     std::vector<std::string> blobs = {};                       // hashes of those that its payload names
     LogTime erased_at = {};
-    std::uint64_t messages = 0;  // of the conversation, up to this event
-    std::string text = {};       // only of an event that was sent with a key
+    std::uint64_t messages = 0;    // of the conversation, up to this event
+    bool advances_sender = false;  // it has advanced its sender's delivered watermark
+    std::string text = {};         // only of an event that was sent with a key
     bool by_moderator = false;
     bool sets_timer = false;
     bool mentions_everyone = false;  // `mentions` then has all members

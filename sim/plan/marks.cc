@@ -108,6 +108,8 @@ constexpr std::string_view all_marks[] = {
     "group_typing_told",
     "presence_told",
     "unread_told",
+    "counts_sent_with_response",
+    "acked_deferred",
     "unknown_blob_named",
     "blob_forgotten",
     // Of groups: a plan without any aims at none of these.

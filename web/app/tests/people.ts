@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import {
   chromium,
@@ -84,6 +85,24 @@ export interface VisitOptions extends BrowserContextOptions {
   prepare?: (context: BrowserContext) => Promise<void>; // runs before the first page loads
 }
 
+// Closing a dialog goes back in the history, and the browser drops a reload that begins during that traversal.
+const traversals = 'chasquiTestTraversals';
+const countTraversals = `{
+  const go = history.go.bind(history);
+  history.go = (delta) => { globalThis.${traversals} = 1; go(delta); };
+  addEventListener('popstate', () => { globalThis.${traversals} = 0; });
+}`;
+function reloadAfterTraversals(page: Page): void {
+  const reload = page.reload.bind(page);
+  page.reload = async (options) => {
+    // The dialog's close event precedes the next frame. A page with a paused clock has none, hence the limit.
+    const frame = page.evaluate(() => new Promise(requestAnimationFrame)).catch(() => undefined);
+    await Promise.race([frame, sleep(500)]);
+    for (let tries = 0; tries < 100 && (await page.evaluate(`globalThis.${traversals}`)); tries++) await sleep(20);
+    return reload(options);
+  };
+}
+
 export class Visitor {
   readonly page: Page;
   readonly faults: string[] = [];
@@ -102,6 +121,8 @@ export class Visitor {
     const context = await browser.newContext({ locale: 'en-GB', reducedMotion: 'reduce', ...options });
     context.setDefaultTimeout(patienceMs);
     await context.addInitScript(stubPushManager, stubKey);
+    await context.addInitScript(countTraversals);
+    context.on('page', reloadAfterTraversals);
     await prepare?.(context);
     const visitor = new Visitor(await context.newPage());
     await visitor.page.goto(address);
