@@ -46,8 +46,9 @@ class ReadSet {
     } else if (const state::DirectMember* own = member(header, *conversation, user)) {
       counts = &own->counts();
       const state::SenderRow* results = find_sender(*own, device);
-      const bool is_retry = results != nullptr && send.outbox_seq() <= results->last();
-      if (is_retry || is_full(results)) load(keys::sender(shard_, *conversation, user, device));
+      // A retry reads the older results, and so may a send behind others that are not applied yet.
+      const bool is_next = send.has_key() || OutboxSeq(send.outbox_seq()) == next_outbox_seq(results);
+      if (!is_next || is_full(results)) load(keys::sender(shard_, *conversation, user, device));
     }
     if (counts != nullptr && static_cast<std::uint64_t>(counts->own_size()) >= bounds::own_unread_kept) {
       add_counted_event(*conversation, header, counts->own(0));

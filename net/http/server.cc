@@ -337,9 +337,6 @@ std::uint64_t Server::close_ms_max() const {
 }
 
 void Server::wake_at(Connection& connection, MonoTime time) {
-  // Distant checks share a wake-up. Otherwise each idle session would cause one per ping interval.
-  constexpr std::int64_t grid_ns = 250'000'000;
-  if (time != MonoTime::never() && time - mono_now() > Duration{20 * grid_ns}) time.ns += grid_ns - time.ns % grid_ns;
   if (time >= connection.wake_) {
     return;
   }

@@ -21,6 +21,15 @@ Duration ping_delay(const Limits& limits) {
   return ms(limits.ping_interval_ms + std::min(limits.ping_interval_ms, slack_ms) / 15);
 }
 
+// Returns when to ping a session that has been silent since `since`. Sessions share these instants, because each would
+// otherwise wake the thread once per interval.
+MonoTime ping_time(MonoTime since, const Limits& limits) {
+  const Duration delay = ping_delay(limits);
+  const std::int64_t grid_ns = std::max<std::int64_t>(delay.ns / 128, 1);
+  const MonoTime time = since + delay;
+  return {time.ns - time.ns % grid_ns};
+}
+
 // Returns a whole, unmasked message (RFC 6455, section 5.2), which is valid until the thread's next call. Beast could
 // write it only with a completion handler, which costs another turn of the event loop.
 std::string_view small_binary_frame(std::string_view payload) {
@@ -78,7 +87,7 @@ void WebSocketSession::on_open(ErrorCode error) {
   is_open_ = true;
   stream().message_ended();
   server_.owner_.on_session_opened(id(), address());
-  server_.wake_at(*this, mono_now() + ping_delay(server_.config_.limits));
+  server_.wake_at(*this, ping_time(mono_now(), server_.config_.limits));
   server_.wants_read(id());
 }
 
@@ -243,10 +252,10 @@ MonoTime WebSocketSession::check(MonoTime now) {
     return close_by_;
   }
   MonoTime next = earlier(dead, late);
-  const MonoTime ping_due = std::max(stream().heard(), pinged_) + ping_delay(limits);
+  const MonoTime ping_due = ping_time(std::max(stream().heard(), pinged_), limits);
   if (now >= ping_due) {
     ping(now);
-    return earlier(next, now + ping_delay(limits));
+    return earlier(next, ping_time(now, limits));
   }
   return earlier(next, ping_due);
 }
