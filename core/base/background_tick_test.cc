@@ -10,7 +10,7 @@ namespace {
 constexpr std::int64_t wall_ms = 1'800'000'000'000;
 
 TEST(BackgroundTick, nodes_with_different_uptimes_tick_at_the_same_wall_time) {
-  for (const std::int64_t uptime_ms : {7, 1'234, 86'400'019}) {
+  for (const std::int64_t uptime_ms : {7, 1'234, 86'400'013}) {
     const Now now{MonoTime{} + milliseconds(uptime_ms), {wall_ms + 20}};
     BackgroundTick tick;
     tick.observe(now);

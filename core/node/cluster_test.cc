@@ -303,7 +303,9 @@ TEST(ClusterOfThree, marks_arrive_where_only_the_leader_heard_that_the_link_brok
   t.world.run_for(milliseconds(200));
   t.world.send_frame(ana, ack(t.both, 1));
   t.world.run_for(milliseconds(200));
-  ASSERT_EQ(t.world.received(beto, Body::kReceipt).size(), 1U);
+  const auto receipts = t.world.received(beto, Body::kReceipt);
+  ASSERT_EQ(receipts.size(), 2U) << "the first one is for his own message";
+  EXPECT_EQ(receipts[1].receipt().user(), t.ana.user.value());
 }
 
 TEST(ClusterOfThree, a_node_gets_its_shards_back_though_one_of_them_has_no_leader) {
@@ -322,12 +324,12 @@ TEST(ClusterOfThree, a_node_gets_its_shards_back_though_one_of_them_has_no_leade
 TEST(ClusterOfThree, a_shard_without_a_leader_holds_up_nobody_and_is_told_all_when_it_is_back) {
   Town t;
   t.world.run_for(seconds(10));
-  t.world.mute(t.of_beto, true);
   ASSERT_NE(t.of_both, t.of_beto) << "or there is nothing to see";
   const Client ana = t.world.connect(1, t.ana);
   ASSERT_EQ(t.world.received(ana, Body::kHello).size(), 1U);
   std::size_t most = 0;
-  for (std::uint64_t n = 1; n <= 120; ++n) {  // a minute
+  for (std::uint64_t n = 1; n <= 120; ++n) {    // a minute
+    if (n == 2) t.world.mute(t.of_beto, true);  // a first message waits for its recipient's shard
     t.world.send_frame(ana, send(n, t.both));
     t.world.run_for(milliseconds(500));
     ASSERT_EQ(t.world.received(ana, Body::kAccepted).size(), n);
@@ -343,7 +345,7 @@ TEST(ClusterOfThree, a_shard_without_a_leader_holds_up_nobody_and_is_told_all_wh
   while (t.head(beto) < 120 && t.world.now().mono < back + seconds(10)) t.world.run_for(milliseconds(20));
   EXPECT_EQ(t.head(beto), 120U);
   EXPECT_LT(t.world.now().mono, back + seconds(5));
-  t.world.run_for(seconds(2));
+  t.world.run_for(limit_ms(2'000 + Limits{}.overlay_write_ms));
   for (std::size_t i = 1; i <= 3; ++i) {
     EXPECT_EQ(t.rows(i, t.of_both, keys::Kind::Parked), 0U) << "node " << i;
     EXPECT_EQ(t.rows(i, t.of_both, keys::Kind::Feed), 0U);
@@ -374,7 +376,7 @@ TEST(ClusterOfThree, a_restarted_node_is_ready_when_it_has_applied_what_was_comm
   const MonoTime back = world.now().mono;
   while (!world.node(other).ready() && world.now().mono < back + seconds(10)) world.run_for(milliseconds(1));
   ASSERT_TRUE(world.node(other).ready());
-  world.run_for(seconds(1));  // then what is applied is in its store
+  world.node(other).write_rows();
   EXPECT_TRUE(world.store(other).get(keys::event(shard, self, Seq(600))).has_value());
 }
 

@@ -82,9 +82,10 @@ TEST(Node, a_message_is_accepted_pushed_and_ticked) {
   t.world.send_frame(beto, ack(t.both, 1, 1));
   t.world.run_for(seconds(2));
   const auto receipts = t.frames(ana, client::ServerFrame::kReceipt);
-  ASSERT_EQ(receipts.size(), 1U);
-  EXPECT_EQ(receipts[0].receipt().user(), t.beto.user.value());
-  EXPECT_EQ(receipts[0].receipt().read_seq(), 1U);
+  ASSERT_EQ(receipts.size(), 2U);
+  EXPECT_EQ(receipts[0].receipt().user(), t.ana.user.value()) << "her own message needs no Ack";
+  EXPECT_EQ(receipts[1].receipt().user(), t.beto.user.value());
+  EXPECT_EQ(receipts[1].receipt().read_seq(), 1U);
   EXPECT_EQ(t.frames(beto, client::ServerFrame::kAcked).size(), 1U);
 }
 
@@ -456,7 +457,7 @@ TEST(Node, a_drained_node_sends_everybody_away) {
   EXPECT_EQ(t.frames(beto, client::ServerFrame::kGoAway).size(), 1U);
 }
 
-TEST(Node, what_is_applied_goes_to_the_store_once_a_second_and_when_somebody_reads_it) {
+TEST(Node, what_is_applied_goes_to_the_store_after_a_delay_and_when_somebody_reads_it) {
   Cluster world({1});
   const Login ana = world.provision("ana");
   const ConversationId self = ConversationId::direct(ana.user, ana.user);
@@ -469,7 +470,7 @@ TEST(Node, what_is_applied_goes_to_the_store_once_a_second_and_when_somebody_rea
   world.run_for(milliseconds(100));
   ASSERT_EQ(of_kind(world.received(session), client::ServerFrame::kAccepted).size(), 1U);
   EXPECT_FALSE(has(1));
-  world.run_for(seconds(1));
+  world.run_for(limit_ms(Limits{}.overlay_write_ms));
   EXPECT_TRUE(has(1));
 
   world.send_frame(session, send(2, self, 2, "two"));

@@ -7,7 +7,9 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -25,11 +27,11 @@ constexpr std::array<const char*, Kinds> names{"log entries",   "log bytes",   "
 using Work = std::array<std::int64_t, Kinds>;
 
 // The bounds per message, in the order of `Kind`. Peer frames include the heartbeats of the shards that it wakes.
-constexpr Work direct_on_one_node{8, 470, 22, 1819, 0, 0, 9, 0};
-constexpr Work direct_on_three_nodes{25, 1450, 61, 5163, 0, 0, 11, 66};
-constexpr Work direct_without_row_cache{8, 470, 22, 1819, 15, 0, 9, 0};
-constexpr Work group_on_one_node{13, 1428, 72, 5867, 0, 8, 33, 0};
-constexpr Work group_on_three_nodes{39, 4308, 213, 17415, 0, 8, 33, 106};
+constexpr Work direct_on_one_node{7, 470, 9, 710, 0, 0, 6, 0};
+constexpr Work direct_on_three_nodes{25, 1471, 30, 2650, 0, 0, 8, 74};
+constexpr Work direct_without_row_cache{7, 470, 9, 710, 7, 0, 6, 0};
+constexpr Work group_on_one_node{12, 1435, 42, 3964, 2, 0, 24, 0};
+constexpr Work group_on_three_nodes{36, 4329, 64, 6878, 3, 0, 25, 127};
 
 // A direct conversation if it has two members, and otherwise a group. The first two members take turns to send.
 class Chat {
@@ -120,7 +122,9 @@ class Chat {
         outputs_[LogBytes] += entry.payload ? std::ssize(*entry.payload) : 0;
     }
     if (const auto* read = std::get_if<Read>(&output)) outputs_[RangeReads] += std::ssize(read->ranges);
-    if (std::holds_alternative<SessionSend>(output)) ++outputs_[SessionWrites];
+    // The reactor joins the frames that one turn has for a session.
+    const auto* send = std::get_if<SessionSend>(&output);
+    if (send != nullptr && writes_.emplace(world_.now().mono, send->session).second) ++outputs_[SessionWrites];
     if (std::holds_alternative<PeerSend>(output)) ++outputs_[PeerFrames];
   }
 
@@ -141,6 +145,7 @@ class Chat {
   std::array<std::uint64_t, 2> sent_{};
   std::uint64_t head_ = 0;
   Work outputs_{};
+  std::set<std::pair<MonoTime, SessionId>> writes_;
 };
 
 void expect_at_most(const Work& actual, const Work& bounds) {

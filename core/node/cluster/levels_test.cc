@@ -220,13 +220,13 @@ TEST(FeatureLevel, an_old_program_that_comes_all_the_same_is_not_heard) {
 
 TEST(FeatureLevel, a_node_that_stands_alone_is_upgraded_as_it_begins_to_lead) {
   testing::Cluster world;
-  world.run_for(seconds(2));
+  world.run_for(limit_ms(1'000 + Limits{}.overlay_write_ms));
   for (std::uint32_t i = 0; i < 4; ++i) EXPECT_EQ(level_of(world.store(), ShardId(i)), new_level);
 }
 
 TEST(FeatureLevel, a_state_of_a_newer_program_is_not_served) {
   testing::Cluster world;
-  world.run_for(seconds(2));
+  world.run_for(limit_ms(1'000 + Limits{}.overlay_write_ms));
   NodeConfig config;
   config.shards = {4};
   config.level = old_level;

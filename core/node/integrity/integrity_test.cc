@@ -67,6 +67,7 @@ TEST_F(Integrity, with_checksums_any_missing_or_changed_row_is_noticed) {
 }
 
 TEST_F(Integrity, without_checksums_the_header_shows_missing_and_changed_messages) {
+  world.run_for(milliseconds(300));  // all replicas learn that the last message is committed
   ASSERT_EQ(scan(rows(1)).numbers().checksums_generation(), 0U);
   EXPECT_TRUE(shard::is_complete_copy(scan(rows(1))));
   for (const std::string& key :

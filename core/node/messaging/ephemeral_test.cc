@@ -420,6 +420,7 @@ TEST(NodeExpiry, a_message_disappears_from_every_replica_when_its_time_is_over) 
   const auto found = [&] {
     std::size_t nodes = 0;
     for (std::size_t node = 1; node <= 3; ++node) {
+      if (world.nodes.runs(node)) world.nodes.node(node).write_rows();
       for (const auto& [key, value] : world.nodes.store_of(node).rows()) {
         if (value.find("a secret of five seconds") == std::string::npos) continue;
         ++nodes;
@@ -429,7 +430,7 @@ TEST(NodeExpiry, a_message_disappears_from_every_replica_when_its_time_is_over) 
     return nodes;
   };
   EXPECT_EQ(found(), 3U);
-  world.nodes.run_for(seconds(3));  // stores lag behind by a second
+  world.nodes.run_for(seconds(3));
   EXPECT_EQ(found(), 0U);
 
   // A new leader goes on where the old one was.

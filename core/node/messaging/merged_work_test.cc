@@ -16,6 +16,12 @@ namespace chasqui::merged_work_test {
 
 using client::ServerFrame;
 
+client::ClientFrame delivered(const ConversationId& chat, std::uint64_t seq) {
+  client::ClientFrame frame = testing::ack(chat, seq);
+  frame.mutable_ack()->clear_read_seq();
+  return frame;
+}
+
 // Ana and Beto have each written one message, and Ana's device has acknowledged both.
 struct Pair {
   explicit Pair(std::size_t count = 1, std::uint32_t level = levels::newest)
@@ -25,7 +31,7 @@ struct Pair {
     beto = nodes.connect(count, beto_login);
     say(ana, testing::text_frame(1, chat, "hola"));
     say(beto, testing::text_frame(1, chat, "buenas"));
-    say(ana, testing::ack(chat, 2));
+    say(ana, delivered(chat, 2));
   }
   // Returns the frames that the session receives in that time.
   std::vector<ServerFrame> say(const testing::Client& session, const client::ClientFrame& frame,
@@ -67,9 +73,7 @@ client::ClientFrame ping() {
 TEST(MergedWork, new_unread_counts_come_with_the_response_and_not_again) {
   for (const std::size_t nodes : {1U, 3U}) {
     Pair t(nodes);
-    client::ClientFrame read = testing::ack(t.chat, 2);
-    read.mutable_ack()->set_read_seq(2);
-    for (const client::ClientFrame& request : {read, testing::text_frame(2, t.chat, "again")}) {
+    for (const client::ClientFrame& request : {testing::ack(t.chat, 2), testing::text_frame(2, t.chat, "again")}) {
       const std::vector<ServerFrame> soon = t.say(t.ana, request, milliseconds(120));
       const std::vector<ServerFrame> heads = only(soon, ServerFrame::kHead);
       ASSERT_EQ(heads.size(), 1U) << nodes;
@@ -99,7 +103,7 @@ TEST(MergedWork, a_message_does_not_acknowledge_an_earlier_one_that_its_sender_l
 
 TEST(MergedWork, a_deferred_response_precedes_the_next_frame_and_does_not_pile_up) {
   Pair t;
-  client::ClientFrame ack = testing::ack(t.chat, 2);
+  client::ClientFrame ack = delivered(t.chat, 2);
   ack.mutable_ack()->set_may_defer_response(true);
   ack.set_request_id(100);
   EXPECT_TRUE(t.say(t.ana, ack).empty());
@@ -131,11 +135,7 @@ TEST(MergedWork, watermarks_and_index_updates_of_all_shards_are_logged_only_at_t
   t.nodes.on_output = [&](const Output& output) {
     if (std::holds_alternative<LogAppend>(output)) appends.insert(t.nodes.now().mono);
   };
-  for (const ConversationId& chat : chats) {
-    client::ClientFrame read = testing::ack(chat, 1);
-    read.mutable_ack()->set_read_seq(1);
-    t.say(t.ana, read, milliseconds(7));
-  }
+  for (const ConversationId& chat : chats) t.say(t.ana, testing::ack(chat, 1), milliseconds(7));
   t.nodes.run_for(seconds(3));
   ASSERT_GE(appends.size(), 3U);
   for (const MonoTime time : appends) EXPECT_EQ((time - *appends.begin()).ns % milliseconds(50).ns, 0);

@@ -24,7 +24,7 @@ TEST(Retries, the_last_64_results_survive_an_upgrade_and_leave_the_header) {
     return 0;
   };
   const auto header_bytes = [&] {
-    world.run_for(seconds(2));
+    world.run_for(limit_ms(1'000 + Limits{}.overlay_write_ms));
     return world.store(1).rows().at(keys::header(ShardId(0), chat)).size();
   };
   for (std::uint64_t number = 1; number <= 70; ++number) ASSERT_EQ(send(number), number);

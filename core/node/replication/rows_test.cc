@@ -15,7 +15,9 @@ namespace chasqui::rows_test {
 namespace {
 
 TEST(RowWrites, a_busy_node_spreads_its_writes_over_the_period_and_meets_the_deadline) {
-  testing::Nodes world(1, {64}, Limits::bench());
+  Limits limits = Limits::bench();
+  limits.overlay_write_ms = 1'000;
+  testing::Nodes world(1, {64}, limits);
   world.run_for(seconds(15));
   const testing::Login sender = world.provision("sender");
   const testing::Client phone = world.connect(1, sender);
