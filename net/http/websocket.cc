@@ -87,6 +87,7 @@ void WebSocketSession::on_open(ErrorCode error) {
   is_open_ = true;
   stream().message_ended();
   server_.owner_.on_session_opened(id(), address());
+  server_.cancel_wake(*this);  // the timeout of the upgrade
   server_.wake_at(*this, ping_time(mono_now(), server_.config_.limits));
   server_.wants_read(id());
 }
