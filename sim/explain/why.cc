@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t slice_events_max = 24;
 constexpr std::size_t naming_events_max = 10;
 constexpr std::size_t fault_events_max = 6;
-constexpr std::size_t lines_of_event_max = 3;
+constexpr std::size_t lines_of_event_max = 6;
 constexpr std::size_t columns_max = 200;
 
 bool all_of(std::string_view text, const char* characters) {

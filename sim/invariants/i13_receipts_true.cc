@@ -1,7 +1,5 @@
 #include "sim/invariants/i13_receipts_true.h"
 
-#include <algorithm>
-
 #include "absl/strings/str_cat.h"
 #include "sim/api/exchange.h"
 
@@ -16,9 +14,7 @@ bool ReceiptsTrue::says_more(const ConversationId& conversation, UserId user, Se
 
 Seq ReceiptsTrue::with_own_messages(const ConversationId& conversation, UserId user, Seq stored) {
   if (conversation.is_group()) return stored;
-  if (model_ == nullptr || !model_->fed())
-    return Seq(stored.value() +
-               static_cast<std::uint64_t>(std::max<std::int64_t>(0, own_unseen_[{user, conversation}])));
+  if (model_ == nullptr || !model_->fed()) return Seq(stored.value() + own_unseen_[{user, conversation}].size());
   for (;; stored = stored.next()) {
     const Model::Event* next = model_->event(conversation, stored.next());
     if (next == nullptr || next->sender != user || !next->advances_sender) return stored;
@@ -36,7 +32,8 @@ void ReceiptsTrue::see(Time at, const Fact& fact) {
     with_device_.insert(joined->user);
   } else if (const auto* seen = std::get_if<EventSeen>(&fact)) {
     Seq& stored = stored_[{owners_[seen->device], seen->conversation}];
-    if (seen->seq > stored && seen->sender == owners_[seen->device]) --own_unseen_[{seen->sender, seen->conversation}];
+    if (seen->seq > stored && seen->sender == owners_[seen->device])
+      (void)own_unseen_[{seen->sender, seen->conversation}].extract(seen->text);
     if (seen->seq > stored) stored = seen->seq;
   } else if (const auto* called = std::get_if<WebhookCalled>(&fact)) {
     if (model_ != nullptr && called->delivery->is_processed)
@@ -46,7 +43,7 @@ void ReceiptsTrue::see(Time at, const Fact& fact) {
       bot_has(response->exchange->caller(), item.data());
   } else if (const auto* sent = std::get_if<MessageSent>(&fact)) {
     ++sent_[sent->conversation];
-    ++own_unseen_[{owners_[sent->device], sent->conversation}];
+    own_unseen_[{owners_[sent->device], sent->conversation}].insert(sent->text);
   } else if (const auto* wrote = std::get_if<HostileSent>(&fact)) {
     ++sent_[wrote->conversation];
   } else if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <set>
+#include <string>
 #include <tuple>
 
 #include "core/base/hash_index.h"
@@ -32,8 +33,8 @@ class ReceiptsTrue : public Invariant {
   HashIndex<std::uint32_t, UserId> owners_;
   HashIndex<std::pair<UserId, ConversationId>, Seq> stored_;  // by any of the user's devices
   HashIndex<std::pair<UserId, ConversationId>, Seq> read_;
-  HashIndex<ConversationId, std::uint64_t> sent_;                          // messages: no seq is above
-  HashIndex<std::pair<UserId, ConversationId>, std::int64_t> own_unseen_;  // sent by the user, and not in stored_
+  HashIndex<ConversationId, std::uint64_t> sent_;                                        // messages: no seq is above
+  HashIndex<std::pair<UserId, ConversationId>, std::multiset<std::string>> own_unseen_;  // texts not in stored_
   std::set<UserId> hostile_;
   std::set<UserId> with_device_;
 };

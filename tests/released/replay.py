@@ -73,7 +73,7 @@ def check(address: str, steps: list[transcript.Step], kept_ms: int) -> list[str]
 def _check(address: str, recorded: list[frames.Frame], kept_ms: int) -> list[str]:
     sessions: dict[int, _Session] = {}
     findings = []
-    for frame in _sessions_open_first(list(_questions_first(recorded))):
+    for frame in _sessions_open_first(_acks_apart(list(_questions_first(recorded)))):
         if frame.connection not in sessions:
             sessions[frame.connection] = _Session(address)
         session = sessions[frame.connection]
@@ -95,6 +95,23 @@ def _questions_first(recorded: list[frames.Frame]) -> Iterator[frames.Frame]:
     """Of frames said with no answer in between: the answer of then did not know yet what was said together with it."""
     for (_, is_client), together in itertools.groupby(recorded, lambda frame: (frame.connection, frame.is_client)):
         yield from sorted(together, key=lambda frame: is_client and frame.kind not in QUESTIONS)
+
+
+def _acks_apart(recorded: list[frames.Frame]) -> list[frames.Frame]:
+    """Waits for an Ack's recorded response before the conversation's next Ack, because merged Acks share a response."""
+    ordered = list(recorded)
+    previous: dict[tuple[int, str], int] = {}
+    for frame in recorded:
+        if frame.kind != "ack":
+            continue
+        key = (frame.connection, frames.decode(frame)["ack"].get("conversation", ""))
+        here = ordered.index(frame)
+        for at, later in enumerate(ordered[here:], here):
+            if (later.connection, later.kind, later.request) == (frame.connection, "acked", previous.get(key)):
+                ordered.insert(here, ordered.pop(at))
+                break
+        previous[key] = frame.request
+    return ordered
 
 
 def _sessions_open_first(recorded: list[frames.Frame]) -> Iterator[frames.Frame]:
