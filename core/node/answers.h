@@ -8,6 +8,7 @@
 
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
+#include "core/base/index_marks.h"
 #include "core/base/keys.h"
 #include "core/io.h"
 #include "core/shard/receipts.h"

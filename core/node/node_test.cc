@@ -89,6 +89,27 @@ TEST(Node, a_message_is_accepted_pushed_and_ticked) {
   EXPECT_EQ(t.frames(beto, client::ServerFrame::kAcked).size(), 1U);
 }
 
+// A client reports that it is synchronized once it has everything that the response to Hello lists.
+TEST(Node, hello_lists_an_accepted_message_whose_index_update_commits_while_the_index_is_read) {
+  for (int reads_before_commit = 0; reads_before_commit < 3; ++reads_before_commit) {
+    TwoPeople t;
+    t.world.send_frame(t.world.connect(t.ana), send(1, t.both, 1, "hola"));
+    t.world.run();
+    t.world.hold_reads = true;
+    const SessionId beto = t.world.connect(t.beto);
+    for (int i = 0; i < reads_before_commit; ++i) {
+      t.world.release_reads();
+      t.world.run();
+    }
+    t.world.run_for(milliseconds(300));
+    while (t.world.release_reads() > 0) t.world.run();
+    const auto hellos = t.frames(beto, client::ServerFrame::kHello);
+    ASSERT_EQ(hellos.size(), 1U);
+    ASSERT_GE(hellos[0].hello().sync().entries_size(), 1) << reads_before_commit;
+    EXPECT_EQ(hellos[0].hello().sync().entries(0).head(), 1U);
+  }
+}
+
 TEST(Node, accepted_leaves_only_after_the_log_is_synced) {
   TwoPeople t;
   const SessionId ana = t.world.connect(t.ana);

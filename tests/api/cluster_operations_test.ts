@@ -112,6 +112,7 @@ test('a_cluster_gives_the_same_results_both_ways_until_and_after_it_loses_its_ma
   // A cluster that has never formed is at the first feature level. start() returns only once the cluster has formed.
   const firstStarted = first.start();
   await until('the admin socket exists', () => existsSync(`${first.data}/admin.sock`));
+  await until('a shard has applied an entry', async () => (await same(first, 'cluster', 'get_cluster')).feature_level);
   assertHas(await same(first, 'cluster', 'get_cluster'), { feature_level: 1, without_leader: 6 });
   const { status, body } = await attemptOnce(first, 'GET /v1/admin/node/backup');
   assert.equal(status, 503);

@@ -15,6 +15,8 @@ struct Page {
   std::optional<client::HelloAnswer> hello;  // which it goes into
   client::SyncPage answer;
   std::vector<ConversationId> conversations;  // that changed, newest first
+  // The updates that were waiting when the read began. They may be applied before it ends, and it does not see them.
+  std::map<ConversationId, Owed> pending = {};
 };
 
 // From the rows: versions that changed, the newest of all, the account.
@@ -43,8 +45,8 @@ void take_versions(const Service& node, const ReadDone& done, Page& page) {
 
 // Marks that are on their way into the index, told early; all come again with their version. After the others: a device
 // that is told of an older head first may take the conversation for one that it has whole.
-void put_pending(const Service& node, const Shard& shard, UserId user, client::SyncPage& page) {
-  std::map<ConversationId, Owed> pending;
+void put_pending(const Service& node, const Shard& shard, UserId user, std::map<ConversationId, Owed> pending,
+                 client::SyncPage& page) {
   if (shard.led()) shard.leading->notify.pending(user, pending);
   if (!pending.empty()) CHASQUI_MARK("pending_mark_told");
   for (const auto& [conversation, mark] : pending) {
@@ -69,7 +71,7 @@ client::ServerFrame filled(const Service& node, Now now, const Shard& shard, Use
     entry.set_gate(shard::gate_of(*row, page.conversations[i]));
     entry.set_is_invitation(shard::is_invitation(*row));
   }
-  if (page.is_first) put_pending(node, shard, user, page.answer);
+  if (page.is_first) put_pending(node, shard, user, std::move(page.pending), page.answer);
   client::ServerFrame frame;
   if (!page.hello) {
     *frame.mutable_sync() = std::move(page.answer);
@@ -130,10 +132,12 @@ void sync_since(Service& node, Now now, Shard& shard, const RequestPtr& request,
   // No version up to the device's can be newer than the device's, unless versions have been reused.
   if (hello && request->frame.hello().synced_time_ms() > 0)
     ranges.push_back({top.begin, changed.begin, 1, top.bytes_max, true});
+  std::map<ConversationId, Owed> pending;
+  if (!below && shard.led()) shard.leading->notify.pending(request->user, pending);
   node.read_for(
       now, request->asker, std::move(ranges),
-      [&node, &shard, request, hello, is_first = !below](Now then, ReadDone& done, Outputs& more) {
-        Page page{is_first, hello, {}, {}};
+      [&node, &shard, request, hello, pending, is_first = !below](Now then, ReadDone& done, Outputs& more) {
+        Page page{is_first, hello, {}, {}, pending};
         take_versions(node, done, page);
         if (page.hello) {
           const auto account = parsed_or_empty<state::Account>(done, 2);
