@@ -29,7 +29,9 @@ void MarksTrue::see(Time at, const Fact& fact) {
   } else if (const auto* entry = std::get_if<EntryCommitted>(&fact)) {
     committed(at, *entry);
   } else if (const auto* step = std::get_if<OperatorStep>(&fact)) {
-    if (step->step == "wall_jump") wrong_clocks_.insert(step->node);
+    // One freeze stays within the allowed clock error, but overlapping freezes of one node can exceed it.
+    const bool is_frozen_again = step->step == "frozen_clock" && !frozen_clocks_.insert(step->node).second;
+    if (step->step == "wall_jump" || is_frozen_again) wrong_clocks_.insert(step->node);
   }
 }
 

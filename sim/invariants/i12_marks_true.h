@@ -24,7 +24,8 @@ class MarksTrue : public Invariant {
 
   const Model& model_;
   bool cluster_;
-  std::set<std::uint32_t> wrong_clocks_;  // of nodes whose wall clock was ever set
+  std::set<std::uint32_t> wrong_clocks_;   // of nodes whose wall clock was ever set
+  std::set<std::uint32_t> frozen_clocks_;  // The nodes whose clock has been frozen at least once.
 };
 
 }  // namespace chasqui::sim

@@ -15,9 +15,11 @@ bool ReceiptsTrue::says_more(const ConversationId& conversation, UserId user, Se
 Seq ReceiptsTrue::with_own_messages(const ConversationId& conversation, UserId user, Seq stored) {
   if (conversation.is_group()) return stored;
   if (model_ == nullptr || !model_->fed()) return Seq(stored.value() + own_unseen_[{user, conversation}].size());
-  for (;; stored = stored.next()) {
-    const Model::Event* next = model_->event(conversation, stored.next());
+  while (true) {
+    const Seq seq = model_->next_for(conversation, user, stored);  // Skips the events withheld from this user.
+    const Model::Event* next = seq == Seq() ? nullptr : model_->event(conversation, seq);
     if (next == nullptr || next->sender != user || !next->advances_sender) return stored;
+    stored = seq;
   }
 }
 
