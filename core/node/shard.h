@@ -47,7 +47,7 @@ struct InFlight {
   RaftTerm term;
   std::vector<Proposer> proposers;  // of its commands; emptied once they were told
   std::uint64_t bytes = 0;
-  MonoTime until;              // then the outcome is said to be unknown
+  MonoTime until;              // after this, the proposers get an "outcome unknown" error
   bool needs_dry_run = false;  // one of its commands does (core/shard/read_set.h)
 };
 // Sends of one user into one conversation, from the first about which other shards must be asked.
@@ -69,9 +69,10 @@ struct Gated {
   std::optional<log::KnownGate> known;  // of the other member: what is proposed with it
   std::size_t in_flight = 0;            // and not yet applied
 };
-// A read that came while it was not certain that nobody else leads.
+// A read that arrived without a lease, or before all committed entries were applied.
 struct Unfresh {
   Asker asker;
+  RaftIndex read_index;  // the commit index at its arrival
   std::function<void(Now, Outputs&)> again;
 };
 

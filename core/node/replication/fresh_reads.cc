@@ -4,6 +4,7 @@
 #include <deque>
 #include <iterator>
 #include <utility>
+#include <vector>
 
 #include "core/base/check.h"
 #include "core/base/points.h"
@@ -21,10 +22,19 @@ bool lease_holds(Now now, const Shard& shard) {
   return shard.replica.reads_fresh(now) && !CHASQUI_MAYBE("lease_unsure");
 }
 
+// Counts the waiting reads for which everything that was committed at their arrival has been applied.
+std::size_t count_caught_up(const Shard& shard) {
+  const std::deque<Unfresh>& reads = shard.leading->unfresh;
+  const auto behind = std::ranges::upper_bound(reads, shard.machine.applied_index(), {}, &Unfresh::read_index);
+  return static_cast<std::size_t>(behind - reads.begin());
+}
+
 }  // namespace
 
 bool FreshReads::is_fresh(Now now, const Shard& shard) {
-  return shard.led() && (shard.leading->is_fresh || lease_holds(now, shard));
+  if (!shard.led()) return false;
+  if (shard.leading->is_fresh) return true;
+  return shard.machine.applied_index() >= shard.replica.commit_index() && lease_holds(now, shard);
 }
 
 void FreshReads::wait(Now now, Shard& shard, const Asker& asker, std::function<void(Now, Outputs&)> again,
@@ -35,7 +45,7 @@ void FreshReads::wait(Now now, Shard& shard, const Asker& asker, std::function<v
   }
   CHASQUI_ASSERT(!shard.leading->is_fresh, "a read that has waited does not wait again");
   CHASQUI_MARK("read_unfresh");
-  shard.leading->unfresh.push_back({asker, std::move(again)});
+  shard.leading->unfresh.push_back({asker, shard.replica.commit_index(), std::move(again)});
   shards_.touch(shard.id);
 }
 
@@ -46,7 +56,8 @@ void FreshReads::serve(Now now, Shard& shard, Outputs& out) {
   Leading& leading = *shard.leading;
   if (leading.unfresh.empty()) return;
   const bool by_barrier = leading.barrier && shard.machine.applied_index() >= leading.barrier;
-  if (!by_barrier && !lease_holds(now, shard)) {
+  const bool by_lease = lease_holds(now, shard);
+  if (!by_barrier && !by_lease) {
     if (shard.replica.is_quiesced()) wake(now, shard, out);
     if (!leading.barrier && leading.barrier_after <= now.mono && shard.replica.can_propose()) {
       CHASQUI_MARK("read_by_barrier");
@@ -61,14 +72,16 @@ void FreshReads::serve(Now now, Shard& shard, Outputs& out) {
     leading.unfresh_due = now.mono + unfresh_retry;
     return;
   }
-  std::deque<Unfresh> waiting;
-  waiting.swap(leading.unfresh);
-  if (by_barrier && !lease_holds(now, shard)) {
-    const std::size_t covers = CHASQUI_CANARY("one_read_per_barrier") ? std::size_t{1} : leading.barrier_covers;
-    const auto later = waiting.begin() + static_cast<std::ptrdiff_t>(std::min(covers, waiting.size()));
-    leading.unfresh.assign(std::make_move_iterator(later), std::make_move_iterator(waiting.end()));
-    waiting.erase(later, waiting.end());
+  std::size_t ready = count_caught_up(shard);
+  if (!by_lease) ready = std::min(ready, CHASQUI_CANARY("one_read_per_barrier") ? 1 : leading.barrier_covers);
+  if (ready == 0) {
+    CHASQUI_MARK("read_waits_for_apply");
+    leading.unfresh_due = now.mono + unfresh_retry;
+    return;
   }
+  const auto later = leading.unfresh.begin() + static_cast<std::ptrdiff_t>(ready);
+  const std::vector<Unfresh> waiting(std::make_move_iterator(leading.unfresh.begin()), std::make_move_iterator(later));
+  leading.unfresh.erase(leading.unfresh.begin(), later);
   leading.barrier = RaftIndex();
   leading.unfresh_due = now.mono;
   leading.is_fresh = true;
@@ -90,6 +103,7 @@ void FreshReads::check_invariants(const Shard& shard) const {
   const Leading& leading = *shard.leading;
   CHASQUI_ASSERT(leading.unfresh.size() <= node_.limits().shard_waiting_commands_max, "one more read is refused");
   CHASQUI_ASSERT(!leading.is_fresh, "reads are fresh by a barrier only while they are served");
+  CHASQUI_ASSERT(std::ranges::is_sorted(leading.unfresh, {}, &Unfresh::read_index), "the commit index never falls");
   if (!leading.barrier) return;
   CHASQUI_ASSERT(leading.barrier_covers > 0, "a barrier is proposed for the sake of a read");
   CHASQUI_ASSERT(leading.barrier_covers <= leading.unfresh.size(), "the reads that it covers still wait");

@@ -1,4 +1,5 @@
-// When a leader may answer reads: while its lease holds, or once a barrier is committed (R5). Until then they wait.
+// Decides when a leader may answer a read (R5). It must have applied every entry that was committed when the read
+// arrived. Also, its lease must hold, or it must have applied a barrier. Until then, the read waits.
 #pragma once
 
 #include <functional>

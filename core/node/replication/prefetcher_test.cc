@@ -94,6 +94,30 @@ TEST_F(Prefetch, a_leader_applies_entries_in_order_behind_one_that_waits_for_its
   EXPECT_EQ(accepted(warm), Seqs{1});
 }
 
+TEST_F(Prefetch, a_read_waits_for_the_entries_that_were_committed_before_it_arrived) {
+  world.store(leader).is_cold = [this](std::string_view key) {
+    return key == keys::gate(of_both, ana.user, beto.user);
+  };
+  client::ClientFrame block;
+  block.set_request_id(7);
+  block.mutable_set_gate()->set_user(beto.user.value());
+  block.mutable_set_gate()->set_gate(client::BLOCKED);
+  world.send_frame(phone, block);
+  const ConversationId warm = ConversationId::direct(ana.user, ana.user);
+  send(1, warm);
+  client::ClientFrame history;
+  history.set_request_id(8);
+  history.mutable_history()->set_conversation(warm.str());
+  world.send_frame(phone, history);
+  world.run_for(milliseconds(100));
+  EXPECT_TRUE(world.received(phone, client::ServerFrame::kHistory).empty());
+  world.store(leader).is_cold = nullptr;
+  finish_reads(leader);
+  const auto pages = world.received(phone, client::ServerFrame::kHistory);
+  ASSERT_EQ(pages.size(), 1U);
+  EXPECT_EQ(pages[0].history().head(), 1U);
+}
+
 TEST_F(Prefetch, a_warm_request_about_a_device_does_not_pass_a_cold_one_of_the_same_user) {
   const DeviceId unknown(9);
   world.store(leader).is_cold = [&](std::string_view key) { return key == keys::device(of_both, ana.user, unknown); };
