@@ -413,7 +413,7 @@ void Gateway::settle(Session& session, Outputs& out) {
 // ------------------------------------------------------------------------------------------------ frames out, budget
 
 void Gateway::send(Now now, Session& session, std::string bytes, Outputs& out) {
-  if (!session.deferred.empty()) bytes = std::exchange(session.deferred, {}) + bytes;
+  if (!session.deferred.empty()) bytes.insert(0, std::exchange(session.deferred, {}));
   session.bytes_out += bytes.size();
   const bool over = session.bytes_out > limits_.push_budget_bytes_max;
   if (!session.behind && over) {

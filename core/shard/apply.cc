@@ -253,9 +253,10 @@ void Machine::find_uncached(const log::Command& command, std::vector<std::string
   load_read_set(shard_, shards_, command, *overlay_, missing);
 }
 
-void Machine::find_uncached_in_entry(std::string_view entry, std::vector<std::string>& missing) {
+bool Machine::find_uncached_in_entry(std::string_view entry, std::vector<std::string>& missing) {
   ArenaMessage<log::Entry> decoded;
-  if (!decode(entry, *decoded)) return;
+  if (!decode(entry, *decoded)) return false;
+  const std::uint64_t bytes_before = overlay_->bytes();
   const Place place{shard_, shards_, applied_index().next(), time_of(*decoded), level(), level_max_, &feed_rows_};
   const ShardView view(*overlay_, place, numbers_);
   for (const log::Command& command : decoded->commands()) {
@@ -263,6 +264,7 @@ void Machine::find_uncached_in_entry(std::string_view entry, std::vector<std::st
       continue;
     find_uncached(command, missing);  // a dry run finds one row at a time, and a prediction finds many
   }
+  return overlay_->bytes() != bytes_before;
 }
 
 std::optional<CachedRow> Machine::peek(const std::string& key) const {

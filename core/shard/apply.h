@@ -224,8 +224,9 @@ class Machine {
   // Appends the keys of the rows that `command` would have to read from the disk: see read_set.h.
   void find_uncached(const log::Command& command, std::vector<std::string>& missing);
   // The same for the next entry to be applied. It also uses dry runs, which change no row. Each command is examined in
-  // the current state, without the effects of the commands before it.
-  void find_uncached_in_entry(std::string_view entry, std::vector<std::string>& missing);
+  // the current state, without the effects of the commands before it. Returns true if it has loaded a row that was not
+  // in memory yet, which means that the previous fetch was useful.
+  bool find_uncached_in_entry(std::string_view entry, std::vector<std::string>& missing);
 
   [[nodiscard]] RaftIndex applied_index() const { return RaftIndex(numbers_.applied_index()); }
   [[nodiscard]] LogTime log_time() const { return {numbers_.log_time_ms()}; }

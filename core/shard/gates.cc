@@ -46,7 +46,7 @@ void note_steps(state::Header& header, const ConversationId& conversation, UserI
   if (now.read > before.read) note_step(*steps.mutable_read(), now.read.value(), time);
 }
 
-// The gate has opened: what was kept is told.
+// Sends the receipts that were withheld while the gate was closed.
 void tell_kept(state::Header& header, const ConversationId& conversation, UserId user, LogTime time, Effects& effects) {
   const state::DirectMember& own = member(header, conversation, user);
   if (own.held() || own.delivered() == 0 || !tells_marks(header, conversation, user)) return;

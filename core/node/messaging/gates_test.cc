@@ -123,7 +123,7 @@ TEST_P(NodeGates, a_strangers_message_is_a_request_and_its_sender_hears_no_mark_
     }
   }
   w.say(beto, text_frame(1, w.both, "hola ana"));
-  EXPECT_EQ(w.delivered_heard(ana, w.beto.user), 2U) << "what was kept is told, up to his own reply";
+  EXPECT_EQ(w.delivered_heard(ana, w.beto.user), 2U) << "the withheld receipts are sent, and they cover his reply";
   EXPECT_EQ(w.gate_heard(beto), client::OPEN);
 }
 

@@ -59,10 +59,9 @@ bool Prefetcher::delays(Shard& shard, const replica::Committed& entry, Outputs& 
   const int rounds = std::exchange(shard.prefetch_rounds, 0);
   CHASQUI_ASSERT(rounds <= entry_rounds_max, "an entry is applied after its last round of fetches");
   if (rounds == entry_rounds_max || !Proposals::may_hold(shard)) return false;
-  const std::uint64_t loaded_bytes_before = shard.machine.memory_bytes();
   std::vector<std::string> missing;
-  shard.machine.find_uncached_in_entry(*entry.payload, missing);
-  if (rounds >= prefetch_rounds_max && shard.machine.memory_bytes() == loaded_bytes_before) return false;
+  const bool has_loaded_row = shard.machine.find_uncached_in_entry(*entry.payload, missing);
+  if (rounds >= prefetch_rounds_max && !has_loaded_row) return false;
   const auto release = [this, id = shard.id](Now, Outputs&) { proposals_.release(id); };
   if (missing.empty() || !fetch(std::move(missing), release, out)) return false;
   CHASQUI_MARK("entry_waits_for_rows");
@@ -72,12 +71,12 @@ bool Prefetcher::delays(Shard& shard, const replica::Committed& entry, Outputs& 
 }
 
 Prefetcher::QueueKey Prefetcher::queue_of(ShardId shard, const log::Command& command) {
-  if (command.has_send()) return {shard, command.send().conversation(), command.send().sender()};
-  if (command.has_mark()) return {shard, command.mark().conversation(), command.mark().user()};
-  if (command.has_notify()) return {shard, "", 0};
-  if (command.has_store_blob()) return {shard, "files", command.store_blob().user()};
-  if (const UserId user = shard::named_device(command).user) return {shard, "devices", user.value()};
-  return {shard, "erasures", 0};
+  if (command.has_send()) return {shard, Subject::Conversation, command.send().conversation(), command.send().sender()};
+  if (command.has_mark()) return {shard, Subject::Conversation, command.mark().conversation(), command.mark().user()};
+  if (command.has_notify()) return {shard, Subject::Index};
+  if (command.has_store_blob()) return {shard, Subject::Files, {}, command.store_blob().user()};
+  if (const UserId user = shard::named_device(command).user) return {shard, Subject::Devices, {}, user.value()};
+  return {shard, Subject::Shard};
 }
 
 bool Prefetcher::is_ready(Shard& shard, const log::Command& command, std::vector<std::string>& missing) const {
@@ -139,8 +138,8 @@ void Prefetcher::propose(Now now, Shard& shard, log::Command command, Proposer p
 
 void Prefetcher::leadership_ended(Now now, ShardId shard, Outputs& out) {
   for (;;) {
-    const auto next = queues_.lower_bound({shard, "", 0});
-    if (next == queues_.end() || std::get<ShardId>(next->first) != shard) return;
+    const auto next = queues_.lower_bound({shard});
+    if (next == queues_.end() || next->first.shard != shard) return;
     CHASQUI_MARK("leadership_ends_amid_prefetch");
     continue_first(now, QueueKey(next->first), out);
   }
@@ -149,13 +148,12 @@ void Prefetcher::leadership_ended(Now now, ShardId shard, Outputs& out) {
 void Prefetcher::check_invariants(const Shards& shards) const {
   std::uint64_t bytes = 0;
   for (const auto& [key, queue] : queues_) {
-    const ShardId shard = std::get<ShardId>(key);
-    CHASQUI_ASSERT(shards.led(shard) != nullptr, "commands wait for their rows only at the leader");
+    CHASQUI_ASSERT(shards.led(key.shard) != nullptr, "commands wait for their rows only at the leader");
     CHASQUI_ASSERT(!queue->empty(), "a queue ends with its last command");
     CHASQUI_ASSERT(queue->front().rounds >= 1 && queue->front().rounds <= prefetch_rounds_max,
                    "the first command's rows are being fetched, for a limited number of rounds");
     for (const Waiting& waiting : *queue) {
-      CHASQUI_ASSERT(queue_of(shard, waiting.command) == key, "a command waits behind those that it must not pass");
+      CHASQUI_ASSERT(queue_of(key.shard, waiting.command) == key, "a command waits behind those that it must not pass");
       bytes += waiting_bytes_of(waiting.command);
     }
   }

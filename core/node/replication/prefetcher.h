@@ -2,8 +2,8 @@
 //
 // There are two places to wait. A leader delays a command before proposing it, until its predicted rows are cached,
 // which lets the shard's other conversations pass. Any replica delays a committed entry before applying it, and with it
-// the shard's later entries. A leader does that only for entries that need a dry run (core/shard/read_set.h). Its reads
-// stay linearizable meanwhile, because only a leader responds to a command, and only after applying it.
+// the shard's later entries. A leader does that only for entries that need a dry run (core/shard/read_set.h). The
+// shard's reads wait meanwhile (fresh_reads.h).
 //
 // A prefetch only warms the store's cache: apply still reads each row itself and can therefore never see a stale copy.
 // If too much is waiting, or the rows do not stay in the cache, commands proceed without their rows.
@@ -14,7 +14,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <tuple>
 #include <vector>
 #include "core/io.h"
 #include "core/node/outcome.h"
@@ -38,7 +37,8 @@ class Prefetcher {
 
   // Calls `then` exactly once: immediately if the command's rows are cached, and otherwise after they have been
   // fetched or the leadership has ended. The order is preserved among the sends and marks of one user in one
-  // conversation, among one user's commands about devices, among the shard's Notify commands, and among its erasures.
+  // conversation, among one user's commands about devices, among one user's uploads, among the shard's Notify
+  // commands, and among all its other commands.
   template <class Then>
   void when_cached(Now now, Shard& shard, log::Command command, Then then, Outputs& out) {
     std::vector<std::string> missing;
@@ -64,8 +64,16 @@ class Prefetcher {
     Continuation then;
     int rounds = 0;  // of fetches for this command
   };
-  using QueueKey = std::tuple<ShardId, std::string, std::uint64_t>;  // with a conversation or a subject, and a user
-  using Queue = std::deque<Waiting>;                                 // the rows of the first command are being fetched
+  enum class Subject : std::uint8_t { Conversation, Index, Files, Devices, Shard };
+  // Commands with the same key keep their order.
+  struct QueueKey {
+    ShardId shard;
+    Subject subject = Subject::Conversation;
+    std::string conversation = {};
+    std::uint64_t user = 0;
+    auto operator<=>(const QueueKey&) const = default;
+  };
+  using Queue = std::deque<Waiting>;  // the rows of the first command are being fetched
 
   [[nodiscard]] static QueueKey queue_of(ShardId shard, const log::Command& command);
   [[nodiscard]] bool is_ready(Shard& shard, const log::Command& command, std::vector<std::string>& missing) const;
