@@ -65,7 +65,12 @@ void RocksStore::prefetch(std::string_view key) const {
 void RocksStore::write(const WriteBatch& batch) {
   if (batch.writes.empty()) return;
   rows_written_.fetch_add(batch.writes.size(), std::memory_order_relaxed);
-  rocksdb::WriteBatch rows;
+  constexpr std::size_t framing_bytes_max = 16;  // of the batch, and of each row
+  std::size_t bytes = framing_bytes_max;
+  for (const Write& write : batch.writes) {
+    bytes += framing_bytes_max + write.key.size() + (write.value ? write.value->size() : 0);
+  }
+  rocksdb::WriteBatch rows(bytes);
   rocksdb::Status status;
   for (const Write& write : batch.writes) {
     status = write.value ? rows.Put(rocks_.state(), slice(write.key), slice(*write.value))
