@@ -11,7 +11,7 @@ else()
   return()
 endif()
 
-foreach(target proto core_base core_wire core_gateway core_replica core_shard core_fanout core_node net)
+foreach(target proto core_base core_wire core_gateway core_replica core_shard core_fanout core_node net storage runtime)
   target_compile_options(${target} PRIVATE ${profile_flags})
 endforeach()
 list(FILTER profile_flags EXCLUDE REGEX "^SHELL:")

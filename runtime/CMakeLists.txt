@@ -12,8 +12,8 @@ pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 add_subdirectory(auth)
 add_subdirectory(json_api)
 add_subdirectory(outbound)
-chasqui_library(runtime SUBDIRS base reactor telemetry
-  COLD_SUBDIRS admin api auth backup cluster config json_api maintenance media media/s3 process
+chasqui_library(runtime SUBDIRS base cluster reactor telemetry
+  COLD_SUBDIRS admin api auth backup config json_api maintenance media media/s3 process
   TEST_LABELS threads TEST_DEPS ZLIB::ZLIB
   DEPS core_node core_restore core_backup PkgConfig::ZSTD storage net build_version web_files spdlog::spdlog tomlplusplus::tomlplusplus
   ${UTF8PROC_LIBRARY} PkgConfig::SYSTEMD PkgConfig::PROMETHEUS PkgConfig::CURL pugixml::pugixml runtime_outbound absl::time)
