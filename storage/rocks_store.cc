@@ -188,6 +188,9 @@ StoreLoad RocksStore::load() const {
   if (db.GetIntProperty(rocks_.state(), rocksdb::DB::Properties::kNumImmutableMemTable, &number)) {
     load.memtables_waiting = number;
   }
+  if (db.GetIntProperty(rocks_.state(), rocksdb::DB::Properties::kCurSizeActiveMemTable, &number)) {
+    load.memtable_bytes = number;
+  }
   std::string files;
   for (auto* family : {rocks_.state(), rocks_.log()}) {
     if (db.GetProperty(family, rocksdb::DB::Properties::kNumFilesAtLevelPrefix + "0", &files)) {
@@ -199,10 +202,14 @@ StoreLoad RocksStore::load() const {
   return load;
 }
 
+// RocksDB slows writes down when it begins its last memtable, so writes are refused once the one before it is a quarter
+// full. The number of waiting memtables alone proves no overload: a purge or a backup can add a nearly empty one.
 bool RocksStore::behind(const StoreLoad& load) const {
-  // One memtable is being filled, one may be being flushed: the last free one is for what was let in already.
-  return load.slowed || load.memtables_waiting + 2 >= static_cast<std::uint64_t>(rocks_.sizing().state_buffers_max) ||
-         load.level_0_files >= static_cast<std::uint64_t>(rocks_.sizing().level_0_behind_files);
+  const Sizing& sizing = rocks_.sizing();
+  const auto unused = sizing.state_buffers_max - static_cast<int>(load.memtables_waiting) - 1;
+  const bool lacks_memtables = unused < 1 || (unused == 1 && load.memtable_bytes >= sizing.state_buffer_bytes / 4);
+  return load.slowed || lacks_memtables ||
+         load.level_0_files >= static_cast<std::uint64_t>(sizing.level_0_behind_files);
 }
 
 }  // namespace chasqui::storage

@@ -41,6 +41,7 @@ class ReadSnapshot {
 // How far RocksDB is behind its writes.
 struct StoreLoad {
   std::uint64_t memtables_waiting = 0;  // of the state
+  std::uint64_t memtable_bytes = 0;     // in the state's memtable that is being filled
   std::uint64_t level_0_files = 0;      // the larger of both families'
   bool slowed = false;                  // RocksDB slows writes down, or has stopped them
 };

@@ -154,6 +154,9 @@ TEST(RocksStore, an_idle_store_is_not_behind) {
   const auto node = open_store(directory.path());
   EXPECT_FALSE(node->store().behind(node->store().load()));
   EXPECT_TRUE(node->store().behind({.memtables_waiting = 3}));
+  EXPECT_TRUE(node->store().behind({.memtables_waiting = 2, .memtable_bytes = 8 << 20}));
+  EXPECT_FALSE(node->store().behind({.memtables_waiting = 2, .memtable_bytes = 100'000}))
+      << "a purge has forced a flush during another one";
   EXPECT_TRUE(node->store().behind({.level_0_files = 20}));
   EXPECT_TRUE(node->store().behind({.slowed = true}));
 }
