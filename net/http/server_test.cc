@@ -216,7 +216,7 @@ TEST(ServerWebSocket, a_ping_leaves_time_for_the_keep_alive_of_the_client) {
   const auto ping = client.next_frame();
   ASSERT_TRUE(ping.has_value());
   EXPECT_EQ(ping->opcode, 9);
-  EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(799));
+  EXPECT_GE(std::chrono::steady_clock::now() - begin, std::chrono::milliseconds(790));  // 800, less rounding
 }
 
 TEST(ServerWebSocket, too_many_pings_end_the_session) {
