@@ -54,6 +54,8 @@ void ClientImpl::start(Now now, Outputs& out) {
 void ClientImpl::stop(Now now, Outputs& out) {
   const bool open = link_.is_up() || link_.state() == Link::State::Connecting;
   const bool greeted = is_connected();
+  add_acks(now.mono, true);  // otherwise the senders would get their receipts only after the next start
+  flush_frames(out);
   link_.stop();
   forget_session(now.mono, out);
   if (open) out.disconnect = true;
@@ -356,11 +358,14 @@ std::uint64_t ClientImpl::request(MonoTime now, Asked asked, const ConversationI
   return requests_.add(std::move(request), now);
 }
 
+void ClientImpl::add_acks(MonoTime now, bool includes_delayed) {
+  if (!is_connected() || inbox_.is_verifying()) return;
+  for (Ack& ack : acks_.take(now, includes_delayed, epoch_))
+    *frame(requests_.id_alone()).mutable_ack() = std::move(ack);
+}
+
 void ClientImpl::flush(MonoTime now, Outputs& out) {
-  if (is_connected() && !inbox_.is_verifying()) {
-    for (Ack& ack : acks_.take(now, !frames_.empty(), epoch_))
-      *frame(requests_.id_alone()).mutable_ack() = std::move(ack);
-  }
+  add_acks(now, !frames_.empty());
   flush_frames(out);
   flush_journal(out);
   if (are_invariants_checked) check_invariants();

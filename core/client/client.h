@@ -258,7 +258,7 @@ class Client {
 
   // The transport.
   virtual void start(Now now, Outputs& out) = 0;  // connect, and stay connected until stop()
-  virtual void stop(Now now, Outputs& out) = 0;
+  virtual void stop(Now now, Outputs& out) = 0;   // sends the delayed acknowledgements before it disconnects
   virtual void connected(Now now, Outputs& out) = 0;
   virtual void disconnected(Now now, Outputs& out) = 0;
   // Likewise, and the server has said when to come again: not before `come_after`.

@@ -149,6 +149,7 @@ class ClientImpl final : public Client {
   void say_requests(MonoTime now);
   void say_sends_and_fetches(MonoTime now);
   void request_history(MonoTime now, Asked asked, const Fetch& fetch);
+  void add_acks(MonoTime now, bool includes_delayed);
   void flush(MonoTime now, Outputs& out);
   void flush_frames(Outputs& out);
   void flush_journal(Outputs& out);

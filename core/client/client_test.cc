@@ -306,6 +306,20 @@ TEST_F(ClientTest, delivered_is_said_until_it_is_confirmed) {
   EXPECT_EQ(server.acks.size(), before);  // confirmed: nothing to say
 }
 
+TEST_F(ClientTest, a_read_mark_is_sent_before_the_client_stops) {
+  settle();
+  ASSERT_TRUE(ana.send(chat, "hola").ok());
+  settle_for(1'000);
+  Outputs out;
+  beto.client->mark_read(beto.now, chat, Seq(1), out);
+  ASSERT_THAT(out.send, IsEmpty());
+  beto.client->stop(beto.now, out);
+  ClientMessage last;
+  ASSERT_TRUE(out.send.size() == 1 && last.ParseFromString(out.send[0]) && last.frames_size() == 1);
+  EXPECT_EQ(last.frames(0).ack().read_seq(), 1U);
+  EXPECT_TRUE(out.disconnect);
+}
+
 TEST_F(ClientTest, a_confirmed_mark_is_not_said_again_after_a_restart) {
   settle();
   ASSERT_TRUE(ana.send(chat, "hola").ok());

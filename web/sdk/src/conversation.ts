@@ -294,6 +294,10 @@ export class Conversation extends ChatControls {
   async receiptsOf(seq: number): Promise<{ person: Person; delivered?: Date; read?: Date }[]> {
     const { members } = await this.host.ask('receipts', { conversation: this.id, seq });
     await this.host.learn(members.map(({ user }) => user));
+    // A receipt can be lost in a failover, and the message's state must not contradict this result.
+    for (const { user, delivered, read } of members) {
+      if (delivered && user !== this.host.userId) this.onMarks(user, seq, read ? seq : 0);
+    }
     return members.map(({ user, delivered, deliveredMs, read, readMs }) => ({
       person: this.person(user),
       ...(delivered ? { delivered: new Date(Number(deliveredMs)) } : {}),

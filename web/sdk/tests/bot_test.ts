@@ -50,6 +50,14 @@ test('messages_wait_while_there_is_no_listener', options, async () => {
   assert.deepEqual(seen, ['1', '2', '3', '4', '5']);
 });
 
+test('close_sends_the_receipts_that_were_still_delayed', options, async () => {
+  const { bot, toBot } = await newBot(server, ana);
+  const message = toBot.send('last');
+  await (await bot.once('message')).markRead();
+  await bot.close();
+  await message.until('read');
+});
+
 test('a_listener_that_throws_is_reported_and_its_message_is_not_repeated', options, async () => {
   const { bot, toBot } = await newBot(server, ana);
   const cause = new Error('not a number');
