@@ -5,9 +5,18 @@
 #include <cerrno>
 #include <system_error>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 
 namespace chasqui::storage {
+
+namespace {
+
+absl::Status out_of_descriptors(const std::string& message) {
+  return absl::UnavailableError(absl::StrCat(message, "; the store is intact: raise the limit of open files"));
+}
+
+}  // namespace
 
 int exit_code(const absl::Status& status) {
   if (absl::IsInternal(status) || absl::IsDataLoss(status)) return exit_suspect;
@@ -19,6 +28,7 @@ absl::Status io_error(const std::string& what, const std::string& path, int erro
   if (error_number == ENOSPC || error_number == EDQUOT) {
     return absl::ResourceExhaustedError(absl::StrCat(message, "; free up disk space, then restart"));
   }
+  if (error_number == EMFILE || error_number == ENFILE) return out_of_descriptors(message);
   if (error_number == ENOENT) return absl::NotFoundError(message);
   if (error_number == EACCES || error_number == EPERM || error_number == EROFS || error_number == ELOOP ||
       error_number == ENOTDIR) {
@@ -41,6 +51,9 @@ absl::Status from_rocksdb(const std::string& what, const rocksdb::Status& status
   const std::string message = absl::StrCat(what, ": ", status.ToString());
   if (is_no_room(status)) {
     return absl::ResourceExhaustedError(absl::StrCat(message, "; free up disk space, then restart"));
+  }
+  if (status.IsIOError() && absl::StrContains(message, std::generic_category().message(EMFILE))) {
+    return out_of_descriptors(message);  // the text for ENFILE contains that for EMFILE
   }
   if (status.IsCorruption()) return absl::DataLossError(message);
   return absl::InternalError(message);

@@ -29,4 +29,16 @@ int open_files_for(std::uint64_t stores, std::uint64_t descriptors_max, std::uin
   return static_cast<int>(std::clamp(std::min(by_descriptors, by_memory), files_min, files_max));
 }
 
+std::uint64_t client_descriptors_for(std::uint64_t stores, std::uint64_t descriptors_max,
+                                     std::uint64_t block_cache_bytes) {
+  constexpr std::uint64_t per_process = 16;
+  constexpr std::uint64_t per_store = 20;
+  constexpr std::uint64_t clients_min = 32;
+  const auto files = static_cast<std::uint64_t>(open_files_for(stores, descriptors_max, block_cache_bytes));
+  const std::uint64_t tables = std::min(stores * files, descriptors_max / 4);
+  const std::uint64_t other_sockets = std::max<std::uint64_t>(descriptors_max / 256, 32);
+  const std::uint64_t reserved = tables + per_process + stores * per_store + other_sockets;
+  return descriptors_max >= reserved + clients_min ? descriptors_max - reserved : 0;
+}
+
 }  // namespace chasqui::storage

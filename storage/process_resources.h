@@ -19,4 +19,9 @@ void reserve_background_threads(std::uint64_t stores);
 // files if that is more. The result is at least 64, because a compaction reads dozens of tables at a time.
 [[nodiscard]] int open_files_for(std::uint64_t stores, std::uint64_t descriptors_max, std::uint64_t block_cache_bytes);
 
+// Returns how many descriptors the clients' connections and attachments may occupy, or 0 if the limit is too low for so
+// many stores. The rest is for the stores' tables and logs, the event loops, peers, backups and outgoing requests.
+[[nodiscard]] std::uint64_t client_descriptors_for(std::uint64_t stores, std::uint64_t descriptors_max,
+                                                   std::uint64_t block_cache_bytes);
+
 }  // namespace chasqui::storage

@@ -1,7 +1,11 @@
 #include "storage/process_resources.h"
 
 #include <gtest/gtest.h>
+#include <rocksdb/status.h>
+
 #include <rocksdb/env.h>
+#include <cerrno>
+#include <cstring>
 
 #include <cstdint>
 
@@ -22,6 +26,22 @@ TEST(ProcessResources, memory_bounds_the_open_tables_if_descriptors_do_not) {
   EXPECT_EQ(open_files_for(1, UINT64_MAX, 1'024 * mib), 16'384);
   EXPECT_EQ(open_files_for(1, UINT64_MAX, mib), 512);
   EXPECT_EQ(open_files_for(1, UINT64_MAX, UINT64_MAX), 1 << 20);
+}
+
+TEST(ProcessResources, clients_never_get_the_descriptors_of_the_stores) {
+  EXPECT_EQ(client_descriptors_for(1, 1'024, 1'024 * mib), 700U);
+  EXPECT_EQ(client_descriptors_for(1, 20'000, 64 * mib), 18'862U) << "a small cache keeps fewer tables open";
+  EXPECT_EQ(client_descriptors_for(48, 1'048'576, 1'024 * mib), 781'376U);
+  EXPECT_EQ(client_descriptors_for(4, 128, 1'024 * mib), 0U);
+}
+
+TEST(ProcessResources, a_lack_of_descriptors_is_not_reported_as_a_failed_disk) {
+  for (const int error : {EMFILE, ENFILE}) {
+    EXPECT_EQ(exit_code(io_error("cannot open", "TAIL.0", error)), 1);
+    const rocksdb::Status status = rocksdb::Status::IOError("While open a file", std::strerror(error));
+    EXPECT_EQ(exit_code(from_rocksdb("cannot flush the store", status)), 1);
+  }
+  EXPECT_EQ(exit_code(io_error("cannot open", "TAIL.0", EIO)), exit_suspect);
 }
 
 TEST(ProcessResources, a_store_is_opened_with_its_share_of_threads_and_files) {

@@ -25,7 +25,7 @@ std::size_t descriptor_limit() {
 }
 
 absl::Status reserve_descriptors(std::size_t devices) {
-  const std::size_t needed = devices + 500;  // a server inherits the limit and also opens the files of its store
+  const std::size_t needed = devices + 1'250;  // a server inherits the limit, and reserves this much with a small cache
   const rlimit limit{descriptor_limit(), descriptor_limit()};
   if (limit.rlim_max >= needed && ::setrlimit(RLIMIT_NOFILE, &limit) == 0) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat("this run needs ", needed, " file descriptors, but the limit is ",

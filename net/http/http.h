@@ -123,10 +123,11 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   std::uint64_t reserved_bytes_ = 0;  // of the server's BodyBudget, from admit_body() until the response
   std::unique_ptr<HttpResponse> delayed_;
   bool is_exchanging_ = false;
-  std::string body_;               // of an exchange, being read
-  std::size_t body_have_ = 0;      // so many of its bytes
-  std::uint64_t body_left_ = 0;    // of its request
-  std::uint64_t answer_left_ = 0;  // of its answer, not yet given
+  std::optional<DescriptorBudget::Claim> file_claim_;  // for the attachment that an exchange opens
+  std::string body_;                                   // of an exchange, being read
+  std::size_t body_have_ = 0;                          // so many of its bytes
+  std::uint64_t body_left_ = 0;                        // of its request
+  std::uint64_t answer_left_ = 0;                      // of its answer, not yet given
 };
 
 }  // namespace chasqui

@@ -34,6 +34,11 @@ void HttpConnection::begin_exchange(HttpRequest request) {
     keep_alive_ = false;
     return respond(http_problem(411, "an upload requires a Content-Length header"));
   }
+  if (!server_.config_.descriptors->has_room_for_file()) {
+    keep_alive_ = false;
+    return respond(out_of_descriptors());
+  }
+  file_claim_.emplace(server_.config_.descriptors);
   ExchangeRequest asked;
   asked.method = string_of(request.method_string());
   asked.target = string_of(request.target());
@@ -164,6 +169,7 @@ void HttpConnection::forget_call() {
 
 void HttpConnection::end_exchange() {
   if (!std::exchange(is_exchanging_, false)) return;
+  file_claim_.reset();
   if (call_) forget_call();
   set_standing(Standing::Unknown);
   body_left_ = answer_left_ = 0;

@@ -44,6 +44,8 @@ struct HttpResponse {
 // To a device that comes back together with too many others. `crowded` tells it that other servers of the cluster have
 // the same to say, so that it need not ask them before its time.
 [[nodiscard]] HttpResponse crowded(std::uint32_t come_after_ms);
+// For a connection or a file transfer that does not fit into the DescriptorBudget.
+[[nodiscard]] HttpResponse out_of_descriptors();
 // A refusal of the request as HTTP: the status is what says most; `code` its nearest canonical one.
 [[nodiscard]] HttpResponse http_problem(unsigned status, std::string_view detail);
 [[nodiscard]] HttpResponse method_not_allowed(std::string_view allowed);

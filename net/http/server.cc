@@ -23,7 +23,7 @@ Server::Server(asio::io_context& io, ServerConfig config, ServerOwner& owner)
       accept_timer_(io.get_executor()),
       timer_(io.get_executor()),
       handshakes_(config_.limits.tls_handshakes_per_s, config_.limits.tls_handshakes_per_s),
-      turned_away_(io) {}
+      turned_away_(io, config_.descriptors) {}
 
 Server::~Server() = default;
 
@@ -108,7 +108,8 @@ void Server::accept() {
       return accept();
     }
     if (error == asio::error::connection_aborted) return accept();
-    // Out of descriptors, most likely: the sockets that wait are not lost, but trying at once would burn the CPU.
+    // The system is out of descriptors, most likely. The sockets that wait are not lost, but trying at once would
+    // burn the CPU.
     owner_.on_net_event(absl::StrCat("cannot accept a connection: ", error.message()));
     accept_timer_.expires_after(std::chrono::milliseconds(100));
     accept_timer_.async_wait([this](ErrorCode cancelled) {
@@ -127,10 +128,12 @@ void Server::on_accepted(Socket socket) {
     return;  // the socket closes here
   }
   const MonoTime now = mono_now();
+  if (!config_.descriptors->has_room_for_connection() && !make_room()) {
+    return refuse_for_lack_of_descriptors(std::move(socket), now);
+  }
   if (sockets_that_wait() >= std::max<std::uint64_t>(1, config_.limits.sockets_before_hello_max) && !make_room()) {
     owner_.on_limit_reached(LimitId::sockets_before_hello_max);
-
-    return turned_away_.tell(std::move(socket), turn_of_next(now));
+    return turned_away_.tell(std::move(socket), crowded(static_cast<std::uint32_t>(turn_of_next(now).ns / 1'000'000)));
   }
   const std::uint64_t number = ++next_connection_;
   SslPointer ssl = config_.tls ? config_.tls->accepting(socket.native_handle()) : nullptr;
@@ -144,6 +147,15 @@ void Server::on_accepted(Socket socket) {
                                                      Stream(std::move(socket), std::move(ssl), config_.limits));
   https_.emplace(number, connection);
   connection->start(wait);
+}
+
+// The response is not `crowded`, because another node may well have room.
+void Server::refuse_for_lack_of_descriptors(Socket socket, MonoTime now) {
+  if (now >= next_descriptor_warning_) {
+    next_descriptor_warning_ = now + seconds(60);
+    owner_.on_descriptors_exhausted(config_.descriptors->connections_max());
+  }
+  turned_away_.tell(std::move(socket), out_of_descriptors());
 }
 
 bool Server::admits(const Address& address) {

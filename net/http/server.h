@@ -28,6 +28,7 @@
 #include "net/address.h"
 #include "net/http/api_request.h"
 #include "net/http/body_budget.h"
+#include "net/http/descriptor_budget.h"
 #include "net/http/exchange.h"
 #include "net/http/problem.h"
 #include "net/http/trusted_proxies.h"
@@ -67,6 +68,8 @@ class ServerOwner {
   // Like why_not_ready(), but without the reasons that apply to every node of a working cluster.
   [[nodiscard]] virtual std::vector<std::string> why_node_not_ready() { return why_not_ready(); }
   virtual void on_limit_reached(LimitId /*limit*/) {}
+  // Connections are being refused because the DescriptorBudget is used up. Called at most once a minute.
+  virtual void on_descriptors_exhausted(std::uint64_t /*connections_max*/) {}
   virtual void on_proxy_mismatch(ProxyMismatch /*mismatch*/, const Address& /*peer*/) {}
 
   // Whoever connects should try another server, for the reason given; empty: this one serves, or is about to.
@@ -90,6 +93,7 @@ struct ServerConfig {
   TrustedProxies trusted_proxies = {};
   bool proxy_protocol = false;  // connections from trusted proxies start with a PROXY header
   bool has_api = false;
+  std::shared_ptr<DescriptorBudget> descriptors = std::make_shared<DescriptorBudget>();
 };
 
 // Only the HTTP connections whose standing is Unknown count against sockets_before_hello_max.
@@ -144,11 +148,13 @@ class Server {
   [[nodiscard]] std::size_t sockets_without_session() const { return https_.size(); }
 
  private:
+  friend class Connection;
   friend class HttpConnection;
   friend class WebSocketSession;
 
   void accept();
   void on_accepted(Socket socket);
+  void refuse_for_lack_of_descriptors(Socket socket, MonoTime now);
   // Of a new socket while too many have no session yet. True: the oldest, which had time enough, was closed for it.
   [[nodiscard]] bool make_room();
   [[nodiscard]] Duration turn_of_next(MonoTime now);
@@ -197,6 +203,7 @@ class Server {
   TokenBucket handshakes_;
   TurnedAway turned_away_;
   Turns turns_;  // of those who were turned away
+  MonoTime next_descriptor_warning_;
   bool is_stopping_ = false;
 };
 
@@ -204,7 +211,7 @@ class Server {
 class Connection {
  public:
   Connection(Server& server, std::uint64_t number, const Address& address)
-      : server_(server), number_(number), address_(address) {}
+      : server_(server), number_(number), address_(address), socket_claim_(server.config_.descriptors) {}
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
   virtual ~Connection() = default;
@@ -221,6 +228,7 @@ class Connection {
   friend class Server;
   std::uint64_t number_;
   Address address_;
+  DescriptorBudget::Claim socket_claim_;
   MonoTime wake_ = MonoTime::never();
 };
 

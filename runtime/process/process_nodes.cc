@@ -71,8 +71,8 @@ void ProcessNodes::make_reactors() {
   std::vector<Reactor*> all;
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     reactors_.push_back(std::make_unique<Reactor>(
-        config, NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(), is_first_start_}, *stores_[place],
-        files_, tls_, owner, failed_));
+        config, NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(), is_first_start_, descriptors_},
+        *stores_[place], files_, tls_, owner, failed_));
     all.push_back(reactors_.back().get());
   }
   if (is_static) return;

@@ -155,6 +155,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   std::vector<std::uint64_t> maps_asked_;  // by place: the version that this node wants kept; first one's thread
   std::vector<std::unique_ptr<storage::NodeStore>> stores_;
   bool is_first_start_ = false;
+  std::shared_ptr<DescriptorBudget> descriptors_;
 
   FileStore files_;
   std::unique_ptr<FileRows> file_rows_;

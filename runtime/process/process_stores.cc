@@ -7,8 +7,21 @@
 #include "runtime/base/status_macros.h"
 #include "runtime/process/process.h"
 #include "runtime/process/process_nodes.h"
+#include "storage/process_resources.h"
 
 namespace chasqui {
+namespace {
+
+absl::StatusOr<std::shared_ptr<DescriptorBudget>> budget_for_clients(std::uint64_t threads, std::uint64_t cache_bytes) {
+  const std::uint64_t limit = storage::descriptor_limit();
+  const std::uint64_t for_clients = storage::client_descriptors_for(threads, limit, cache_bytes / threads);
+  if (for_clients > 0) return std::make_shared<DescriptorBudget>(for_clients);
+  return absl::FailedPreconditionError(
+      absl::StrCat("the limit of ", limit, " open files is too low for ", threads,
+                   " threads: raise it with `ulimit -Hn`, or with LimitNOFILE in the service, to 65536 or more"));
+}
+
+}  // namespace
 
 absl::Status ProcessNodes::open_stores() {
   const Machine machine = inspect_machine(config_.data_dir);
@@ -24,6 +37,10 @@ absl::Status ProcessNodes::open_stores() {
   CHASQUI_TRY(open_plan(nodes != 0 ? nodes : nodes_for(config_, machine, shards)));
   if (member_) shards.value = member_->shards();
 
+  const std::uint64_t cache_bytes = block_cache_bytes_for(config_, machine);
+  CHASQUI_ASSIGN(descriptors, budget_for_clients(plan_.nodes.size(), cache_bytes));
+  descriptors_ = std::move(descriptors);
+
   if (!stored) {
     CHASQUI_TRY(create_stores(config_.data_dir, plan_.nodes.size(), new_format(shards)));
     const bool is_guess = !member_ && config_.peers.size() > 1 && config_.shards == 0 && !adopted;
@@ -32,7 +49,6 @@ absl::Status ProcessNodes::open_stores() {
     CHASQUI_TRY(check_stores_exist(config_.data_dir, stored->core_nodes));
   }
 
-  const std::uint64_t cache_bytes = block_cache_bytes_for(config_, machine);
   update_may_repair();
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
     CHASQUI_TRY(open_store(place, shards, cache_bytes));
@@ -41,6 +57,7 @@ absl::Status ProcessNodes::open_stores() {
   logging::log(logging::Level::Info, "opened the stores",
                {{"threads", plan_.nodes.size()},
                 {"block_cache_bytes", cache_bytes},
+                {"connections_max", descriptors_->connections_max()},
                 {"available_cores", machine.cores},
                 {"available_memory_bytes", machine.memory_bytes}});
   return absl::OkStatus();

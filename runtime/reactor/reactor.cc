@@ -74,7 +74,8 @@ Reactor::Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store,
       server_(io_,
               ServerConfig{config.limits, config.http_origins, server_name(), std::move(tls), true,
                            config.http_web ? embedded_web_files() : std::span<const WebFile>(), config.http_public,
-                           TrustedProxies::parse(config.trusted_proxies).value(), config.proxy_protocol, true},
+                           TrustedProxies::parse(config.trusted_proxies).value(), config.proxy_protocol, true,
+                           seat_.descriptors},
               *this),
       admin_(io_, *this),
       started_(mono_now()),
@@ -178,6 +179,11 @@ void Reactor::on_session_closed(SessionId session) {
 
 void Reactor::on_net_event(std::string what) {
   logging::log(Level::Info, what);
+}
+
+void Reactor::on_descriptors_exhausted(std::uint64_t connections_max) {
+  logging::log(Level::Warn, "refusing new connections: raise the limit of open files, or add a node",
+               {{"connections_max", connections_max}});
 }
 
 void Reactor::post(Input input) {

@@ -53,6 +53,7 @@ struct NodeSeat {
   std::vector<Member> members;  // as NodeConfig has them
   std::string cluster_map;      // as the process has kept it
   bool is_new_store = false;
+  std::shared_ptr<DescriptorBudget> descriptors;  // shared by all reactors
 };
 
 // What the reactors of a process have in common (process_nodes.h). From the first one's thread, but where it says any.
@@ -154,6 +155,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
 
   std::string why_elsewhere() override;
   void on_net_event(std::string what) override;
+  void on_descriptors_exhausted(std::uint64_t connections_max) override;
   CallId new_admin_call() override { return server_.new_call(); }
   void on_provision(CallId call, ProvisionCall body) override;
   void on_why(Why why, std::function<void(std::string)> done) override {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests of how a server chooses and changes its numbers of threads and shards."""
+"""Tests of how a server chooses and changes its numbers of threads, shards and connections."""
 
 import contextlib
 import hashlib
@@ -87,6 +87,36 @@ def shared_limits(site):
     token = f"Bearer {device['user']}.{device['device']}.{bytes(32).hex()}"
     assert [request("GET", "/v1/me", Authorization=token)[0] for _ in range(20)] == [200] * 5 + [429] * 15
     assert [log_in("a wrong guess")[0] for _ in range(20)] == [401] * 2 + [429] * 18
+
+
+@scenario
+def open_files(site):
+    """Clients that take every connection they can get do not stop the stores."""
+    def connect():
+        connection = http.client.HTTPConnection(site.host, 7401, 10)
+        connection.request("GET", "/healthz")
+        return connection, connection.getresponse()
+
+    site.environment = {"CHASQUID_LOG_FORMAT": "json"}
+    site.wrapper = ["prlimit", "--nofile=256"]
+    start_with_threads(site, 2)
+    room = logged_sizes(site)["connections_max"]
+    assert 64 < room < 192
+    held = [connect() for _ in range(400)]
+    refused = [response for _, response in held if response.status == 503]
+    assert refused and b"limit of open files" in refused[0].read()
+    assert len(os.listdir(f"/proc/{site.servers[1].process.pid}/fd")) <= 256 - 64
+    assert "refusing new connections" in site.log(1)
+    site.cluster(1, "verify")
+    site.backup("create")
+    for connection, _ in held:
+        connection.close()
+    site.send("ana", "team", "second")
+    assert site.read("beto") == ["first", "second"]
+
+    site.stop(1)
+    site.wrapper = ["prlimit", "--nofile=48"]
+    assert "48 open files is too low for 2 threads" in failed_start(site, 1)
 
 
 @scenario

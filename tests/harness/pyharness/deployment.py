@@ -46,6 +46,7 @@ class Deployment:
         self.host = free_host()
         self.cluster_id = "test"
         self.environment: dict[str, str] = {}  # additional variables for the servers
+        self.wrapper: list[str] = []  # see Server
         self.extra_config = ""  # continues the last table, and may contain {node} for the node's number
         self.servers: dict[int, Server] = {}  # those that were started and not stopped
         (root / "password").write_text(PASSWORD_TEXT + "\n")
@@ -114,6 +115,7 @@ class Deployment:
         for node in nodes:
             server = self.servers[node] = self._new_server(node)
             server.environment.update(self.environment)
+            server.wrapper = self.wrapper
             if clock_shift:
                 server.environment.update(LD_PRELOAD=str(self.programs / "libshifted_clock.so"), CHASQUI_CLOCK_SHIFT_S=str(clock_shift))
             server.launch()

@@ -26,6 +26,7 @@ class Server:
         self.programs, self.data, self.config, self.listen = programs, data, config, listen
         self.log = data.with_suffix(".log")
         self.environment: dict[str, str] = {}  # in addition to the variables of this process
+        self.wrapper: list[str] = []  # a command that executes the server in its own process, such as prlimit
         self.address = ""  # HOST:PORT, which `wait_until_listening` sets
         self._process: subprocess.Popen[bytes] | None = None
 
@@ -47,7 +48,7 @@ class Server:
         """Starts the process without waiting, because a node of a cluster becomes ready only together with its peers."""
         (self.data / "listen").unlink(missing_ok=True)  # A killed server leaves this file behind.
         command = [self.programs / "chasquid", "--config", self.write_config(), "--data-dir", self.data, "--listen", self.listen]
-        self._process = spawn(command, self.log, cwd=self.data.parent, env=os.environ | self.environment)
+        self._process = spawn([*self.wrapper, *command], self.log, cwd=self.data.parent, env=os.environ | self.environment)
 
     def start(self) -> None:
         self.launch()
