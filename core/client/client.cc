@@ -358,12 +358,6 @@ std::uint64_t ClientImpl::request(MonoTime now, Asked asked, const ConversationI
   return requests_.add(std::move(request), now);
 }
 
-void ClientImpl::add_acks(MonoTime now, bool includes_delayed) {
-  if (!is_connected() || inbox_.is_verifying()) return;
-  for (Ack& ack : acks_.take(now, includes_delayed, epoch_))
-    *frame(requests_.id_alone()).mutable_ack() = std::move(ack);
-}
-
 void ClientImpl::flush(MonoTime now, Outputs& out) {
   add_acks(now, !frames_.empty());
   flush_frames(out);

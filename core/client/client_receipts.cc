@@ -66,4 +66,10 @@ bool ClientImpl::on_counted(const ReceiptCounts& counts, const std::string& conv
   return true;
 }
 
+void ClientImpl::add_acks(MonoTime now, bool includes_delayed) {
+  if (!is_connected() || inbox_.is_verifying()) return;
+  for (Ack& ack : acks_.take(now, includes_delayed, epoch_))
+    *frame(requests_.id_alone()).mutable_ack() = std::move(ack);
+}
+
 }  // namespace chasqui::client
