@@ -51,7 +51,8 @@ test('messages_wait_while_there_is_no_listener', options, async () => {
 });
 
 test('close_sends_the_receipts_that_were_still_delayed', options, async () => {
-  const { bot, toBot } = await newBot(server, ana);
+  const { bot, toBot, toUser } = await newBot(server, ana);
+  await sendAll(toUser, 'hello'); // A message request would have no receipts.
   const message = toBot.send('last');
   await (await bot.once('message')).markRead();
   await bot.close();
