@@ -75,7 +75,6 @@ void FreshReads::serve(Now now, Shard& shard, Outputs& out) {
   std::size_t ready = count_caught_up(shard);
   if (!by_lease) ready = std::min(ready, CHASQUI_CANARY("one_read_per_barrier") ? 1 : leading.barrier_covers);
   if (ready == 0) {
-    CHASQUI_MARK("read_waits_for_apply");
     leading.unfresh_due = now.mono + unfresh_retry;
     return;
   }
