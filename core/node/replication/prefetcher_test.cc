@@ -29,6 +29,17 @@ struct Prefetch : ::testing::Test, testing::Town {
     world.send_frame(phone, testing::send(number, conversation));
     world.run_for(milliseconds(50));
   }
+  // The leader commits this command, and then holds its entry until the gate's row has been fetched.
+  void block_with_cold_gate() {
+    world.store(leader).is_cold = [this](std::string_view key) {
+      return key == keys::gate(of_both, ana.user, beto.user);
+    };
+    client::ClientFrame block;
+    block.set_request_id(7);
+    block.mutable_set_gate()->set_user(beto.user.value());
+    block.mutable_set_gate()->set_gate(client::BLOCKED);
+    world.send_frame(phone, block);
+  }
   Seqs accepted(const ConversationId& conversation) {
     Seqs numbers;
     for (const client::ServerFrame& frame : world.received(phone, client::ServerFrame::kAccepted)) {
@@ -74,14 +85,7 @@ TEST_F(Prefetch, a_waiting_send_moves_to_the_next_leader) {
 }
 
 TEST_F(Prefetch, a_leader_applies_entries_in_order_behind_one_that_waits_for_its_rows) {
-  world.store(leader).is_cold = [this](std::string_view key) {
-    return key == keys::gate(of_both, ana.user, beto.user);
-  };
-  client::ClientFrame block;
-  block.set_request_id(7);
-  block.mutable_set_gate()->set_user(beto.user.value());
-  block.mutable_set_gate()->set_gate(client::BLOCKED);
-  world.send_frame(phone, block);
+  block_with_cold_gate();
   const ConversationId warm = ConversationId::direct(ana.user, ana.user);
   send(1, warm);
   EXPECT_EQ(reads.size(), 1U);
@@ -95,14 +99,7 @@ TEST_F(Prefetch, a_leader_applies_entries_in_order_behind_one_that_waits_for_its
 }
 
 TEST_F(Prefetch, a_read_waits_for_the_entries_that_were_committed_before_it_arrived) {
-  world.store(leader).is_cold = [this](std::string_view key) {
-    return key == keys::gate(of_both, ana.user, beto.user);
-  };
-  client::ClientFrame block;
-  block.set_request_id(7);
-  block.mutable_set_gate()->set_user(beto.user.value());
-  block.mutable_set_gate()->set_gate(client::BLOCKED);
-  world.send_frame(phone, block);
+  block_with_cold_gate();
   const ConversationId warm = ConversationId::direct(ana.user, ana.user);
   send(1, warm);
   client::ClientFrame history;
