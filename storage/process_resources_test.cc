@@ -1,13 +1,12 @@
 #include "storage/process_resources.h"
 
 #include <gtest/gtest.h>
+#include <rocksdb/env.h>
 #include <rocksdb/status.h>
 
-#include <rocksdb/env.h>
 #include <cerrno>
-#include <cstring>
-
 #include <cstdint>
+#include <cstring>
 
 #include "storage/node_store.h"
 #include "storage/testing.h"

@@ -294,7 +294,7 @@ void HttpConnection::on_written(ErrorCode error) {
   if (error) {
     return end();
   }
-  if (is_exchanging_ && answer_left_ > 0) {
+  if (is_exchanging() && answer_left_ > 0) {
     enter(Phase::Writing, ms(server_.config_.limits.exchange_idle_ms));
     return server_.owner_.on_exchange_written(call_);
   }

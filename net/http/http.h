@@ -32,7 +32,7 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   void write_body(CallId call, BodyPiece piece);
   void abort();
   void finish();  // after the answer under way, or at once if there is none
-  [[nodiscard]] bool is_answering() const { return phase_ == Phase::Answering || is_exchanging_; }
+  [[nodiscard]] bool is_answering() const { return phase_ == Phase::Answering || is_exchanging(); }
   [[nodiscard]] Standing standing() const { return standing_; }
   // To say what it wants, since it could speak: not while it waits for its turn to shake hands.
   [[nodiscard]] bool had_time(MonoTime now, Duration enough) const {
@@ -91,6 +91,7 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   void send_file();
   void forget_call();
   void end_exchange();
+  [[nodiscard]] bool is_exchanging() const { return file_claim_.has_value(); }
   // Why it cannot be one, or nothing: then `subprotocol` is what to echo.
   [[nodiscard]] std::optional<HttpResponse> refuse_upgrade(const HttpRequest& request, std::string& subprotocol) const;
   void upgrade(HttpRequest request, std::string subprotocol);
@@ -122,8 +123,7 @@ class HttpConnection final : public Connection, public std::enable_shared_from_t
   UserId reserved_for_;
   std::uint64_t reserved_bytes_ = 0;  // of the server's BodyBudget, from admit_body() until the response
   std::unique_ptr<HttpResponse> delayed_;
-  bool is_exchanging_ = false;
-  std::optional<DescriptorBudget::Claim> file_claim_;  // for the attachment that an exchange opens
+  std::optional<DescriptorBudget::Claim> file_claim_;  // held for the duration of an exchange, which opens a file
   std::string body_;                                   // of an exchange, being read
   std::size_t body_have_ = 0;                          // so many of its bytes
   std::uint64_t body_left_ = 0;                        // of its request

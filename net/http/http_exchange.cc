@@ -50,7 +50,6 @@ void HttpConnection::begin_exchange(HttpRequest request) {
 
   asked.may_send_files = !stream_.is_tls();
   asked.address = client_of(request).for_limits();
-  is_exchanging_ = true;
   set_standing(Standing::Exchanging);
   const std::uint64_t per_s = server_.config_.limits.exchange_read_bytes_per_s;
   stream_.set_read_rate(per_s, per_s);
@@ -120,7 +119,7 @@ void HttpConnection::answer(CallId call, const HttpResponse& response) {
   answer_left_ = is_head_ ? 0 : response.body_bytes.value_or(0);
   if (answer_left_ == 0) forget_call();
   if (body_left_ > 0) keep_alive_ = false;  // nobody reads the rest
-  if (response.sender == HttpResponse::Sender::User && !is_exchanging_) set_standing(Standing::Authenticated);
+  if (response.sender == HttpResponse::Sender::User && !is_exchanging()) set_standing(Standing::Authenticated);
   if (response.sender == HttpResponse::Sender::Stranger && answer_left_ == 0) {
     end_exchange();
     set_standing(Standing::Unknown);
@@ -168,7 +167,7 @@ void HttpConnection::forget_call() {
 }
 
 void HttpConnection::end_exchange() {
-  if (!std::exchange(is_exchanging_, false)) return;
+  if (!is_exchanging()) return;
   file_claim_.reset();
   if (call_) forget_call();
   set_standing(Standing::Unknown);

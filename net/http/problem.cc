@@ -157,8 +157,8 @@ HttpResponse crowded(std::uint32_t come_after_ms) {
 }
 
 HttpResponse out_of_descriptors() {
-  return make(503, code_of_status(503), "this node has reached its limit of open files: try again or use another node",
-              2'000);
+  return problem(code_of_status(503), "this node has reached its limit of open files: try again or use another node",
+                 2'000);
 }
 
 HttpResponse http_problem(unsigned status, std::string_view detail) {

@@ -111,7 +111,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   // process_stores.cc
   [[nodiscard]] absl::Status open_stores();
   [[nodiscard]] storage::Format new_format(ShardCount shards) const;
-  [[nodiscard]] absl::Status open_store(std::size_t place, ShardCount shards, std::uint64_t all_caches_bytes);
+  [[nodiscard]] absl::Status open_store(std::size_t place, ShardCount shards, std::uint64_t cache_bytes);
   void on_peer_shards(ShardCount shards);  // restarts the process if its provisional stores have another count
 
   // process_warnings.cc

@@ -12,9 +12,10 @@
 namespace chasqui {
 namespace {
 
-absl::StatusOr<std::shared_ptr<DescriptorBudget>> budget_for_clients(std::uint64_t threads, std::uint64_t cache_bytes) {
+absl::StatusOr<std::shared_ptr<DescriptorBudget>> budget_for_clients(std::uint64_t threads,
+                                                                     std::uint64_t cache_bytes_per_store) {
   const std::uint64_t limit = storage::descriptor_limit();
-  const std::uint64_t for_clients = storage::client_descriptors_for(threads, limit, cache_bytes / threads);
+  const std::uint64_t for_clients = storage::client_descriptors_for(threads, limit, cache_bytes_per_store);
   if (for_clients > 0) return std::make_shared<DescriptorBudget>(for_clients);
   return absl::FailedPreconditionError(
       absl::StrCat("the limit of ", limit, " open files is too low for ", threads,
@@ -38,7 +39,8 @@ absl::Status ProcessNodes::open_stores() {
   if (member_) shards.value = member_->shards();
 
   const std::uint64_t cache_bytes = block_cache_bytes_for(config_, machine);
-  CHASQUI_ASSIGN(descriptors, budget_for_clients(plan_.nodes.size(), cache_bytes));
+  const std::uint64_t cache_bytes_per_store = std::max<std::uint64_t>(cache_bytes / plan_.nodes.size(), 1 << 20);
+  CHASQUI_ASSIGN(descriptors, budget_for_clients(plan_.nodes.size(), cache_bytes_per_store));
   descriptors_ = std::move(descriptors);
 
   if (!stored) {
@@ -51,7 +53,7 @@ absl::Status ProcessNodes::open_stores() {
 
   update_may_repair();
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
-    CHASQUI_TRY(open_store(place, shards, cache_bytes));
+    CHASQUI_TRY(open_store(place, shards, cache_bytes_per_store));
     memory_->begin(plan_.nodes[place], stores_[place]->format().store);
   }
   logging::log(logging::Level::Info, "opened the stores",
@@ -75,14 +77,14 @@ storage::Format ProcessNodes::new_format(ShardCount shards) const {
   return format;
 }
 
-absl::Status ProcessNodes::open_store(std::size_t place, ShardCount shards, std::uint64_t all_caches_bytes) {
+absl::Status ProcessNodes::open_store(std::size_t place, ShardCount shards, std::uint64_t cache_bytes) {
   const std::uint64_t nodes = plan_.nodes.size();
   storage::NodeStore::Options options;
   options.directory = store_directory(place);
   options.shards = shards;
   options.cluster = place == 0 ? plan_.cluster : stores_[0]->format().cluster;
   options.now_ms = now().wall.ms;
-  options.block_cache_bytes = std::max<std::uint64_t>(all_caches_bytes / nodes, 1 << 20);
+  options.block_cache_bytes = cache_bytes;
   options.stores = nodes;
   options.disk = {config_.ballast_bytes_max / nodes, config_.disk_bytes_max / nodes, nodes};
   options.fatal = [this, place](const absl::Status& failure) { store_failed(place, failure); };

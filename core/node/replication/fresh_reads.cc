@@ -49,9 +49,10 @@ void FreshReads::wait(Now now, Shard& shard, const Asker& asker, std::function<v
   shards_.touch(shard.id);
 }
 
-// What waits is done when the lease holds again, or once a barrier is applied that was proposed after it was asked:
-// then nobody else led when that was proposed. One proposed before says nothing: its acknowledgements may be from
-// before an election that this leader has not heard of.
+// A waiting read needs two things. The entries that were committed at its arrival must be applied. And this node must
+// still lead, which is proven by the lease or by an applied barrier that was proposed after the read arrived. An
+// earlier barrier proves nothing, because its acknowledgements may predate an election that this leader has not heard
+// of.
 void FreshReads::serve(Now now, Shard& shard, Outputs& out) {
   Leading& leading = *shard.leading;
   if (leading.unfresh.empty()) return;
