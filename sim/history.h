@@ -746,6 +746,12 @@ struct Fact : FactKinds {
   Fact& operator=(const Fact& other);
   Fact& operator=(Fact&& other) noexcept;
   ~Fact();
+
+  // Use this instead of std::holds_alternative, which searches this many types at run time with Clang and libstdc++ 12.
+  template <class Known>
+  [[nodiscard]] bool is() const {
+    return std::get_if<Known>(this) != nullptr;
+  }
 };
 
 // T facts are those of nodes, but for what operators do to them or are told by them.

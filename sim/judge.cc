@@ -181,8 +181,8 @@ std::uint64_t Judge::accepted_due() const {
 }
 
 void Judge::see(Time at, const Fact& fact) {
-  if (std::holds_alternative<MessageSent>(fact)) ++sent_;
-  if (std::holds_alternative<LoneClockJumped>(fact)) model_.allow_hiding();
+  if (fact.is<MessageSent>()) ++sent_;
+  if (fact.is<LoneClockJumped>()) model_.allow_hiding();
   if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
     const bool in_order = model_.apply(committed->entry);
     CHASQUI_ASSERT(in_order, "the tap leaves out no entry");

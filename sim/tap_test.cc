@@ -13,8 +13,7 @@ std::size_t taken(Tap& tap, SessionId session) {
   message.add_frames()->mutable_typing()->set_conversation(std::string(16, 'c'));
   std::vector<Fact> facts;
   tap.frame_in({session, message.SerializeAsString()}, facts);
-  return static_cast<std::size_t>(
-      std::ranges::count_if(facts, [](const Fact& fact) { return std::holds_alternative<FrameTaken>(fact); }));
+  return static_cast<std::size_t>(std::ranges::count_if(facts, [](const Fact& fact) { return fact.is<FrameTaken>(); }));
 }
 
 TEST(Tap, what_a_node_takes_is_seen_until_the_node_knows_that_the_session_is_over) {

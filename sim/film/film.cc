@@ -78,9 +78,9 @@ void Film::see(Time at, const Fact& fact) {
     note(at, node(lead->node), absl::StrCat(lead->leads ? "leads" : "no longer leads", " shard ", lead->shard.value()));
   } else if (const auto* refused = std::get_if<NodeRefused>(&fact)) {
     note(at, node(refused->node), refused->why);
-  } else if (std::holds_alternative<Healed>(fact)) {
+  } else if (fact.is<Healed>()) {
     note(at, "", "all faults have ended");
-  } else if (std::holds_alternative<Settled>(fact)) {
+  } else if (fact.is<Settled>()) {
     note(at, "", "all messages are delivered");
   } else if (const auto* missing = std::get_if<NotSettled>(&fact)) {
     note(at, "", missing->missing);

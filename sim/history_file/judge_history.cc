@@ -47,8 +47,8 @@ absl::Status HistoryJudge::take(HistoryLine line) {
   if (device && !joined_.contains(*device)) {
     return absl::InvalidArgumentError(absl::StrCat("device ", *device, " appears before its \"joined\" line"));
   }
-  if (std::holds_alternative<MessageSent>(fact)) ++told_.sent;
-  if (std::holds_alternative<EventSeen>(fact)) ++told_.seen;
+  if (fact.is<MessageSent>()) ++told_.sent;
+  if (fact.is<EventSeen>()) ++told_.seen;
   judge_->see(now_, fact);
   return absl::OkStatus();
 }

@@ -28,7 +28,7 @@ class ApiInvariant : public Invariant {
       for (const LoggedCommand& command : entry->entry.commands) committed(command, *entry);
     } else if (const auto* step = std::get_if<OperatorStep>(&fact); step != nullptr && step->step == "wall_jump") {
       has_clock_jumped_ = true;
-    } else if (std::holds_alternative<Settled>(fact)) {
+    } else if (fact.is<Settled>()) {
       has_settled_ = true;
     } else {
       observed(fact);

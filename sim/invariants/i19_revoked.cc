@@ -35,7 +35,7 @@ void Revoked::see_trouble(Time at, const Fact& fact) {
     troubled_until_ = std::max(troubled_until_, at + slow->length);
   } else if (const auto* hindered = std::get_if<NodeHindered>(&fact)) {
     troubled_until_ = std::max(troubled_until_, at + hindered->length);
-  } else if (std::holds_alternative<NodeCrashed>(fact) || std::holds_alternative<NodeStarted>(fact)) {
+  } else if (fact.is<NodeCrashed>() || fact.is<NodeStarted>()) {
     last_trouble_ = at;
   }
 }

@@ -40,9 +40,8 @@ class DeletedIsGone : public Invariant {
       troubled_until_ = std::max(troubled_until_, at + hindered->length);
     } else if (const auto* filled = std::get_if<DiskFilled>(&fact)) {
       troubled_until_ = std::max(troubled_until_, at + filled->length);
-    } else if (step != nullptr || std::holds_alternative<NodeCrashed>(fact) ||
-               std::holds_alternative<NodeStarted>(fact) || std::holds_alternative<LeadChanged>(fact) ||
-               std::holds_alternative<PathChanged>(fact)) {
+    } else if (step != nullptr || fact.is<NodeCrashed>() || fact.is<NodeStarted>() || fact.is<LeadChanged>() ||
+               fact.is<PathChanged>()) {
       troubled_until_ = std::max(troubled_until_, at);
     }
   }

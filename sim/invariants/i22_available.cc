@@ -71,7 +71,7 @@ void Available::see(Time at, const Fact& fact) {
   } else if (const auto* slowed = std::get_if<PathSlowed>(&fact)) {
     Time& until = paths_[{slowed->from, slowed->to}].slow_until;
     until = std::max(until, at + slowed->length);
-  } else if (std::holds_alternative<Healed>(fact)) {  // whatever stands still goes on
+  } else if (fact.is<Healed>()) {  // whatever stands still goes on
     look(at);
     for (Node& node : nodes_) {
       node.paused_until = std::min(node.paused_until, at);

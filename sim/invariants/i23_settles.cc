@@ -8,7 +8,7 @@ void Settles::see(Time at, const Fact& fact) {
   if (const auto* healed = std::get_if<Healed>(&fact)) {
     healed_ = at;
     bound_ += healed->backlog;
-  } else if (std::holds_alternative<Settled>(fact)) {
+  } else if (fact.is<Settled>()) {
     if (judged_) return;
     judged_ = true;
     check(healed_ >= 0 && at - healed_ <= bound_, at,

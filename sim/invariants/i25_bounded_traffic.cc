@@ -83,9 +83,8 @@ void BoundedTraffic::counted(Time at, const TrafficCounted& fact) {
 }
 
 void BoundedTraffic::see(Time at, const Fact& fact) {
-  if (std::holds_alternative<MessageSent>(fact) || std::holds_alternative<EventSeen>(fact) ||
-      std::holds_alternative<ReadByPerson>(fact) || std::holds_alternative<AcceptedHeard>(fact) ||
-      std::holds_alternative<RefusalHeard>(fact)) {
+  if (fact.is<MessageSent>() || fact.is<EventSeen>() || fact.is<ReadByPerson>() || fact.is<AcceptedHeard>() ||
+      fact.is<RefusalHeard>()) {
     ++happened_;
   } else if (const auto* sent = std::get_if<FrameLeft>(&fact)) {
     if (sent->frame->has_partial_text()) ++happened_;  // I63 checks that a request has caused it.

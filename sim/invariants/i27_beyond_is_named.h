@@ -33,7 +33,7 @@ class BeyondIsNamed : public Invariant {
       rotten_.rotted(*rotten);
     } else if (const auto* path = std::get_if<PathChanged>(&fact)) {
       rotten_.path(*path);
-    } else if (std::holds_alternative<NodeCrashed>(fact)) {
+    } else if (fact.is<NodeCrashed>()) {
       rotten_.disturbed(at);
     } else if (const auto* hindered = std::get_if<NodeHindered>(&fact)) {
       rotten_.disturbed(at + hindered->length);

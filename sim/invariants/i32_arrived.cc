@@ -18,7 +18,7 @@ constexpr Time watched_again = 35 * second;
 }  // namespace
 
 void Arrived::see(Time at, const Fact& fact) {
-  if (std::holds_alternative<PathChanged>(fact)) path_changed_at_ = at;
+  if (fact.is<PathChanged>()) path_changed_at_ = at;
   if (const auto* committed = std::get_if<EntryCommitted>(&fact)) {
     for (const LoggedCommand& command : committed->entry.commands) {
       if (const auto* privacy = std::get_if<LoggedPrivacy>(&command)) changed_at_[privacy->user] = at;
@@ -34,10 +34,10 @@ void Arrived::see(Time at, const Fact& fact) {
         moves.push_back({at, std::max(before.delivered, mark->delivered), std::max(before.read, mark->read)});
       }
     }
-  } else if (std::holds_alternative<LeadChanged>(fact)) {
+  } else if (fact.is<LeadChanged>()) {
     lead_changed_at_ = at;
     marks_are_told_since_ = at + lead_settles;
-  } else if (std::holds_alternative<PeersLinked>(fact)) {
+  } else if (fact.is<PeersLinked>()) {
     marks_are_told_since_ = std::max(marks_are_told_since_, at);
   } else if (const auto* ticks_listed = std::get_if<TicksListed>(&fact)) {
     ticks(at, *ticks_listed);

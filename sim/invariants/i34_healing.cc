@@ -57,18 +57,16 @@ void Healing::see(Time at, const Fact& fact) {
   }
   if (const auto* step = std::get_if<OperatorStep>(&fact)) was_trimmed_ = was_trimmed_ || step->step == "trim_logs";
   if (const auto* registered = std::get_if<SessionsRegistered>(&fact)) registers(at, *registered);
-  if (std::holds_alternative<PathChanged>(fact) || std::holds_alternative<TellsLost>(fact)) broken_at_ = at;
+  if (fact.is<PathChanged>() || fact.is<TellsLost>()) broken_at_ = at;
   if (const auto* crashed = std::get_if<NodeCrashed>(&fact)) {
     installing_.erase(installing_.lower_bound({crashed->node, ShardId()}),
                       installing_.lower_bound({crashed->node + 1, ShardId()}));
     registered_.erase(registered_.lower_bound({crashed->node, ShardId()}),
                       registered_.lower_bound({crashed->node + 1, ShardId()}));
   }
-  const bool disturbs = std::holds_alternative<NodeCrashed>(fact) || std::holds_alternative<NodeHindered>(fact) ||
-                        std::holds_alternative<PathChanged>(fact) || std::holds_alternative<PathSlowed>(fact) ||
-                        std::holds_alternative<ShardSilenced>(fact) || std::holds_alternative<OperatorStep>(fact) ||
-                        std::holds_alternative<ReplicaStopped>(fact) || std::holds_alternative<NodeStarted>(fact) ||
-                        std::holds_alternative<ShardPlaced>(fact);
+  const bool disturbs = fact.is<NodeCrashed>() || fact.is<NodeHindered>() || fact.is<PathChanged>() ||
+                        fact.is<PathSlowed>() || fact.is<ShardSilenced>() || fact.is<OperatorStep>() ||
+                        fact.is<ReplicaStopped>() || fact.is<NodeStarted>() || fact.is<ShardPlaced>();
   if (disturbs) ++disturbances_;
 }
 

@@ -11,7 +11,7 @@ constexpr Time asked_before = 15 * second;  // a command waits for an answer, a 
 }  // namespace
 
 void AddedWillingly::see(Time at, const Fact& fact) {
-  if (std::holds_alternative<LeadChanged>(fact)) lead_changed_at_ = at;
+  if (fact.is<LeadChanged>()) lead_changed_at_ = at;
   const auto* committed = std::get_if<EntryCommitted>(&fact);
   if (committed == nullptr) return;
   for (const LoggedCommand& command : committed->entry.commands) {

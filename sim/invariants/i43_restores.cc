@@ -9,7 +9,7 @@
 namespace chasqui::sim {
 
 void Restores::see(Time at, const Fact& fact) {
-  if (!std::holds_alternative<BackupRestored>(fact)) return;
+  if (!fact.is<BackupRestored>()) return;
   at_ = at;
   fact_ = std::get<BackupRestored>(fact);
   check_shards();

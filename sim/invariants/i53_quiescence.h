@@ -19,7 +19,7 @@ class Quiescence : public Invariant {
   [[nodiscard]] bool needed() const override { return false; }  // a quiesced cluster gives nothing to check
 
   void see(Time at, const Fact& fact) override {
-    if (std::holds_alternative<Settled>(fact)) is_settled_ = true;
+    if (fact.is<Settled>()) is_settled_ = true;
     if (const auto* query = std::get_if<ApiQueryLeft>(&fact)) series_.erase(query->shard);
     const auto* heartbeat = std::get_if<HeartbeatLeft>(&fact);
     if (heartbeat == nullptr || !is_settled_) return;

@@ -34,10 +34,9 @@ class Quiet {
       if (!path->open || closed == closed_.end()) return;
       if (closed->second < at) disturbed(at);
       closed_.erase(closed);
-    } else if (std::holds_alternative<NodeCrashed>(fact) || std::holds_alternative<OperatorStep>(fact) ||
-               std::holds_alternative<NodeStarted>(fact) || std::holds_alternative<NodeRefused>(fact) ||
-               std::holds_alternative<ReplicaStopped>(fact) || std::holds_alternative<StateRotted>(fact) ||
-               std::holds_alternative<ShardPlaced>(fact) || std::holds_alternative<GroupChanged>(fact)) {
+    } else if (fact.is<NodeCrashed>() || fact.is<OperatorStep>() || fact.is<NodeStarted>() || fact.is<NodeRefused>() ||
+               fact.is<ReplicaStopped>() || fact.is<StateRotted>() || fact.is<ShardPlaced>() ||
+               fact.is<GroupChanged>()) {
       disturbed(at + recovery);
     }
   }

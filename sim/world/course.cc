@@ -74,8 +74,8 @@ void Course::see(const Fact& fact) {
   if (options_.devices_judge && is_tapped(fact)) return;
   judge_.see(now_, fact);
   coverage_.see(fact);
-  if (std::holds_alternative<MessageSent>(fact)) ++sent_;
-  if (std::holds_alternative<EventSeen>(fact)) ++delivered_;
+  if (fact.is<MessageSent>()) ++sent_;
+  if (fact.is<EventSeen>()) ++delivered_;
   if (options_.stop_at_violation && judge_.has_violations() && !goes_on_) end(Ending::Stopped);
 }
 
