@@ -8,7 +8,7 @@ import pyharness.server
 from pyharness import REPOSITORY
 
 BIN = REPOSITORY / "build/package/bin"
-SETTINGS = '[storage]\nballast_bytes_max = 0\n[limits]\nprofile = "bench"\n'
+SETTINGS = '[limits]\nprofile = "bench"\n[storage]\nballast_bytes_max = 0\n'
 
 
 def cpu_s(pid: int) -> float:
@@ -21,9 +21,10 @@ def cpu_s(pid: int) -> float:
 class Server(pyharness.server.Server):
     """A server without rate limits, whose data directory is FOLDER/data. The constructor launches it."""
 
-    def __init__(self, folder: pathlib.Path, config: str = "") -> None:
+    def __init__(self, folder: pathlib.Path, config: str = "", storage: str = "") -> None:
+        """`config` holds whole TOML tables, and `storage` holds further keys of [storage]."""
         folder.mkdir(exist_ok=True)
-        super().__init__(BIN, folder / "data", f"{config}\n{SETTINGS}")
+        super().__init__(BIN, folder / "data", f"{config}\n{SETTINGS}{storage}\n")
         self.folder = folder
         self.launch()
 
