@@ -77,7 +77,7 @@ def measure_archive(folder: pathlib.Path) -> None:
 
 def measure_size(folder: pathlib.Path, gigabytes: float, file_share: float) -> None:
     # The backup's flush can start a compaction, whose verification fills the block cache. That is not the backup's memory.
-    server = Server(folder, storage=f"block_cache_bytes = {32 * MIB}")
+    server = Server(folder, f"storage.block_cache_bytes = {32 * MIB}")
     try:
         for sender in range(SENDERS):
             cli(server, sender, "register", f"user{sender}", "--password-file", "-", text=media.PASSWORD)

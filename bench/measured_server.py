@@ -8,7 +8,8 @@ import pyharness.server
 from pyharness import REPOSITORY
 
 BIN = REPOSITORY / "build/package/bin"
-SETTINGS = '[limits]\nprofile = "bench"\n[storage]\nballast_bytes_max = 0\n'
+# Dotted keys, so that a benchmark can add more keys to the same tables.
+SETTINGS = 'storage.ballast_bytes_max = 0\nlimits.profile = "bench"\n'
 
 
 def cpu_s(pid: int) -> float:
@@ -21,10 +22,9 @@ def cpu_s(pid: int) -> float:
 class Server(pyharness.server.Server):
     """A server without rate limits, whose data directory is FOLDER/data. The constructor launches it."""
 
-    def __init__(self, folder: pathlib.Path, config: str = "", storage: str = "") -> None:
-        """`config` holds whole TOML tables, and `storage` holds further keys of [storage]."""
+    def __init__(self, folder: pathlib.Path, config: str = "") -> None:
         folder.mkdir(exist_ok=True)
-        super().__init__(BIN, folder / "data", f"{config}\n{SETTINGS}{storage}\n")
+        super().__init__(BIN, folder / "data", f"{SETTINGS}{config}\n")
         self.folder = folder
         self.launch()
 
