@@ -10,6 +10,7 @@
 //   ... carry out `outputs`, wait for something or for node.next_deadline(), step again
 #pragma once
 
+#include <map>
 #include <memory>
 #include <vector>
 
@@ -44,7 +45,8 @@ struct NodeConfig {
   std::string rebuilt_store;  // the ID of this node's store if it replaces a quarantined one; otherwise empty
   bool is_new_store = false;  // created by this start, so the feature level rises as soon as all nodes are connected
   AccountPolicy accounts = {};
-  bool is_archived = false;  // its process runs a continuous backup, and steps ArchiveProgress
+  std::vector<std::string> region_names = {};  // by the region of `members`; empty: they have no names
+  bool is_archived = false;                    // its process runs a continuous backup, and steps ArchiveProgress
 };
 
 struct AppliedEntry {
@@ -66,14 +68,15 @@ class Node {
   // When step(Tick) is due next; may be early, never late. never(): only an input can bring work.
   [[nodiscard]] MonoTime next_deadline() const;
 
-  // Every shard is led by a leader that has committed an entry of its own term, so that reads and writes are served,
-  // and what was committed when this node started is applied: the next leader to die need not wait for it.
+  // Every shard of its region is led by a leader that has committed an entry of its own term, so that reads and writes
+  // are served, and what was committed when this node started is applied: the next leader to die need not wait for it.
   [[nodiscard]] bool ready() const;
   // True while a new cluster waits for its first feature level, without which it accepts no files.
   [[nodiscard]] bool is_forming() const;
   [[nodiscard]] bool is_peer(NodeId node) const;  // another member of the cluster
 
-  // It and the nodes that it has links to hold more than half of all replicas: else it can do little or nothing.
+  // It and the nodes that it has links to hold more than half of its region's replicas: else it can do little or
+  // nothing.
   [[nodiscard]] bool reaches_majority() const;
   [[nodiscard]] std::size_t shards_led() const;
   // After Drain: nothing is led here any more that somebody else could lead.
@@ -85,6 +88,7 @@ class Node {
   // Likewise.
   [[nodiscard]] NodeWatch watch(Now now) const;
   [[nodiscard]] ShardStanding standing(ShardId shard) const;
+  [[nodiscard]] std::map<CellId, CellWork> cell_work() const;
   [[nodiscard]] VerificationStatus verification() const;
   [[nodiscard]] std::vector<ReplicaPosition> replica_positions(Now now) const;
   // Where this user has sessions; known to the leader of their shard alone.

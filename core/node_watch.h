@@ -74,6 +74,12 @@ struct ShardStanding {
   std::uint32_t level = 0;        // of its replica here (core/base/levels.h)
 };
 
+// What a node has done as the leader of a cell's shards.
+struct CellWork {
+  std::uint64_t messages = 0;  // since the node's start, including edits, reactions and group changes
+  std::uint64_t sessions = 0;  // that are registered now
+};
+
 // A leader's proof that every entry that was acknowledged before `time` has an index of at most `index`.
 struct Confirmation {
   RaftIndex index;

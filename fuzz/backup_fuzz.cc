@@ -71,7 +71,7 @@ void read_snapshots(const Repository& history, const std::vector<Backup>& backup
       return absl::OkStatus();
     }).IgnoreError();
   }
-  if (backups.empty() || backups.back().shards.value > 4) return;  // more only take longer
+  if (backups.empty() || backups.back().cells.shard_end() > 4) return;  // more only take longer
   prune(history, backups.front().id, true).IgnoreError();
   verify_backup(history, {backups.front().id, true, true, 1, ignore}).IgnoreError();
 }

@@ -48,7 +48,7 @@ endforeach()
 file(CONFIGURE OUTPUT ${CMAKE_CURRENT_BINARY_DIR}/film_page.cc CONTENT "${film}}  // namespace chasqui::sim\n" @ONLY)
 
 chasqui_library(sim SUBDIRS api world plan hostile trace disk invariants canaries report shrink explain history_file model film rehearsal TEST_DEPS sim_core TEST_LABELS sim release_too
-  LONG_TESTS lies_test.cc shrink/shrink_test.cc history_file/history_file_test.cc world_test.cc world/phones_test.cc
+  LONG_TESTS lies_test.cc regions_test.cc shrink/shrink_test.cc history_file/history_file_test.cc world_test.cc world/phones_test.cc
     world/hardware_test.cc world/blobs_test.cc rehearsal/own_cluster_test.cc plan/plan_test.cc film/film_test.cc explain/explain_test.cc
   DEPS core_testing core_backup core_client core_restore proto api_proto backup_proto absl::status absl::statusor absl::strings absl::btree absl::flat_hash_map absl::str_format)
 target_sources(sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/film_page.cc)

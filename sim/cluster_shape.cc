@@ -9,7 +9,8 @@ namespace chasqui::sim {
 void ClusterShape::see(const Fact& fact) {
   if (const auto* placed = std::get_if<ShardPlaced>(&fact)) {
     const auto shard = static_cast<std::uint32_t>(placed->shard.value());
-    if (shard == replicas.size()) replicas.push_back(placed->wanted);  // that of the map is founded
+    replicas.resize(std::max<std::size_t>(replicas.size(), shard + 1));
+    if (replicas[shard].empty()) replicas[shard] = placed->founders.empty() ? placed->wanted : placed->founders;
     moved[shard] = Moved{logged(shard), placed->wanted};
   } else if (const auto* changed = std::get_if<GroupChanged>(&fact)) {
     const auto shard = static_cast<std::uint32_t>(changed->shard.value());
@@ -42,9 +43,13 @@ std::vector<Member> members_of(const Plan& plan) {
   for (std::uint32_t node = 0; node < plan.nodes; ++node) {
     const std::uint32_t process = plan.process_of(node);
     if (plan.is_founder(process))
-      members.push_back({NodeId(node + 1), std::uint64_t{process} + 1, plan.zone_of(process)});
+      members.push_back({NodeId(node + 1), std::uint64_t{process} + 1, plan.zone_of(process), plan.region_of(process)});
   }
   return members;
+}
+
+std::string region_name(std::uint32_t region) {
+  return "region-" + std::to_string(region);
 }
 
 ClusterShape shape_of(const Plan& plan) {
@@ -52,8 +57,11 @@ ClusterShape shape_of(const Plan& plan) {
   shape.rare_branches = plan.knobs.maybe_ppm != 0;
   shape.is_organization = plan.knobs.organization != 0;
   if (!plan.is_cluster()) return shape;
+  shape.local_max = static_cast<Time>(plan.knobs.local_ms) * millisecond;
+  for (const std::uint32_t person : plan.owners) shape.region_of_device.push_back(plan.region_of_person(person));
   for (std::uint32_t node = 0; node < plan.nodes; ++node) {
     shape.process_of.push_back(plan.process_of(node));
+    shape.region_of.push_back(plan.region_of(plan.process_of(node)));
     shape.zone_of.push_back(plan.zone_of(plan.process_of(node)));
   }
   const meta::Placement placement(members_of(plan));

@@ -12,8 +12,9 @@
 namespace chasqui::sim {
 
 struct ClusterShape {
-  std::vector<std::uint32_t> process_of;             // by node; empty: no cluster, each node stands alone
-  std::vector<std::vector<std::uint32_t>> replicas;  // by shard: nodes that vote, as is committed
+  std::vector<std::uint32_t> process_of;  // by node; empty: no cluster, each node stands alone
+  std::vector<std::vector<std::uint32_t>>
+      replicas;                // by shard: nodes that vote, as is committed; empty: an unused number
   bool rare_branches = false;  // of the core are made to happen: what is told may be refused, and then comes again
   std::vector<std::uint32_t> zone_of = {};  // by node
   struct Moved {                            // of a shard that the cluster map has placed
@@ -21,7 +22,10 @@ struct ClusterShape {
     std::vector<std::uint32_t> wanted;
   };
   std::map<std::uint32_t, Moved> moved = {};
-  bool is_organization = false;  // the nodes' accounts.trust
+  bool is_organization = false;                      // the nodes' accounts.trust
+  std::vector<std::uint32_t> region_of = {};         // by node
+  Time local_max = 0;                                // the knob local_ms
+  std::vector<std::uint32_t> region_of_device = {};  // devices stay there only with `local_max`
 
   [[nodiscard]] bool is_cluster() const { return !process_of.empty(); }
   void see(const Fact& fact);  // shards move
@@ -35,6 +39,7 @@ struct ClusterShape {
 
 // The founders, as each of them is told of the others.
 [[nodiscard]] std::vector<Member> members_of(const Plan& plan);
+[[nodiscard]] std::string region_name(std::uint32_t region);
 [[nodiscard]] ClusterShape shape_of(const Plan& plan);
 
 }  // namespace chasqui::sim

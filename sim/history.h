@@ -341,6 +341,7 @@ struct BackupRestored {  // each store has all shards
   const SimStore* latest = nullptr;  // empty for the shards of which nothing later is known
   const SimStore* restored = nullptr;
   bool skips_deletions = false;
+  std::vector<ShardId> other_shards = {};  // of the cells other than cell 0
 };
 struct RecoveryChecked {  // the world has restored from the continuous backup, or has looked for gaps in it
   std::string subject;
@@ -688,8 +689,22 @@ struct ShardPlaced {
   ShardId shard;
   std::vector<std::uint32_t> wanted;  // nodes; the first one shall lead
   std::vector<std::uint32_t> leaving;
-  std::vector<std::uint32_t> newcomers;  // of `wanted`, by this very change
-  bool has_three_zones = false;          // the cluster, of nodes that take shards
+  std::vector<std::uint32_t> newcomers;      // of `wanted`, by this very change
+  bool has_three_zones = false;              // the cluster, of nodes that take shards
+  std::vector<std::uint32_t> founders = {};  // the first voters, if the cluster map names them
+};
+
+// The cluster map has added, opened or closed a cell.
+struct CellListed {
+  CellId cell;
+  std::uint32_t region = 0;  // as the plan numbers them
+  bool is_open = false;
+};
+
+// A node's answer to a load balancer. It is probed only in plans with the knob local_ms.
+struct ReadinessProbed {
+  std::uint32_t node = 0;
+  bool is_ready = false;
 };
 
 // Of a shard that the map has placed: an entry that says who votes is in some log for the first time, or committed.
@@ -725,11 +740,11 @@ using FactKinds = std::variant<
     StateRotted, ReplicaStopped, ReplicaInstalls, DiskSearched, RowsFound, IndexFound, InvitationListed, HiddenListed,
     CountsHeard, GateAsked, GateHeard, LevelMet, FrameTaken, FrameLeft, TicksListed, GateListed, PresenceListed,
     NodeStopped, BlobMoved, FileAsked, FileGiven, BlobListed, AccountFound, LevelFound, SessionsRegistered, AskRepeated,
-    ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost, ShardPlaced, GroupChanged,
-    ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped, AccountCallMade, AccountCallAnswered,
-    AccountRowFound, InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested, ApiResponded, WebhookCalled,
-    ShardRowsFound, PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft, RecoveryChecked, RunContinued,
-    SessionObserved, GrantsRetried>;
+    ReplicaLost, PasswordRefused, LoginAsked, LoginAnswered, SecretShown, TellsLost, ShardPlaced, CellListed,
+    ReadinessProbed, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped,
+    AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested,
+    ApiResponded, WebhookCalled, ShardRowsFound, PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft,
+    RecoveryChecked, RunContinued, SessionObserved, GrantsRetried>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;
@@ -761,7 +776,8 @@ constexpr bool is_tap =
      !std::is_same_v<Known, NodeRefused>) ||
     std::is_same_v<Known, ConnectTried> || std::is_same_v<Known, TrafficCounted> ||
     std::is_same_v<Known, PathChanged> || std::is_same_v<Known, PeersLinked> || std::is_same_v<Known, PathSlowed> ||
-    std::is_same_v<Known, ShardSilenced> || std::is_same_v<Known, ShardPlaced> || std::is_same_v<Known, GroupChanged> ||
+    std::is_same_v<Known, ShardSilenced> || std::is_same_v<Known, ShardPlaced> || std::is_same_v<Known, CellListed> ||
+    std::is_same_v<Known, ReadinessProbed> || std::is_same_v<Known, GroupChanged> ||
     std::is_same_v<Known, BackupRestored> || std::is_same_v<Known, RecoveryChecked> ||
     std::is_same_v<Known, RunContinued>;
 [[nodiscard]] bool is_tapped(const Fact& fact);

@@ -66,6 +66,8 @@
 #include "sim/invariants/i63_partial_texts.h"
 #include "sim/invariants/i64_quiet.h"
 #include "sim/invariants/i65_joins.h"
+#include "sim/invariants/i66_cells.h"
+#include "sim/invariants/i67_locality.h"
 
 namespace chasqui::sim {
 
@@ -170,6 +172,8 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<JoinsAnnounced>(model_));
   invariants_.push_back(std::make_unique<ScimAccounts>(model_));
   invariants_.push_back(std::make_unique<LeaverFlags>(model_));
+  invariants_.push_back(std::make_unique<CellsHold>(model_, shape));
+  invariants_.push_back(std::make_unique<Locality>(shape));
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

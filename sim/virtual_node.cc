@@ -35,9 +35,9 @@ Time VirtualNode::when(MonoTime deadline) const {
   return at;
 }
 
-std::string VirtualNode::data_loss(std::uint32_t shards) const {
+std::string VirtualNode::data_loss() const {
   if (damaged) return "a record of its log is damaged";
-  for (const StoreFlushed::Shard& shard : applied(shards)) {
+  for (const StoreFlushed::Shard& shard : applied()) {
     if (shard.applied <= log.last_index(shard.shard) || is_as_ingested(shard)) continue;
     return absl::StrCat("the log of shard ", shard.shard.value(), " ends at ", log.last_index(shard.shard).value(),
                         ", and the state has applied ", shard.applied.value());
@@ -45,9 +45,9 @@ std::string VirtualNode::data_loss(std::uint32_t shards) const {
   return guard.missing(log.tails());
 }
 
-std::vector<StoreFlushed::Shard> VirtualNode::applied(std::uint32_t shards) const {
+std::vector<StoreFlushed::Shard> VirtualNode::applied() const {
   std::vector<StoreFlushed::Shard> list;
-  for (std::uint32_t shard = 0; shard < raft_groups_most({shards}); ++shard) {
+  for (std::uint32_t shard = 0; shard < shard_ids_max; ++shard) {
     const auto there = store.all().lower_bound(keys::shard_begin(ShardId(shard)));  // few of many are
     if (there == store.all().end()) break;
     if (const auto key = keys::parse(there->first))

@@ -140,9 +140,9 @@ struct VirtualNode {
   [[nodiscard]] Time when(MonoTime deadline) const;
   void set_clock_right(Time at);  // its wall clock; it drifts on
   // Why it must not start with this disk, as storage/node_store.cc would find; empty: it may.
-  [[nodiscard]] std::string data_loss(std::uint32_t shards) const;
+  [[nodiscard]] std::string data_loss() const;
   // Raft index up to which the store's state is applied, for each shard that has any.
-  [[nodiscard]] std::vector<StoreFlushed::Shard> applied(std::uint32_t shards) const;
+  [[nodiscard]] std::vector<StoreFlushed::Shard> applied() const;
   [[nodiscard]] ReadDone serve(const Read& read) const;
   // Whether a log that ends before the state's applied index is as it may be: the state came from another node just
   // now.

@@ -36,7 +36,10 @@ Report World::run() {
   for (const auto& node : world.nodes) world.nodes.rises(*node);
   for (const auto& device : world.devices) {
     const std::uint64_t bits = course.noise(Concern::Connect, device->index, 0);
-    world.logins.set_call(*device, static_cast<Time>(below(bits, 100)) * millisecond);
+    const std::uint64_t sign_up_ms = device->person < 2 ? 0
+                                                        : below(course.noise(Concern::Operators, device->person + 1, 0),
+                                                                plan.knobs.sign_up_s * 1'000 + 1);
+    world.logins.set_call(*device, static_cast<Time>(below(bits, 100) + sign_up_ms) * millisecond);
   }
   for (const auto& hostile : world.hostiles) world.logins.set_call(hostile->device, 200 * millisecond);
   for (std::size_t i = 0; i < plan.items.size(); ++i) {

@@ -82,8 +82,9 @@ absl::Status Log::write(std::span<const LogAppend> appends) {
   return guard_due_ <= now ? close_gap() : absl::OkStatus();
 }
 
-void Log::retain_from(std::map<ShardId, RaftIndex> floors) {
+void Log::retain_from(std::map<ShardId, RaftIndex> floors, ShardId map_shard) {
   const std::lock_guard lock(floors_mutex_);
+  map_shard_ = map_shard;
   floors_ = std::move(floors);
   have_floors_moved_ = true;
 }
@@ -156,7 +157,8 @@ void Log::drop(ShardId shard, LogTail& tail, RaftIndex below, std::uint64_t entr
     below = covered;
   }
   below = std::min(below, tail.last().next());
-  if (const std::lock_guard lock(floors_mutex_); floors_.contains(shard) && floors_[shard] < below) {
+  if (const std::lock_guard lock(floors_mutex_);
+      (floors_.contains(shard) || shard > map_shard_) && floors_[shard] < below) {
     deferred_drops_[shard] = std::exchange(below, floors_[shard]);
   }
   if (below.value() < tail.first.value() + entries_min) return;

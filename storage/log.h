@@ -60,8 +60,9 @@ class Log {
   // Of the tail guard, as it is on the disk; 0: nothing was written since the store was opened. Any thread.
   [[nodiscard]] std::uint64_t generation() const { return generation_; }
 
-  // Keeps each shard's entries from this index on, for the backup archive. Other shards keep nothing extra. Any thread.
-  void retain_from(std::map<ShardId, RaftIndex> floors);
+  // Keeps each shard's entries from this index on, for the backup archive. The shard of the cluster map keeps nothing
+  // extra. A later shard that has no floor belongs to a new cell, and keeps everything. Any thread.
+  void retain_from(std::map<ShardId, RaftIndex> floors, ShardId map_shard);
 
   // Entries that a drop_below asked to drop and that stay, since the flushed state does not cover them yet.
   [[nodiscard]] std::uint64_t drops_held_back() const { return drops_held_back_; }
@@ -82,6 +83,7 @@ class Log {
   std::map<ShardId, LogTail> tails_;
   std::mutex floors_mutex_;
   std::map<ShardId, RaftIndex> floors_;
+  ShardId map_shard_{shard_ids_max};
   std::atomic<bool> have_floors_moved_{false};
   std::map<ShardId, RaftIndex> deferred_drops_;  // repeated when the floors move
   TailGuard guard_;

@@ -7,6 +7,9 @@
 #include "storage/rocks_db.h"
 #include "storage/scan.h"
 
+#include <optional>
+#include <set>
+
 namespace chasqui::storage {
 namespace {
 
@@ -56,16 +59,22 @@ absl::Status scan_log(const RocksDb& rocks, const std::string& begin, const std:
   return from_rocksdb("cannot read the log", scan(rocks.db(), rocks.log(), {}, {begin, end}, visit));
 }
 
-// Whether any shard from `first` to `last` has a row in the log.
-absl::StatusOr<bool> has_rows(const RocksDb& rocks, ShardId first, ShardId last) {
-  bool found = false;
-  const absl::Status status =
-      scan_log(rocks, log_rows::shard_prefix(first), keys::shard_end(last), [&](std::string_view, std::string_view) {
-        found = true;
-        return false;
-      });
-  if (!status.ok()) return status;
-  return found;
+absl::StatusOr<std::set<ShardId>> shards_with_logs(const RocksDb& rocks) {
+  std::set<ShardId> shards;
+  for (ShardId next; next.value() < shard_ids_max;) {
+    std::optional<ShardId> found;
+    const auto take_first = [&found](std::string_view key, std::string_view /*value*/) {
+      found = keys::shard_of(key);
+      return false;
+    };
+    const absl::Status status =
+        scan_log(rocks, log_rows::shard_prefix(next), keys::shard_end(ShardId(shard_ids_max - 1)), take_first);
+    if (!status.ok()) return status;
+    if (!found) break;
+    shards.insert(*found);
+    next = found->next();
+  }
+  return shards;
 }
 
 absl::Status add_entry(RaftIndex index, std::string_view value, ReplicaImage& image, LogTail& tail) {
@@ -139,13 +148,14 @@ absl::Status check_state(const RocksStore& store, ShardId shard, const LogTail* 
 
 }  // namespace
 
-absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store, ShardCount shards) {
+absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store) {
+  const absl::StatusOr<std::set<ShardId>> logged = shards_with_logs(rocks);
+  if (!logged.ok()) return logged.status();
+  std::set<ShardId> shards = *logged;
+  for (const ShardId shard : store.shards()) shards.insert(shard);
   LoadedLog loaded;
-  for (std::uint64_t number = 0; number < raft_groups_most(shards); ++number) {
-    const ShardId shard(number);
-    const absl::StatusOr<bool> found = has_rows(rocks, shard, shard);
-    if (!found.ok()) return found.status();
-    const bool there = *found;
+  for (const ShardId shard : shards) {
+    const bool there = logged->contains(shard);
     if (there) {
       ReplicaImage image;
       image.shard = shard;
@@ -155,14 +165,6 @@ absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store
       loaded.images.push_back(std::move(image));
     }
     if (auto status = check_state(store, shard, there ? &loaded.tails.at(shard) : nullptr); !status.ok()) return status;
-  }
-  if (raft_groups_most(shards) < 65'536) {
-    const absl::StatusOr<bool> found = has_rows(rocks, ShardId(raft_groups_most(shards)), ShardId(65'535));
-    if (!found.ok()) return found.status();
-    if (*found) {
-      return absl::DataLossError(absl::StrCat("the log has rows for shards beyond the ", shards.value,
-                                              " shards of this store: the log does not match the FORMAT file"));
-    }
   }
   CHASQUI_ASSERT(loaded.images.size() == loaded.tails.size(), "every shard that was found has both");
   return loaded;

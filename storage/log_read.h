@@ -20,6 +20,6 @@ struct LoadedLog {
 };
 
 // Shards at or above `shards` are damage too.
-[[nodiscard]] absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store, ShardCount shards);
+[[nodiscard]] absl::StatusOr<LoadedLog> read_log(const RocksDb& rocks, const RocksStore& store);
 
 }  // namespace chasqui::storage

@@ -150,7 +150,7 @@ absl::Status NodeStore::open_rows(const Options& options) {
   if (!staging.ok()) return staging.status();
   staging_ = *std::move(staging);
 
-  auto loaded = read_log(*rocks_, *store_, format_.shards);
+  auto loaded = read_log(*rocks_, *store_);
   if (!loaded.ok()) return loaded.status();
   std::map<ShardId, LogEnd> found = ends_of(loaded->tails);
   if (is_new && !found.empty()) {

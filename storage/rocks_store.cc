@@ -143,11 +143,25 @@ RaftIndex RocksStore::flushed_applied(ShardId shard) const {
   return RaftIndex(numbers.applied_index());
 }
 
+std::vector<ShardId> RocksStore::shards() const {
+  std::vector<ShardId> shards;
+  ShardId next;
+  for (; next <= map_shard_of(shards_) && next.value() < shard_ids_max; next = next.next()) shards.push_back(next);
+  const ReadSnapshot view(rocks_.db());
+  while (next.value() < shard_ids_max) {
+    const RangeResult first = read(view, {keys::shard_begin(next), keys::shard_end(ShardId(shard_ids_max - 1)), 1});
+    const std::optional<ShardId> found = first.rows.empty() ? std::nullopt : keys::shard_of(first.rows[0].key);
+    if (!found) break;
+    shards.push_back(*found);
+    next = found->next();
+  }
+  return shards;
+}
+
 std::vector<StoreFlushed::Shard> RocksStore::flushed_applied() const {
   std::vector<StoreFlushed::Shard> flushed;
-  for (std::uint64_t shard = 0; shard < raft_groups_most(shards_); ++shard) {
-    const RaftIndex applied = flushed_applied(ShardId(shard));
-    if (applied) flushed.push_back({ShardId(shard), applied});
+  for (const ShardId shard : shards()) {
+    if (const RaftIndex applied = flushed_applied(shard)) flushed.push_back({shard, applied});
   }
   return flushed;
 }

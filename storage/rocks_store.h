@@ -69,6 +69,10 @@ class RocksStore final : public Store {
 
   // Writes all that is in memory to the disk and waits for it.
   void flush_state() const;
+  // The shards that can have rows here, in ascending order: all of cell 0, that of the cluster map, and those of the
+  // other cells that have any.
+  [[nodiscard]] std::vector<ShardId> shards() const;
+
   // Of every shard that has rows on the disk, as of now.
   [[nodiscard]] std::vector<StoreFlushed::Shard> flushed_applied() const;
   [[nodiscard]] RaftIndex flushed_applied(ShardId shard) const;

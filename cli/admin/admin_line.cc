@@ -3,6 +3,9 @@
 #include "absl/strings/str_cat.h"
 #include "net/admin_client.h"
 
+#include <chrono>
+#include <thread>
+
 namespace chasqui::cli {
 
 absl::StatusOr<boost::json::object> ask_admin(const std::string& data_directory, const std::string& line) {
@@ -12,6 +15,16 @@ absl::StatusOr<boost::json::object> ask_admin(const std::string& data_directory,
                                              " (", response.status().message(),
                                              "): run this command on a running node, as the server's user or as "
                                              "root, and pass the node's data directory with --data-dir"));
+}
+
+absl::StatusOr<boost::json::object> ask_until_done(const std::string& data_directory, const std::string& line) {
+  constexpr int tries_max = 60;  // a second apart
+  for (int tries = 0;; ++tries) {
+    absl::StatusOr<boost::json::object> answer = ask_admin(data_directory, line);
+    if (!answer.ok() || !answer->contains("why")) return answer;
+    if (tries == tries_max) return absl::UnavailableError(answer->at("why").as_string().c_str());
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
 }
 
 }  // namespace chasqui::cli

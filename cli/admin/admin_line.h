@@ -12,4 +12,9 @@ namespace chasqui::cli {
 // an "error", in its words.
 [[nodiscard]] absl::StatusOr<boost::json::object> ask_admin(const std::string& data_directory, const std::string& line);
 
+// Repeats the question for up to a minute while the server cannot act yet, for example after an upgrade or without a
+// leader. The command must be safe to repeat.
+[[nodiscard]] absl::StatusOr<boost::json::object> ask_until_done(const std::string& data_directory,
+                                                                 const std::string& line);
+
 }  // namespace chasqui::cli

@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/admin/admin_line.h"
+#include "cli/admin/cluster_cells.h"
 #include "cli/admin/cluster_join.h"
 #include "cli/admin/cluster_status.h"
 #include "cli/admin/cluster_verify.h"
@@ -29,8 +30,6 @@ namespace chasqui::cli {
 namespace {
 
 namespace json = boost::json;
-
-constexpr int tries_max = 60;  // a second apart
 
 int refuse(const absl::Status& status) {
   report(status);
@@ -147,7 +146,8 @@ void print_status(const json::object& status) {
     const std::string state = string_at(process, "state");
     const auto number = static_cast<unsigned long long>(number_at(process, "process"));
     const std::string leads = absl::StrCat("leads ", number_at(process, "leads"), " shards");
-    const std::string zone = process.contains("zone") ? " in " + string_at(process, "zone") : "";
+    std::string zone = process.contains("zone") ? " in " + string_at(process, "zone") : "";
+    if (process.contains("region")) absl::StrAppend(&zone, " (", string_at(process, "region"), ")");
     const bool has_map = std::ranges::count(with_map, number) > 0;
     if (has_map && (state == "here" || state == "linked")) ++up_with_map;
     std::printf("node %llu  %s%s  %s%s\n", number, string_at(process, "address").c_str(), zone.c_str(),
@@ -182,6 +182,7 @@ void print_status(const json::object& status) {
                            "lost, see chasqui cluster recover --help")
                   .c_str());
   }
+  print_cells(status);
   print_versions(status);
   if (flag_at(status, "awaits_upgrade")) std::puts("finalizing the upgrade waits for: chasqui cluster upgrade");
   if (const json::object* backup = object_at(status, "backup")) print_recovery_point(*backup);
@@ -189,21 +190,11 @@ void print_status(const json::object& status) {
   print_status_warnings(status);
 }
 
-// In a cluster that was just upgraded, or is short of a leader, it takes a moment until that can be done.
-absl::StatusOr<json::object> ask_until_done(const std::string& data_directory, const std::string& line) {
-  for (int tries = 0;; ++tries) {
-    absl::StatusOr<json::object> answer = ask_admin(data_directory, line);
-    if (!answer.ok() || !answer->contains("why")) return answer;
-    if (tries == tries_max) return absl::UnavailableError(string_at(*answer, "why"));
-    ::sleep(1);
-  }
-}
-
 std::string invited(const json::object& answer) {
-  return absl::StrCat("within ", number_at(answer, "lasts_s") / 60,
-                      " minutes, at one new machine, with its own address:\n", "  chasqui cluster join ",
-                      string_at(answer, "address"), " ", string_at(answer, "word"), " --address HOST:PORT",
-                      flag_at(answer, "has_zones") ? " --zone NAME" : "");
+  return absl::StrCat(
+      "within ", number_at(answer, "lasts_s") / 60, " minutes, at one new machine, with its own address:\n",
+      "  chasqui cluster join ", string_at(answer, "address"), " ", string_at(answer, "word"), " --address HOST:PORT",
+      flag_at(answer, "has_zones") ? " --zone NAME" : "", flag_at(answer, "has_regions") ? " --region NAME" : "");
 }
 
 std::string joined(const Options& options, const json::object& answer) {
@@ -217,7 +208,8 @@ std::string joined(const Options& options, const json::object& answer) {
   if (number_at(answer, "nodes") > number_at(answer, "shards")) {
     absl::StrAppend(
         &text, "\nshards run short: ", number_at(answer, "shards"), " for ", number_at(answer, "nodes"),
-        " nodes (each process has one or more). Some lead none, and above three times as many some hold none");
+        " nodes (each process has one or more). Some lead none, and above three times as many some hold none: "
+        "see chasqui cluster cell add");
   }
   return text;
 }
@@ -277,6 +269,7 @@ absl::StatusOr<std::string> line_for(const Options& options) {
     absl::StrAppend(&line, " ", number);
   }
   if (options.who != "invite") return line + (options.is_trial ? " dry-run" : "");
+  if (!options.region.empty()) absl::StrAppend(&line, " region=", options.region);
   if (options.address.empty()) return absl::StrCat(line, " zone=", options.zone);
   const absl::Status is_address = parse_peer_endpoint(options.address).status();
   if (!is_address.ok()) return usage_error(std_view(is_address.message()));
@@ -311,6 +304,14 @@ int run_cluster(const Options& as_typed) {
   absl::StripAsciiWhitespace(&options.address);
   absl::StripAsciiWhitespace(&options.zone);
   absl::AsciiStrToLower(&options.zone);
+  absl::StripAsciiWhitespace(&options.region);
+  absl::AsciiStrToLower(&options.region);
+  if (!options.region.empty() && !is_cluster_name(options.region))
+    return refuse(usage_error("invalid --region: use 1 to 63 characters from a-z, 0-9 and -"));
+  if (options.who.starts_with("cell ")) {
+    const absl::Status status = run_cell_action(options);
+    return status.ok() ? exit_done : refuse(status);
+  }
   absl::StatusOr<json::object> answer = act_on_cluster(options);
   if (!answer.ok()) return refuse(answer.status());
   if (options.who == "verify") return await_verification(options, *answer);

@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -15,6 +16,7 @@
 #include "cli/format/outcome.h"
 #include "cli/format/printable.h"
 #include "core/base/text.h"
+#include "core/wire/cells.h"
 #include "net/peer/joining.h"
 #include "proto/state.pb.h"
 
@@ -59,6 +61,7 @@ absl::StatusOr<Admission> ask_until_answered(const Options& options, const PeerE
   peer::Join join;
   join.set_address(options.address);
   join.set_zone(options.zone);
+  join.set_region(options.region);
   join.set_nodes(options.threads);
   (void)std::signal(SIGPIPE, SIG_IGN);
   int silent = 0;
@@ -124,6 +127,13 @@ absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
   state::ClusterMap map;
   if (!map.ParseFromString(welcome.map()))
     return absl::DataLossError("the cluster sent an invalid cluster map: run the command again");
+  const auto own = std::ranges::find(map.processes(), welcome.process(), &state::Process::number);
+  if (!options.region.empty() && own != map.processes().end() && wire::region_name_of(*own) != options.region) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "node ", welcome.process(), " was admitted to the region ", wire::region_name_of(*own), ", not to ",
+        options.region, ": upgrade the inviting node if it runs an older version, run `chasqui cluster drain ",
+        welcome.process(), "` and `remove`, and join again with an empty data directory"));
+  }
   absl::Status status = write_member(options.data_directory, welcome);
   if (status.ok()) status = give_to_owner(options.data_directory);
   if (!status.ok()) return status;
@@ -135,8 +145,9 @@ absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
     ++processes;
     nodes += static_cast<std::uint64_t>(process.nodes_size());
   }
-  return boost::json::object{{"done", true},   {"process", welcome.process()}, {"processes", processes},
-                             {"nodes", nodes}, {"threads", welcome.nodes()},   {"shards", welcome.shards()}};
+  return boost::json::object{
+      {"done", true},   {"process", welcome.process()}, {"processes", processes},
+      {"nodes", nodes}, {"threads", welcome.nodes()},   {"shards", wire::Cells(map, {welcome.shards()}).shard_count()}};
 }
 
 }  // namespace chasqui::cli

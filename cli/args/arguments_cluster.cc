@@ -58,10 +58,15 @@ void add_undo_option(CLI::App& app, Options& options) {
   app.add_flag("--undo", options.is_undone, "Cancel a drain, so that the node accepts replicas again");
 }
 
+void add_region_option(CLI::App& app, Options& options) {
+  app.add_option("--region", options.region, "Region, such as a cloud region or a continent")->type_name("NAME");
+}
+
 void add_peer_options(CLI::App& app, Options& options) {
   app.add_option("--address", options.address, "Address at which other nodes can reach this node")
       ->type_name("HOST:PORT");
   app.add_option("--zone", options.zone, "Failure zone of this node, such as a rack or data centre")->type_name("NAME");
+  add_region_option(app, options);
 }
 
 void add_threads_option(CLI::App& app, Options& options) {
@@ -94,14 +99,14 @@ std::vector<ClusterAction> membership_actions() {
       {.name = "invite",
        .summary = "Create a join token for adding a node",
        .details = "Run this on an existing node. The token works once and expires after 10 minutes.\n"
-                  "Pass --address and --zone only on a standalone server, which becomes the first node.",
+                  "Pass --address, --zone and --region only on a standalone server, which becomes the first node.",
        .example = "--address 10.0.0.1:7477",
        .operands = {},
        .options = {add_data_dir_option, add_peer_options}},
       {.name = "join",
        .summary = "Add this machine to a cluster with a join token",
        .details = "Run this on the new machine with an empty data directory, then start chasquid.\n"
-                  "--address is required. Pass --zone if the cluster uses zones.",
+                  "--address is required. Pass --zone if the cluster uses zones, and --region to name its region.",
        .example = "10.0.0.1:7477 TOKEN --address 10.0.0.2:7477",
        .operands = {{"ADDRESS", "Address of an existing node, printed by `chasqui cluster invite`"},
                     {"TOKEN", "Join token printed by `chasqui cluster invite`"}},
@@ -180,12 +185,50 @@ std::vector<ClusterAction> maintenance_actions() {
   };
 }
 
-void add_cluster_action(CLI::App& cluster, Options& options, const ClusterAction& definition) {
+void add_cell_shards_option(CLI::App& app, Options& options) {
+  app.add_option("--shards", options.cell_shards, "Number of shards: 1, 2, 4, 8, 16, 32 or 64")
+      ->capture_default_str()
+      ->type_name("N");
+}
+
+std::vector<ClusterAction> cell_actions() {
+  return {
+      {.name = "add",
+       .summary = "Add a cell, which gets new accounts and their conversations",
+       .details = "No data moves. A cell cannot be removed, and its size and region cannot change.\n"
+                  "--region is required if the cluster has several regions.",
+       .example = "--region eu --dry-run",
+       .operands = {},
+       .options = {add_data_dir_option, add_dry_run_option, add_region_option, add_cell_shards_option}},
+      {.name = "list",
+       .summary = "Show the cells and their load",
+       .details = "The load is the message rate of the last minute, relative to the planned capacity.",
+       .example = "--json",
+       .operands = {},
+       .options = {add_data_dir_option}},
+      {.name = "close",
+       .summary = "Stop giving a cell new accounts",
+       .details = "The cell keeps serving its accounts and conversations. Another cell must stay open.",
+       .example = "0",
+       .operands = {{"CELL", "Number of the cell"}},
+       .options = {add_data_dir_option, add_dry_run_option}},
+      {.name = "open",
+       .summary = "Let a closed cell get new accounts again",
+       .details = "New accounts are spread over the open cells of a region in proportion to their shards.",
+       .example = "0",
+       .operands = {{"CELL", "Number of the cell"}},
+       .options = {add_data_dir_option, add_dry_run_option}},
+  };
+}
+
+// `prefix` is empty, or the name of the action's group with a space.
+void add_cluster_action(CLI::App& cluster, Options& options, const ClusterAction& definition,
+                        const std::string& prefix = "") {
   CLI::App* sub = cluster.add_subcommand(definition.name, definition.summary);
   sub->fallthrough();
-  sub->footer(
-      absl::StrCat(definition.details, "\n\nExample:\n  chasqui cluster ", definition.name, " ", definition.example));
-  sub->callback([&options, name = definition.name] { options.who = name; });
+  sub->footer(absl::StrCat(definition.details, "\n\nExample:\n  chasqui cluster ", prefix, definition.name, " ",
+                           definition.example));
+  sub->callback([&options, name = prefix + definition.name] { options.who = name; });
   const auto append = [&options](const std::string& value) { options.operands.push_back(value); };
   for (const ClusterOperand& operand : definition.operands) {
     sub->add_option_function<std::string>(operand.name, append, operand.description)->required();
@@ -200,6 +243,10 @@ void add_cluster_command(CLI::App& grammar, Options& options) {
                                   "Operate a cluster: show its status, and add, remove or repair nodes");
   cluster->require_subcommand(1);
   for (const ClusterAction& definition : membership_actions()) add_cluster_action(*cluster, options, definition);
+  CLI::App* cell = cluster->add_subcommand("cell", "Add capacity in a region without moving data");
+  cell->fallthrough()->require_subcommand(1);
+  cell->footer("Example:\n  chasqui cluster cell add --dry-run");
+  for (const ClusterAction& definition : cell_actions()) add_cluster_action(*cell, options, definition, "cell ");
   for (const ClusterAction& definition : maintenance_actions()) add_cluster_action(*cluster, options, definition);
 
   for (const auto add :

@@ -186,8 +186,10 @@ struct Options {
   std::vector<std::string> operands;                // cluster: of its action
   std::string address;                              // cluster invite and join: of this machine, for peers
   std::string zone;
-  std::uint32_t threads = 0;  // cluster join; 0: as many as the inviting node
-  bool is_undone = false;     // cluster drain
+  std::string region;
+  std::uint32_t cell_shards = 64;  // cluster cell add
+  std::uint32_t threads = 0;       // cluster join; 0: as many as the inviting node
+  bool is_undone = false;          // cluster drain
   bool is_trial = false;
   std::string out;                 // folder
   std::vector<std::string> files;  // send: that go with it

@@ -13,6 +13,7 @@
 #include "core/api/automatic_groups.h"
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
+#include "core/api/handles.h"
 #include "core/api/invitations.h"
 #include "core/api/passwords.h"
 #include "core/api/rows.h"
@@ -53,14 +54,6 @@ Task<> check_new_device(Call& call, const std::string& name, const std::string& 
     co_await reject_argument(call, "secret_hash must be the 32-byte BLAKE2b-256 of the device's secret");
 }
 
-// Returns 0 if the handle is free. The handle of a deleted account stays taken.
-Task<UserId> owner_of_handle(Call& call, const std::string& handle) {
-  Query query(shard_of_handle(handle, call.shards()));
-  query.account = OwnerOf{handle};
-  const Result result = co_await call.ask(std::move(query));
-  co_return is_valid(result.user) ? result.user : UserId();
-}
-
 // Makes one read whether or not the account exists, so that the time does not tell.
 Task<Credential> credential_of_owner(Call& call, UserId owner, const std::string& handle) {
   Query query(shard_of_handle(handle, call.shards()));
@@ -73,12 +66,19 @@ Task<Credential> credential_of_owner(Call& call, UserId owner, const std::string
   co_return std::move(result.credential);
 }
 
-Task<Result> commit_account_command(Call& call, UserId user, log::Command command) {
+Task<Result> try_account_command(Call& call, UserId user, log::Command command) {
   const bool adds_device = command.has_create_account() || command.has_add_device();
   Query query(shard_of(user, call.shards()));
   query.account = std::move(command);
-  Result result = co_await call.ask(std::move(query));
-  if (adds_device && !result.device) co_await call.fail(client::INTERNAL, "another node sent an unexpected response");
+  Result result = co_await call.try_ask(std::move(query));
+  if (result.ok() && adds_device && !result.device)
+    co_await call.fail(client::INTERNAL, "another node sent an unexpected response");
+  co_return result;
+}
+
+Task<Result> commit_account_command(Call& call, UserId user, log::Command command) {
+  Result result = co_await try_account_command(call, user, std::move(command));
+  if (!result.ok()) co_await call.fail(result.frame.error());
   co_return result;
 }
 
@@ -114,6 +114,25 @@ log::Command create_account_command(const RegisterRequest& request, const std::s
   create.set_device_name(request.device_name());
   create.set_secret_hash(request.secret_hash());
   return command;
+}
+
+// Commits a CreateAccount for a new user ID. Without `origin`, it writes no entry to the access log.
+Task<Result> register_account(Call& call, log::Command creation, std::optional<std::string> origin) {
+  const std::string handle = creation.create_account().handle();
+  for (int round = 0; round < handle_rounds_max; ++round) {
+    const UserId user = co_await new_user_id(call, cell_for_new_account(call), handle);
+    const UserId owner = co_await claim_handle(call, handle, user);
+    const UserId target = owner ? owner : user;  // the owner's shard recognizes a retry
+    log::Command command = creation;
+    command.mutable_create_account()->set_user(target.value());
+    if (origin) add_access_entry(call, command, shard_of(target, call.shards()), "account.register", handle, *origin);
+    Result result = co_await try_account_command(call, target, std::move(command));
+    if (result.ok()) co_return result;
+    const bool has_lost_claim = result.code() == client::ALREADY_EXISTS && !owner && call.cells().has_added();
+    if (!has_lost_claim) co_await call.fail(result.frame.error());
+  }
+  co_await give_up_on_handle(call, handle);
+  co_return Result();
 }
 
 // Makes one read whether or not the account exists.
@@ -209,7 +228,7 @@ Task<ProvenAccount> prove_account(Call& call, const std::string& handle, const S
   const auto rate =
       gateway::Rate::per_token_ms(call.limits().login_address_burst, call.limits().login_address_refill_ms);
   co_await call.charge_per_address(LimitId::login_address_burst, rate, "logins from this IP address");
-  const UserId owner = co_await owner_of_handle(call, handle);
+  const UserId owner = co_await holder_of_handle(call, handle);  // a mere reservation has no credential
   const Credential stored = co_await credential_of_owner(call, owner, handle);
   const PasswordAttempt attempt{owner, handle, stored.credential, false};
   const bool is_right = co_await is_password_right(call, attempt);
@@ -256,11 +275,9 @@ Task<> sign_up(Call& call, const RegisterRequest& request, Login& response) {
       groups = redeemed.groups;
     }
   }
-  const UserId user = new_user_id(call.random(), handle, call.shards());
-  log::Command command = create_account_command(request, handle, user, std::move(credential));
+  log::Command command = create_account_command(request, handle, UserId(), std::move(credential));
   for (const std::string& group : groups) command.mutable_create_account()->add_groups(group);
-  add_access_entry(call, command, shard_of(user, call.shards()), "account.register", handle, origin);
-  const Result created = co_await commit_account_command(call, user, std::move(command));
+  const Result created = co_await register_account(call, std::move(command), origin);
   co_await await_automatic_groups(call, created.user);
   describe_login(created.user, created.device, handle, response);
 }
@@ -270,8 +287,8 @@ Task<> provision(Call& call) {
   const auto& request = static_cast<const RegisterRequest&>(*call.input.request);
   const std::string handle = co_await folded_handle(call, request.handle());
   co_await check_new_device(call, request.device_name(), request.secret_hash());
-  const UserId user = new_user_id(call.random(), handle, call.shards());
-  const Result created = co_await commit_account_command(call, user, create_account_command(request, handle, user));
+  const Result created =
+      co_await register_account(call, create_account_command(request, handle, UserId()), std::nullopt);
   const auto response = std::make_shared<Login>();
   describe_login(created.user, created.device, handle, *response);
   call.response = response;

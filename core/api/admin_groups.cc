@@ -65,8 +65,8 @@ Task<> list_managed_groups(Call& call, const ListGroupsRequest& request, Managed
   }
   const records::GroupRules rules = co_await read_group_rules(call);
   const MonoTime deadline = call.now().mono + seconds(1);
-  for (ShardId shard = keys::shard_of(position).value_or(ShardId()); shard.value() < call.shards().value;
-       shard = shard.next()) {
+  const std::vector<ShardId> shards = shards_from(call, position);
+  for (const ShardId shard : shards) {
     const std::string prefix = keys::shard_begin(shard) + 'C';
     Scan scan(prefix, 1);
     scan.skip_to(std::max(position, prefix + '\x80'));  // group IDs have the top bit set

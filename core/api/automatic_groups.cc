@@ -29,6 +29,7 @@ struct GroupRuleEdit {
   std::string detail;
 };
 
+// The shards outside cell 0 begin with the marker.
 Task<> mark_shards_for_group_rules(Call& call) {
   records::Record marker;
   marker.set_marker(true);

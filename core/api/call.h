@@ -24,6 +24,7 @@
 #include "core/io.h"
 #include "core/node.h"
 #include "core/shard/apply.h"
+#include "core/wire/cells.h"
 #include "proto/client.pb.h"
 #include "proto/peer.pb.h"
 #include "proto/state.pb.h"
@@ -42,9 +43,11 @@ struct Context {
   gateway::BucketTable<std::string> guesses{config.limits.rate_entries_max};  // see passwords.h
   Senders senders{config.limits};
   Now now{};
-  WallTime erasure_time{};  // see ClockGuard
-  std::uint32_t level = 0;  // see Service::agreed_level()
-  WallTime last_id_time{};  // of the last record ID
+  WallTime erasure_time{};             // see ClockGuard
+  std::uint32_t level = 0;             // see Service::agreed_level()
+  const wire::Cells* cells = nullptr;  // of the cluster map in force, so they can change while a task is suspended
+  std::uint32_t region = 0;            // of this node
+  WallTime last_id_time{};             // of the last record ID
   std::uint16_t last_id_sequence = 0;
   int listings = 0;  // the running calls of list_range()
   std::vector<LimitId> limits_reached = {};
@@ -121,6 +124,7 @@ class Call {
   [[nodiscard]] const Limits& limits() const { return context.config.limits; }
   [[nodiscard]] const AccountPolicy& policy() const { return context.config.accounts; }
   [[nodiscard]] ShardCount shards() const { return context.config.shards; }
+  [[nodiscard]] const wire::Cells& cells() const { return *context.cells; }
   [[nodiscard]] Random& random() const { return context.random; }
   [[nodiscard]] bool is_bot() const { return caller.row.security().is_bot(); }
   // The authenticated caller, as `context.request_rates` identifies it.

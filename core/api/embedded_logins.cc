@@ -1,7 +1,8 @@
 // The route by which an application logs in its own users (docs/decisions/0046-embedded-accounts.md).
 //
-// A record maps the application's ID of a user to the account. The account's handle is drawn so that both are on one
-// shard, and one transaction creates both.
+// A record maps the application's ID of a user to the account. For an account in cell 0, the handle is chosen so that
+// both are on one shard, and one transaction creates both. For an account in another cell, the record is written first
+// and decides the user ID. Every later login then tries to create that account.
 #include <string>
 #include <utility>
 
@@ -10,6 +11,7 @@
 #include "core/api/access_log.h"
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
+#include "core/api/handles.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
 #include "core/api/users.h"
@@ -29,19 +31,40 @@ std::string new_embedded_handle(Call& call, ShardId home) {
   }
 }
 
-// Fails with ABORTED unless the record `key` still has the value `stored`.
-Query embedded_creation(Call& call, const std::string& key, const std::string& stored, const std::string& name) {
-  const std::string handle = new_embedded_handle(call, keys::shard_of(key).value_or(ShardId()));
-  AccountEdit edit(call, new_user_id(call.random(), handle, call.shards()));
-  CHASQUI_ASSERT(keys::shard_of(key) == edit.query.shard, "one transaction creates the account and its record");
+Query embedded_creation(Call& call, UserId user, const std::string& handle, const std::string& name) {
+  AccountEdit edit(call, user);
   edit->mutable_create()->set_handle(handle);
   edit->mutable_create()->set_name(name);
   edit->mutable_create()->mutable_security()->set_application(call.caller.id.value());
-  records::Record record;
-  record.set_user(edit->user());
-  add_write(edit.query, key, record.SerializeAsString(), &stored);
   add_access_entry(call, edit.query, "account.register", handle, "embedded");
   return std::move(edit.query);
+}
+
+// Points the record `key` at a new user, unless its value is no longer `stored`.
+Task<> replace_embedded_record(Call& call, const std::string& key, const std::string& stored, const std::string& name) {
+  const ShardId home = keys::shard_of(key).value_or(ShardId());
+  const std::string handle = new_embedded_handle(call, home);
+  const UserId user = co_await new_user_id(call, cell_for_new_account(call), handle);
+  Query query = is_in_first_cell(user, call.shards()) ? embedded_creation(call, user, handle, name) : Query(home);
+  CHASQUI_ASSERT(query.shard == home, "in cell 0, one transaction creates the account and its record");
+  records::Record record;
+  record.set_user(user.value());
+  add_write(query, key, record.SerializeAsString(), &stored);
+  const Result result = co_await call.try_ask(std::move(query));
+  if (!result.ok() && result.code() != client::ABORTED) co_await call.fail(result.frame.error());
+}
+
+// For a user outside cell 0 whom a record names. The ID of the result is 0 if the account can never be created.
+Task<StoredAccount> complete_embedded(Call& call, const std::string& hash, UserId user, const std::string& name) {
+  const std::string digest = secret_hash(hash + shard::big_endian_64(user.value()));
+  const std::string handle = std::string(shard::embedded_handle_prefix) + absl::BytesToHexString(digest.substr(0, 8));
+  const UserId rival = co_await claim_handle(call, handle, user);
+  if (!rival) {
+    const Result result = co_await call.try_ask(embedded_creation(call, user, handle, name));
+    if (!result.ok() && result.code() != client::ALREADY_EXISTS) co_await call.fail(result.frame.error());
+  }
+  StoredAccount account = co_await find_account(call, user);
+  co_return account;
 }
 
 // The record of a deleted account, or of one that a restore has lost, is replaced.
@@ -51,13 +74,17 @@ Task<StoredAccount> find_or_create_embedded(Call& call, const std::string& exter
   const std::string key = shard::hashed_record_key(call.shards(), Table::Embedded, hash);
   for (int creations = 0;; ++creations) {
     const std::string stored = co_await get_row(call, key);
-    if (!stored.empty()) {
-      StoredAccount account = co_await find_account(call, UserId(decode<records::Record>(stored).user()));
+    const UserId user(decode<records::Record>(stored).user());
+    if (user) {
+      StoredAccount account = co_await find_account(call, user);
+      if (account.id) co_return account;
+    }
+    if (!is_in_first_cell(user, call.shards())) {
+      StoredAccount account = co_await complete_embedded(call, hash, user, name);
       if (account.id) co_return account;
     }
     if (creations == creations_max) co_await call.fail(client::UNAVAILABLE, "the account was not created: try again");
-    const Result result = co_await call.try_ask(embedded_creation(call, key, stored, name));
-    if (!result.ok() && result.code() != client::ABORTED) co_await call.fail(result.frame.error());
+    co_await replace_embedded_record(call, key, stored, name);
   }
 }
 

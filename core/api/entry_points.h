@@ -32,7 +32,4 @@ Task<> deliver_pushes(Call& call, UserId user, DeviceId device);
 // A node's job that writes the failed logins in `call.context` to the access log. It ends when none is left.
 Task<> write_failed_logins(Call& call);
 
-// A new user ID that is on the shard of `handle`.
-[[nodiscard]] UserId new_user_id(Random& random, std::string_view handle, ShardCount shards);
-
 }  // namespace chasqui::api

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "core/api/access_log.h"
 #include "core/api/handlers.h"
+#include "core/api/handles.h"
 #include "core/api/rows.h"
 #include "core/api/suggested_handle.h"
 #include "core/base/check.h"
@@ -111,16 +112,24 @@ Task<IdentityLookup> look_up_identity(Call& call, const std::string& identity) {
   if (stored.empty()) co_return lookup;
   const records::Identity known = decode<records::Record>(stored).identity();
   const UserId user(known.user());
+  lookup.stored = stored;
+  lookup.handle = known.handle();
+  SignOn holder = co_await read_sign_on(call, user);
+  lookup.holder = std::move(holder);
+  if (lookup.holder.account.id) co_return lookup;
+
+  // The handle is read first. If this account has taken it, the later read then shows the account or its deletion.
+  const UserId owner = co_await owner_of_handle(call, known.handle());
+  const ShardId home = shard_of(user, call.shards());
   std::vector<std::string> wanted;
-  wanted.push_back(handle_key(call, known.handle()));
+  wanted.push_back(shard::cancelled_key(home, user));
+  wanted.push_back(shard::deleted_key(home, user));
   wanted.push_back(account_key(call, user));
   wanted.push_back(sign_on_key(call, user));
   RowMap rows = co_await get_rows(call, wanted);  // one shard, and therefore one snapshot
-  lookup.stored = stored;
-  lookup.handle = known.handle();
   lookup.holder = sign_on_from(call, user, rows);
-  // A deleted account keeps its handle.
-  lookup.awaits_account = rows[wanted[0]].empty() && !lookup.holder.account.id && !lookup.holder.state.is_cancelled();
+  lookup.awaits_account = !owner && rows[wanted[0]].empty() && rows[wanted[1]].empty() && !lookup.holder.account.id &&
+                          !lookup.holder.state.is_cancelled();
   co_return lookup;
 }
 
@@ -196,8 +205,8 @@ Task<std::string> free_handle(Call& call, const ExternalResponse& claims) {
   std::string handle = base;
   for (std::uint64_t number = 2; number < 10; handle = absl::StrCat(base, number++)) {
     if (!gateway::fold_handle(handle, call.limits()).ok()) continue;
-    const std::string owner = co_await get_row(call, handle_key(call, handle));
-    if (owner.empty()) co_return handle;
+    const UserId owner = co_await owner_of_handle(call, handle);
+    if (!owner) co_return handle;
   }
   std::string digits = absl::StrCat(10 + call.random().below(99'999'990));
   digits.resize(std::min(digits.size(), bytes_max));

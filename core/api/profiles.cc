@@ -86,6 +86,31 @@ Task<> search_directory(Call& call, const SearchRequest& request, ProfilePage& r
                                                           : page.next_cursor);
 }
 
+namespace {
+
+// The next users of the shard. `position` is the end of the last one's key: a handle in cell 0, which is all that older
+// versions know, and elsewhere the user ID in hex, because the stored field must be UTF-8.
+Task<std::vector<UserId>> next_users(Call& call, ShardId shard, Scan& scan, std::string& position) {
+  constexpr std::size_t users_max = 64;
+  std::vector<UserId> users;
+  while (!scan.is_done() && users.size() < users_max) {
+    const peer::ApiRows page = co_await scan.next(call);
+    for (const peer::StateRow& row : page.rows()) {
+      const keys::Parsed key = keys::parse(row.key()).value_or(keys::Parsed());
+      const bool is_handle = key.kind == keys::Kind::Handle;
+      const UserId user = is_handle ? UserId(decode<state::Handle>(row.value()).user()) : key.user;
+      const std::string id = shard::big_endian_64(user.value());
+      position = is_handle ? key.handle : absl::BytesToHexString(id);
+      if (!is_handle) scan.skip_to(keys::prefix_end(keys::shard_begin(shard) + 'U' + id));
+      if (shard_of(user, call.shards()) == shard) users.push_back(user);
+    }
+    if (!cell_of(shard, call.shards())) break;  // one page of handles
+  }
+  co_return users;
+}
+
+}  // namespace
+
 // Once the setting exists, every change to an account updates the index. This job adds the older accounts.
 Task<> build_name_index(Call& call, ShardId shard) {
   const std::string key = shard::record_key(shard, Table::Settings, shard::name_index_setting);
@@ -93,17 +118,18 @@ Task<> build_name_index(Call& call, ShardId shard) {
   auto record = decode<records::Record>(stored);
   records::NameIndex& progress = *record.mutable_name_index();
   if (stored.empty()) co_await call.ask(write_record(key, record.SerializeAsString()));
-  const std::string prefix = keys::handle(shard, "");
-  Scan scan(prefix, 64);
-  scan.skip_to(prefix + progress.backfilled_to() + '\0');
+  const bool has_handles = !cell_of(shard, call.shards());
+  const std::string prefix = has_handles ? keys::handle(shard, "") : keys::shard_begin(shard) + 'U';
+  Scan scan(prefix, has_handles ? 64 : 1);
+  scan.skip_to(prefix + (has_handles ? progress.backfilled_to() : absl::HexStringToBytes(progress.backfilled_to())) +
+               '\0');
   while (!progress.is_complete()) {
-    const peer::ApiRows page = co_await scan.next(call);
+    const std::vector<UserId> users = co_await next_users(call, shard, scan, *progress.mutable_backfilled_to());
     std::vector<Query> edits;
-    for (const peer::StateRow& row : page.rows()) {
-      AccountEdit edit(call, UserId(decode<state::Handle>(row.value()).user()));
+    for (const UserId user : users) {
+      AccountEdit edit(call, user);
       edit->set_index_name(true);
       edits.push_back(std::move(edit.query));
-      progress.set_backfilled_to(row.key().substr(prefix.size()));
     }
     const std::vector<Result> results = co_await call.try_ask_all(std::move(edits));
     for (const Result& result : results) {

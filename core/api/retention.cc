@@ -65,13 +65,12 @@ Task<> check_erasure_on_clients(Call& call, const Retention& request) {
   if (call.context.level < levels::organizations) co_await call.fail(client::UNAVAILABLE, shard::no_administration_yet);
 }
 
-std::vector<Query> wake_sweeps(const Call& call, const records::Record& value) {
+std::vector<Query> wake_sweeps(const wire::Cells& cells, const records::Record& value) {
   std::vector<Query> queries;
-  queries.reserve(call.shards().value);
-  for (std::uint32_t shard = 0; shard < call.shards().value; ++shard) {
-    queries.push_back(write_record(shard::record_key(ShardId(shard), Table::Settings, shard::sweep_setting),
-                                   value.SerializeAsString()));
-  }
+  queries.reserve(cells.shard_count());
+  for (const ShardId shard : cells.shards())
+    queries.push_back(
+        write_record(shard::record_key(shard, Table::Settings, shard::sweep_setting), value.SerializeAsString()));
   return queries;
 }
 
@@ -126,8 +125,8 @@ Task<> set_retention(Call& call, const Retention& request, Retention& response) 
   const records::Record previous = co_await retention_setting(call);
   records::Record record;
   record.set_marker(true);
-  if (request.period_s() != 0)
-    co_await call.ask_all(wake_sweeps(call, record));  // from now on, every shard polls the period
+  // From now on, every shard polls the period. Those outside cell 0 always do.
+  if (request.period_s() != 0) co_await call.ask_all(wake_sweeps(wire::Cells(call.shards()), record));
   record.set_retention_s(request.period_s());
   record.set_erases_on_clients(request.erase_on_clients());
   Query query = write_record(retention_key(), record.SerializeAsString());
@@ -137,7 +136,8 @@ Task<> set_retention(Call& call, const Retention& request, Retention& response) 
                 : absl::StrCat(request.period_s(), " seconds", request.erase_on_clients() ? ", also on clients" : ""));
   co_await call.ask(std::move(query));
   // This only makes the shards notice the change sooner.
-  if (request.period_s() != 0 || previous.erases_on_clients()) co_await call.try_ask_all(wake_sweeps(call, record));
+  if (request.period_s() != 0 || previous.erases_on_clients())
+    co_await call.try_ask_all(wake_sweeps(call.cells().founded(), record));
   response.set_period_s(request.period_s());
   if (request.erase_on_clients()) response.set_erase_on_clients(true);
 }
@@ -148,8 +148,8 @@ Task<> preview_retention(Call& call, const RetentionPreviewRequest& request, Ret
   if (request.period_s() == 0) co_return;
   const std::int64_t before_ms = call.context.erasure_time.ms - std::int64_t{request.period_s()} * 1'000;
   const MonoTime deadline = call.now().mono + seconds(1);
-  for (ShardId shard = keys::shard_of(position).value_or(ShardId()); shard.value() < call.shards().value;
-       shard = shard.next()) {
+  const std::vector<ShardId> shards = shards_from(call, position);
+  for (const ShardId shard : shards) {
     Scan scan(conversations_prefix(shard), 256);
     scan.skip_to(position);
     while (!scan.is_done()) {

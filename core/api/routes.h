@@ -277,6 +277,11 @@ enum class Access : std::uint8_t {
     "Accept the new, empty stores of a node that has lost its data")                                               \
   X(move_shard, "POST", "/v1/admin/cluster/shards/{shard}/move", Operator, MoveShardRequest, NodeChange, 200,      \
     "Move a replica to another node")                                                                              \
+  X(add_cell, "POST", "/v1/admin/cluster/cells", Operator, AddCellRequest, CellChange, 201, "Add a cell")          \
+  X(close_cell, "POST", "/v1/admin/cluster/cells/{cell}/close", Operator, CellRequest, CellChange, 200,            \
+    "Stop giving a cell new accounts")                                                                             \
+  X(open_cell, "POST", "/v1/admin/cluster/cells/{cell}/open", Operator, CellRequest, CellChange, 200,              \
+    "Let a closed cell get new accounts again")                                                                    \
   X(upgrade_cluster, "POST", "/v1/admin/cluster/upgrade", Operator, DryRunRequest, ClusterUpgrade, 200,            \
     "Finalize an upgrade by raising the feature level")                                                            \
   X(rescue_map, "POST", "/v1/admin/cluster/rescue", Operator, DryRunRequest, MapRescue, 200,                       \

@@ -27,6 +27,14 @@ Query range_query(const std::string& begin, const std::string& end, std::uint32_
   return query;
 }
 
+// Usernames and the tables that are placed by hash are stored only in cell 0.
+std::vector<ShardId> shards_with_prefix(const Call& call, const std::string& prefix) {
+  const auto is_of = [&](Table table) { return prefix.starts_with(shard::record_key(ShardId(), table, "")); };
+  const bool is_in_first_cell = prefix.starts_with(keys::handle(ShardId(), "")) || is_of(Table::Invitations) ||
+                                is_of(Table::Reports) || is_of(Table::ResolvedReports);
+  return is_in_first_cell ? wire::Cells(call.shards()).shards() : call.cells().founded().shards();
+}
+
 class ListingSlot {
  public:
   explicit ListingSlot(Context& context) : context_(context) {
@@ -101,6 +109,12 @@ Task<peer::ApiRows> Scan::next(Call& call) {
   co_return std::move(result.rows);
 }
 
+std::vector<ShardId> shards_from(const Call& call, const std::string& position) {
+  std::vector<ShardId> shards = call.cells().founded().shards();
+  shards.erase(shards.begin(), std::ranges::lower_bound(shards, shard_of_key(position)));
+  return shards;
+}
+
 Task<Listing> list_range(Call& call, const std::string& prefix, const std::string& start, const std::string& end,
                          std::uint32_t limit) {
   CHASQUI_ASSERT(prefix.starts_with(keys::shard_begin(ShardId(0))), "a listing is named by a prefix in shard 0");
@@ -109,7 +123,9 @@ Task<Listing> list_range(Call& call, const std::string& prefix, const std::strin
   co_await wait_for_listing_slot(call);
   const ListingSlot slot(call.context);
   std::map<std::uint32_t, std::string> unread;  // for each shard that may have more rows, where they begin
-  for (std::uint32_t shard = 0; shard < call.shards().value; ++shard) unread[shard] = start;
+  for (const ShardId shard : shards_with_prefix(call, prefix))
+    unread[static_cast<std::uint32_t>(shard.value())] = start;
+  const auto shard_count = static_cast<std::uint32_t>(unread.size());
   Listing listing;
   std::optional<std::string>& next = listing.next;  // the page ends before this
   const auto end_before = [&](const std::string& name) {
@@ -118,7 +134,7 @@ Task<Listing> list_range(Call& call, const std::string& prefix, const std::strin
   };
   // The first round suffices if the rows are spread evenly. The second reads on in the shards that have more.
   for (int round = 0; round < 2; ++round) {
-    const std::uint32_t rows_max = round == 0 ? std::min(limit, 2 * limit / call.shards().value + 4) : limit;
+    const std::uint32_t rows_max = round == 0 ? std::min(limit, 2 * limit / shard_count + 4) : limit;
     std::vector<Query> queries;
     std::vector<std::uint32_t> shards;
     for (const auto& [shard, from] : unread) {

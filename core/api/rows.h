@@ -51,6 +51,9 @@ class Scan {
   bool is_done_ = false;
 };
 
+// The shards of all cells that a scan has yet to read when it has reached the key `position`, which may be empty.
+[[nodiscard]] std::vector<ShardId> shards_from(const Call& call, const std::string& position);
+
 struct Listing {
   RowMap rows;                      // by the part of the key after the prefix
   std::string next_cursor;          // empty on the last page

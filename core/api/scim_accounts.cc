@@ -9,6 +9,7 @@
 #include "core/api/display_names.h"
 #include "core/api/entry_points.h"
 #include "core/api/handlers.h"
+#include "core/api/handles.h"
 #include "core/api/issuers.h"
 #include "core/base/check.h"
 #include "core/base/levels.h"
@@ -135,7 +136,8 @@ Task<ScimCreation> try_create_scim(Call& call, const state::Scim& wanted) {
     std::string suggested = co_await free_handle(call, claims);
     handle = std::move(suggested);
     own = SignOn();
-    own.user = new_user_id(call.random(), handle, call.shards());
+    const UserId user = co_await new_user_id(call, cell_for_new_account(call), handle);
+    own.user = user;
   }
   ScimCreation creation;
   for (const IdentityLookup& lookup : lookups) {
@@ -143,6 +145,8 @@ Task<ScimCreation> try_create_scim(Call& call, const state::Scim& wanted) {
     const bool is_reserved = co_await reserve_identity(call, lookup, own.user, handle);
     if (!is_reserved) co_return creation;
   }
+  const UserId rival = co_await claim_handle(call, handle, own.user);
+  if (rival) co_return creation;
   StoredAccount account;
   account.id = own.user;
   account.row.set_handle(handle);

@@ -14,6 +14,7 @@
 #include "core/api/entry_points.h"
 #include "core/api/field_limits.h"
 #include "core/api/handlers.h"
+#include "core/api/handles.h"
 #include "core/api/identities.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
@@ -52,9 +53,12 @@ Task<> refuse_unknown_identity(Call& call, const std::string& subject) {
 Task<> advance_creation(Call& call, const IdentityLookup& lookup, const ExternalResponse& claims) {
   if (!lookup.awaits_account) {  // new, or the handle was taken, or the account was deleted or relinked
     const std::string handle = co_await free_handle(call, claims);
-    co_await reserve_identity(call, lookup, new_user_id(call.random(), handle, call.shards()), handle);
+    const UserId user = co_await new_user_id(call, cell_for_new_account(call), handle);
+    co_await reserve_identity(call, lookup, user, handle);
     co_return;
   }
+  const UserId rival = co_await claim_handle(call, lookup.handle, lookup.holder.user);
+  if (rival) co_return;
   const std::string name = provider_name_in(claims);
   SignOn sign_on = lookup.holder;
   if (!name.empty()) sign_on.state.set_provider_name_hash(secret_hash(name));

@@ -5,7 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "core/api/entry_points.h"
+#include "core/api/handles.h"
 #include "core/api/issuers.h"
 #include "core/api/rows.h"
 #include "core/base/check.h"
@@ -60,15 +60,6 @@ std::string handle_key(const Call& call, const std::string& handle) {
   return keys::handle(shard_of_handle(handle, call.shards()), handle);
 }
 
-UserId new_user_id(Random& random, std::string_view handle, ShardCount shards) {
-  constexpr std::uint64_t random_bits = (std::uint64_t{1} << 53) - 1;  // home 0
-  const ShardId wanted = shard_of_handle(handle, shards);
-  for (;;) {
-    const UserId user(random.next_64() & random_bits);
-    if (is_valid(user) && shard_of(user, shards) == wanted) return user;
-  }
-}
-
 Task<StoredAccount> find_account(Call& call, UserId user) {
   const std::string row = co_await get_row(call, account_key(call, user));
   StoredAccount account{row.empty() ? UserId() : user, decode<state::Account>(row)};
@@ -93,7 +84,19 @@ UserId user_in_id_reference(const std::string& name) {
   return is_reference ? UserId(id) : UserId();
 }
 
-Task<UserId> resolve_id(Call& call, const std::string& name) {
+namespace {
+
+Task<> refuse_unknown_handle(Call& call, const std::string& name) {
+  const std::string handle = gateway::fold_handle(gateway::without_blanks_around(name), call.limits()).value_or("");
+  co_await call.fail(client::NOT_FOUND, "no user has the handle " + handle + ": check the spelling");
+}
+
+bool is_handle(const std::string& name) {
+  return name.find(':') == std::string::npos;
+}
+
+// A handle's user may have only a reservation.
+Task<UserId> named_user(Call& call, const std::string& name) {
   const std::string trimmed(gateway::without_blanks_around(name));
   if (trimmed.starts_with("id:")) {
     const UserId id = user_in_id_reference(trimmed);
@@ -104,20 +107,32 @@ Task<UserId> resolve_id(Call& call, const std::string& name) {
   if (!handle.ok()) co_await call.fail(handle.status());
   const std::string row = co_await get_row(call, handle_key(call, *handle));
   co_await charge_lookup(call, !row.empty());
-  if (row.empty()) co_await call.fail(client::NOT_FOUND, "no user has the handle " + *handle + ": check the spelling");
+  if (row.empty()) co_await refuse_unknown_handle(call, name);
   co_return UserId(decode<state::Handle>(row).user());
 }
 
+}  // namespace
+
+Task<UserId> resolve_id(Call& call, const std::string& name) {
+  const UserId id = co_await named_user(call, name);
+  if (!is_handle(name)) co_return id;
+  const bool is_owner = co_await has_had_account(call, id);
+  if (!is_owner) co_await refuse_unknown_handle(call, name);
+  co_return id;
+}
+
 Task<StoredAccount> resolve_user(Call& call, const std::string& name) {
-  const UserId id = co_await resolve_id(call, name);
+  const UserId id = co_await named_user(call, name);
   StoredAccount account = co_await find_account(call, id);
   if (account.id) co_return account;
   const std::string tombstone_key = shard::deleted_key(shard_of(id, call.shards()), id);
   const std::string tombstone = co_await get_row(call, tombstone_key);
-  const bool has_existed = !tombstone.empty() || name.find(':') == std::string::npos;  // a handle proves it
+  // In cell 0, a handle proves it.
+  const bool has_existed = !tombstone.empty() || (is_handle(name) && is_in_first_cell(id, call.shards()));
   shard::Refused deleted = shard::account_deleted();
   deleted.message = "the account of " + std::string(gateway::without_blanks_around(name)) + " has been deleted";
   if (has_existed) co_await call.fail(deleted);
+  if (is_handle(name)) co_await refuse_unknown_handle(call, name);
   co_await call.fail(client::NOT_FOUND, "that user does not exist or has been deleted");
   co_return account;
 }
@@ -256,21 +271,28 @@ Task<StoredAccount> create_account(Call& call, const std::string& handle, const 
   profile.set_name(name);
   const absl::Status name_status = gateway::tidy_profile(profile);
   if (!name_status.ok()) co_await call.fail(name_status);
-  StoredAccount account{new_user_id(call.random(), *folded, call.shards()), {}};
-  CHASQUI_ASSERT(shard_of(account.id, call.shards()) == shard_of_handle(*folded, call.shards()),
-                 "one command creates an account and claims its handle");
   CHASQUI_ASSERT(!security.is_bot() || (!security.is_admin() && !security.has_reset_link()),
                  "a new bot has neither a role nor a way to get a password");
-  account.row.set_handle(*folded);
-  AccountEdit edit(call, account, security.is_bot() ? "bot.create" : "user.create",
-                   security.is_admin() ? "administrator" : "");
-  edit->mutable_create()->set_handle(*folded);
-  edit->mutable_create()->set_name(profile.name());
-  *edit->mutable_create()->mutable_security() = security;
-  if (security.has_reset_link()) index_reset_link(call, edit.query, account.id, security.reset_link());
-  co_await call.ask(edit.query);
-  StoredAccount created = co_await find_account(call, account.id);
-  co_return created;
+  for (int round = 0; round < handle_rounds_max; ++round) {
+    const UserId user = co_await new_user_id(call, cell_for_new_account(call), *folded);
+    const UserId owner = co_await claim_handle(call, *folded, user);
+    if (owner) co_await call.fail(client::ALREADY_EXISTS, "the handle " + *folded + " is taken: choose another");
+    StoredAccount account{user, {}};
+    account.row.set_handle(*folded);
+    AccountEdit edit(call, account, security.is_bot() ? "bot.create" : "user.create",
+                     security.is_admin() ? "administrator" : "");
+    edit->mutable_create()->set_handle(*folded);
+    edit->mutable_create()->set_name(profile.name());
+    *edit->mutable_create()->mutable_security() = security;
+    if (security.has_reset_link()) index_reset_link(call, edit.query, user, security.reset_link());
+    const Result result = co_await call.try_ask(edit.query);
+    if (result.code() == client::ALREADY_EXISTS && call.cells().has_added()) continue;
+    if (!result.ok()) co_await call.fail(result.frame.error());
+    StoredAccount created = co_await find_account(call, user);
+    co_return created;
+  }
+  co_await give_up_on_handle(call, *folded);
+  co_return StoredAccount();
 }
 
 }  // namespace chasqui::api

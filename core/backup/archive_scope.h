@@ -17,8 +17,9 @@ struct ArchiveScope {
   std::set<ShardId> written_shards;
   format::Damage damage;
 
+  // The entries of an unknown cell are kept, because its heads may only be unreadable.
   [[nodiscard]] bool needs(std::uint64_t shard, std::uint64_t index) const {
-    return shard < floors.size() && index > floors[shard];
+    return !floors.empty() && index > (shard < floors.size() ? floors[shard] : 0);
   }
   // The damage that a verification has found in a shard's part of an archive object, or in its attachments.
   [[nodiscard]] std::optional<Fault> recorded_fault(ShardId shard, const std::string& path) const {

@@ -33,7 +33,11 @@ Job ArchiveWriter::begin_round(Layout layout, std::set<std::uint64_t> members) {
   if (layout == Layout::Segments) co_return absl::OkStatus();
   head_.mutable_members()->Assign(members.begin(), members.end());
   if (!stream_) stream_ = StreamName{settings_.node, survey_.bundles().next_run(settings_.node), settings_.nonce};
-  if (!survey_.bundles().has_head(*stream_, head_.next_bundle())) CHASQUI_AWAIT_JOB(put_head());
+  // A cell is listed before any bundle has its entries.
+  const int cells_before = head_.cells_size();
+  survey_.cells().copy_to(*head_.mutable_cells());
+  if (head_.cells_size() > cells_before || !survey_.bundles().has_head(*stream_, head_.next_bundle()))
+    CHASQUI_AWAIT_JOB(put_head());
   co_return absl::OkStatus();
 }
 
@@ -111,7 +115,7 @@ void ArchiveWriter::check_invariants() const {
   CHASQUI_ASSERT(page_begin <= head_.next_bundle() && head_.next_bundle() <= page_begin + bundles_per_page,
                  "the next bundle is in the open page, or that page is full");
   CHASQUI_ASSERT(stream_ || head_.next_bundle() == 0, "bundles belong to a stream");
-  CHASQUI_ASSERT(watermarks_.size() <= settings_.shards.value, "a head has one watermark for each shard");
+  CHASQUI_ASSERT(watermarks_.size() <= shard_ids_max, "a head has one watermark for each shard");
   std::uint64_t lowest = page_begin;
   for (const format::BundleTable& table : head_.page().tables()) {
     CHASQUI_ASSERT(lowest <= table.number() && table.number() < head_.next_bundle(),

@@ -65,22 +65,29 @@ Job Archiver::run_round(RoundRequest request) {
   const bool is_cache_wrong = absl::IsNotFound(report_.snapshot_error);
   if (is_cache_wrong) report_.snapshot_error = absl::OkStatus();
   if (guard_.take_doubt() || is_cache_wrong) survey_.forget();
-  CHASQUI_AWAIT_JOB(survey_.update(archive_lane_, guard_.layout(), led));
-  CHASQUI_AWAIT_JOB(writer_.begin_round(guard_.layout(), request.members));
-  // The logs let go only of what has been read back from the destination.
-  const Inventory before = survey_.inventory();
-  retention_.set_archived(before);
-  ++version_;
-
-  ConfirmReplicas confirm;
-  CHASQUI_AWAIT(confirmed, archive_lane_.perform(confirm));
+  Inventory before;
+  Result confirmed;
+  // No watermark may be written before the destination lists every cell that had accounts at that time.
+  do {
+    CHASQUI_AWAIT_JOB(survey_.update(archive_lane_, guard_.layout(), led));
+    CHASQUI_AWAIT_JOB(writer_.begin_round(guard_.layout(), request.members));
+    // The logs let go only of what has been read back from the destination.
+    before = survey_.inventory();
+    retention_.set_archived(before);
+    ++version_;
+    ConfirmReplicas confirm;
+    CHASQUI_AWAIT(result, archive_lane_.perform(confirm));
+    confirmed = std::move(result);
+  } while (survey_.add_cells(confirmed.cells));
+  std::erase_if(confirmed.replicas, [&](const ReplicaPosition& one) { return !before.cells.contains(one.shard); });
   CHASQUI_AWAIT_JOB(logs_.archive(before, confirmed.replicas, request.urgent));
   publish(survey_.inventory(), std::move(confirmed.replicas), request.confirmed_time);
   co_return absl::OkStatus();
 }
 
 void Archiver::publish(Inventory inventory, std::vector<ReplicaPosition> replicas, WallTime confirmed_time) {
-  CHASQUI_ASSERT(inventory.shards.size() == settings_.shards.value, "a server surveys all of its shards");
+  CHASQUI_ASSERT(inventory.shards.size() >= settings_.shards.value, "a server surveys all of its shards");
+  progress_.archived.resize(inventory.shards.size());
   const Now now = archive_lane_.now();
   for (std::size_t shard = 0; shard < inventory.shards.size(); ++shard)
     progress_.archived[shard] = RaftIndex(inventory.shards[shard].tail());

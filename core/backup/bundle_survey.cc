@@ -308,6 +308,12 @@ void BundleSurvey::set_head(const StreamName& name, const format::StreamHead& he
   streams_[name].has_head_object = true;
 }
 
+void BundleSurvey::add_cells_to(wire::Cells& cells) const {
+  for (const auto& [name, stream] : streams_) {
+    if (stream.head) cells.merge(stream.head->cells());
+  }
+}
+
 void BundleSurvey::add_to(Inventory& inventory) const {
   const auto note_archived = [&](std::uint64_t shard, std::uint64_t index) {
     if (shard < inventory.shards.size() && index < UINT64_MAX)
@@ -317,6 +323,7 @@ void BundleSurvey::add_to(Inventory& inventory) const {
   for (const auto& [name, stream] : streams_) {  // a node's later runs come later
     for (const auto& [page, summary] : stream.pages) {
       for (const auto& [shard, extents] : summary.extents) {
+        if (!inventory.cells.contains(shard)) inventory.unlisted_shards.insert(shard);
         if (shard.value() >= std::min(inventory.shards.size(), floors_.size())) continue;
         for (const Extent& extent : extents) note_archived(shard.value(), extent.last);
         std::ranges::copy_if(extents, std::back_inserter(inventory.shards[shard.value()].extents),

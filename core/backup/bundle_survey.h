@@ -25,6 +25,7 @@ class BundleSurvey {
   // True if a head was older than when it was last read. Nothing that is cached can be trusted then.
   [[nodiscard]] bool has_regressed() const { return has_regressed_; }
   void add_to(Inventory& inventory) const;
+  void add_cells_to(wire::Cells& cells) const;  // those of the heads
 
   // The number for a new run of that node.
   [[nodiscard]] std::uint64_t next_run(std::uint64_t node) const;

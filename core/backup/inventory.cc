@@ -32,9 +32,19 @@ std::vector<FileRef> files_of_entry(ShardId shard, RaftIndex index, const format
 format::Marker Backup::marker() const {
   format::Marker marker;
   marker.set_time_ms(started_ms);
-  marker.set_shards(shards.value);
+  marker.set_shards(cells.first_count().value);
   marker.set_size_bytes(size_bytes);
+  cells.copy_to(*marker.mutable_cells());
   return marker;
+}
+
+bool Backup::read(const format::Marker& marker) {
+  if (marker.shards() == 0 || marker.shards() > bounds::shards_max || !is_time(marker.time_ms())) return false;
+  started_ms = marker.time_ms();
+  size_bytes = marker.size_bytes();
+  cells = wire::Cells(ShardCount{marker.shards()});
+  cells.merge(marker.cells());
+  return true;
 }
 
 const ShardSnapshot* ShardInventory::newest_intact_snapshot() const {
@@ -109,6 +119,14 @@ std::optional<Fault> ShardInventory::cause_of(ShardId shard, IndexRange hole) co
 const Backup* Inventory::newest_complete() const {
   const auto found = std::find_if(backups.rbegin(), backups.rend(), [](const Backup& one) { return one.is_complete; });
   return found == backups.rend() ? nullptr : &*found;
+}
+
+std::vector<ShardId> Inventory::shard_ids() const {
+  std::vector<ShardId> ids;
+  for (std::size_t number = 0; number < shards.size(); ++number) {
+    if (!shards[number].is_unused) ids.emplace_back(number);
+  }
+  return ids;
 }
 
 void merge_extents(std::vector<Extent>& extents) {

@@ -13,6 +13,7 @@
 
 #include "core/backup/names.h"
 #include "core/store.h"
+#include "core/wire/cells.h"
 #include "proto/backup.pb.h"
 
 namespace chasqui::backup {
@@ -41,10 +42,12 @@ struct Backup {
   std::int64_t started_ms = 0;
   bool is_complete = false;
   bool is_verified = false;
-  ShardCount shards;
+  wire::Cells cells;             // whose shards it has
   std::uint64_t size_bytes = 0;  // if it is complete
 
   [[nodiscard]] format::Marker marker() const;
+  // Takes the fields of a marker. Returns false if they are not plausible.
+  [[nodiscard]] bool read(const format::Marker& marker);
 };
 
 // An object that a snapshot or a range of entries needs, and that cannot be read.
@@ -65,6 +68,8 @@ struct ShardSnapshot {
   std::int64_t log_time_ms = 0;  // of its last entry
   Watermark watermark;           // its index is that of the last entry
   std::optional<Fault> fault;
+  // The shard's cell is newer than the backup, so nothing is stored, and the archive must begin with entry 1.
+  bool is_empty = false;
 };
 
 // Consecutive archived entries of one shard. Extents of different nodes can overlap.
@@ -98,6 +103,7 @@ struct ShardInventory {
   // The last entry that was archived or recorded as dropped, even if the surveyed snapshots are newer. 0: none was.
   std::uint64_t archived = 0;
   std::uint64_t file_objects = 0;  // known only to a command or a verification
+  bool is_unused = false;          // no known cell has a shard with this number
 
   [[nodiscard]] const ShardSnapshot* newest_intact_snapshot() const;
   // The highest index that a snapshot, an extent or a watermark names.
@@ -130,7 +136,9 @@ struct WriterState {
 struct Inventory {
   Layout layout = Layout::Segments;
   std::vector<Backup> backups;         // all of them, oldest first
-  std::vector<ShardInventory> shards;  // as far back as the survey was asked to look
+  std::vector<ShardInventory> shards;  // by number, as far back as the survey was asked to look
+  wire::Cells cells;                   // of all markers and heads
+  std::set<ShardId> unlisted_shards;   // the archive has their entries, but no marker or head lists their cells
   std::map<std::uint64_t, WriterState> writers;
   std::set<std::uint64_t> members;  // the nodes of the cluster, according to the newest head
   format::Damage damage;            // as the last verification recorded it
@@ -140,6 +148,7 @@ struct Inventory {
   std::vector<std::string> obsolete;
 
   [[nodiscard]] const Backup* newest_complete() const;
+  [[nodiscard]] std::vector<ShardId> shard_ids() const;  // of `shards`, without the unused numbers
 };
 
 // Sorts the extents, and joins readable ones that touch. This bounds the memory of a long archive.

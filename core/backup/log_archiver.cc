@@ -219,7 +219,7 @@ std::int64_t LogArchiver::time_of(const Slice& slice, const ReplicaPosition& rep
 }
 
 void LogArchiver::check_invariants() const {
-  CHASQUI_ASSERT(continued_.size() <= settings_.shards.value, "each shard is compared once");
+  CHASQUI_ASSERT(continued_.size() <= shard_ids_max, "each shard is compared once");
   for (const auto& [file, since] : absent_since_)
     CHASQUI_ASSERT(continued_.contains(file.shard) && since <= lane_.now().mono, "only archived shards wait for files");
 }

@@ -33,9 +33,9 @@ void LogRetention::sample(Now now, const RoundRequest& request) {
 }
 
 void LogRetention::set_archived(const Inventory& inventory) {
-  for (std::size_t number = 0; number < inventory.shards.size(); ++number) {
-    const ShardInventory& shard = inventory.shards[number];
-    archived_[ShardId(number)] = RaftIndex(std::min(shard.reach(shard.base()), shard.tail()));
+  for (const ShardId id : inventory.shard_ids()) {
+    const ShardInventory& shard = inventory.shards[id.value()];
+    archived_[id] = RaftIndex(std::min(shard.reach(shard.base()), shard.tail()));
   }
 }
 
@@ -47,10 +47,11 @@ RaftIndex LogRetention::applied_before(std::size_t intervals, ShardId shard) con
 // The last archived entry stays too: after a restart, it shows that the log and the archive are of the same history.
 std::map<ShardId, RaftIndex> LogRetention::floors() const {
   std::map<ShardId, RaftIndex> floors;
-  for (std::uint32_t number = 0; number < settings_.shards.value; ++number) {
-    const ShardId shard(number);
+  for (std::uint32_t number = 0; number < settings_.shards.value; ++number) floors[ShardId(number)] = {};
+  if (!samples_.empty()) floors.insert(samples_.back().applied.begin(), samples_.back().applied.end());
+  for (auto& [shard, floor] : floors) {
     const RaftIndex recent = applied_before(intervals_min, shard);
-    floors[shard] = std::min(recent, std::max(index_in(archived_, shard), index_in(given_up_, shard)));
+    floor = std::min(recent, std::max(index_in(archived_, shard), index_in(given_up_, shard)));
   }
   return floors;
 }

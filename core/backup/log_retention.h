@@ -21,7 +21,8 @@ class LogRetention {
   void sample(Now now, const RoundRequest& request);
   void set_archived(const Inventory& inventory);
 
-  // The lowest index that each shard's log must keep, for all shards. A new replica keeps everything.
+  // The lowest index that each shard's log must keep, for cell 0 and for the other replicas that were sampled last.
+  // A new replica keeps everything.
   [[nodiscard]] std::map<ShardId, RaftIndex> floors() const;
   // What the replica had applied two intervals ago. A leader that takes part has archived that by now.
   [[nodiscard]] RaftIndex overdue(ShardId shard) const { return applied_before(2, shard); }

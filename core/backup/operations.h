@@ -59,7 +59,7 @@ struct GetSegment {  // `segment`: the entries from `stored_first` on, or DataLo
 };
 
 // Steps ConfirmLeadership at all core nodes, waits briefly for the confirmations, and returns `replicas`. The stores
-// then contain the rows up to each applied index.
+// then contain the rows up to each applied index. It also returns `cells`: the founded ones, as read after that.
 struct ConfirmReplicas {};
 // `log_first` and `entries`: about `bytes_max` of the committed entries in the range, from the first that the log still
 // has. `log_first` is above the range if it has none.
@@ -112,6 +112,7 @@ struct Result {
   format::BundleTable table = {};
   format::Segment segment = {};
   std::vector<ReplicaPosition> replicas = {};
+  std::vector<state::Cell> cells = {};
   std::uint64_t log_first = 0;
   std::vector<LogEntry> entries = {};
   std::vector<FileState> files = {};

@@ -46,6 +46,7 @@ std::optional<std::int64_t> latest_common_time(const Inventory& inventory, WallT
   for (bool has_moved = true; has_moved;) {
     has_moved = false;
     for (const ShardInventory& shard : inventory.shards) {
+      if (shard.is_unused) continue;
       const std::optional<std::int64_t> latest = latest_restorable(shard, time_ms, now);
       if (!latest) return std::nullopt;
       CHASQUI_ASSERT(*latest <= time_ms, "the search only moves back, so it ends");
@@ -131,8 +132,8 @@ RecoveryPoint recovery_point(const Inventory& inventory, WallTime now) {
     if (time_ms < late_before_ms)
       point.holdbacks.push_back({.reason = Reason::AbsentNode, .node = node, .time_ms = time_ms});
   }
-  for (std::size_t shard = 0; shard < inventory.shards.size(); ++shard)
-    add_holdbacks(ShardId(shard), inventory.shards[shard], late_before_ms, now, point.holdbacks);
+  for (const ShardId shard : inventory.shard_ids())
+    add_holdbacks(shard, inventory.shards[shard.value()], late_before_ms, now, point.holdbacks);
   CHASQUI_ASSERT(!point.time_ms || *point.time_ms % 1'000 == 0, "the printed time is the computed one");
   return point;
 }

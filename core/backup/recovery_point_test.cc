@@ -23,7 +23,8 @@ ShardSnapshot snapshot(std::uint64_t backup, std::int64_t started_s, std::int64_
 
 Inventory inventory_of(std::vector<ShardInventory> shards) {
   Inventory inventory;
-  inventory.backups.push_back({1, 10'000, true, true, {static_cast<std::uint32_t>(shards.size())}, 0});
+  inventory.backups.push_back(
+      {1, 10'000, true, true, wire::Cells(ShardCount{static_cast<std::uint32_t>(shards.size())}), 0});
   inventory.shards = std::move(shards);
   return inventory;
 }

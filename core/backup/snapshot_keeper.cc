@@ -43,11 +43,11 @@ bool SnapshotKeeper::is_led_by_other_writer(ShardId shard) const {
 
 // The leader of the lowest shard whose leader takes part. A confirmed leader's clock agrees with its peers'.
 bool SnapshotKeeper::is_coordinator() const {
-  std::uint64_t lowest = settings_.shards.value;
+  std::uint64_t lowest = shard_ids_max;
   for (const ReplicaPosition& replica : round_->replicas) {
     if (replica.confirmation) lowest = std::min(lowest, replica.shard.value());
   }
-  if (lowest == settings_.shards.value) return false;
+  if (lowest == shard_ids_max) return false;
   // Just after a start of the whole cluster, the other leaders may not have written yet.
   if (lowest > 0 && lane_.now().mono - *first_round_at_ < intervals(intervals_until_late)) return false;
   for (std::uint64_t shard = 0; shard < lowest; ++shard) {
@@ -95,7 +95,7 @@ Job SnapshotKeeper::start(Backup& backup) {
     CHASQUI_AWAIT(manifests, lane_.list(folder));
     is_free = manifests.names.empty();
   }
-  const Backup started{known, lane_.now().wall.ms, false, false, settings_.shards, 0};
+  const Backup started{known, lane_.now().wall.ms, false, false, round_->inventory.cells, 0};
   PutObject put{marker_path(started.id, "started"), started.marker().SerializeAsString()};
   CHASQUI_AWAIT(stored, lane_.perform(put));
   if (std::exchange(broken_since_, std::nullopt))
@@ -122,15 +122,25 @@ std::optional<PutSnapshot> SnapshotKeeper::plan_snapshot(std::uint64_t backup, S
   return put;
 }
 
+// The marker may come from another cluster with the same ID, so the size of cell 0 is not taken from it.
+std::vector<ShardId> SnapshotKeeper::shards_of(const Backup& backup) const {
+  wire::Cells cells(settings_.shards);
+  cells.merge(backup.cells.all());
+  return cells.shards();
+}
+
 Job SnapshotKeeper::add_snapshots(Backup& backup) {
   const std::string folder = manifests_folder(backup.id);
   CHASQUI_AWAIT(before, lane_.list(folder));
   absl::Status first_error;
-  for (std::uint32_t number = 0; number < settings_.shards.value; ++number) {
+  const std::vector<ShardId> shards = shards_of(backup);
+  for (const ShardId shard : shards) {
+    const std::uint64_t number = shard.value();
+    if (!round_->inventory.cells.contains(shard)) continue;  // the destination has lost what listed its cell
     const std::vector<ShardSnapshot>& known = round_->inventory.shards.at(number).snapshots;
     const bool is_faulty = !known.empty() && known.back().backup == backup.id && known.back().fault;
     if (!is_faulty && std::ranges::binary_search(before.names, std::to_string(number))) continue;
-    std::optional<PutSnapshot> put = plan_snapshot(backup.id, ShardId(number));
+    std::optional<PutSnapshot> put = plan_snapshot(backup.id, shard);
     if (!put) continue;
     Result stored = co_await lane_.perform(*put);
     // One damaged replica must not keep the other shards from their snapshots.
@@ -146,9 +156,10 @@ Job SnapshotKeeper::complete(Backup& backup) {
   const std::string folder = manifests_folder(backup.id);
   CHASQUI_AWAIT(listed, lane_.list(folder));
   std::vector<std::string> paths;
-  for (std::uint32_t number = 0; number < settings_.shards.value; ++number) {
-    if (!std::ranges::binary_search(listed.names, std::to_string(number))) co_return absl::OkStatus();
-    paths.push_back(manifest_path(backup.id, ShardId(number)));
+  const std::vector<ShardId> shards = shards_of(backup);
+  for (const ShardId shard : shards) {
+    if (!std::ranges::binary_search(listed.names, std::to_string(shard.value()))) co_return absl::OkStatus();
+    paths.push_back(manifest_path(backup.id, shard));
   }
   CHASQUI_AWAIT(got, lane_.get(paths));
   backup.size_bytes = 0;
@@ -162,7 +173,7 @@ Job SnapshotKeeper::complete(Backup& backup) {
     }
     // The survey may have cached the manifest before it was damaged, and no verification reads an incomplete backup.
     is_intact = false;
-    std::optional<PutSnapshot> again = plan_snapshot(backup.id, ShardId(number));
+    std::optional<PutSnapshot> again = plan_snapshot(backup.id, shards[number]);
     if (!again) continue;
     CHASQUI_AWAIT(replaced, lane_.perform(*again));
   }

@@ -41,6 +41,7 @@ class SnapshotKeeper {
   [[nodiscard]] bool is_coordinator() const;
   [[nodiscard]] bool is_due(const Backup* newest) const;
   [[nodiscard]] std::optional<PutSnapshot> plan_snapshot(std::uint64_t backup, ShardId shard) const;
+  [[nodiscard]] std::vector<ShardId> shards_of(const Backup& backup) const;
   Job start(Backup& backup);
   Job add_snapshots(Backup& backup);
   Job complete(Backup& backup);

@@ -27,17 +27,16 @@ Job Survey::update(Lane& lane, Layout layout, std::set<ShardId> written_shards) 
   CHASQUI_AWAIT_JOB(read_markers(lane));
   listings_.begin_round();
 
-  const ShardCount shards = options_.shards.value != 0 || backups_.empty() ? options_.shards : backups_.back().shards;
-  snapshots_.assign(shards.value, {});
+  collect_cells();
   std::uint64_t oldest = 0;
   for (std::size_t left = backups_.size(); left > 0 && backups_[left - 1].id >= options_.oldest_backup; --left) {
     const Backup backup = backups_[left - 1];
     CHASQUI_AWAIT_JOB(read_snapshots(lane, backup));
     oldest = backup.id;
     bool is_intact = backup.is_complete;
-    for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
-      const std::optional<ShardSnapshot> snapshot = snapshot_of(backup, ShardId(shard));
-      if (snapshot) snapshots_[shard].insert(snapshots_[shard].begin(), *snapshot);
+    for (const ShardId shard : shards_) {
+      const std::optional<ShardSnapshot> snapshot = snapshot_of(backup, shard);
+      if (snapshot) snapshots_[shard.value()].insert(snapshots_[shard.value()].begin(), *snapshot);
       is_intact = is_intact && !snapshot->fault;
     }
     if (is_intact && options_.oldest_backup == 0) break;
@@ -50,6 +49,21 @@ Job Survey::update(Lane& lane, Layout layout, std::set<ShardId> written_shards) 
   CHASQUI_AWAIT_JOB(bundles_.update(lane, listings_, scope_));
   listings_.end_round();
   co_return absl::OkStatus();
+}
+
+void Survey::collect_cells() {
+  const bool has_count = options_.shards.value != 0 || backups_.empty();
+  cells_ = wire::Cells(has_count ? options_.shards : backups_.back().cells.first_count());
+  for (const Backup& backup : backups_) cells_.merge(backup.cells.all());
+  bundles_.add_cells_to(cells_);
+  cells_.merge(own_cells_);
+  shards_ = cells_.shards();
+  snapshots_.assign(shards_.empty() ? 0 : cells_.shard_end(), {});
+}
+
+bool Survey::add_cells(const std::vector<state::Cell>& cells) {
+  own_cells_ = cells;
+  return wire::Cells(cells_).merge(cells);
 }
 
 Job Survey::add_head(Lane& lane, StreamName name, const format::StreamHead& head) {
@@ -94,8 +108,7 @@ Job Survey::read_markers(Lane& lane) {
     CHASQUI_AWAIT(got, lane.get(paths));
     for (std::size_t i = 0; i < paths.size(); ++i) {
       format::Marker marker;
-      const bool is_valid = got.contents[i].ok() && marker.ParseFromString(*got.contents[i]) && marker.shards() > 0 &&
-                            marker.shards() <= bounds::shards_max && is_time(marker.time_ms());
+      const bool is_valid = got.contents[i].ok() && marker.ParseFromString(*got.contents[i]) && Backup().read(marker);
       if (is_valid && is_listed(paths[i])) markers_[paths[i]] = marker;
     }
   }
@@ -104,14 +117,11 @@ Job Survey::read_markers(Lane& lane) {
   for (auto& [id, backup] : found) {
     const std::string path = path_of(id, backup);
     const auto marker = markers_.find(path);
-    if (marker == markers_.end()) {
+    if (marker == markers_.end() || !backup.read(marker->second)) {
       faults_.push_back({path, !is_listed(path)});
       continue;
     }
     backup.id = id;
-    backup.started_ms = marker->second.time_ms();
-    backup.shards = {marker->second.shards()};
-    backup.size_bytes = marker->second.size_bytes();
     backups_.push_back(backup);
   }
   co_return absl::OkStatus();
@@ -121,12 +131,12 @@ Job Survey::read_snapshots(Lane& lane, Backup backup) {
   const std::string folder = manifests_folder(backup.id);
   const std::string chunks = chunks_folder(backup.id);
   Manifests& manifests = manifests_[backup.id];
-  if (manifests.size() < snapshots_.size() || !backup.is_complete) listings_.expire(folder);
+  if (manifests.size() < backup.cells.shard_count() || !backup.is_complete) listings_.expire(folder);
   CHASQUI_AWAIT_JOB(listings_.update(lane, folder));
   std::vector<ShardId> shards;
   std::vector<std::string> paths;
-  for (std::uint32_t number = 0; number < snapshots_.size(); ++number) {
-    const ShardId shard(number);
+  for (const ShardId shard : shards_) {
+    if (is_older_than_cell(backup, shard)) continue;
     const std::string path = manifest_path(backup.id, shard);
     if (!listings_.contains(folder, path)) {
       manifests.erase(shard);
@@ -154,9 +164,20 @@ Job Survey::read_snapshots(Lane& lane, Backup backup) {
   co_return absl::OkStatus();
 }
 
+bool Survey::is_older_than_cell(const Backup& backup, ShardId shard) const {
+  const CellId cell = cell_of(shard, cells_.first_count());
+  return cell && backup.cells.find(cell) == nullptr;
+}
+
 // Returns nullopt if the backup is incomplete and does not have the shard yet.
 std::optional<ShardSnapshot> Survey::snapshot_of(const Backup& backup, ShardId shard) const {
   ShardSnapshot snapshot{backup.id, backup.started_ms, 0, {}, std::nullopt};
+  if (is_older_than_cell(backup, shard)) {
+    const std::int64_t founded_ms = cells_.find(shard)->founded_ms();
+    snapshot.watermark.time_ms = is_time(founded_ms) ? founded_ms : 0;
+    snapshot.is_empty = true;
+    return backup.is_complete ? std::optional(snapshot) : std::nullopt;
+  }
   const Manifests& manifests = manifests_.at(backup.id);
   const auto found = manifests.find(shard);
   if (found == manifests.end() && !backup.is_complete) return std::nullopt;
@@ -191,7 +212,7 @@ std::vector<std::uint64_t> Survey::lowest_snapshot_indexes() const {
       const std::uint64_t index = snapshot.watermark.index;
       if (index != 0 && (lowest == 0 || index < lowest)) lowest = index;
     }
-    indexes.push_back(lowest);
+    indexes.push_back(std::ranges::any_of(snapshots, &ShardSnapshot::is_empty) ? 0 : lowest);
   }
   return indexes;
 }
@@ -203,7 +224,11 @@ Inventory Survey::inventory() const {
   inventory.damage = damage_;
   inventory.faults = faults_;
   inventory.shards.resize(snapshots_.size());
-  for (std::size_t shard = 0; shard < snapshots_.size(); ++shard) inventory.shards[shard].snapshots = snapshots_[shard];
+  inventory.cells = cells_;
+  for (std::size_t shard = 0; shard < snapshots_.size(); ++shard) {
+    inventory.shards[shard].snapshots = snapshots_[shard];
+    inventory.shards[shard].is_unused = !cells_.contains(ShardId(shard));
+  }
   segments_.add_to(inventory);
   bundles_.add_to(inventory);
   for (ShardInventory& shard : inventory.shards) {

@@ -25,7 +25,7 @@ class Survey {
     bool is_exhaustive = false;
     // How far back to look. 0: to the newest backup that is complete and intact.
     std::uint64_t oldest_backup = 0;
-    ShardCount shards{0};  // 0: as many as the newest backup has
+    ShardCount shards{0};  // of cell 0; 0: as many as the newest backup has
     bool ignores_recorded_damage = false;
   };
   explicit Survey(const Options& options) : options_(options) {}
@@ -37,11 +37,15 @@ class Survey {
   // Drops all that is cached, because the destination may be another one.
   void forget();
 
+  // For a server: the cells of its cluster. Returns true if the inventory lacks one, which the next update adds.
+  [[nodiscard]] bool add_cells(const std::vector<state::Cell>& cells);
+
   // For a writer to report what it has just stored.
   [[nodiscard]] SegmentSurvey& segments() { return segments_; }
   Job add_head(Lane& lane, StreamName name, const format::StreamHead& head);
 
   [[nodiscard]] const BundleSurvey& bundles() const { return bundles_; }
+  [[nodiscard]] const wire::Cells& cells() const { return cells_; }
   void check_invariants() const;
 
  private:
@@ -49,7 +53,9 @@ class Survey {
 
   Job read_catalog(Lane& lane);
   Job read_markers(Lane& lane);
+  void collect_cells();
   Job read_snapshots(Lane& lane, Backup backup);
+  [[nodiscard]] bool is_older_than_cell(const Backup& backup, ShardId shard) const;
   [[nodiscard]] std::optional<ShardSnapshot> snapshot_of(const Backup& backup, ShardId shard) const;
   [[nodiscard]] std::vector<std::uint64_t> lowest_snapshot_indexes() const;
 
@@ -60,6 +66,9 @@ class Survey {
   std::map<std::string, format::Marker> markers_;  // by path
   std::map<std::uint64_t, Manifests> manifests_;   // by backup
   std::vector<Backup> backups_;
+  std::vector<state::Cell> own_cells_;
+  wire::Cells cells_;
+  std::vector<ShardId> shards_;  // of `cells_`; empty if not even the size of cell 0 is known
   std::vector<Fault> faults_;
   format::Damage damage_;
   std::vector<std::vector<ShardSnapshot>> snapshots_;  // by shard

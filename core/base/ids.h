@@ -1,9 +1,15 @@
 // Every number and name that identifies something, each with a type of its own, so that a mix-up does not compile.
 //
-// UserId: 63 bits. From the top: kind bit (0), 10 bits of home (the cell whose shards hold it; one home, 0, today), 53
-// random bits. ConversationId: 16 bytes. Kind bit 0: a direct conversation, the ordered pair of its two user ids. Kind
-// bit 1: a group, the rest of whose first 11 bits is its home as well; then 53 random bits, and the first 8 bytes of
-// BLAKE2b-256("group", those 8 bytes, the creator's id).
+// A ConversationId has 16 bytes. If its first bit is 0, it is the ordered pair of a direct conversation's user IDs.
+// The other IDs have these bits, from the top (docs/decisions/0055-cells.md):
+//
+//   User in cell 0     0, 10 zeros, 53 random
+//   User elsewhere     0, 10 cell, 3 log2(shards), 34 random, 16 checksum
+//   Group in cell 0    1, 10 zeros, 53 random, 64 proof
+//   Group elsewhere    1, 10 cell, 3 log2(shards), 50 random, 32 proof, 32 checksum
+//
+// The proof is the start of BLAKE2b-256("group", the first 8 bytes, the creator's ID). Any ID without a valid checksum
+// belongs to cell 0, whatever its other bits are. Released versions have stored such IDs.
 #pragma once
 
 #include <array>
@@ -43,7 +49,8 @@ using Seq = Number<struct SeqTag>;              // place of an event in its conv
 using OutboxSeq = Number<struct OutboxSeqTag>;  // a device's own count of what it sent there, from 1
 using Version = Number<struct VersionTag>;      // of a user's index; a Raft index of the user's shard
 using HistoryEpoch = Number<struct HistoryEpochTag>;
-using ShardId = Number<struct ShardIdTag>;  // 0..S-1; 16 bits
+using ShardId = Number<struct ShardIdTag>;  // 16 bits: 0..S-1 in cell 0, S for the cluster map, then the other cells
+using CellId = Number<struct CellIdTag>;
 using NodeId = Number<struct NodeIdTag>;
 using ReplicaId = Number<struct ReplicaIdTag>;  // > 0, never used again
 using RaftIndex = Number<struct RaftIndexTag>;
@@ -67,7 +74,7 @@ using StreamId = Number<struct StreamIdTag>;  // a shard's state on its way out 
   return NodeId(replica.value() & 0xffff'ffff);
 }
 
-// Which of the S shards; S is fixed when the cluster is created.
+// S, the number of shards in cell 0. It is fixed when the cluster is created.
 struct ShardCount {
   std::uint32_t value = 64;
 };
@@ -75,8 +82,21 @@ struct ShardCount {
 [[nodiscard]] constexpr ShardId map_shard_of(ShardCount shards) {
   return ShardId(shards.value);
 }
-[[nodiscard]] constexpr std::uint32_t raft_groups_most(ShardCount shards) {
-  return shards.value <= 0xffff ? shards.value + 1 : shards.value;
+constexpr std::uint64_t shard_ids_max = 65'536;
+
+// Each cell after cell 0 has this many shard numbers, and uses the first 1, 2, 4, ... or 64 of them.
+constexpr std::uint32_t cell_shards_max = 64;
+// The highest cell whose number and shards fit into IDs and keys; 0 if there is no room for one.
+[[nodiscard]] constexpr CellId last_cell_of(ShardCount first) {
+  const std::uint64_t room = first.value < shard_ids_max ? (shard_ids_max - first.value - 1) / cell_shards_max : 0;
+  return CellId(room < 1'022 ? room : 1'022);
+}
+[[nodiscard]] constexpr ShardId first_shard_of(CellId cell, ShardCount first) {
+  return ShardId(cell ? first.value + 1 + (cell.value() - 1) * cell_shards_max : 0);
+}
+// The shard of the cluster map counts as cell 0.
+[[nodiscard]] constexpr CellId cell_of(ShardId shard, ShardCount first) {
+  return CellId(shard.value() <= first.value ? 0 : (shard.value() - first.value - 1) / cell_shards_max + 1);
 }
 
 // A client's network address: 16 bytes of IPv6, or of IPv4 mapped into it.
@@ -87,9 +107,10 @@ class ConversationId {
   constexpr ConversationId() = default;
   // The conversation of two people, the same whichever comes first; of one person with oneself if both are equal.
   static ConversationId direct(UserId a, UserId b);
-  // A group's: 53 bits drawn by its creator's device, and 64 that prove who may create it. So nobody can create, or
-  // find out by trying to, a group whose id somebody else has made.
+  // A group in its creator's cell. The ID has random bits, and bits that prove who may create it. So nobody can create,
+  // or find out by trying to, a group whose id somebody else has made.
   static ConversationId group(UserId creator, std::uint64_t drawn);
+  static ConversationId group_in_first_cell(UserId creator, std::uint64_t drawn);  // as released clients make it
   [[nodiscard]] bool is_group_of(UserId creator) const;
   // From exactly 16 bytes of the wire. A direct one must be an ordered pair of valid user ids. nullopt: it is none.
   static std::optional<ConversationId> parse(std::string_view bytes);
@@ -144,9 +165,21 @@ constexpr const char* server_handle = "server-admin";
   return user.value() != 0 && user.value() <= user_id_max;
 }
 
-// Where a thing lives: XXH3-64 (seed 0) of its big-endian bytes with kind and home bits zero, modulo S.
+// A user ID in a cell other than 0. `shards` is the cell's size, a power of two up to cell_shards_max.
+[[nodiscard]] UserId user_in_cell(CellId cell, std::uint32_t shards, std::uint64_t random);
+
+// The shard that stores it. This needs no cluster map, so the shard may not exist. A direct conversation is in the cell
+// of its higher user ID.
 [[nodiscard]] ShardId shard_of(UserId user, ShardCount count);
 [[nodiscard]] ShardId shard_of(const ConversationId& conversation, ShardCount count);
-[[nodiscard]] ShardId shard_of_handle(std::string_view folded_handle, ShardCount count);
+[[nodiscard]] ShardId shard_of_handle(std::string_view folded_handle, ShardCount count);  // always in cell 0
+[[nodiscard]] inline bool is_in_first_cell(UserId user, ShardCount count) {
+  return !cell_of(shard_of(user, count), count);
+}
+
+// The shard for an ID of cell 0, and for every ID below feature level 15: XXH3-64 (seed 0) of its big-endian bytes with
+// the first 11 bits zero, modulo S.
+[[nodiscard]] ShardId first_cell_shard_of(UserId user, ShardCount count);
+[[nodiscard]] ShardId first_cell_shard_of(const ConversationId& conversation, ShardCount count);
 
 }  // namespace chasqui

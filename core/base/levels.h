@@ -31,6 +31,7 @@
 //  13  a reply mentions its target's author; an account has do-not-disturb and quiet hours; a mute also stops edits;
 //      admins are notified of join requests; an invitation can be declined; an event lists the changed permissions
 //  14  a direct message from a device advances its sender's delivered watermark
+//  15  the cluster map has cells and regions; an ID can select a cell; a username can be reserved for an account
 #pragma once
 
 #include <cstdint>
@@ -63,6 +64,7 @@ constexpr std::uint32_t grants = 11;
 constexpr std::uint32_t organizations = 12;
 constexpr std::uint32_t alerts = 13;
 constexpr std::uint32_t sender_watermarks = 14;
-constexpr std::uint32_t newest = sender_watermarks;  // that this program applies
+constexpr std::uint32_t cells = 15;
+constexpr std::uint32_t newest = cells;  // that this program applies
 
 }  // namespace chasqui::levels

@@ -71,6 +71,11 @@ struct Owed {
   [[nodiscard]] ShardId destination(UserId user, const ConversationId& conversation, ShardCount shards) const {
     return is_stance() ? shard_of(conversation, shards) : shard_of(user, shards);
   }
+  // The destination below feature level 15. It differs only for an ID that a client has made up.
+  [[nodiscard]] ShardId first_cell_destination(UserId user, const ConversationId& conversation,
+                                               ShardCount shards) const {
+    return is_stance() ? first_cell_shard_of(conversation, shards) : first_cell_shard_of(user, shards);
+  }
 };
 
 }  // namespace chasqui

@@ -31,7 +31,7 @@ std::optional<RaftIndex> scan_references(ShardId shard, const ReadRows& read,
   return RaftIndex(numbers.applied_index());
 }
 
-FileSweep::Files FileSweep::pass(const ErasurePermit& permit, Files candidates, ShardCount shards,
+FileSweep::Files FileSweep::pass(const ErasurePermit& permit, Files candidates, const std::vector<ShardId>& shards,
                                  std::span<const ReadRows> stores) {
   const Files previous = std::exchange(unreferenced_, {});
   if (!permit.are_replicas_current) return {};
@@ -42,8 +42,8 @@ FileSweep::Files FileSweep::pass(const ErasurePermit& permit, Files candidates, 
   });
   const auto keep = [&candidates](const Reference& reference) { candidates.erase(reference.hash); };
   for (const ReadRows& read : stores) {
-    for (std::uint32_t shard = 0; shard < shards.value && !candidates.empty(); ++shard) {
-      if (!scan_references(ShardId(shard), read, keep)) return {};
+    for (const ShardId shard : shards) {
+      if (!candidates.empty() && !scan_references(shard, read, keep)) return {};
     }
   }
   unreferenced_ = candidates;

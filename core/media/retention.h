@@ -47,7 +47,7 @@ class FileSweep {
 
   // Returns the candidates that may be deleted: they are old enough, no row in any of the process's `stores` references
   // them, and the previous pass found the same. The second pass protects a new file if the clock is set forward.
-  [[nodiscard]] Files pass(const ErasurePermit& permit, Files candidates, ShardCount shards,
+  [[nodiscard]] Files pass(const ErasurePermit& permit, Files candidates, const std::vector<ShardId>& shards,
                            std::span<const ReadRows> stores);
 
  private:

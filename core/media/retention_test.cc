@@ -23,7 +23,7 @@ struct Retention : ::testing::Test {
     wire::count_row(key, xxh3_64(blob.SerializeAsString()), 1, *numbers.mutable_checksums());
     store.set_rows({{key, blob.SerializeAsString()}, {keys::numbers(ShardId()), numbers.SerializeAsString()}});
   }
-  FileSweep::Files pass() { return sweep.pass(permit, files, {1}, {&read, 1}); }
+  FileSweep::Files pass() { return sweep.pass(permit, files, {ShardId()}, {&read, 1}); }
   FileSweep::Files two_passes() {
     EXPECT_TRUE(pass().empty());
     return pass();

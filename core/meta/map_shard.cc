@@ -21,7 +21,7 @@ class Choice {
   [[nodiscard]] std::size_t wanted() const {
     std::map<std::uint32_t, std::set<std::uint64_t>> serving;  // processes, by zone
     for (const Member& member : placement_.described()) {
-      if (!placement_.drains(member.node)) serving[member.zone].insert(member.domain);
+      if (member.region == 0 && !placement_.drains(member.node)) serving[member.zone].insert(member.domain);
     }
     // Three in three zones outlive one of them; five of which it has three do not.
     const std::size_t in_zone_most = serving.size() < replicas_wanted ? map_replicas_most : map_replicas_most / 2;
@@ -41,7 +41,7 @@ class Choice {
     NodeId best;
     for (const Member& member : placement_.described()) {
       if (best && in_zone_of(member.node, beside) >= in_zone_of(best, beside)) continue;
-      if (placement_.drains(member.node) || life_of_(member.node) != Life::Fit) continue;
+      if (member.region != 0 || placement_.drains(member.node) || life_of_(member.node) != Life::Fit) continue;
       if (std::ranges::count(apart, member.domain, [this](NodeId other) { return member_of(other).domain; }) > 0)
         continue;
       best = member.node;

@@ -1,6 +1,6 @@
 // The shard of the cluster map: a Raft group behind those of people and conversations, which holds the map and nothing
 // else. It has five replicas where five processes serve and none of three zones would get three, and else three; in as
-// many zones as there are.
+// many zones as there are. They are all in region 0, with cell 0.
 //
 // Shard 0 founds it, and keeps the map until then. All that it stores each node has kept as well, so it can be founded
 // anew when its majority is lost: by the newest map, under a version that the lost group cannot have reached.

@@ -19,8 +19,9 @@ constexpr std::size_t homes_at_once = 64;  // each pauses its shard for a round 
 
 class Planner {
  public:
-  Planner(const Placement& placement, ShardCount shards, const LifeOf& life_of, std::size_t most);
+  Planner(const Placement& placement, std::uint32_t region, const LifeOf& life_of, std::size_t most);
   Moves plan();
+  [[nodiscard]] std::vector<Move> place(const std::vector<ShardId>& shards, std::size_t replicas);
 
  private:
   struct Load {
@@ -45,6 +46,7 @@ class Planner {
 
   void survey();
   void grow(ShardId shard);
+  [[nodiscard]] bool add_third(ShardId shard);
   void repair(ShardId shard);
   [[nodiscard]] std::pair<ShardId, NodeId> best_to_give(const Load& giver) const;
   void even_out_replicas();
@@ -57,11 +59,12 @@ class Planner {
   [[nodiscard]] NodeId best_for(const Lying& lying, const std::vector<NodeId>& others) const;
   [[nodiscard]] bool has_room(NodeId from, NodeId to) const;
   void move(ShardId shard, std::vector<NodeId> replicas);
+  void choose_home(std::vector<NodeId>& replicas);
   void count(NodeId node, bool comes, bool is_new);
 
   std::size_t most_;
   std::map<NodeId, Load> loads_;
-  std::vector<Lying> shards_;
+  std::map<ShardId, Lying> shards_;
   std::map<std::uint32_t, std::set<Rank>> takers_;  // by zone
   bool keeps_zones_apart_ = false;
   bool are_too_many_away_ = false;
@@ -78,17 +81,26 @@ std::vector<NodeId> with(std::vector<NodeId> nodes, NodeId node) {
   return nodes;
 }
 
-Planner::Planner(const Placement& placement, ShardCount shards, const LifeOf& life_of, std::size_t most) : most_(most) {
+std::vector<ShardId> shards_in_region(const wire::Cells& cells, std::uint32_t region) {
+  std::vector<ShardId> shards;
+  for (const state::Cell& cell : cells.all()) {
+    if (cell.region() == region) std::ranges::copy(cells.shards_of(cell), std::back_inserter(shards));
+  }
+  return shards;
+}
+
+Planner::Planner(const Placement& placement, std::uint32_t region, const LifeOf& life_of, std::size_t most)
+    : most_(most) {
   for (const Member& member : placement.described()) {
+    if (member.region != region) continue;
     Load& load = loads_[member.node];
     load.member = member;
     load.life = life_of(member.node);
     load.drains = placement.drains(member.node);
   }
-  for (std::uint32_t number = 0; number < shards.value; ++number) {
-    const ShardId shard(number);
-    const Lying& lying = shards_.emplace_back(
-        Lying{placement.holders_of(shard), placement.replicas_of(shard), placement.moves_since(shard) != 0, false});
+  for (const ShardId shard : shards_in_region(placement.cells(), region)) {
+    Lying& lying = shards_[shard];
+    lying = {placement.holders_of(shard), placement.replicas_of(shard), placement.moves_since(shard) != 0, false};
     ++loads_.at(lying.replicas.front()).homes;
     for (const Holder& holder : lying.holders) {
       Load& load = loads_.at(holder.node);
@@ -120,23 +132,53 @@ void Planner::survey() {
 }
 
 Moves Planner::plan() {
-  for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
-    shards_[shard].replicas.size() == 1 ? grow(ShardId(shard)) : repair(ShardId(shard));
+  for (const auto& [shard, lying] : shards_) {
+    if (lying.replicas.size() == 1) {
+      grow(shard);
+    } else if (lying.replicas.size() > 2 || !add_third(shard)) {
+      repair(shard);
+    }
   }
   if (are_too_many_away_) return std::move(moves_);
   even_out_replicas();
-  if (moves_.next.empty() && std::ranges::none_of(shards_, &Lying::moves)) even_out_homes();
+  const auto moves = [](const auto& shard) { return shard.second.moves; };
+  if (moves_.next.empty() && std::ranges::none_of(shards_, moves)) even_out_homes();
   return std::move(moves_);
+}
+
+std::vector<Move> Planner::place(const std::vector<ShardId>& shards, std::size_t replicas) {
+  std::vector<Move> places;
+  for (const ShardId shard : shards) {
+    std::vector<NodeId> nodes;
+    while (nodes.size() < replicas) {
+      const NodeId next = best_for({}, nodes);
+      if (!next) return {};
+      nodes.push_back(next);
+      count(next, true, false);
+    }
+    choose_home(nodes);
+    places.push_back({shard, std::move(nodes)});
+  }
+  return places;
 }
 
 // Both at once: two replicas are worse than one, since each is needed.
 void Planner::grow(ShardId shard) {
-  const Lying& lying = shards_[shard.value()];
+  const Lying& lying = shards_.at(shard);
   const NodeId first = lying.replicas.front();
   const NodeId second = best_for(lying, {first});
   const NodeId third = second ? best_for(lying, {first, second}) : NodeId();
   if (!third || !loads_.at(first).is_up() || !has_room({}, second) || !has_room({}, third)) return;
   move(shard, {first, second, third});
+}
+
+// A recovery with two survivors leaves two replicas. Returns false if no node can take the third.
+bool Planner::add_third(ShardId shard) {
+  const Lying& lying = shards_.at(shard);
+  const NodeId third = best_for(lying, lying.replicas);
+  if (!third || lying.moves) return false;
+  if (is_majority_up(lying) && has_room({}, third)) move(shard, with(lying.replicas, third));
+  return true;
 }
 
 bool Planner::must_leave(NodeId node) const {
@@ -160,7 +202,7 @@ NodeId Planner::misplaced(const Lying& lying) const {
 }
 
 void Planner::repair(ShardId shard) {
-  const Lying& lying = shards_[shard.value()];
+  const Lying& lying = shards_.at(shard);
   const NodeId from = misplaced(lying);
   if (!from || !is_majority_up(lying)) return;
   const std::vector<NodeId> others = without(lying.replicas, from);
@@ -180,7 +222,7 @@ std::pair<ShardId, NodeId> Planner::best_to_give(const Load& giver) const {
   std::pair<ShardId, NodeId> best;
   std::size_t least = giver.held - 1;
   for (const ShardId shard : giver.shards) {
-    const Lying& lying = shards_[shard.value()];
+    const Lying& lying = shards_.at(shard);
     if (!is_at_rest(lying) || lying.replicas.size() == 1) continue;
     const NodeId to = best_for(lying, without(lying.replicas, giver.member.node));
     if (!to || loads_.at(to).held >= least) continue;
@@ -201,7 +243,7 @@ void Planner::even_out_replicas() {
     const auto [shard, to] = best_to_give(giver);
     if (!to) continue;
     if (has_room(from, to)) {
-      move(shard, with(without(shards_[shard.value()].replicas, from), to));
+      move(shard, with(without(shards_.at(shard).replicas, from), to));
       givers.emplace(giver.held, from);
     } else {
       least = giver.held;
@@ -210,11 +252,11 @@ void Planner::even_out_replicas() {
 }
 
 void Planner::even_out_homes() {
-  for (std::size_t shard = 0; shard < shards_.size() && moves_.next.size() < homes_at_once; ++shard) {
-    const Lying& lying = shards_[shard];
+  for (const auto& [shard, lying] : shards_) {
+    if (moves_.next.size() >= homes_at_once) return;
     const std::size_t homes = loads_.at(lying.replicas.front()).homes;
     const auto leads_less = [&](NodeId node) { return loads_.at(node).takes() && loads_.at(node).homes + 2 <= homes; };
-    if (is_at_rest(lying) && std::ranges::any_of(lying.replicas, leads_less)) move(ShardId(shard), lying.replicas);
+    if (is_at_rest(lying) && std::ranges::any_of(lying.replicas, leads_less)) move(shard, lying.replicas);
   }
 }
 
@@ -261,7 +303,7 @@ bool Planner::has_room(NodeId from, NodeId to) const {
 }
 
 void Planner::move(ShardId shard, std::vector<NodeId> replicas) {
-  Lying& lying = shards_[shard.value()];
+  Lying& lying = shards_.at(shard);
   CHASQUI_ASSERT(!lying.is_planned, "a shard moves in one way at a time");
   for (const NodeId node : lying.replicas) {
     if (std::ranges::count(replicas, node) == 0) count(node, false, false);
@@ -272,14 +314,18 @@ void Planner::move(ShardId shard, std::vector<NodeId> replicas) {
     if (std::ranges::count(lying.replicas, node) == 0) count(node, true, is_new);
   }
   --loads_.at(lying.replicas.front()).homes;
+  choose_home(replicas);
+  lying.is_planned = true;
+  lying.replicas = replicas;
+  moves_.next.push_back({shard, std::move(replicas)});
+}
+
+void Planner::choose_home(std::vector<NodeId>& replicas) {
   // Of equals the first, so that who leads goes on with it.
   const auto home = std::ranges::min_element(
       replicas, {}, [this](NodeId node) { return std::pair(!loads_.at(node).takes(), loads_.at(node).homes); });
   std::rotate(replicas.begin(), home, home + 1);
   ++loads_.at(replicas.front()).homes;
-  lying.is_planned = true;
-  lying.replicas = replicas;
-  moves_.next.push_back({shard, std::move(replicas)});
 }
 
 void Planner::count(NodeId node, bool comes, bool is_new) {
@@ -300,17 +346,30 @@ void put(const Holder& holder, state::PlacedReplica& replica) {
 
 }  // namespace
 
-Moves next_moves(const Placement& placement, ShardCount shards, const LifeOf& life_of, std::size_t moves_node_max) {
-  Moves moves = Planner(placement, shards, life_of, moves_node_max).plan();
+Moves next_moves(const Placement& placement, const LifeOf& life_of, std::size_t moves_node_max) {
+  Moves moves = Planner(placement, 0, life_of, moves_node_max).plan();
   if (auto of_map = next_map_move(placement, life_of, moves.held_back == 0)) moves.next.push_back(*std::move(of_map));
+  std::set<std::uint32_t> planned{0};
+  for (const state::Cell& cell : placement.cells().all()) {
+    if (!planned.insert(cell.region()).second) continue;
+    Moves of_region = Planner(placement, cell.region(), life_of, moves_node_max).plan();
+    std::ranges::move(of_region.next, std::back_inserter(moves.next));
+    moves.held_back += of_region.held_back;
+  }
   return moves;
+}
+
+std::vector<Move> place_new_shards(const Placement& placement, std::uint32_t region, const std::vector<ShardId>& shards,
+                                   std::size_t replicas, const LifeOf& life_of) {
+  return Planner(placement, region, life_of, 0).place(shards, replicas);
 }
 
 void begin_move(const Move& move, const Placement& placement, state::ClusterMap& map, NodeId pinned) {
   state::ShardPlace place;
   place.set_shard(static_cast<std::uint32_t>(move.shard.value()));
-  if (placement.map_founded() > 0 && move.shard == placement.shard_of_map()) {
-    place.set_founded(placement.map_founded());
+  if (move.shard.value() >= placement.cells().first_count().value) {
+    if (move.shard == placement.shard_of_map()) place.set_founded(placement.map_founded());
+    place.set_is_founding(placement.is_founding(move.shard));
     for (const NodeId node : placement.first_replicas_of(move.shard)) place.add_founders(node.value());
   }
   const std::vector<Holder> holders = placement.holders_of(move.shard);

@@ -3,7 +3,8 @@
 // In this order: a shard with one replica gets three once there are three processes; replicas leave nodes that drain or
 // are gone; those that share a zone part; the node with most replicas gives one to that with fewest; and when nothing
 // else moves, the same for who leads. Shards count alike, since people and conversations are spread by a hash. That of
-// the map bears no load, and has rules of its own (map_shard.h).
+// the map bears no load, and has rules of its own (map_shard.h). Each region is planned by itself, and no replica
+// leaves its region.
 //
 // Laws (moves_test.cc): (1) a replica goes only to a node that is fit, and only from a shard whose majority is up, so
 // no move leaves a shard with fewer live replicas. (2) Replicas stay in different processes, and in different zones
@@ -41,8 +42,12 @@ struct Moves {
   std::size_t held_back = 0;  // (4): so many processes are away, and some of them gone; else 0
 };
 
-[[nodiscard]] Moves next_moves(const Placement& placement, ShardCount shards, const LifeOf& life_of,
-                               std::size_t moves_node_max);
+[[nodiscard]] Moves next_moves(const Placement& placement, const LifeOf& life_of, std::size_t moves_node_max);
+
+// The first replicas of new shards, on the emptiest fit nodes of the region. Empty if it has too few of them.
+[[nodiscard]] std::vector<Move> place_new_shards(const Placement& placement, std::uint32_t region,
+                                                 const std::vector<ShardId>& shards, std::size_t replicas,
+                                                 const LifeOf& life_of);
 
 // Writes it into the map that `placement` was made of, whose version is the next one already. `pinned`: a node to which
 // an operator has sent it.

@@ -2,7 +2,8 @@
 //
 // A node's neighbours are those with whom it shares a shard, and four more that tie the cluster together: with the
 // nodes numbered 0 to n - 1, node i has 2i and 2i + 1 (mod n), and those that have it so. By these alone everybody is
-// at most log2(n) hops from everybody (a de Bruijn graph). Each is the neighbour of its neighbours.
+// at most log2(n) hops from everybody (a de Bruijn graph). Each is the neighbour of its neighbours. The nodes of
+// each region form such a graph too, so that news spreads in a region that is cut off.
 #pragma once
 
 #include <cstddef>
@@ -21,6 +22,6 @@ inline constexpr std::size_t all_linked_processes_max = 9;
 }
 
 // Sorted, without `node`, which is a member.
-[[nodiscard]] std::vector<NodeId> neighbours_of(NodeId node, const Placement& placement, ShardCount shards);
+[[nodiscard]] std::vector<NodeId> neighbours_of(NodeId node, const Placement& placement);
 
 }  // namespace chasqui::meta

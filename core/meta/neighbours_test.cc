@@ -26,9 +26,10 @@ Drawn draw_cluster() {
     const auto zone = *rc::gen::inRange(0U, zones);
     for (std::uint64_t i = 0; i < nodes_each; ++i) members.push_back({NodeId(process + 4096 * i), process, zone});
   }
-  Drawn drawn{Placement(members), {*rc::gen::inRange<std::uint32_t>(1, 40)}};
+  const ShardCount shards{*rc::gen::inRange<std::uint32_t>(1, 40)};
+  Drawn drawn{Placement({}, members, shards), shards};
   for (const Member& member : members) {
-    drawn.neighbours[member.node] = neighbours_of(member.node, drawn.placement, drawn.shards);
+    drawn.neighbours[member.node] = neighbours_of(member.node, drawn.placement);
   }
   return drawn;
 }
@@ -62,9 +63,9 @@ RC_GTEST_PROP(Neighbours, everybody_is_few_hops_from_everybody, ()) {
 TEST(Neighbours, a_node_of_3000_has_eight_at_most) {
   std::vector<Member> members;
   for (std::uint64_t node = 1; node <= 3'000; ++node) members.push_back({NodeId(node), node});
-  const Placement placement(members);
+  const Placement placement({}, members, {12'000});
   for (const std::uint64_t node : {1U, 2U, 1'500U, 3'000U}) {
-    EXPECT_LE(neighbours_of(NodeId(node), placement, {12'000}).size(), 8U) << node;
+    EXPECT_LE(neighbours_of(NodeId(node), placement).size(), 8U) << node;
   }
 }
 

@@ -14,7 +14,7 @@ std::vector<Member> nodes_where(const state::ClusterMap& map, bool (*counts)(con
   for (const state::Process& process : map.processes()) {
     if (!counts(process)) continue;
     for (const std::uint64_t node : process.nodes())
-      members.push_back({NodeId(node), process.number(), process.zone()});
+      members.push_back({NodeId(node), process.number(), process.zone(), process.region()});
   }
   std::ranges::sort(members, {}, &Member::node);
   return members;
@@ -31,26 +31,36 @@ std::vector<Member> members_of(const state::ClusterMap& map) {
 }  // namespace
 
 bool is_whole(const state::ClusterMap& map, ShardCount shards) {
-  if (map.processes().empty()) return map.places().empty();
+  if (map.processes().empty()) return map.places().empty() && map.cells().empty();
   const std::vector<Member> all = nodes_where(map, [](const state::Process& /*process*/) { return true; });
-  if (founders_of(map).empty() || std::ranges::adjacent_find(all, {}, &Member::node) != all.end()) return false;
+  const bool has_founder = std::ranges::count(founders_of(map), 0U, &Member::region) > 0;
+  if (!has_founder || std::ranges::adjacent_find(all, {}, &Member::node) != all.end()) return false;
   const Placement placement(map, {}, shards);
-  for (std::uint32_t shard = 0; shard < placement.raft_groups(shards); ++shard) {
-    const std::vector<NodeId> nodes = placement.nodes_of(ShardId(shard));
-    const auto is_once = [&](NodeId node) { return placement.is_member(node) && std::ranges::count(nodes, node) == 1; };
-    if (!std::ranges::all_of(nodes, is_once)) return false;
+  std::size_t added_shards = 0;
+  for (const state::ShardPlace& place : map.places()) {
+    if (!cell_of(ShardId(place.shard()), shards)) continue;
+    if (!placement.cells().contains(ShardId(place.shard()))) return false;
+    ++added_shards;
   }
-  return true;
+  if (shards.value + added_shards != placement.cells().shard_count()) return false;
+  return std::ranges::all_of(placement.raft_groups(), [&](ShardId shard) {
+    const std::uint32_t region = placement.cells().find(cell_of(shard, shards))->region();
+    const std::vector<NodeId> nodes = placement.nodes_of(shard);
+    return std::ranges::all_of(nodes, [&](NodeId node) {
+      return placement.is_member(node) && placement.region_of(node) == region && std::ranges::count(nodes, node) == 1;
+    });
+  });
 }
 
 Placement::Placement(const state::ClusterMap& map, const std::vector<Member>& configured, ShardCount shards)
     : Placement(map.processes().empty() ? configured : founders_of(map)) {
+  cells_ = wire::Cells(map, shards);
   if (map.processes().empty()) return;
   described_ = members_of(map);
   members_.clear();
   for (const Member& member : described_) {
     members_.push_back(member.node);
-    held_[member.node] = 0;
+    held_[member.region][member.node] = 0;
   }
   domains_ = 0;
   for (const state::Process& process : map.processes()) {
@@ -67,21 +77,30 @@ Placement::Placement(const state::ClusterMap& map, const std::vector<Member>& co
     };
     for (const state::PlacedReplica& replica : place.replicas()) add(replica, false);
     for (const state::PlacedReplica& replica : place.leaving()) add(replica, true);
+    if (place.is_founding()) moved.founding_since = place.changed();
+    for (const std::uint64_t node : place.founders()) founders_[ShardId(place.shard())].emplace_back(node);
     if (place.founded() == 0) continue;
     shard_of_map_ = ShardId(place.shard());
     map_founded_ = place.founded();
-    for (const std::uint64_t node : place.founders()) map_founders_.emplace_back(node);
   }
-  for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
-    for (const Holder& holder : holders_of(ShardId(shard))) {
-      if (!holder.comes) ++held_[holder.node];
+  for (const state::Cell& cell : cells_.all()) {
+    for (const ShardId shard : cells_.shards_of(cell)) {
+      for (const Holder& holder : holders_of(shard)) {
+        if (!holder.comes) ++held_[cell.region()][holder.node];
+      }
     }
   }
 }
 
 Placement::Placement(const std::vector<Member>& members, std::size_t wanted) : described_(members) {
   std::ranges::sort(described_, {}, &Member::node);
+  std::set<std::uint64_t> other_domains;
+  for (const Member& member : described_) {
+    members_.push_back(member.node);
+    if (member.region != 0) other_domains.insert(member.domain);
+  }
   std::vector<Member> sorted = members;
+  std::erase_if(sorted, [](const Member& member) { return member.region != 0; });
   std::ranges::sort(sorted, {}, [](const Member& member) { return std::pair(member.domain, member.node); });
   std::vector<Domain> domains;
   std::vector<std::vector<std::size_t>> zones;  // places in `domains`; by their first one
@@ -96,10 +115,8 @@ Placement::Placement(const std::vector<Member>& members, std::size_t wanted) : d
       CHASQUI_ASSERT(sorted[i].zone == sorted[i - 1].zone, "a process stands in one zone");
     }
     domains.back().push_back(sorted[i].node);
-    members_.push_back(sorted[i].node);
   }
-  std::ranges::sort(members_);
-  domains_ = domains.size();
+  domains_ = domains.size() + other_domains.size();
   replicas_ = std::min(wanted, domains.size());
   keeps_zones_apart_ = replicas_ > 1 && zones.size() >= replicas_;
   if (!keeps_zones_apart_) {
@@ -175,8 +192,40 @@ std::uint64_t Placement::moves_since(ShardId shard) const {
   return moved == moved_.end() ? 0 : moved->second.moves_since;
 }
 
+std::vector<ShardId> Placement::raft_groups() const {
+  std::vector<ShardId> shards = cells_.shards();
+  if (map_founded_ > 0) shards.insert(std::ranges::lower_bound(shards, shard_of_map_), shard_of_map_);
+  return shards;
+}
+
+std::uint64_t Placement::founded(ShardId shard) const {
+  const state::Cell* cell = cells_.find(shard);
+  return cell != nullptr ? cell->founded() : map_founded_;
+}
+
+bool Placement::is_founding(ShardId shard) const {
+  const auto moved = moved_.find(shard);
+  return moved != moved_.end() && moved->second.founding_since != 0;
+}
+
+std::uint64_t Placement::unsettled_since(ShardId shard) const {
+  const auto moved = moved_.find(shard);
+  return moved == moved_.end() ? 0 : std::max(moved->second.moves_since, moved->second.founding_since);
+}
+
+std::uint32_t Placement::region_of(NodeId node) const {
+  const auto member = std::ranges::lower_bound(described_, node, {}, &Member::node);
+  return member != described_.end() && member->node == node ? member->region : 0;
+}
+
+std::uint32_t Placement::serving_region_of(NodeId node) const {
+  const std::uint32_t region = region_of(node);
+  const auto serves = [region](const state::Cell& cell) { return cell.region() == region && !cell.is_founding(); };
+  return std::ranges::any_of(cells_.all(), serves) ? region : 0;
+}
+
 std::vector<NodeId> Placement::first_replicas_of(ShardId shard) const {
-  if (map_founded_ > 0 && shard == shard_of_map_) return map_founders_;
+  if (const auto named = founders_.find(shard); named != founders_.end()) return named->second;
   // With zones the replicas lead in turn. A round whose length is a multiple of theirs would bring the same ones to
   // lead each time: it begins one further on.
   const auto turn = [this](std::size_t count, std::size_t round) {
@@ -202,11 +251,13 @@ bool Placement::is_member(NodeId node) const {
   return std::ranges::binary_search(members_, node);
 }
 
-bool Placement::is_majority(const std::function<bool(NodeId)>& counts) const {
+bool Placement::is_majority(const std::function<bool(NodeId)>& counts, std::uint32_t region) const {
   if (is_mapped()) {
+    const auto of_region = held_.find(region);
+    if (of_region == held_.end()) return false;
     std::size_t theirs = 0;
     std::size_t others = 0;
-    for (const auto& [node, held] : held_) (counts(node) ? theirs : others) += held;
+    for (const auto& [node, held] : of_region->second) (counts(node) ? theirs : others) += held;
     return theirs > others;
   }
   // Of each shard they hold `share / whole` replicas on average.

@@ -7,6 +7,8 @@
 // Domains stand in a ring, zone after zone, and shards go round it. Without zones a shard takes neighbours. With zones
 // it takes domains a third of the ring apart, which no zone is long enough to span (systematic sampling); a zone that
 // is, has a ring of its own, with one replica of each shard. So the load is as even as the zones let it be.
+//
+// That rule places cell 0, on the founders in region 0. The map names every replica of the other cells.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +20,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/member.h"
+#include "core/wire/cells.h"
 #include "proto/state.pb.h"
 
 namespace chasqui::meta {
@@ -35,7 +38,8 @@ struct Holder {
 
 class Placement {
  public:
-  // `members`: in any order, no node twice. Which of them share a zone counts, its number does not.
+  // `members`: in any order, no node twice. Which of them share a zone counts, its number does not. It does not know
+  // the number of shards, so cells() and raft_groups() need the other constructor.
   explicit Placement(const std::vector<Member>& members, std::size_t wanted = replicas_wanted);
   // As the map says; `configured` counts only where it names no process.
   Placement(const state::ClusterMap& map, const std::vector<Member>& configured, ShardCount shards);
@@ -55,8 +59,19 @@ class Placement {
   // Which one keeps the map: 0, or its own from the version map_founded() on (core/meta/map_shard.h).
   [[nodiscard]] ShardId shard_of_map() const { return shard_of_map_; }
   [[nodiscard]] std::uint64_t map_founded() const { return map_founded_; }
-  // Shards, and that of the map if it is there.
-  [[nodiscard]] std::uint32_t raft_groups(ShardCount shards) const { return shards.value + (map_founded_ > 0 ? 1 : 0); }
+  // The shards of all cells, and that of the map if it is there, in ascending order.
+  [[nodiscard]] std::vector<ShardId> raft_groups() const;
+
+  [[nodiscard]] const wire::Cells& cells() const { return cells_; }
+  // The version of the map that is part of the IDs of the shard's first replicas.
+  [[nodiscard]] std::uint64_t founded(ShardId shard) const;
+  // Whether a first replica of the shard may still lack its log, without having lost its store.
+  [[nodiscard]] bool is_founding(ShardId shard) const;
+  // The version that the shard's leader names to report the end of its move or founding; 0: there is none to report.
+  [[nodiscard]] std::uint64_t unsettled_since(ShardId shard) const;
+  [[nodiscard]] std::uint32_t region_of(NodeId node) const;  // 0 unless it is a member
+  // The region whose shards the node needs to be of use: its own, or region 0 until its own has a cell.
+  [[nodiscard]] std::uint32_t serving_region_of(NodeId node) const;
 
   [[nodiscard]] bool is_mapped() const { return !held_.empty(); }  // the map names the processes
   [[nodiscard]] bool is_member(NodeId node) const;
@@ -64,8 +79,8 @@ class Placement {
   [[nodiscard]] const std::vector<Member>& described() const { return described_; }  // members(), with what they are
   [[nodiscard]] const std::vector<NodeId>& members() const { return members_; }      // sorted
   [[nodiscard]] std::size_t domains() const { return domains_; }                     // how many
-  // Whether the members for which `counts` says so are meant to hold more than half of all replicas.
-  [[nodiscard]] bool is_majority(const std::function<bool(NodeId)>& counts) const;
+  // Whether the members for which `counts` says so are meant to hold more than half of a region's replicas.
+  [[nodiscard]] bool is_majority(const std::function<bool(NodeId)>& counts, std::uint32_t region = 0) const;
 
  private:
   using Domain = std::vector<NodeId>;
@@ -77,6 +92,7 @@ class Placement {
   struct Moved {
     std::vector<Holder> holders;
     std::uint64_t moves_since = 0;
+    std::uint64_t founding_since = 0;
   };
   void add_ring(std::vector<Domain> domains, std::size_t replicas);
 
@@ -84,17 +100,20 @@ class Placement {
   std::vector<Member> described_;
   std::set<NodeId> draining_;
   std::map<ShardId, Moved> moved_;
-  std::map<NodeId, std::size_t> held_;  // replicas of each member, but for those that come; empty: it is not mapped
-  std::vector<Ring> rings_;             // of the founders
+  std::map<ShardId, std::vector<NodeId>> founders_;  // of the shards outside cell 0
+  // By region, the replicas of each member, but for those that come. Empty: it is not mapped.
+  std::map<std::uint32_t, std::map<NodeId, std::size_t>> held_;
+  wire::Cells cells_;
+  std::vector<Ring> rings_;  // of the founders
   ShardId shard_of_map_;
   std::uint64_t map_founded_ = 0;
-  std::vector<NodeId> map_founders_;
   std::size_t domains_ = 0;
   std::size_t replicas_ = 0;  // of each shard
   bool keeps_zones_apart_ = false;
 };
 
-// Whether a Placement can be made of it: no node is of two processes, and each shard lies at members, at none twice.
+// Whether a Placement can be made of it: no node is of two processes, and each shard lies at members of its region, at
+// none twice.
 [[nodiscard]] bool is_whole(const state::ClusterMap& map, ShardCount shards);
 
 // For who asks once.

@@ -57,10 +57,12 @@ struct TestMap {
     *wished.mutable_admit()->mutable_process() = std::move(newcomer);
     return wish(wished);
   }
-  absl::Status join() {
+  absl::Status join(const std::string& region = "") {
     const std::uint64_t number = map.processes().rbegin()->number() + 1;
     (void)invite(number);
-    return admit(number, process(number));
+    peer::MapWish::Process newcomer = process(number);
+    newcomer.set_region_name(region);
+    return admit(number, std::move(newcomer));
   }
   absl::Status drain(std::uint64_t number) {
     peer::MapWish wished;
@@ -71,7 +73,7 @@ struct TestMap {
   [[nodiscard]] Life life_of(NodeId node) const { return lives.contains(node) ? lives.at(node) : Life::Fit; }
   Moves begin_moves() {
     const Placement before = placement();
-    Moves moves = next_moves(before, shards, [this](NodeId node) { return life_of(node); }, 2);
+    Moves moves = next_moves(before, [this](NodeId node) { return life_of(node); }, 2);
     map = next_version(std::move(map), {});
     for (const Move& move : moves.next) begin_move(move, before, map);
     return moves;
@@ -79,7 +81,7 @@ struct TestMap {
   void settle(ShardId shard) {
     peer::MapWish wished;
     wished.mutable_settle()->set_shard(static_cast<std::uint32_t>(shard.value()));
-    wished.mutable_settle()->set_changed(placement().moves_since(shard));
+    wished.mutable_settle()->set_changed(placement().unsettled_since(shard));
     (void)wish(wished);
   }
   // Until nothing moves any more: how many replicas were made. -1: it does not end.
@@ -88,10 +90,10 @@ struct TestMap {
     for (int round = 0; round < 1'000; ++round) {
       bool goes_on = !begin_moves().next.empty();
       const Placement now_placed = placement();
-      for (std::uint32_t shard = 0; shard < now_placed.raft_groups(shards); ++shard) {
-        for (const Holder& holder : now_placed.holders_of(ShardId(shard))) made += holder.comes && !holder.goes ? 1 : 0;
-        if (now_placed.moves_since(ShardId(shard)) == 0) continue;
-        settle(ShardId(shard));
+      for (const ShardId shard : now_placed.raft_groups()) {
+        for (const Holder& holder : now_placed.holders_of(shard)) made += holder.comes && !holder.goes ? 1 : 0;
+        if (now_placed.unsettled_since(shard) == 0) continue;
+        settle(shard);
         goes_on = true;
       }
       if (!goes_on) return made;
@@ -102,8 +104,8 @@ struct TestMap {
     std::map<NodeId, int> held;
     const Placement now_placed = placement();
     for (const NodeId node : now_placed.members()) held[node] = 0;
-    for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
-      for (const NodeId node : now_placed.replicas_of(ShardId(shard))) ++held[node];
+    for (const ShardId shard : now_placed.cells().shards()) {
+      for (const NodeId node : now_placed.replicas_of(shard)) ++held[node];
     }
     return held;
   }

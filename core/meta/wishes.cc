@@ -1,12 +1,15 @@
 #include "core/meta/wishes.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
+#include "core/meta/cell_changes.h"
 #include "core/meta/moves.h"
 #include "core/meta/placement.h"
 #include "core/wire/map_delta.h"
@@ -18,6 +21,10 @@ using Wish = peer::MapWish;
 
 bool is_in(const state::Process& process) {
   return process.standing() != state::Process::REMOVED;
+}
+
+bool serves_in(std::uint32_t region, const state::Process& process) {
+  return process.standing() == state::Process::SERVES && process.region() == region;
 }
 
 bool has_node(const state::Process& process, NodeId node) {
@@ -41,10 +48,11 @@ class Granting {
   void settle(const Wish::Settle& settle);
 
  private:
-  [[nodiscard]] absl::Status check_newcomer(const Wish::Process& newcomer) const;
+  [[nodiscard]] absl::Status check_newcomer(const Wish::Process& newcomer, std::uint32_t region) const;
+  [[nodiscard]] absl::StatusOr<std::uint32_t> region_named(const std::string& name) const;
   [[nodiscard]] std::uint32_t zone_named(const std::string& name) const;
   [[nodiscard]] absl::Status check_leaving(const state::Process& process, bool is_for_good) const;
-  [[nodiscard]] std::set<std::uint32_t> zones_without(std::uint64_t number) const;
+  [[nodiscard]] std::set<std::uint32_t> zones_without(std::uint64_t number, std::uint32_t region) const;
   [[nodiscard]] NodeId emptiest_node(const state::Process& process, const Placement& placement) const;
 
   state::ClusterMap& map_;
@@ -61,6 +69,7 @@ absl::Status Granting::invite(const Wish::Invite& invite) {
     state::Process process = *known;
     if (!said.address().empty()) process.set_address(said.address());
     if (!said.zone_name().empty()) process.set_zone_name(said.zone_name());
+    if (!said.region_name().empty() && map_.processes_size() == 1) process.set_region_name(said.region_name());
     if (process.key().empty()) process.set_key(said.key());
     if (process.SerializeAsString() != known->SerializeAsString()) wire::put(std::move(process), map_);
   }
@@ -73,7 +82,7 @@ absl::Status Granting::invite(const Wish::Invite& invite) {
   return absl::OkStatus();
 }
 
-absl::Status Granting::check_newcomer(const Wish::Process& newcomer) const {
+absl::Status Granting::check_newcomer(const Wish::Process& newcomer, std::uint32_t region) const {
   const std::set<std::uint64_t> nodes(newcomer.nodes().begin(), newcomer.nodes().end());
   if (nodes.empty() || *nodes.begin() == 0 || *nodes.rbegin() > UINT32_MAX ||
       std::ssize(nodes) != newcomer.nodes_size() || newcomer.number() == 0 || newcomer.address().empty()) {
@@ -91,7 +100,7 @@ absl::Status Granting::check_newcomer(const Wish::Process& newcomer) const {
                                                    process.address(),
                                                    ": use another address, or drain and remove that node first"));
     }
-    if (process.zone_name().empty() != newcomer.zone_name().empty()) {
+    if (process.region() == region && process.zone_name().empty() != newcomer.zone_name().empty()) {
       return absl::InvalidArgumentError(
           process.zone_name().empty()
               ? "the nodes of this cluster have no zones: join without --zone"
@@ -110,6 +119,15 @@ std::uint32_t Granting::zone_named(const std::string& name) const {
   return unused;
 }
 
+absl::StatusOr<std::uint32_t> Granting::region_named(const std::string& name) const {
+  if (name.empty()) {
+    const std::string regions = list_of_regions(map_);
+    if (regions.empty()) return 0;
+    return absl::InvalidArgumentError(absl::StrCat("this cluster has the regions ", regions, ": pass --region"));
+  }
+  return find_region(map_, name).value_or(std::ranges::max(map_.processes(), {}, &state::Process::region).region() + 1);
+}
+
 absl::Status Granting::admit(const Wish::Admit& admit) {
   const Wish::Process& newcomer = admit.process();
   if (newcomer.key().size() != bounds::digest_bytes)
@@ -126,9 +144,14 @@ absl::Status Granting::admit(const Wish::Admit& admit) {
     return absl::PermissionDeniedError(
         "this join token was already used or is older than 10 minutes: create a new one with `chasqui cluster invite`");
   }
-  if (absl::Status status = check_newcomer(newcomer); !status.ok()) return status;
+  const absl::StatusOr<std::uint32_t> region = region_named(newcomer.region_name());
+  if (!region.ok()) return region.status();
+  if (absl::Status status = check_newcomer(newcomer, *region); !status.ok()) return status;
   open.erase(invitation);
   state::Process process;
+  process.set_region(*region);
+  const auto fellow = std::ranges::find(map_.processes(), *region, &state::Process::region);
+  process.set_region_name(fellow != map_.processes().end() ? fellow->region_name() : newcomer.region_name());
   process.set_number(newcomer.number());
   *process.mutable_nodes() = newcomer.nodes();
   process.set_zone(zone_named(newcomer.zone_name()));
@@ -140,10 +163,10 @@ absl::Status Granting::admit(const Wish::Admit& admit) {
 }
 
 // Of those that serve.
-std::set<std::uint32_t> Granting::zones_without(std::uint64_t number) const {
+std::set<std::uint32_t> Granting::zones_without(std::uint64_t number, std::uint32_t region) const {
   std::set<std::uint32_t> zones;
   for (const state::Process& process : map_.processes()) {
-    if (process.standing() == state::Process::SERVES && process.number() != number) zones.insert(process.zone());
+    if (serves_in(region, process) && process.number() != number) zones.insert(process.zone());
   }
   return zones;
 }
@@ -151,9 +174,11 @@ std::set<std::uint32_t> Granting::zones_without(std::uint64_t number) const {
 absl::Status Granting::check_leaving(const state::Process& process, bool is_for_good) const {
   const Placement placement(map_, {}, shards_);
   std::size_t held = 0;
-  bool are_three_needed = placement.map_founded() > 0;
-  for (std::uint32_t shard = 0; shard < shards_.value; ++shard) {
-    const std::vector<NodeId> nodes = placement.nodes_of(ShardId(shard));
+  const std::uint32_t region = process.region();
+  bool are_three_needed = placement.map_founded() > 0 && region == 0;
+  for (const ShardId shard : placement.cells().shards()) {
+    if (placement.cells().find(shard)->region() != region) continue;
+    const std::vector<NodeId> nodes = placement.nodes_of(shard);
     are_three_needed = are_three_needed || nodes.size() > 1 || placement.drains(nodes.front());
     if (std::ranges::any_of(nodes, [&](NodeId node) { return has_node(process, node); })) ++held;
   }
@@ -170,12 +195,13 @@ absl::Status Granting::check_leaving(const state::Process& process, bool is_for_
     return absl::OutOfRangeError(absl::StrCat("node ", number, " holds a replica of the cluster map: ", advice));
   }
   if (process.standing() != state::Process::SERVES || (held == 0 && !are_three_needed)) return absl::OkStatus();
-  const auto others = std::ranges::count(map_.processes(), state::Process::SERVES, &state::Process::standing) - 1;
+  const auto others = std::ranges::count_if(map_.processes(), std::bind_front(serves_in, region)) - 1;
   if (others < static_cast<std::ptrdiff_t>(replicas_wanted)) {
-    return absl::OutOfRangeError(absl::StrCat("without node ", number, " the cluster would have only ", others,
+    const char* whole = list_of_regions(map_).empty() ? " the cluster" : " its region";
+    return absl::OutOfRangeError(absl::StrCat("without node ", number, whole, " would have only ", others,
                                               " nodes for its shards, which need three: add another node first"));
   }
-  if (zones_without(0).size() >= replicas_wanted && zones_without(number).size() < replicas_wanted) {
+  if (zones_without(0, region).size() >= replicas_wanted && zones_without(number, region).size() < replicas_wanted) {
     return absl::OutOfRangeError(
         absl::StrCat("node ", number,
                      " is the last in its zone, and the shards need three zones: add another node to that zone first"));
@@ -210,8 +236,8 @@ absl::Status Granting::set_address(const Wish::Process& moved) {
 
 NodeId Granting::emptiest_node(const state::Process& process, const Placement& placement) const {
   std::map<NodeId, std::size_t> held;
-  for (std::uint32_t shard = 0; shard < shards_.value; ++shard) {
-    for (const NodeId node : placement.replicas_of(ShardId(shard))) ++held[node];
+  for (const ShardId shard : placement.cells().shards()) {
+    for (const NodeId node : placement.replicas_of(shard)) ++held[node];
   }
   return NodeId(std::ranges::min(process.nodes(), {}, [&](std::uint64_t node) { return held[NodeId(node)]; }));
 }
@@ -221,11 +247,12 @@ absl::Status Granting::move(const Wish::Move& move) {
   const state::Process* to = find_process(map_, move.to());
   if (from == nullptr || !is_in(*from)) return no_such(move.from());
   if (to == nullptr || !is_in(*to)) return no_such(move.to());
-  if (move.shard() >= shards_.value) {
-    return absl::NotFoundError(absl::StrCat("no such shard: the shards of this cluster are 0 to ", shards_.value - 1));
-  }
   const ShardId shard(move.shard());
   const Placement placement(map_, {}, shards_);
+  if (!placement.cells().contains(shard)) {
+    if (placement.cells().has_added()) return absl::NotFoundError("no such shard: see `chasqui cluster cell list`");
+    return absl::NotFoundError(absl::StrCat("no such shard: the shards of this cluster are 0 to ", shards_.value - 1));
+  }
   const auto refuse = [&](const auto&... why) {
     return absl::OutOfRangeError(absl::StrCat("shard ", move.shard(), why...));
   };
@@ -238,11 +265,12 @@ absl::Status Granting::move(const Wish::Move& move) {
   if (leaving == replicas.end()) return refuse(" has no replica on node ", move.from());
   if (placement.moves_since(shard) != 0) return refuse(" is already moving: wait until that move finishes");
   if (replicas.size() == 1) return refuse(" has only one replica and cannot move until the cluster has three nodes");
+  if (to->region() != from->region()) return refuse(" cannot move to node ", move.to(), ", which is in another region");
   if (to->standing() == state::Process::DRAINS)
     return refuse(" cannot move to node ", move.to(), ", which is draining or drained");
   for (const Member& member : placement.described()) {
     const bool stays = member.node != *leaving && std::ranges::count(replicas, member.node) > 0;
-    if (stays && member.zone == to->zone() && zones_without(0).size() >= replicas_wanted) {
+    if (stays && member.zone == to->zone() && zones_without(0, to->region()).size() >= replicas_wanted) {
       return refuse(" already has a replica in the zone of node ", move.to(), ", on node ", member.domain);
     }
   }
@@ -258,6 +286,8 @@ void Granting::settle(const Wish::Settle& settle) {
   place->clear_leaving();
   for (state::PlacedReplica& replica : *place->mutable_replicas()) replica.set_is_coming(false);
   place->set_changed(map_.version());
+  place->clear_is_founding();
+  update_founding(ShardId(settle.shard()), shards_, now_, map_);
 }
 
 }  // namespace
@@ -267,7 +297,8 @@ const state::Process* find_process(const state::ClusterMap& map, std::uint64_t n
   return found != map.processes().end() && found->number() == number ? &*found : nullptr;
 }
 
-state::ClusterMap next_version(state::ClusterMap map, const std::vector<Member>& configured) {
+state::ClusterMap next_version(state::ClusterMap map, const std::vector<Member>& configured,
+                               const std::vector<std::string>& region_names) {
   map.set_version(map.version() + 1);
   if (!map.processes().empty()) return map;
   std::map<std::uint64_t, state::Process> founders;
@@ -278,12 +309,21 @@ state::ClusterMap next_version(state::ClusterMap map, const std::vector<Member>&
     process.add_nodes(member.node.value());
     process.set_is_founder(true);
     process.set_zone(member.zone);
+    process.set_region(member.region);
+    if (member.region < region_names.size()) process.set_region_name(region_names[member.region]);
   }
   for (auto& [number, process] : founders) *map.add_processes() = std::move(process);
   return map;
 }
 
-absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, state::ClusterMap& map) {
+bool concerns_cells(const peer::MapWish& wish) {
+  const auto names_region = [](const Wish::Process& process) { return !process.region_name().empty(); };
+  return wish.has_add_cell() || wish.has_close_cell() || wish.has_open_cell() || names_region(wish.admit().process()) ||
+         std::ranges::any_of(wish.invite().known(), names_region);
+}
+
+absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, state::ClusterMap& map,
+                   const LifeOf& life_of) {
   Granting granting(map, shards, now);
   switch (wish.what_case()) {
     case Wish::kInvite: return granting.invite(wish.invite());
@@ -293,6 +333,10 @@ absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, s
     case Wish::kRemove: return granting.stand(wish.remove(), state::Process::REMOVED);
     case Wish::kMove: return granting.move(wish.move());
     case Wish::kSetAddress: return granting.set_address(wish.set_address());
+    case Wish::kAddCell:
+      return add_cell(wish.add_cell(), shards, life_of ? life_of : [](NodeId) { return Life::Fit; }, map);
+    case Wish::kCloseCell: return set_cell_closed(CellId(wish.close_cell()), true, shards, map);
+    case Wish::kOpenCell: return set_cell_closed(CellId(wish.open_cell()), false, shards, map);
 
     case Wish::kSettle: granting.settle(wish.settle()); return absl::OkStatus();
     case Wish::kLook: return absl::OkStatus();  // nothing of the map

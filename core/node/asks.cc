@@ -211,8 +211,7 @@ void ShardAsks::leader_moved(Now now, ShardId shard, Outputs& out) {
 
 // Once a leader is known the session may have ended, and its doubt with it.
 void ShardAsks::look_at_waiting(Now now, Outputs& out) {
-  for (std::uint32_t i = 0; i < shards_.count(); ++i) {
-    const ShardId shard(i);
+  for (const ShardId shard : asks_.waiting_shards()) {
     for (std::uint64_t id = asks_.next_waiting(shard, 0); id != 0; id = asks_.next_waiting(shard, id)) {
       dispatch(now, id, out);
     }

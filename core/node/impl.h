@@ -87,6 +87,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   [[nodiscard]] NodeWatch watch(Now now) const;
   void write_all_rows() { rows_.write_all(); }
   [[nodiscard]] ShardStanding standing(ShardId shard) const;
+  [[nodiscard]] std::map<CellId, CellWork> cell_work() const;
   [[nodiscard]] VerificationStatus verification() const { return verifications_.status(operator_ticket_); }
   [[nodiscard]] std::vector<ReplicaPosition> replica_positions(Now now) const { return archive_.positions(now); }
   [[nodiscard]] std::vector<NodeId> nodes_of(UserId user) const;
@@ -130,6 +131,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   // map_in_force.cc
   void input(Now now, ClusterMapKept& in, Outputs& out);
   void take_processes(Now now, Outputs& out);
+  void follow_cells();
   void move_replicas(Now now, Outputs& out);
   void start_replica(Shard& shard, Now now, Outputs& out);
   void forget_replica(Shard& shard, Outputs& out);
@@ -218,6 +220,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   }
   [[nodiscard]] const AccountPolicy& policy() const override { return config_.accounts; }
   [[nodiscard]] const router::Router& router() const override { return router_; }
+  [[nodiscard]] const wire::Cells& cells() const override { return placement_.cells(); }
+  [[nodiscard]] std::uint32_t region() const override { return region_; }
   [[nodiscard]] const ClockGuard& clock() const override { return clock_; }
   [[nodiscard]] std::uint32_t agreed_level() const override { return feature_level_.agreed(); }
   [[nodiscard]] std::int64_t client_cutoff_ms() const override { return jobs_.client_cutoff_ms(); }
@@ -237,6 +241,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
 
   // The loop's own.
   bool started_ = false;
+  std::uint32_t region_ = 0;
   bool is_unsettled_ = false;                             // the last step left its work to the next one
   MonoTime now_;                                          // of the last step
   std::vector<AppliedEntry> applied_;                     // in it

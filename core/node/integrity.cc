@@ -23,9 +23,7 @@ void Node::Impl::replica_is_damaged(Shard& shard, bool is_outvoted, Outputs& out
 void Node::Impl::input(Now now, VerifyCall&, Outputs&) {
   if (verifications_.is_running(operator_ticket_)) return;
   verifications_.end(operator_ticket_);
-  std::vector<ShardId> shards;
-  for (std::uint32_t id = 0; id < placement_.raft_groups(config_.shards); ++id) shards.emplace_back(id);
-  operator_ticket_ = verifications_.begin(now, shards, placement_.members(), false);
+  operator_ticket_ = verifications_.begin(now, placement_.raft_groups(), placement_.members(), false);
 }
 
 void Node::Impl::input(Now now, DiskChecked& in, Outputs&) {

@@ -19,7 +19,7 @@ void Node::Impl::announce(ShardId shard, NodeId to) {
 
 void Node::Impl::take(Now now, NodeId from, const peer::Leads& leads, Outputs& out) {
   for (const peer::Lead& lead : leads.shards()) {
-    if (!shards_.may_exist(lead.shard())) continue;
+    if (!Shards::may_exist(lead.shard())) continue;
     const ShardId shard(lead.shard());
     if (RaftTerm(lead.term()) < router_.term(shard)) continue;
     if (Shard* ours = shards_.led(shard)) {
@@ -42,7 +42,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::LeaderNews& news, Output
     const ShardId shard(news.shards(i));
     const RaftTerm term(news.terms(i));
     const NodeId leader(news.nodes(i));
-    if (!shards_.may_exist(shard.value()) || term <= router_.term(shard) || !placement_.is_member(leader)) continue;
+    if (!Shards::may_exist(shard.value()) || term <= router_.term(shard) || !placement_.is_member(leader)) continue;
     if (leader == config_.node) continue;  // in an earlier life
     if (Shard* ours = shards_.led(shard)) {
       if (term > ours->announced.term) ours->announced = {leader, term};
@@ -59,7 +59,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::LeadersSought& sought) {
   for (const std::uint32_t id : sought.shards()) {
     if (shards_.led(ShardId(id)) != nullptr) {
       announce(ShardId(id), from);
-    } else if (shards_.may_exist(id)) {
+    } else if (Shards::may_exist(id)) {
       elsewhere.emplace_back(id);
     }
   }
@@ -71,7 +71,7 @@ void Node::Impl::take(Now now, NodeId from, const peer::LeadersSought& sought) {
 void Node::Impl::correct(NodeId from, const peer::PeerFrame& frame) {
   std::vector<ShardId> elsewhere;
   const auto is_for = [&](std::uint32_t id) {
-    if (id < shards_.count() && shards_.led(ShardId(id)) == nullptr) elsewhere.emplace_back(id);
+    if (shards_.may_have_data(id) && shards_.led(ShardId(id)) == nullptr) elsewhere.emplace_back(id);
   };
   if (frame.has_registration()) is_for(frame.registration().shard());
   if (frame.has_notify()) is_for(frame.notify().to_shard());

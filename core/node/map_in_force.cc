@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/points.h"
 #include "core/node/impl.h"
 
 namespace chasqui {
@@ -34,11 +35,12 @@ void Node::Impl::take_processes(Now now, Outputs& out) {
   const bool was_large = neighbours_.is_large();
   placement_ = std::move(next);
   config_.members = placement_.described();
+  follow_cells();
   neighbours_.follow_map();
   clock_.follow_map(now);
   feature_level_.is_agreed(levels::moves, out);
   if (neighbours_.is_large() && !was_large) {  // so far nobody has told any news
-    for (std::uint32_t shard = 0; shard < placement_.raft_groups(config_.shards); ++shard) news_.add(ShardId(shard));
+    for (const ShardId shard : placement_.raft_groups()) news_.add(shard);
   }
   beat_due_ = is_alone() ? MonoTime::never() : earlier(beat_due_, now.mono + seconds(1));
   for (const auto& [node, level] : std::exchange(strangers_, {})) {
@@ -52,6 +54,19 @@ void Node::Impl::take_processes(Now now, Outputs& out) {
       peers_.knock(node);
     }
   }
+}
+
+// A region that is cut off stays ready, because its own conversations need no other shards.
+void Node::Impl::follow_cells() {
+  region_ = placement_.region_of(config_.node);
+  const std::uint32_t serving = placement_.serving_region_of(config_.node);
+  const wire::Cells founded = placement_.cells().founded();
+  std::vector<ShardId> needed;
+  for (const state::Cell& cell : founded.all()) {
+    if (cell.region() == serving || CHASQUI_CANARY("readiness_needs_all_regions"))
+      std::ranges::copy(founded.shards_of(cell), std::back_inserter(needed));
+  }
+  router_.expect(founded.shards(), needed);
 }
 
 void Node::Impl::move_replicas(Now now, Outputs& out) {

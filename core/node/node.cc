@@ -130,6 +130,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
               }),
       log_trim_(shards_, rows_, proposals_, state_transfer_) {
   CHASQUI_ASSERT(config.shards.value > 0 && config.shards.value <= bounds::shards_max, "1 to 65,536 shards");
+  follow_cells();
   holdings_.open(std::move(log));
 }
 

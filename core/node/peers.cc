@@ -63,7 +63,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     case peer::PeerFrame::kSessionsGone: return sessions_.take(in.from, frame.sessions_gone());
     case peer::PeerFrame::kRenewal: return sessions_.take(now, in.from, frame.renewal());
     case peer::PeerFrame::kRegisterAgain: {
-      if (frame.register_again().shard() >= shards_.count()) return;
+      if (!shards_.may_have_data(frame.register_again().shard())) return;
       const ShardId id(frame.register_again().shard());
       if (router_.of(id).leader == in.from) sessions_.register_all(now, id, out);
       return;

@@ -16,6 +16,7 @@
 #include "core/node/outcome.h"
 #include "core/node/shard.h"
 #include "core/router/router.h"
+#include "core/wire/cells.h"
 #include "proto/records.pb.h"
 
 namespace chasqui {
@@ -76,6 +77,8 @@ class Service {
   [[nodiscard]] virtual const Limits& limits() const = 0;
   [[nodiscard]] virtual const AccountPolicy& policy() const = 0;
   [[nodiscard]] virtual const router::Router& router() const = 0;
+  [[nodiscard]] virtual const wire::Cells& cells() const = 0;  // of the cluster map in force
+  [[nodiscard]] virtual std::uint32_t region() const = 0;      // of this node
   [[nodiscard]] virtual const ClockGuard& clock() const = 0;
   [[nodiscard]] virtual std::uint32_t agreed_level() const = 0;  // the cluster's feature level, as far as it is known
   [[nodiscard]] virtual std::int64_t client_cutoff_ms() const = 0;  // see client.Pong.erase_before_ms

@@ -69,6 +69,12 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
   }
   const auto& command = api != nullptr ? api->command() : std::get<log::Command>(what);
   if (command.finish_work().poll_epoch() != 0) polls_.before_confirming(now, shard, command.finish_work());
+  // The backup learns of a cell from the nodes that lead cell 0, so one of them must know it before it stores anything.
+  if (const UserId user(command.reserve_handle().user()); user) {
+    const state::Cell* cell = cells().find(router_.of_user(user).shard);
+    if (cell == nullptr || cell->is_founding())
+      return refuse(now, asker, client::UNAVAILABLE, "the new cell is not known to all nodes yet: try again", out, 200);
+  }
   const bool gives_device = command.has_create_account() || command.has_add_device();
   const auto answer = [gives_device](const shard::Reply& reply) -> Outcome {
     if (!gives_device) return CommandTaken{};
@@ -89,7 +95,7 @@ void Node::Impl::serve(Now now, Shard& shard, const Asker& asker, const AskedOfS
 
 void Node::Impl::take(Now now, NodeId from, const peer::Ask& ask, Outputs& out) {
   const bool is_about_map = ask.has_map_wish() || ask.has_command();
-  if (is_about_map ? !shards_.may_exist(ask.shard()) : ask.shard() >= shards_.count()) return;
+  if (is_about_map ? !Shards::may_exist(ask.shard()) : !shards_.may_have_data(ask.shard())) return;
   const ShardId id(ask.shard());
   const Asker asker{from, ask.id()};
   Shard* shard = shards_.led(id);

@@ -174,6 +174,7 @@ struct Shard {
   RaftIndex trimmed;                   // the last TrimLogs removed its log on disk up to this entry
   std::uint64_t appends_synced = 0;    // of its replica's
   std::uint64_t applied_bytes = 0;     // of the entries that it has applied
+  std::uint64_t events_as_leader = 0;  // the messages and other events that it has stored while it led
   MonoTime timer = MonoTime::never();  // as it stands in the node's
   std::uint64_t last_feed_batch = 0;   // of earlier leaderships here
 

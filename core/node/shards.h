@@ -9,19 +9,21 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/levels.h"
 #include "core/node/shard.h"
 
 namespace chasqui {
 
 class Shards {
  public:
-  explicit Shards(ShardCount count) : count_(count), by_id_(raft_groups_most(count)) {}
+  explicit Shards(ShardCount count) : count_(count), by_id_(count.value) {}
   // A Shard stays where it is for the life of the node, held or not: what was begun for it may end at any time.
   void add(std::unique_ptr<Shard> shard) {
     CHASQUI_ASSERT(!was_made(shard->id), "a shard is made once");
+    by_id_.resize(std::max<std::size_t>(by_id_.size(), shard->id.value() + 1));
     by_id_[shard->id.value()] = std::move(shard);
   }
-  [[nodiscard]] bool was_made(ShardId id) const { return by_id_[id.value()] != nullptr; }
+  [[nodiscard]] bool was_made(ShardId id) const { return id.value() < by_id_.size() && by_id_[id.value()] != nullptr; }
   void hold(ShardId id) {
     CHASQUI_ASSERT(!at(id).is_held, "a node has one replica of a shard");
     at(id).is_held = true;
@@ -31,13 +33,19 @@ class Shards {
     at(id).is_held = false;
     std::erase(held_, &at(id));
   }
-  [[nodiscard]] std::size_t count() const { return count_.value; }  // of the cluster, without that of the map
-  [[nodiscard]] bool may_exist(std::uint64_t id) const { return id < by_id_.size(); }
+  [[nodiscard]] std::size_t first_cell_count() const { return count_.value; }
+  // These two do not depend on the cluster map, which may lack the newest cells.
+  [[nodiscard]] static bool may_exist(std::uint64_t id) { return id < shard_ids_max; }
+  [[nodiscard]] bool may_have_data(std::uint64_t id) const { return may_exist(id) && !is_of_map(ShardId(id)); }
+  // A new cell's shard whose replica here has not applied its first command, which sets its history epoch and level.
+  [[nodiscard]] bool is_unfounded(const Shard& shard) const {
+    return cell_of(shard.id, count_) && shard.machine.level() < levels::cells;
+  }
   [[nodiscard]] bool is_of_map(ShardId id) const { return id == map_shard_of(count_); }
   [[nodiscard]] std::span<Shard* const> held() const { return held_; }  // by id
   // nullptr: there is none, or no replica of it here.
   [[nodiscard]] Shard* find(ShardId id) const {
-    Shard* shard = may_exist(id.value()) ? by_id_[id.value()].get() : nullptr;
+    Shard* shard = id.value() < by_id_.size() ? by_id_[id.value()].get() : nullptr;
     return shard != nullptr && shard->is_held ? shard : nullptr;
   }
   [[nodiscard]] Shard* led(ShardId id) const {
@@ -49,7 +57,7 @@ class Shards {
     return static_cast<std::size_t>(std::ranges::count_if(held_, counts));
   }
   [[nodiscard]] Shard& at(ShardId id) const {
-    CHASQUI_ASSERT(may_exist(id.value()) && by_id_[id.value()] != nullptr, "a replica of it is here, or was");
+    CHASQUI_ASSERT(was_made(id), "a replica of it is here, or was");
     return *by_id_[id.value()];
   }
 

@@ -204,6 +204,7 @@ void Node::Impl::consequences(Shard& shard, RaftIndex index, shard::Applied& app
   for (shard::Consequence& consequence : applied.consequences) {
     if (auto* event = std::get_if<shard::EventStored>(&consequence)) {
       expiry_.stored(shard, event->expires_ms);
+      ++shard.events_as_leader;
       events.push_back(
           {event->conversation, event->seq, std::move(event->event), std::move(event->audience), event->messages});
     } else if (auto* erasure = std::get_if<shard::ErasureScheduled>(&consequence)) {

@@ -12,6 +12,10 @@ NodeWatch Node::watch(Now now) const {
 ShardStanding Node::standing(ShardId shard) const {
   return impl_->standing(shard);
 }
+std::map<CellId, CellWork> Node::cell_work() const {
+  return impl_->cell_work();
+}
+
 VerificationStatus Node::verification() const {
   return impl_->verification();
 }
@@ -44,10 +48,9 @@ bool Node::Impl::is_forming() const {
 
 NodeWatch Node::Impl::watch(Now now) const {
   NodeWatch watch{asks_.accepted(), gateway_.delivered()};
-  for (std::uint32_t id = 0; id < config_.shards.value; ++id) {
-    if (!router_.of(ShardId(id)).leader) ++watch.shards_without_leader;
-    const Shard* shard = shards_.find(ShardId(id));
-    if (shard == nullptr || shard->led()) continue;
+  watch.shards_without_leader = router_.without_leader();
+  for (const Shard* shard : shards_.held()) {
+    if (shards_.is_of_map(shard->id) || shard->led()) continue;
     if (shard->replica.installing() || !shard->replica.hears_leader(now)) ++watch.replicas_behind;
   }
   if (!started_) return watch;
@@ -74,6 +77,16 @@ ShardStanding Node::Impl::standing(ShardId id) const {
         {node, is_here || shard->replica.can_transfer(replica), is_here || shard->replica.keeps_up(replica)});
   }
   return standing;
+}
+
+std::map<CellId, CellWork> Node::Impl::cell_work() const {
+  std::map<CellId, CellWork> cells;
+  for (const Shard* shard : shards_.held()) {
+    CellWork& work = cells[cell_of(shard->id, config_.shards)];
+    work.messages += shard->events_as_leader;
+    if (shard->led()) work.sessions += shard->leading->registry.size();
+  }
+  return cells;
 }
 
 std::vector<NodeId> Node::Impl::nodes_of(UserId user) const {

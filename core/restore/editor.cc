@@ -11,12 +11,13 @@ namespace chasqui::restore {
 Editor::Editor(const State& state, HistoryEpoch epoch) : state_(state) {
   // Epochs count seconds, and no shard commits 2^20 entries a second. The second bound holds if the clock is wrong.
   first_index_ = epoch.value() << 20;
-  for (std::uint32_t shard = 0; shard < state.shards.value; ++shard) {
-    numbers_.push_back(state.get<state::Shard>(keys::numbers(ShardId(shard))).value_or(state::Shard()));
-    CHASQUI_ASSERT(numbers_.back().history_epoch() < epoch.value(), "a restore raises the history epoch (R14)");
-    first_index_ = std::max(first_index_, numbers_.back().applied_index() + (std::uint64_t{1} << 32));
+  for (const ShardId shard : state.cells.shards()) {
+    const state::Shard& numbers = numbers_[shard] =
+        state.get<state::Shard>(keys::numbers(shard)).value_or(state::Shard());
+    CHASQUI_ASSERT(numbers.history_epoch() < epoch.value(), "a restore raises the history epoch (R14)");
+    first_index_ = std::max(first_index_, numbers.applied_index() + (std::uint64_t{1} << 32));
   }
-  for (state::Shard& numbers : numbers_) {
+  for (auto& [shard, numbers] : numbers_) {
     numbers.set_history_epoch(static_cast<std::uint32_t>(epoch.value()));
     numbers.set_feature_level(levels::newest);
     numbers.set_applied_index(first_index_);
@@ -25,7 +26,8 @@ Editor::Editor(const State& state, HistoryEpoch epoch) : state_(state) {
 }
 
 void Editor::apply(ShardId shard, const Change& change) {
-  state::Shard& numbers = numbers_.at(shard.value());
+  if (!numbers_.contains(shard)) return;  // a client has made up an ID in a cell that does not exist
+  state::Shard& numbers = numbers_.at(shard);
   numbers.set_applied_index(numbers.applied_index() + 1);
   shard::Overlay overlay(state_.store);
   const shard::Place place{
@@ -60,12 +62,11 @@ void Editor::remove(const std::string& key) {
 
 void Editor::finish() {
   WriteBatch batch;
-  for (std::uint32_t shard = 0; shard < numbers_.size(); ++shard) {
-    state::Shard& numbers = numbers_[shard];
+  for (auto& [shard, numbers] : numbers_) {
     numbers.set_feed_cursor(numbers.applied_index());
     numbers.clear_feed_last();
-    batch.put(keys::numbers(ShardId(shard)), shard::serialize(numbers));
-    batch.remove(keys::ingested(ShardId(shard)));
+    batch.put(keys::numbers(shard), shard::serialize(numbers));
+    batch.remove(keys::ingested(shard));
   }
   state_.store.write(batch);
 }

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
-#include <vector>
 
 #include "core/restore/state.h"
 #include "core/shard/effects.h"
@@ -29,7 +29,7 @@ class Editor {
 
  private:
   const State& state_;
-  std::vector<state::Shard> numbers_;
+  std::map<ShardId, state::Shard> numbers_;
   std::uint64_t first_index_ = 0;
 };
 

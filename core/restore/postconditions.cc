@@ -43,7 +43,7 @@ void check_postconditions(const Editor& editor, const Plan& plan) {
   using enum keys::Kind;
   const State& state = editor.state();
   const auto epoch = static_cast<std::uint32_t>(plan.epoch.value());
-  for (std::uint32_t shard = 0; shard < state.shards.value; ++shard) check_numbers(editor, epoch, ShardId(shard));
+  for (const ShardId shard : state.cells.shards()) check_numbers(editor, epoch, shard);
   state.for_each(false, [&](const keys::Parsed& key, const Row& row) {
     CHASQUI_ASSERT(key.kind != Feed && key.kind != Parked, "the rebuilt indexes replace all pending updates");
     CHASQUI_ASSERT(key.kind != ClusterMap && key.kind != Ingested, "nothing describes the earlier cluster's nodes");

@@ -26,7 +26,8 @@ class Rebuild {
     using enum keys::Kind;
     state_.for_each(false, [this](const keys::Parsed& key, const Row& row) {
       if (key.kind == Hidden) cut_hidden(key, row);
-      if (key.kind == Handle) note_leaver(key.shard, UserId(State::decode<state::Handle>(row.value).user()));
+      if (key.kind == Handle) note_leaver(UserId(State::decode<state::Handle>(row.value).user()));
+      if (const UserId user = user_outside_first_cell(state_, key)) note_leaver(user);
       if (key.kind == Gate) sync_gate(key.user, ConversationId::direct(key.user, UserId(key.number)));
     });
     state_.for_each(false, [this](const keys::Parsed& key, const Row& row) {
@@ -88,8 +89,8 @@ class Rebuild {
     });
   }
 
-  void note_leaver(ShardId shard, UserId user) {
-    const auto account = state_.get<state::Account>(keys::account(shard, user));
+  void note_leaver(UserId user) {
+    const auto account = state_.get<state::Account>(keys::account(shard_of(user, state_.shards), user));
     if (!account || account->security().is_suspended()) leavers_.insert(user);
   }
 

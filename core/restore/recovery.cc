@@ -1,6 +1,7 @@
 #include "core/restore/recovery.h"
 
 #include <algorithm>
+#include "core/meta/cell_changes.h"
 #include "core/meta/map_shard.h"
 #include "core/meta/wishes.h"
 #include "core/replica/configuration.h"
@@ -51,11 +52,17 @@ void apply_log_tail(const State& state, const ReplicaImage& log) {
 }
 
 state::ClusterMap recovered_map(const state::ClusterMap& newest, const std::vector<Member>& configured,
-                                const std::set<std::uint64_t>& survivors, HistoryEpoch epoch) {
+                                const std::set<std::uint64_t>& survivors, HistoryEpoch epoch,
+                                const std::vector<std::string>& region_names) {
   state::ClusterMap map;
-  *map.mutable_processes() = meta::next_version(newest, configured).processes();
+  *map.mutable_processes() = meta::next_version(newest, configured, region_names).processes();
   map.set_version(newest.version() + meta::rescue_leap);
+  std::uint32_t first_region = UINT32_MAX;
+  for (const state::Process& process : map.processes()) {
+    if (survivors.contains(process.number())) first_region = std::min(first_region, process.region());
+  }
   for (state::Process& process : *map.mutable_processes()) {
+    if (process.region() == 0 || process.region() == first_region) process.set_region(first_region - process.region());
     const bool survives = survivors.contains(process.number());
     process.set_changed(map.version());
     process.set_is_founder(survives);
@@ -63,6 +70,22 @@ state::ClusterMap recovered_map(const state::ClusterMap& newest, const std::vect
     if (!survives) process.set_lost_epoch(static_cast<std::uint32_t>(epoch.value()));
   }
   return map;
+}
+
+std::vector<CellId> add_restored_cells(const wire::Cells& cells, HistoryEpoch epoch, state::ClusterMap& map) {
+  std::vector<CellId> moved;
+  if (!cells.has_added()) return moved;
+  for (state::Cell cell : cells.all()) {
+    const auto host = std::ranges::find_if(map.processes(), [&cell](const state::Process& process) {
+      return process.standing() == state::Process::SERVES && wire::region_name_of(process) == cell.region_name() &&
+             (cell.number() != 0 || process.region() == 0);
+    });
+    if (host == map.processes().end()) moved.emplace_back(cell.number());
+    cell.set_region(host == map.processes().end() ? 0 : host->region());
+    cell.set_history_epoch(static_cast<std::uint32_t>(epoch.value()));
+    meta::add_restored_cell(std::move(cell), cells.first_count(), map);
+  }
+  return moved;
 }
 
 void install_map(const State& state, const state::ClusterMap& map) {

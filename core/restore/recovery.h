@@ -33,9 +33,15 @@ struct LogPosition {
 void apply_log_tail(const State& state, const ReplicaImage& log);
 
 // The map of a cluster founded by `survivors`, with all other processes removed as lost in `epoch`. `newest` is the
-// survivors' newest map, and `configured` stands in for it if it names no processes.
+// survivors' newest map, and `configured` stands in for it if it names no processes. If region 0 has no survivor,
+// another region takes its number, and with it cell 0.
 [[nodiscard]] state::ClusterMap recovered_map(const state::ClusterMap& newest, const std::vector<Member>& configured,
-                                              const std::set<std::uint64_t>& survivors, HistoryEpoch epoch);
+                                              const std::set<std::uint64_t>& survivors, HistoryEpoch epoch,
+                                              const std::vector<std::string>& region_names = {});
+
+// Adds `cells` to a map that has only its processes. A cell goes to the region with its region's name, or to region 0
+// if no serving process is there. Returns the cells that have changed their region.
+std::vector<CellId> add_restored_cells(const wire::Cells& cells, HistoryEpoch epoch, state::ClusterMap& map);
 
 // Stores the map in shard 0 of a state that begin_new_history() has prepared.
 void install_map(const State& state, const state::ClusterMap& map);

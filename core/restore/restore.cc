@@ -71,8 +71,9 @@ Reapplied reapply_restrictions(Editor& editor, const Plan& plan) {
   plan.latest->for_each(!plan.skips_deletions, [&](const keys::Parsed& key, const Row& row) {
     if (key.kind == Event) reapply_deletion(editor, plan, key, State::decode<client::Event>(row.value), counts);
     if (key.kind == Group) reapply_group(editor, plan, key, State::decode<state::Group>(row.value), counts);
-    if (key.kind == Handle)
-      reapply_account(editor, plan, UserId(State::decode<state::Handle>(row.value).user()), counts);
+    const UserId user = key.kind == Handle ? UserId(State::decode<state::Handle>(row.value).user())
+                                           : user_outside_first_cell(*plan.latest, key);
+    if (user && shard_of(user, plan.latest->shards) == key.shard) reapply_account(editor, plan, user, counts);
     if (key.kind == Revocations) editor.put(row.key, row.value);
     if (key.kind == Hidden && !plan.skips_deletions)
       reapply_hidden(editor, key, State::decode<state::Hidden>(row.value));
@@ -137,6 +138,10 @@ std::uint64_t last_kept_seq(const State& state, const ConversationId& id) {
 
 Reapplied begin_new_history(const State& state, const Plan& plan) {
   using enum keys::Kind;
+  for (const ShardId shard : state.cells.shards()) {
+    complete_founding(state, shard);
+    if (plan.latest != nullptr && plan.latest->store.get(keys::numbers(shard))) complete_founding(*plan.latest, shard);
+  }
   Editor editor(state, plan.epoch);
   state.for_each(false, [&](const keys::Parsed& key, const Row& row) {
     if (key.kind == Header) record_restore_point(editor, plan.epoch, key, row);
@@ -146,6 +151,7 @@ Reapplied begin_new_history(const State& state, const Plan& plan) {
   if (!plan.lost_files.empty()) state.for_each(true, std::bind_front(drop_dangling_references, std::ref(editor)));
   const Reapplied counts = plan.latest != nullptr ? reapply_restrictions(editor, plan) : Reapplied();
   if (plan.latest != nullptr) reapply_records(editor, plan);
+  reconcile_handles(editor);
   record_restore(editor, plan);
   rewind_pending_work(editor);
   rebuild_derived_rows(editor);

@@ -5,7 +5,7 @@
 namespace chasqui::restore {
 
 void State::for_each(bool with_events, const Visit& visit) const {
-  RangeRead range{keys::shard_begin(ShardId(0)), keys::shard_end(ShardId(shards.value - 1)),
+  RangeRead range{keys::shard_begin(ShardId(0)), keys::shard_end(ShardId(cells.shard_end() - 1)),
                   with_events ? 4'096U : 32U};
   for (bool more = true; more;) {
     const RangeResult page = read(range);

@@ -8,13 +8,15 @@
 #include "core/base/check.h"
 #include "core/base/keys.h"
 #include "core/store.h"
+#include "core/wire/cells.h"
 
 namespace chasqui::restore {
 
 struct State {
   Store& store;
   std::function<RangeResult(const RangeRead&)> read;  // sees all earlier writes to `store`
-  ShardCount shards;
+  ShardCount shards;                                  // of cell 0
+  wire::Cells cells = wire::Cells(shards);
 
   template <class Message>
   [[nodiscard]] std::optional<Message> get(const std::string& key) const {

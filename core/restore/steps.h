@@ -9,6 +9,14 @@ namespace chasqui::restore {
 // The conversation's latest restore point, or 0 if it is lost. Higher seqs will be given to other events than before.
 [[nodiscard]] std::uint64_t last_kept_seq(const State& state, const ConversationId& id);
 
+// Gives a shard outside cell 0 its first rows, if it was captured before its first command.
+void complete_founding(const State& state, ShardId shard);
+// The user whose account or tombstone the row is, if that is outside cell 0; otherwise 0. In cell 0, the row of the
+// username stands for both.
+[[nodiscard]] UserId user_outside_first_cell(const State& state, const keys::Parsed& key);
+// Makes the usernames agree with the accounts outside cell 0, whose shards were captured at other times.
+void reconcile_handles(Editor& editor);
+
 // Each compares the restored state with `plan.latest`.
 void reapply_account(Editor& editor, const Plan& plan, UserId user, Reapplied& counts);
 void reapply_hidden(Editor& editor, const keys::Parsed& key, const state::Hidden& latest);

@@ -72,6 +72,14 @@ class Asks {
     const auto it = waiting_.lower_bound({shard, behind + 1});
     return it != waiting_.end() && it->first == shard ? it->second : 0;
   }
+  // The shards for which any ask waits, in ascending order.
+  [[nodiscard]] std::vector<ShardId> waiting_shards() const {
+    std::vector<ShardId> shards;
+    for (auto it = waiting_.begin(); it != waiting_.end(); it = waiting_.lower_bound({it->first.next(), 0}))
+      shards.push_back(it->first);
+    return shards;
+  }
+
   // The node is lost: what was there may have been proposed, and waits.
   void lost(NodeId node) {
     for (const auto& [shard, id] : by_shard_) {

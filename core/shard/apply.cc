@@ -95,6 +95,7 @@ void write(Effects& effects, Overlay& overlay, state::Shard& numbers, OwedMarks&
     numbers.set_feed_cursor(effects.feed_cursor->value());
   }
   if (effects.level) numbers.set_feature_level(std::max(numbers.feature_level(), *effects.level));
+  if (effects.history_epoch) numbers.set_history_epoch(*effects.history_epoch);
   numbers.set_expiries(numbers.expiries() + static_cast<std::uint64_t>(effects.expiries));  // modulo 2^64: may shrink
   numbers.set_unnamed_blobs(numbers.unnamed_blobs() + static_cast<std::uint64_t>(effects.unnamed_blobs));
   if (effects.scrubbed_ms) numbers.set_scrubbed_ms(*effects.scrubbed_ms);

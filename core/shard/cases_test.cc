@@ -536,6 +536,14 @@ class World {
       body.set_user(user_of(line.word(1)).value());
       body.set_device(1);
       for (auto& done : *body.mutable_done()) done.set_conversation(conversation_bytes(line.word(2)));
+    } else if (what == "reserve") {
+      const auto in_cell = [](std::uint64_t number) {
+        return number == 0 ? 0 : user_in_cell(CellId(1), 1, number << 16).value();
+      };
+      log::ReserveHandle& body = *command.mutable_reserve_handle();
+      body.set_handle(line.word(1));
+      body.set_user(line.options.contains("id") ? user_of(line.option("id")).value() : in_cell(line.number("for")));
+      body.set_replaces(in_cell(line.number("replaces")));
     } else if (what == "flag") {
       command.mutable_flag_leaver()->set_user(user_of(line.word(1)).value());
       command.mutable_flag_leaver()->set_conversation(conversation_bytes(line.word(2)));

@@ -39,6 +39,7 @@ struct Effects {
   };
   std::vector<Naming> namings;                             // core/shard/blobs.h makes changes of them
   std::optional<std::uint32_t> level;                      // the shard's, from the next entry on
+  std::optional<std::uint32_t> history_epoch;              // of a new cell's shard
   std::optional<std::int64_t> scrubbed_ms;                 // the new value of state.Shard.scrubbed_ms
   const state::Checksums* checksums_correction = nullptr;  // points into the command
   Reply reply = Done{};

@@ -78,6 +78,10 @@ std::string deleted_key(ShardId shard, UserId user) {
   return record_key(shard, Table::Deleted, big_endian_64(user.value()));
 }
 
+std::string cancelled_key(ShardId shard, UserId user) {
+  return record_key(shard, Table::Cancelled, big_endian_64(user.value()));
+}
+
 std::string provisioned_key(ShardId shard, UserId bot, std::string_view handle) {
   const std::string name = static_cast<char>(Flag::Provisioned) + big_endian_64(bot.value()).append(handle);
   return record_key(shard, Table::Flags, name);

@@ -20,6 +20,7 @@ struct Effects;
 // The comments give the name of a record, and its shard.
 enum class Table : char {
   Audit = 'a',        // a time-ordered ID; the shard that the action changed. Append-only.
+  Cancelled = 'c',    // user; the user's shard. No account may be created with this ID (core/api/handles.h).
   Deleted = 'd',      // user; the user's shard
   GroupRules = 'D',   // see group_work.h
   Embedded = 'e',     // the hash of an application and its ID of a user; by hash, which is also that user's shard
@@ -67,6 +68,7 @@ inline constexpr char no_administration_yet[] =
 // For the tables that are placed by hash. A name has the same shard in each of them.
 [[nodiscard]] std::string hashed_record_key(ShardCount shards, Table table, std::string_view name);
 [[nodiscard]] std::string deleted_key(ShardId shard, UserId user);
+[[nodiscard]] std::string cancelled_key(ShardId shard, UserId user);
 // With an empty handle, this is the prefix of all accounts that the bot's SCIM client sees.
 [[nodiscard]] std::string provisioned_key(ShardId shard, UserId bot, std::string_view handle);
 [[nodiscard]] std::string pending_key(ShardId shard, UserId user, std::string_view conversation);

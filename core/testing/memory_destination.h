@@ -151,7 +151,8 @@ class MemoryDestination {
     if (inventory.shards.empty()) return absl::NotFoundError("it is gone");
     backup::format::Damage damage;
     absl::Status status;
-    for (std::uint32_t number = 0; number < inventory.shards.size(); ++number) {
+    for (const ShardId used : inventory.shard_ids()) {
+      const auto number = static_cast<std::uint32_t>(used.value());
       backup::ShardInventory shard = inventory.shards[number];
       if (shard.snapshots.empty() || shard.snapshots.front().backup != id) return absl::NotFoundError("it is gone");
       const auto add_item = [&](const std::string& path) {
@@ -161,8 +162,10 @@ class MemoryDestination {
         return item;
       };
       const std::string chunk = chunk_of(id, ShardId(number));
-      status.Update(get(chunk).status());
-      if (!get(chunk).ok()) add_item(chunk)->set_backup(id);
+      if (!shard.snapshots.front().is_empty && !get(chunk).ok()) {
+        status.Update(get(chunk).status());
+        add_item(chunk)->set_backup(id);
+      }
       for (backup::Extent& extent : shard.extents) {
         if (!extent.is_readable() || get(extent.path).ok()) continue;
         extent.fault = backup::Fault{extent.path, false};
@@ -182,6 +185,7 @@ class MemoryDestination {
     if (oldest == 0) return;
     const backup::Inventory inventory = survey({.is_exhaustive = true, .oldest_backup = oldest});
     for (const backup::ShardInventory& shard : inventory.shards) {
+      if (shard.is_unused) continue;
       if (shard.snapshots.empty() || shard.snapshots.front().backup != oldest || shard.snapshots.front().fault) return;
     }
     for (const std::string& path : inventory.obsolete) objects.erase(path);

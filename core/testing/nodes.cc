@@ -291,10 +291,15 @@ FileAnswer Nodes::call(std::size_t node, const Login& login, decltype(FileCall::
   return {call, static_cast<std::uint32_t>(client::ABORTED), "no answer", 0, 0, {}};
 }
 
-Login Nodes::provision(const std::string& handle, std::size_t where) {
-  const std::string secret(32, handle.empty() ? 'x' : handle[0]);
+CallId Nodes::begin_provision(const std::string& handle, const std::string& secret, std::size_t where) {
   const CallId id(++last_call_);
   step(where, HttpCall{id, Address{}, ProvisionCall{handle, "phone", std::string(view(blake2b_256(secret)))}});
+  return id;
+}
+
+Login Nodes::provision(const std::string& handle, std::size_t where) {
+  const std::string secret(32, handle.empty() ? 'x' : handle[0]);
+  const CallId id = begin_provision(handle, secret, where);
   run_for(milliseconds(200));
   const auto it = answers_.find(id);
   CHASQUI_ASSERT(it != answers_.end() && it->second.code == 0, "a fresh handle is free");

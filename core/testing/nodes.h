@@ -45,6 +45,10 @@ class Nodes {
   [[nodiscard]] bool run_until_ready(Duration most = seconds(10));
 
   Login provision(const std::string& handle, std::size_t at = 1);
+  CallId begin_provision(const std::string& handle, const std::string& secret, std::size_t at);
+  [[nodiscard]] const HttpAnswer* http_answer(CallId call) const {  // null until there is one
+    return answers_.contains(call) ? &answers_.at(call) : nullptr;
+  }
   // With a file: its bytes are at that node. No answer within five seconds: one with code ABORTED.
   FileAnswer call(std::size_t node, const Login& login, decltype(FileCall::body) body);
   void give_blob(std::size_t node, const std::string& hash) { at(node).blobs.insert(hash); }
@@ -70,13 +74,14 @@ class Nodes {
   // A copy of its disk as it is now. Called, it kills the node and puts that back.
   [[nodiscard]] std::function<void()> image_of(std::size_t node);
   // Kills the node and replaces its disk, as a restore does.
-  void set_disk(std::size_t node, MemStore::Rows rows, const std::vector<LogAppend>& logs);
+  void set_disk(std::size_t node, MemStore::Rows rows, const std::vector<LogAppend>& logs, std::string map = "");
   [[nodiscard]] std::string store_id(std::size_t node) const;
   // An operator, at the node `at`: `node` has lost its store for good, and has the one that it has now.
   MapAnswer say_replaced(std::size_t at, std::size_t node);
   MapAnswer wish(std::size_t at, const peer::MapWish& wish);
   MapAnswer raise_level(std::size_t at, bool is_trial = false);
-  std::size_t join(std::size_t at = 1);  // one more node is invited there, admitted and started: its number
+  // One more node is invited there, admitted and started. Returns its number.
+  std::size_t join(std::size_t at = 1, const std::string& region = "");
   [[nodiscard]] meta::Placement placement(std::size_t node) const;  // by the map that it has kept
   [[nodiscard]] bool has_log(std::size_t node, ShardId shard) const { return machines_[node - 1].log.contains(shard); }
   [[nodiscard]] const ReplicaImage& log_of(std::size_t node, ShardId shard) { return at(node).log.at(shard); }

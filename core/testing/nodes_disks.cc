@@ -75,9 +75,9 @@ std::function<void()> Nodes::image_of(std::size_t node) {
   };
 }
 
-void Nodes::set_disk(std::size_t node, MemStore::Rows rows, const std::vector<LogAppend>& logs) {
+void Nodes::set_disk(std::size_t node, MemStore::Rows rows, const std::vector<LogAppend>& logs, std::string map) {
   at(node).flushed = std::move(rows);
-  at(node).map.clear();
+  at(node).map = std::move(map);
   at(node).log.clear();
   for (const LogAppend& append : logs) apply_append(append, at(node).log[append.shard]);
   kill(node);
@@ -151,11 +151,10 @@ void Nodes::flush(std::size_t node) {
   Machine& machine = at(node);
   machine.flushed = machine.store.rows();
   StoreFlushed flushed;
-  for (std::uint32_t i = 0; i < raft_groups_most(config_.shards); ++i) {
+  for (const auto& [shard, log] : machine.log) {
     state::Shard numbers;
-    const auto row = machine.store.get(keys::numbers(ShardId(i)));
-    if (row && numbers.ParseFromString(*row))
-      flushed.shards.push_back({ShardId(i), RaftIndex(numbers.applied_index())});
+    const auto row = machine.store.get(keys::numbers(shard));
+    if (row && numbers.ParseFromString(*row)) flushed.shards.push_back({shard, RaftIndex(numbers.applied_index())});
   }
   machine.inputs.push_back(std::move(flushed));
 }
@@ -178,7 +177,7 @@ MapAnswer Nodes::raise_level(std::size_t at, bool is_trial) {
   return answer_to(call);
 }
 
-std::size_t Nodes::join(std::size_t inviter) {
+std::size_t Nodes::join(std::size_t inviter, const std::string& region) {
   const std::size_t node = machines_.size() + 1;
   const std::string secret(view(blake2b_256(absl::StrCat(node))));
   peer::MapWish invite;
@@ -190,6 +189,7 @@ std::size_t Nodes::join(std::size_t inviter) {
   process.add_nodes(node);
   process.set_address(absl::StrCat("node-", node));
   process.set_key(secret);
+  process.set_region_name(region);
   machines_.emplace_back();
   const bool is_in = wish(inviter, invite).code == 0 && wish(inviter, admit).code == 0;
   CHASQUI_ASSERT(is_in, "a cluster at this level takes one more in");

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/base/keys.h"
+#include "core/meta/wishes.h"
 #include "core/restore/recovery.h"
 #include "core/testing/nodes.h"
 
@@ -13,23 +14,40 @@ inline void copy_shard(const MemStore& from, ShardId shard, MemStore::Rows& to) 
   to.insert(from.rows().lower_bound(keys::shard_begin(shard)), from.rows().lower_bound(keys::shard_end(shard)));
 }
 
-[[nodiscard]] inline restore::State restorable(MemStore& store, ShardCount shards) {
-  return {store, [&store](const RangeRead& range) { return store.read(range); }, shards};
+[[nodiscard]] inline restore::State restorable(MemStore& store, const wire::Cells& cells) {
+  return {store, [&store](const RangeRead& range) { return store.read(range); }, cells.first_count(), cells};
 }
 
-// `restored` has all shards, after begin_new_history(). The nodes are down afterwards.
-inline void install_restored(Nodes& cluster, MemStore& restored) {
-  const meta::Placement placement = cluster.placement(1);
+[[nodiscard]] inline restore::State restorable(MemStore& store, ShardCount shards) {
+  return restorable(store, wire::Cells(shards));
+}
+
+// `restored` has all shards of `cells`, after begin_new_history(). The nodes are down afterwards.
+inline void install_restored(Nodes& cluster, MemStore& restored, const wire::Cells& cells) {
+  const restore::State rows = restorable(restored, cells);
+  const std::vector<Member> members = cluster.placement(1).described();
+  state::ClusterMap map;
+  if (cells.has_added()) {
+    map = meta::next_version({}, members);
+    const HistoryEpoch epoch(rows.get<state::Shard>(keys::numbers(ShardId())).value().history_epoch());
+    (void)restore::add_restored_cells(cells, epoch, map);
+    restore::install_map(rows, map);
+  }
+  const meta::Placement placement(map, members, cluster.shards());
   for (std::size_t node = 1; node <= cluster.count(); ++node) {
     MemStore::Rows held;
     std::vector<LogAppend> logs;
-    for (std::uint32_t shard = 0; shard < cluster.shards().value; ++shard) {
-      if (!placement.holds(NodeId(node), ShardId(shard))) continue;
-      copy_shard(restored, ShardId(shard), held);
-      logs.push_back(restore::initial_log(restorable(restored, cluster.shards()), placement, ShardId(shard)));
+    for (const ShardId shard : cells.shards()) {
+      if (!placement.holds(NodeId(node), shard)) continue;
+      copy_shard(restored, shard, held);
+      logs.push_back(restore::initial_log(rows, placement, shard));
     }
-    cluster.set_disk(node, std::move(held), logs);
+    cluster.set_disk(node, std::move(held), logs, map.SerializeAsString());
   }
+}
+
+inline void install_restored(Nodes& cluster, MemStore& restored) {
+  install_restored(cluster, restored, wire::Cells(cluster.shards()));
 }
 
 }  // namespace chasqui::testing

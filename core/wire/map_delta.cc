@@ -4,6 +4,8 @@
 #include <functional>
 #include <utility>
 
+#include "core/wire/cells.h"
+
 namespace chasqui::wire {
 namespace {
 
@@ -47,6 +49,7 @@ state::ClusterMap delta_since(const state::ClusterMap& map, std::uint64_t versio
   copy_newer(map.stores(), &state::ReplacedStore::since, version, *delta.mutable_stores());
   copy_newer(map.processes(), &state::Process::changed, version, *delta.mutable_processes());
   copy_newer(map.places(), &state::ShardPlace::changed, version, *delta.mutable_places());
+  copy_newer(map.cells(), &state::Cell::changed, version, *delta.mutable_cells());
   *delta.mutable_invitations() = map.invitations();
   return delta;
 }
@@ -56,6 +59,7 @@ void merge(const state::ClusterMap& delta, state::ClusterMap& map) {
   merge_by(&state::ReplacedStore::node, delta.stores(), *map.mutable_stores());
   merge_by(&state::Process::number, delta.processes(), *map.mutable_processes());
   merge_by(&state::ShardPlace::shard, delta.places(), *map.mutable_places());
+  merge_by(&state::Cell::number, delta.cells(), *map.mutable_cells());
   *map.mutable_invitations() = delta.invitations();
 }
 
@@ -73,25 +77,35 @@ void put(state::ShardPlace place, state::ClusterMap& map) {
   merge_by(&state::ShardPlace::shard, one, *map.mutable_places());
 }
 
+void put(state::Cell cell, state::ClusterMap& map) {
+  cell.set_changed(map.version());
+  Entries<state::Cell> one;
+  one.Add(std::move(cell));
+  merge_by(&state::Cell::number, one, *map.mutable_cells());
+}
+
 bool is_well_formed(const state::ClusterMap& delta, ShardCount shards) {
   const auto has_nodes = [](const state::Process& process) {
     return !process.nodes().empty() && std::ranges::all_of(process.nodes(), is_node);
   };
   const auto has_replicas = [shards](const state::ShardPlace& place) {
     const bool is_of_map = ShardId(place.shard()) == map_shard_of(shards);
-    return place.shard() < raft_groups_most(shards) && !place.replicas().empty() &&
-           is_of_map == (place.founded() > 0) && is_of_map == !place.founders().empty() &&
+    return place.shard() < shard_ids_max && !place.replicas().empty() && is_of_map == (place.founded() > 0) &&
+           (place.shard() < shards.value) == place.founders().empty() &&
            std::ranges::all_of(place.founders(), is_node) &&
            std::ranges::all_of(place.replicas(), is_node, &state::PlacedReplica::node) &&
            std::ranges::all_of(place.leaving(), is_node, &state::PlacedReplica::node);
   };
+  const auto fits = [shards](const state::Cell& cell) { return is_well_formed(cell, shards); };
+  if (!ascends(delta.cells(), &state::Cell::number) || !std::ranges::all_of(delta.cells(), fits)) return false;
   return ascends(delta.stores(), &state::ReplacedStore::node) && ascends(delta.processes(), &state::Process::number) &&
          ascends(delta.places(), &state::ShardPlace::shard) && std::ranges::all_of(delta.processes(), has_nodes) &&
          std::ranges::all_of(delta.places(), has_replicas);
 }
 
-std::uint64_t founded(const state::ClusterMap& map) {
-  return map.places().empty() ? 0 : map.places().rbegin()->founded();
+std::uint64_t founded(const state::ClusterMap& map, ShardCount shards) {
+  const auto place = std::ranges::lower_bound(map.places(), shards.value, {}, &state::ShardPlace::shard);
+  return place == map.places().end() ? 0 : place->founded();
 }
 
 }  // namespace chasqui::wire

@@ -22,7 +22,7 @@ struct TextCommandRow {
   std::array<const char*, 3> numbers{};  // the request's fields for the operands, in their order; the rest is null
 };
 
-constexpr std::array<TextCommandRow, 15> text_command_rows{{
+constexpr std::array<TextCommandRow, 18> text_command_rows{{
     {"stats", api::Operation::get_stats},
     {"cluster", api::Operation::get_cluster},
     {"invite", api::Operation::invite_node},
@@ -31,6 +31,9 @@ constexpr std::array<TextCommandRow, 15> text_command_rows{{
     {"remove", api::Operation::remove_node, {"node"}},
     {"replace", api::Operation::replace_node, {"node"}},
     {"move", api::Operation::move_shard, {"shard", "from", "to"}},
+    {"cell-add", api::Operation::add_cell, {"cell", "shards"}},
+    {"cell-close", api::Operation::close_cell, {"cell"}},
+    {"cell-open", api::Operation::open_cell, {"cell"}},
     {"upgrade", api::Operation::upgrade_cluster},
     {"rescue", api::Operation::rescue_map},
     {"verify", api::Operation::start_verification},
@@ -44,7 +47,7 @@ std::optional<boost::json::object> invite_operands(std::span<const std::string> 
   boost::json::object fields;
   for (const std::string& operand : operands) {
     const std::pair<std::string, std::string> field = absl::StrSplit(operand, absl::MaxSplits('=', 1));
-    if (field.first != "address" && field.first != "zone") return std::nullopt;
+    if (field.first != "address" && field.first != "zone" && field.first != "region") return std::nullopt;
     fields[field.first] = field.second;
   }
   return fields;
@@ -58,6 +61,10 @@ std::optional<boost::json::object> number_operands(const TextCommandRow& row, st
     if (operands.empty() || !absl::SimpleAtoi(operands.front(), &number)) return std::nullopt;
     if (number > UINT32_MAX && row.operation != api::Operation::replace_node) return std::nullopt;
     fields[name] = number;
+    operands = operands.subspan(1);
+  }
+  if (row.operation == api::Operation::add_cell && !operands.empty() && operands.front().starts_with("region=")) {
+    fields["region"] = operands.front().substr(operands.front().find('=') + 1);
     operands = operands.subspan(1);
   }
   if (operands.empty()) return fields;

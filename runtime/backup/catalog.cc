@@ -65,15 +65,13 @@ absl::StatusOr<Backup> newest_backup(const Repository& history) {
   const char* step = backup.is_verified ? "verified" : "started";
   const std::string path = marker_path(backup.id, has_complete_marker ? "complete" : step);
   CHASQUI_ASSIGN(marker, history.read<format::Marker>(path));
-  if (marker.shards() == 0 || marker.shards() > bounds::shards_max) return history.damaged(path, "is altered");
-  backup.started_ms = marker.time_ms();
-  backup.shards = {marker.shards()};
-  backup.size_bytes = marker.size_bytes();
+  if (!backup.read(marker)) return history.damaged(path, "is altered");
   return backup;
 }
 
-absl::StatusOr<Backup> start_backup(const Repository& history, std::uint64_t id, ShardCount shards, WallTime now) {
-  const Backup backup{id, now.ms, false, false, shards, 0};
+absl::StatusOr<Backup> start_backup(const Repository& history, std::uint64_t id, const wire::Cells& cells,
+                                    WallTime now) {
+  Backup backup{id, now.ms, false, false, cells, 0};
   CHASQUI_TRY(put_marker(history, backup, "started"));
   return backup;
 }
@@ -81,8 +79,8 @@ absl::StatusOr<Backup> start_backup(const Repository& history, std::uint64_t id,
 absl::StatusOr<std::set<ShardId>> missing_shards(const Repository& history, const Backup& backup) {
   CHASQUI_ASSIGN(names, history.list(manifests_folder(backup.id)));
   std::set<ShardId> missing;
-  for (std::uint32_t shard = 0; shard < backup.shards.value; ++shard) {
-    if (!std::ranges::binary_search(names, absl::StrCat(shard))) missing.emplace(shard);
+  for (const ShardId shard : backup.cells.shards()) {
+    if (!std::ranges::binary_search(names, absl::StrCat(shard.value()))) missing.emplace(shard);
   }
   return missing;
 }
@@ -91,8 +89,8 @@ absl::Status try_to_complete(const Repository& history, Backup& backup) {
   CHASQUI_ASSIGN(missing, missing_shards(history, backup));
   if (!missing.empty()) return absl::OkStatus();
   backup.size_bytes = 0;
-  for (std::uint32_t shard = 0; shard < backup.shards.value; ++shard) {
-    CHASQUI_ASSIGN(manifest, read_manifest(history, backup.id, ShardId(shard)));
+  for (const ShardId shard : backup.cells.shards()) {
+    CHASQUI_ASSIGN(manifest, read_manifest(history, backup.id, shard));
     backup.size_bytes += manifest.size_bytes();
   }
   CHASQUI_TRY(put_marker(history, backup, "complete"));
@@ -126,8 +124,7 @@ absl::StatusOr<std::uint64_t> prune(const Repository& history, std::uint64_t old
     if (id != 0 && id < oldest) CHASQUI_TRY(remove_backup(history, catalog, id, remove));
   }
   for (const std::string& path : inventory.obsolete) CHASQUI_TRY(remove(path));
-  for (std::uint32_t shard = 0; shard < kept.front().shards.value; ++shard)
-    CHASQUI_TRY(prune_files(history, kept, ShardId(shard), remove));
+  for (const ShardId shard : kept.front().cells.shards()) CHASQUI_TRY(prune_files(history, kept, shard, remove));
   return objects;
 }
 

@@ -13,7 +13,7 @@ namespace chasqui::backup {
 
 // Its ID is 0 if there is none.
 [[nodiscard]] absl::StatusOr<Backup> newest_backup(const Repository& history);
-[[nodiscard]] absl::StatusOr<Backup> start_backup(const Repository& history, std::uint64_t id, ShardCount shards,
+[[nodiscard]] absl::StatusOr<Backup> start_backup(const Repository& history, std::uint64_t id, const wire::Cells& cells,
                                                   WallTime now);
 [[nodiscard]] absl::StatusOr<std::set<ShardId>> missing_shards(const Repository& history, const Backup& backup);
 // Does nothing while a shard is missing.

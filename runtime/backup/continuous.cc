@@ -44,7 +44,8 @@ ContinuousBackup::ContinuousBackup(const Config& config, Repository root, std::u
       pace_(seconds(static_cast<std::int64_t>(config.backup_archive_interval_s))),
       archiver_(settings_of(config, process, server_, binding)),
       floors_(archiver_.log_floors()) {
-  for (const auto& [node, store] : server_.stores) store->log().retain_from(floors_);
+  for (const auto& [node, store] : server_.stores)
+    store->log().retain_from(floors_, map_shard_of(store->format().shards));
   (void)snapshot_lane_.submit(&use_idle_priority);
 }
 
@@ -104,7 +105,8 @@ void ContinuousBackup::follow_archiver() {
     version_ = archiver_.version();
     if (std::map<ShardId, RaftIndex> floors = archiver_.log_floors(); floors != floors_) {
       floors_ = std::move(floors);
-      for (const auto& [node, store] : server_.stores) store->log().retain_from(floors_);
+      for (const auto& [node, store] : server_.stores)
+        store->log().retain_from(floors_, map_shard_of(store->format().shards));
     }
     if (progress_ != archiver_.progress()) server_.set_progress(progress_.emplace(archiver_.progress()));
     log_report(archiver_.report());

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "runtime/base/number_list.h"
+#include "core/base/number_list.h"
 
 namespace chasqui::backup {
 namespace {

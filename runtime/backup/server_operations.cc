@@ -116,7 +116,9 @@ Result ServerOperations::confirm_replicas() {
     if (!throttle_.sleep(std::chrono::milliseconds(wait_ms))) return {stopping()};
     replicas = read_replicas(false);
   }
-  return {.status = replicas.status(), .replicas = replicas.value_or(Server::Replicas())};
+  return {.status = replicas.status(),
+          .replicas = replicas.value_or(Server::Replicas()),
+          .cells = server_.founded_cells().all()};
 }
 
 Result ServerOperations::read_log(const ReadLog& read) const {

@@ -27,6 +27,7 @@ struct Server {
   // ConfirmLeadership. Any thread.
   std::function<void(bool confirms, std::function<void(Replicas)> done)> read_replicas;
   std::function<void(const ArchiveProgress&)> set_progress;  // any thread
+  std::function<wire::Cells()> founded_cells;                // any thread
 };
 
 class ServerOperations {

@@ -32,8 +32,8 @@ absl::Status mark_missing_files(const Repository& history, ShardId id, ShardInve
   shard.file_objects = names.size();
   std::uint64_t floor = UINT64_MAX;  // the files of earlier entries may have been pruned
   for (ShardSnapshot& snapshot : shard.snapshots) {
-    if (snapshot.watermark.index != 0) floor = std::min(floor, snapshot.watermark.index);
-    if (snapshot.fault) continue;
+    if (snapshot.watermark.index != 0 || snapshot.is_empty) floor = std::min(floor, snapshot.watermark.index);
+    if (snapshot.fault || snapshot.is_empty) continue;
     const absl::StatusOr<std::vector<FileRef>> files = read_file_refs(history, snapshot.backup, id);
     if (absl::IsDataLoss(files.status())) {
       snapshot.fault = fault_of(files.status());
@@ -55,8 +55,9 @@ absl::Status mark_missing_files(const Repository& history, ShardId id, ShardInve
 absl::StatusOr<Inventory> survey_with_files(const Repository& history, const Survey::Options& options,
                                             std::size_t threads) {
   CHASQUI_ASSIGN(inventory, run_survey(history, options));
-  CHASQUI_TRY(for_each_in_parallel(inventory.shards.size(), threads, [&](std::size_t shard) {
-    return mark_missing_files(history, ShardId(shard), inventory.shards[shard]);
+  const std::vector<ShardId> shards = inventory.shard_ids();
+  CHASQUI_TRY(for_each_in_parallel(shards.size(), threads, [&](std::size_t i) {
+    return mark_missing_files(history, shards[i], inventory.shards[shards[i].value()]);
   }));
   return std::move(inventory);
 }
@@ -76,22 +77,22 @@ class Verifier {
         absl::NotFoundError(absl::StrCat("backup ", options_.backup, " is incomplete or has been removed"));
     if (inventory_.shards.empty()) return not_found;  // no backup has a readable marker
     std::map<std::string, Parts> by_path;
-    for (std::size_t number = 0; number < inventory_.shards.size(); ++number) {
-      ShardInventory& shard = inventory_.shards[number];
+    const std::vector<ShardId> shards = inventory_.shard_ids();
+    for (const ShardId id : shards) {
+      ShardInventory& shard = inventory_.shards[id.value()];
       if (shard.snapshots.empty() || shard.snapshots.front().backup != options_.backup) return not_found;
       for (Extent& extent : shard.extents) {
-        if (extent.is_readable() && extent.last > floor(ShardId(number)))
-          by_path[extent.path].emplace_back(number, &extent);
+        if (extent.is_readable() && extent.last > floor(id)) by_path[extent.path].emplace_back(id, &extent);
       }
     }
-    CHASQUI_TRY(for_each_in_parallel(inventory_.shards.size(), options_.threads,
-                                     [this](std::size_t shard) { return read_snapshot(ShardId(shard)); }));
+    CHASQUI_TRY(
+        for_each_in_parallel(shards.size(), options_.threads, [&](std::size_t i) { return read_snapshot(shards[i]); }));
     const std::vector<std::pair<std::string, Parts>> objects(by_path.begin(), by_path.end());
     CHASQUI_TRY(for_each_in_parallel(objects.size(), options_.threads, [&](std::size_t i) {
       return read_archive_object(objects[i].first, objects[i].second);
     }));
     if (options_.intact_objects != nullptr) *options_.intact_objects = std::move(intact_);
-    for (std::size_t shard = 0; shard < inventory_.shards.size(); ++shard) summarize(ShardId(shard));
+    for (const ShardId shard : shards) summarize(shard);
     for (const Fault& fault : inventory_.faults) found_.other_damage.push_back(history_.damaged(fault));
     found_.recorded = record();
     return std::move(found_);
@@ -131,7 +132,8 @@ class Verifier {
 
   absl::Status read_snapshot(ShardId shard) {
     const bool is_suspect = suspect_shards_.contains(shard);
-    if (snapshot(shard).fault || !(options_.reads_rows || is_suspect)) return absl::OkStatus();
+    if (snapshot(shard).fault || snapshot(shard).is_empty || !(options_.reads_rows || is_suspect))
+      return absl::OkStatus();
     const auto read_files = [&](const std::vector<Row>& rows) {
       for (const Row& row : rows) {
         const std::optional<FileRef> file = FileRef::of(row);
@@ -229,7 +231,9 @@ class Verifier {
 
 absl::StatusOr<Inventory> survey_restorable(const Repository& history) {
   CHASQUI_ASSIGN(recent, survey_with_files(history, {.is_exhaustive = true}, parallel_requests));
-  const auto lacks_snapshot = [](const ShardInventory& shard) { return shard.newest_intact_snapshot() == nullptr; };
+  const auto lacks_snapshot = [](const ShardInventory& shard) {
+    return !shard.is_unused && shard.newest_intact_snapshot() == nullptr;
+  };
   if (recent.backups.size() < 2 || std::ranges::none_of(recent.shards, lacks_snapshot)) return std::move(recent);
   return survey_with_files(history, {.is_exhaustive = true, .oldest_backup = 1}, parallel_requests);
 }

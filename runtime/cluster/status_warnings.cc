@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "core/base/number_list.h"
 #include "runtime/base/logging.h"
-#include "runtime/base/number_list.h"
 
 namespace chasqui {
 namespace {

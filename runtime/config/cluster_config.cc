@@ -1,5 +1,6 @@
 #include "runtime/config/cluster_config.h"
 
+#include <map>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -41,6 +42,26 @@ absl::Status check_zones(const std::vector<PeerEntry>& peers) {
   return absl::OkStatus();
 }
 
+absl::Status check_regions(const std::vector<PeerEntry>& peers) {
+  std::map<std::string, std::vector<PeerEntry>> regions;
+  for (const PeerEntry& peer : peers) {
+    if (peer.region.empty() != peers.front().region.empty()) {
+      return wrong(absl::StrCat("cluster.peers gives node ", (peer.region.empty() ? peer : peers.front()).node,
+                                " no region: set a region for every node or for none"));
+    }
+    regions[peer.region].push_back(peer);
+  }
+  for (const auto& [name, members] : regions) {
+    if (regions.size() > 1 && members.size() < 3) {
+      return wrong(absl::StrCat(
+          "cluster.peers has only ", members.size(), members.size() == 1 ? " node" : " nodes", " in the region ", name,
+          ": a shard's three replicas stay in one region, so give each region three or more nodes"));
+    }
+    if (absl::Status status = check_zones(members); !status.ok()) return status;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status check_peers(const Config& config) {
   std::set<std::uint64_t> nodes;
   std::set<std::string> addresses;
@@ -62,14 +83,15 @@ absl::Status check_peers(const Config& config) {
         "cluster.peers has 2 nodes: a two-node cluster loses its quorum when either node fails. Use one node, or three "
         "or more");
   }
-  return check_zones(config.peers);
+  return check_regions(config.peers);
 }
 
 }  // namespace
 
 absl::Status read_peers(Config& config, const toml::node& node) {
   const absl::Status shape = wrong(
-      "must be a list of {node = NUMBER, address = \"HOST:PORT\"}, optionally with zone = \"NAME\" in every entry");
+      "must be a list of {node = NUMBER, address = \"HOST:PORT\"}, optionally with zone = \"NAME\" in every entry, "
+      "and likewise with a region");
   const toml::array* array = node.as_array();
   if (array == nullptr) {
     return shape;
@@ -77,7 +99,8 @@ absl::Status read_peers(Config& config, const toml::node& node) {
   std::vector<PeerEntry> peers;
   for (const toml::node& element : *array) {
     const toml::table* table = element.as_table();
-    if (table == nullptr || table->size() != (table->contains("zone") ? 3 : 2)) {
+    if (table == nullptr ||
+        table->size() != 2U + (table->contains("zone") ? 1 : 0) + (table->contains("region") ? 1 : 0)) {
       return shape;
     }
     const auto number = (*table)["node"].value_exact<std::int64_t>();
@@ -88,12 +111,14 @@ absl::Status read_peers(Config& config, const toml::node& node) {
     if (*number < 1 || *number > static_cast<std::int64_t>(processes_max)) {
       return wrong(absl::StrCat("contains the invalid node ID ", *number, ": use a number from 1 to ", processes_max));
     }
-    const std::string zone = (*table)["zone"].value_exact<std::string>().value_or("");
-    if (table->contains("zone") && !is_cluster_name(zone)) {
-      return wrong(absl::StrCat("gives node ", *number,
-                                " an invalid zone: use 1 to 63 characters from a-z, 0-9 and -, in quotes"));
+    PeerEntry& peer = peers.emplace_back(PeerEntry{static_cast<std::uint64_t>(*number), *address});
+    for (const auto& [key, name] : {std::pair("zone", &peer.zone), std::pair("region", &peer.region)}) {
+      *name = (*table)[key].value_exact<std::string>().value_or("");
+      if (table->contains(key) && !is_cluster_name(*name)) {
+        return wrong(absl::StrCat("gives node ", *number, " an invalid ", key,
+                                  ": use 1 to 63 characters from a-z, 0-9 and -, in quotes"));
+      }
     }
-    peers.push_back({static_cast<std::uint64_t>(*number), *address, zone});
   }
   config.peers = std::move(peers);
   return absl::OkStatus();
@@ -103,7 +128,8 @@ std::string peers_text(const std::vector<PeerEntry>& peers) {
   std::string out = "[";
   for (const PeerEntry& peer : peers) {
     absl::StrAppend(&out, out.size() > 1 ? ", " : "", "{node = ", peer.node, ", address = \"", peer.address,
-                    peer.zone.empty() ? "" : "\", zone = \"", peer.zone, "\"}");
+                    peer.zone.empty() ? "" : "\", zone = \"", peer.zone, peer.region.empty() ? "" : "\", region = \"",
+                    peer.region, "\"}");
   }
   return absl::StrCat(out, "]");
 }

@@ -27,8 +27,14 @@ ClusterPlan plan_cluster(const Config& config, std::uint64_t nodes_per_process) 
   }
   std::sort(processes.begin(), processes.end(), [](const auto& a, const auto& b) { return a.node < b.node; });
   std::map<std::string, std::uint32_t> zone_numbers;
-  std::vector<std::string> zones;  // by number: its processes
+  std::vector<std::string> zones;    // by number: its processes
+  std::vector<std::string> regions;  // likewise
   for (const PeerEntry& entry : processes) {
+    const auto region =
+        static_cast<std::uint32_t>(std::ranges::find(plan.region_names, entry.region) - plan.region_names.begin());
+    if (region == regions.size()) plan.region_names.push_back(entry.region);
+    regions.resize(plan.region_names.size());
+    absl::StrAppend(&regions[region], regions[region].empty() ? "" : ",", entry.node);
     const auto [zone, is_new] = zone_numbers.try_emplace(entry.zone, static_cast<std::uint32_t>(zones.size()));
     zones.resize(zone_numbers.size());
     absl::StrAppend(&zones[zone->second], is_new ? "" : ",", entry.node);
@@ -36,7 +42,7 @@ ClusterPlan plan_cluster(const Config& config, std::uint64_t nodes_per_process) 
     std::vector<NodeId> nodes;
     for (std::uint64_t i = 0; i < nodes_per_process; i++) {
       nodes.push_back(node_of(process, i));
-      plan.members.push_back({nodes.back(), process.value(), zone->second});
+      plan.members.push_back({nodes.back(), process.value(), zone->second, region});
     }
     if (process == plan.process) {
       plan.nodes = std::move(nodes);
@@ -47,6 +53,7 @@ ClusterPlan plan_cluster(const Config& config, std::uint64_t nodes_per_process) 
   if (zones.size() > 1) {
     plan.zones = absl::StrJoin(zones, ";");
   }
+  if (regions.size() > 1) absl::StrAppend(&plan.zones, "/", absl::StrJoin(regions, ";"));
   if (plan.members.size() == 1) {
     plan.members.clear();
   }
@@ -115,7 +122,7 @@ std::vector<PeerProcess> others_of(ProcessId process, const state::ClusterMap& m
   return others;
 }
 
-std::vector<ProcessId> neighbours_of(ProcessId process, const meta::Placement& placement, ShardCount shards) {
+std::vector<ProcessId> neighbours_of(ProcessId process, const meta::Placement& placement) {
   if (!meta::is_large(placement.domains())) {
     return {};
   }
@@ -124,7 +131,7 @@ std::vector<ProcessId> neighbours_of(ProcessId process, const meta::Placement& p
     if (process_of(member.node) != process) {
       continue;
     }
-    for (const NodeId node : meta::neighbours_of(member.node, placement, shards)) {
+    for (const NodeId node : meta::neighbours_of(member.node, placement)) {
       processes.insert(process_of(node));
     }
   }

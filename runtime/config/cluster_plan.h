@@ -25,8 +25,10 @@ struct ClusterPlan {
   std::vector<Member> members;      // all nodes with which the cluster was made; empty: one, or it has joined
   std::vector<PeerProcess> others;  // removed ones too
   std::optional<Endpoint> listen_peers;
-  // Which processes share a zone, whatever it is called, as "1,2;3;4,5". Empty: all do.
+  // Which processes share a zone, whatever it is called, as "1,2;3;4,5". Empty: all do. With several regions, their
+  // processes follow in the same form, after a "/".
   std::string zones;
+  std::vector<std::string> region_names;  // by Member::region; region 0 is that of the lowest node ID
   // In a large cluster those that have a neighbour of a node here (core/meta/neighbours.h), sorted. Empty: all.
   std::vector<ProcessId> neighbours;
 
@@ -45,8 +47,7 @@ struct ClusterPlan {
 [[nodiscard]] std::vector<PeerProcess> others_of(ProcessId process, const state::ClusterMap& map, const Config& config);
 
 // For ClusterPlan::neighbours of that process, once its store has said how many shards there are.
-[[nodiscard]] std::vector<ProcessId> neighbours_of(ProcessId process, const meta::Placement& placement,
-                                                   ShardCount shards);
+[[nodiscard]] std::vector<ProcessId> neighbours_of(ProcessId process, const meta::Placement& placement);
 
 // 32 hex digits are the id itself, a name is hashed.
 [[nodiscard]] std::string cluster_id_bytes(const std::string& id);

@@ -23,7 +23,8 @@ inline constexpr std::uint32_t default_shards = 64;
 struct PeerEntry {
   std::uint64_t node = 0;
   std::string address;
-  std::string zone = {};  // empty: the cluster has none
+  std::string zone = {};    // empty: the cluster has none
+  std::string region = {};  // likewise
   friend bool operator==(const PeerEntry&, const PeerEntry&) = default;
 };
 

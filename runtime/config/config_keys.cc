@@ -118,7 +118,8 @@ absl::StatusOr<std::uint64_t> read_config_number(const toml::node& node, std::ui
 
 const std::vector<KeyRow>& config_key_rows() {
   static const std::string shards_doc = absl::StrCat(
-      "Number of shards, which cannot be changed later. 0 uses the number of the existing data directory or cluster, "
+      "Number of shards in cell 0, which cannot be changed later. 0 uses the number of the existing data directory or "
+      "cluster, "
       "or ",
       default_shards, " for a new server or cluster.");
   static const std::vector<KeyRow> all = {
@@ -181,7 +182,9 @@ const std::vector<KeyRow>& config_key_rows() {
       peers_row("cluster.peers",
                 "The node.id and peer address of every node, including this one, such as `[{node = 1, address = "
                 "\"10.0.0.1:7400\"}, ...]`. List one node, or three or more. Add `zone = \"NAME\"` to every entry to "
-                "place each shard's replicas in different failure zones. Zones cannot be changed later."),
+                "place each shard's replicas in different failure zones. Add `region = \"NAME\"` to every entry if the "
+                "nodes are in several regions. "
+                "Zones and regions cannot be changed later."),
       string_row("cluster.listen_peers",
                  "IP address and port on which to listen for other nodes. If empty, the node listens on its own "
                  "address in cluster.peers.",

@@ -1,6 +1,8 @@
 #include "runtime/media/file_keeper.h"
 
 #include <algorithm>
+#include <iterator>
+#include <set>
 #include <utility>
 
 #include "absl/strings/escaping.h"
@@ -32,8 +34,17 @@ void FileKeeper::sweep(const ErasurePermit& permit) {
   if (is_stopping_) return;
   std::vector<media::ReadRows> stores;
   for (std::size_t node = 0; node < rows_.nodes(); ++node) stores.push_back(rows_.snapshot(node));
+  // Neither list is enough: the map may lack a cell, and a damaged store may hide a shard.
+  std::set<ShardId> shards;
+  const auto placement = placement_.get();
+  for (std::size_t node = 0; node < rows_.nodes(); ++node) {
+    const auto is_held = [&](ShardId shard) { return placement->holds(nodes_[node].node, shard); };
+    std::ranges::copy(rows_.shards(node), std::inserter(shards, shards.end()));
+    if (placement->cells().has_added())
+      std::ranges::copy_if(placement->cells().shards(), std::inserter(shards, shards.end()), is_held);
+  }
   std::uint64_t removed = 0;
-  for (const auto& [hash, time] : sweep_.pass(permit, std::move(candidates), {rows_.shards()}, stores)) {
+  for (const auto& [hash, time] : sweep_.pass(permit, std::move(candidates), {shards.begin(), shards.end()}, stores)) {
     if (files_.blobs->remove_if_unchanged(hash, time)) ++removed;
   }
   const std::uint64_t given_up = files_.uploads->sweep(permit.time.ms / 1'000);
@@ -104,8 +115,9 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
 std::uint64_t FileKeeper::compare_all() const {
   std::uint64_t missing = 0;
   for (std::size_t node = 0; node < nodes_.size(); ++node) {
-    for (std::uint32_t shard = 0; shard < rows_.shards() && !is_stopping_; ++shard)
-      missing += compare(node, ShardId(shard)).value_or(0);
+    for (const ShardId shard : rows_.shards(node)) {
+      if (!is_stopping_) missing += compare(node, shard).value_or(0);
+    }
   }
   return missing;
 }

@@ -259,10 +259,10 @@ void FileMover::collect() {
   collected_at_ = now;
   ++turn_;
   for (std::size_t node = 0; node < rows_.nodes(); ++node) {
-    for (std::uint32_t shard = 0; shard < rows_.shards() && goes_on(); ++shard) {
-      const std::size_t replicas = replicas_of(ShardId(shard)).size();
-      const std::size_t place = place_of(node, ShardId(shard));
-      if (place < replicas && turn_ % replicas == place) collect(node, ShardId(shard));
+    for (const ShardId shard : rows_.shards(node)) {
+      const std::size_t replicas = replicas_of(shard).size();
+      const std::size_t place = place_of(node, shard);
+      if (goes_on() && place < replicas && turn_ % replicas == place) collect(node, shard);
     }
   }
 }

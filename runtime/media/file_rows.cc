@@ -29,6 +29,12 @@ std::string FileRows::page(const storage::ReadSnapshot& snapshot, std::size_t no
   return found.more ? found.rows.back().key + '\0' : std::string();
 }
 
+std::vector<ShardId> FileRows::shards(std::size_t node) const {
+  std::vector<ShardId> shards = stores_[node]->store().shards();
+  std::erase(shards, map_shard_of(stores_[node]->format().shards));
+  return shards;
+}
+
 media::ReadRows FileRows::snapshot(std::size_t node) const {
   const storage::RocksStore& store = stores_[node]->store();
   return [&store, snapshot = store.snapshot()](const RangeRead& range) {
@@ -56,7 +62,7 @@ std::vector<FileRow> FileRows::of(const std::string& hash) const {
   std::vector<FileRow> rows;
   for (std::size_t node = 0; node < stores_.size(); ++node) {
     const auto snapshot = stores_[node]->store().snapshot();
-    for (std::uint32_t shard = 0; shard < shards(); ++shard) add(*snapshot, node, ShardId(shard), hash, rows);
+    for (const ShardId shard : shards(node)) add(*snapshot, node, shard, hash, rows);
   }
   return rows;
 }

@@ -28,7 +28,7 @@ class FileRows {
   explicit FileRows(std::vector<storage::NodeStore*> stores) : stores_(std::move(stores)) {}
 
   [[nodiscard]] std::size_t nodes() const { return stores_.size(); }
-  [[nodiscard]] std::uint32_t shards() const { return stores_.front()->format().shards.value; }
+  [[nodiscard]] std::vector<ShardId> shards(std::size_t node) const;  // that can have rows at that node
   // Reads from a snapshot of that node's store, taken now.
   [[nodiscard]] media::ReadRows snapshot(std::size_t node) const;
   // All that name this file, at all nodes.

@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 #include <filesystem>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "core/meta/wishes.h"
 #include "net/clock.h"
@@ -48,6 +49,7 @@ absl::Status BackupDriver::open(const FileStore& files, const backup::format::Bi
   server.set_progress = [this](const ArchiveProgress& progress) {
     for (const auto& reactor : nodes_.reactors()) reactor->tell(progress);
   };
+  server.founded_cells = [this] { return nodes_.placement()->cells().founded(); };
   continuous_ =
       std::make_unique<backup::ContinuousBackup>(config_, root, plan.process.value(), std::move(server), binding);
   return absl::OkStatus();
@@ -166,6 +168,9 @@ api::NodeBackup BackupDriver::description(const backup::Server::Replicas& replic
   info.set_history(backup::history_name(replicas.front().epoch, nodes_.format().cluster));
   info.set_shards(nodes_.format().shards.value);
   info.set_peers(nodes_.peers());
+  state::ClusterMap cells;
+  nodes_.placement()->cells().founded().copy_to(*cells.mutable_cells());
+  if (!cells.cells().empty()) info.set_cells(absl::BytesToHexString(cells.SerializeAsString()));
   info.set_destination(backup::canonical_destination(location));
   info.set_key_file(absolute_path(location.key_file));
   info.set_s3_keys(absolute_path(location.s3_keys));

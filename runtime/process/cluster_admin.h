@@ -17,6 +17,7 @@
 #include "core/api/routes.h"
 #include "core/io.h"
 #include "proto/cluster_api.pb.h"
+#include "runtime/cluster/cell_load.h"
 #include "runtime/cluster/peer_exchange.h"
 #include "runtime/cluster/status_warnings.h"
 #include "runtime/config/config.h"
@@ -77,6 +78,12 @@ class ClusterAdmin {
                    const Respond<api::NodeChange>& respond);
   [[nodiscard]] absl::Status prepare_invitation(const api::InviteNodeRequest& request);
   [[nodiscard]] absl::Status check_replaceable(ProcessId process) const;
+
+  // cluster_admin_cells.cc
+  void change_cell(const peer::MapWish& wish, CellId id, bool is_dry_run, const Respond<api::CellChange>& respond);
+  [[nodiscard]] bool is_up(ProcessId process) const;
+  [[nodiscard]] CellLoads cell_loads() const;
+  void add_cells(api::ClusterStatus& status, StatusWarnings& warnings) const;
 
   // cluster_admin_status.cc
   void summarize_shards(const Respond<api::ClusterStatus>& respond);

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/meta/cell_changes.h"
 #include "core/meta/wishes.h"
 #include "net/peer/joining.h"
 #include "runtime/base/status_macros.h"
@@ -102,11 +103,13 @@ absl::Status ClusterAdmin::prepare_invitation(const api::InviteNodeRequest& requ
     return absl::FailedPreconditionError(
         absl::StrCat("this node already has the peer address ", address, ": omit --address"));
   }
-  if (!request.zone().empty() && !is_alone) {
-    return absl::FailedPreconditionError(
-        "`invite` accepts --zone only on a standalone server: pass --zone to `chasqui cluster join` on the new node");
+  if (!(request.zone().empty() && request.region().empty()) && !is_alone) {
+    const char* option = request.zone().empty() ? "--region" : "--zone";
+    return absl::FailedPreconditionError(absl::StrCat("`invite` accepts ", option,
+                                                      " only on a standalone server: pass ", option,
+                                                      " to `chasqui cluster join` on the new node"));
   }
-  CHASQUI_TRY(check_peer_place(address, request.zone(), false));
+  CHASQUI_TRY(check_peer_place(address, request.zone(), request.region(), false));
   if (nodes_.plan().listen_peers && address == own_address) return absl::OkStatus();
   // A client would retry Unavailable, but a port that is in use needs the operator.
   const absl::Status opened = owner_.open_peer_port(address);
@@ -126,10 +129,11 @@ void ClusterAdmin::invite_node(const api::InviteNodeRequest& request, const Resp
     known.set_number(entry.node);
     known.set_address(entry.address);
     known.set_zone_name(entry.zone);
+    known.set_region_name(entry.region);
     known.set_key(key);
   };
   if (own.is_member) {
-    describe({nodes_.plan().process.value(), own.address, request.zone()}, own.key);
+    describe({nodes_.plan().process.value(), own.address, request.zone(), request.region()}, own.key);
   } else {
     for (const PeerEntry& entry : config_.peers) describe(entry, "");
   }
@@ -144,6 +148,7 @@ void ClusterAdmin::invite_node(const api::InviteNodeRequest& request, const Resp
     invitation.set_word(word.text());
     invitation.set_lasts_s(meta::invitation_lasts_ms / 1'000);
     invitation.set_has_zones(!meta::find_process(nodes_.map(), nodes_.plan().process.value())->zone_name().empty());
+    if (!meta::list_of_regions(nodes_.map()).empty()) invitation.set_has_regions(true);
     respond(invitation);
   });
 }
@@ -166,7 +171,7 @@ absl::Status ClusterAdmin::check_replaceable(ProcessId process) const {
   PeerExchange& exchange = *owner_.exchange();
   if (!plan.is_neighbour(process) && exchange.refused_with(process) == nullptr) {
     const auto put = [](std::string* out, ProcessId neighbour) { absl::StrAppend(out, neighbour.value()); };
-    const auto neighbours = neighbours_of(process, *nodes_.placement(), nodes_.format().shards);
+    const auto neighbours = neighbours_of(process, *nodes_.placement());
     return absl::FailedPreconditionError(absl::StrCat("only the neighbours of node ", number,
                                                       " know its previous stores: run the command on one of the nodes ",
                                                       absl::StrJoin(neighbours, ", ", put)));

@@ -44,15 +44,15 @@ void ClusterAdmin::get_cluster(const api::Empty& /*request*/, const Respond<api:
 
 void ClusterAdmin::summarize_shards(const Respond<api::ClusterStatus>& respond) {
   const auto seen = std::make_shared<ShardSummary>();
-  const std::uint32_t shards = nodes_.format().shards.value;
   std::set<ProcessId> linked{nodes_.plan().process};
   for (const PeerProcess& other : nodes_.plan().others) {
     if (!other.is_removed && owner_.exchange()->links().is_linked(other.process)) linked.insert(other.process);
   }
-  const auto visit = [placement = nodes_.placement(), seen, shards, linked](Reactor& reactor) {
-    for (std::uint32_t id = 0; id < placement->raft_groups({shards}); id++) {
-      const ShardStanding standing = reactor.standing(ShardId(id));
-      if (seen->is_first && id < shards) {
+  const auto visit = [placement = nodes_.placement(), seen, linked](Reactor& reactor) {
+    for (const ShardId id : placement->raft_groups()) {
+      const bool has_data = placement->cells().contains(id);
+      const ShardStanding standing = reactor.standing(id);
+      if (seen->is_first && has_data) {
         if (!standing.leader) {
           seen->without_leader++;
         }
@@ -61,13 +61,13 @@ void ClusterAdmin::summarize_shards(const Respond<api::ClusterStatus>& respond) 
       if (standing.replicas.empty()) {
         continue;
       }
-      if (id < shards) seen->held_here++;
+      if (has_data) seen->held_here++;
       seen->level = std::max(seen->level, standing.level);
       const auto whole = std::ranges::count_if(standing.replicas, [&](const ShardStanding::Replica& replica) {
         // Only the leader knows whether a reachable replica keeps up.
         return standing.leader == reactor.node_id() ? replica.keeps_up : linked.contains(process_of(replica.node));
       });
-      const std::size_t wanted = placement->replicas_of(ShardId(id)).size();
+      const std::size_t wanted = placement->replicas_of(id).size();
       if (static_cast<std::size_t>(whole) < wanted) {
         seen->incomplete++;
       }
@@ -84,13 +84,12 @@ void ClusterAdmin::summarize_shards(const Respond<api::ClusterStatus>& respond) 
 
 api::ClusterStatus ClusterAdmin::status_of(const ShardSummary& summary) const {
   const auto placement = nodes_.placement();
-  const std::uint32_t shards = nodes_.format().shards.value;
   api::ClusterStatus status;
   std::uint64_t moving = 0;
-  for (std::uint32_t id = 0; id < shards; id++) {
-    if (placement->moves_since(ShardId(id)) != 0) moving++;
+  for (const ShardId id : placement->cells().shards()) {
+    if (placement->moves_since(id) != 0) moving++;
     api::NumberArray& place = *status.add_places();
-    for (const NodeId node : placement->replicas_of(ShardId(id))) place.add_array(process_of(node).value());
+    for (const NodeId node : placement->replicas_of(id)) place.add_array(process_of(node).value());
   }
   if (placement->map_founded() > 0 && placement->moves_since(placement->shard_of_map()) != 0) moving++;
 
@@ -100,7 +99,7 @@ api::ClusterStatus ClusterAdmin::status_of(const ShardSummary& summary) const {
   for (const std::uint64_t process : processes_with_map()) status.add_map_at(process);
   status.set_feature_level(summary.level);
   status.set_awaits_upgrade(config_.confirms_upgrades && summary.held_here > 0 && summary.level < levels::newest);
-  status.set_shards(shards);
+  status.set_shards(static_cast<std::uint32_t>(placement->cells().shard_count()));
   status.set_without_leader(summary.without_leader);
   status.set_held_here(summary.held_here);
   status.set_incomplete(summary.incomplete);
@@ -110,6 +109,7 @@ api::ClusterStatus ClusterAdmin::status_of(const ShardSummary& summary) const {
   status.set_shards_with_gaps(summary.with_gaps);
 
   StatusWarnings warnings = owner_.warnings();
+  add_cells(status, warnings);
   if (const std::optional<boost::json::object> backup_status = backup_.status()) {
     status.mutable_backup()->set_text(boost::json::serialize(*backup_status));
     add_backup_warnings(*backup_status, warnings);
@@ -140,8 +140,8 @@ void ClusterAdmin::add_processes(const std::map<ProcessId, std::uint64_t>& leads
     if (connection == api::ClusterNode::NEW_STORE && !owner_.exchange()->refused_with(process)->quarantined.empty())
       node.set_awaits_repair(true);
     // A node that is down may come back with another version.
-    const bool is_up = connection == api::ClusterNode::HERE || connection == api::ClusterNode::LINKED;
-    if (const auto report = reports.find(process); report != reports.end() && is_up) {
+    const bool is_connected = connection == api::ClusterNode::HERE || connection == api::ClusterNode::LINKED;
+    if (const auto report = reports.find(process); report != reports.end() && is_connected) {
       node.set_version(report->second->version());
       node.set_commit(report->second->commit());
     }
@@ -150,6 +150,11 @@ void ClusterAdmin::add_processes(const std::map<ProcessId, std::uint64_t>& leads
       node.set_zone(entry->zone);
     } else if (mapped != nullptr && !mapped->zone_name().empty()) {
       node.set_zone(mapped->zone_name());
+    }
+    if (mapped != nullptr && !mapped->region_name().empty()) {
+      node.set_region(mapped->region_name());
+    } else if (mapped == nullptr && entry != config_.peers.end() && !entry->region.empty()) {
+      node.set_region(entry->region);
     }
   };
   add(plan.process, api::ClusterNode::HERE, plan.listen_peers ? endpoint_text(*plan.listen_peers) : "");
@@ -170,8 +175,8 @@ void ClusterAdmin::add_processes(const std::map<ProcessId, std::uint64_t>& leads
 std::map<ProcessId, std::uint64_t> ClusterAdmin::shards_held() const {
   std::map<ProcessId, std::uint64_t> held;
   const auto placement = nodes_.placement();
-  for (std::uint32_t shard = 0; shard < nodes_.format().shards.value; shard++) {
-    for (const NodeId node : placement->nodes_of(ShardId(shard))) held[process_of(node)]++;
+  for (const ShardId shard : placement->cells().shards()) {
+    for (const NodeId node : placement->nodes_of(shard)) held[process_of(node)]++;
   }
   return held;
 }

@@ -29,7 +29,7 @@ class LocalNodes {
 
   [[nodiscard]] const ClusterPlan& plan() const { return plan_; }
   [[nodiscard]] const state::ClusterMap& map() const { return map_; }  // as this process has saved it
-  [[nodiscard]] std::shared_ptr<const meta::Placement> placement() const { return placement_.get(); }
+  [[nodiscard]] std::shared_ptr<const meta::Placement> placement() const { return placement_.get(); }  // any thread
   [[nodiscard]] std::size_t peers() const;  // the other processes that have not been removed
   [[nodiscard]] const storage::Format& format() const { return stores_.front()->format(); }
 

@@ -21,7 +21,7 @@ absl::Status map_answer_status(const MapAnswer& answer) {
 }
 
 absl::Status try_map_change(const LocalNodes& nodes, const peer::MapWish& wish, bool* changes) {
-  state::ClusterMap next = meta::next_version(nodes.map(), nodes.placement()->described());
+  state::ClusterMap next = meta::next_version(nodes.map(), nodes.placement()->described(), nodes.plan().region_names);
   const std::string before = next.SerializeAsString();
   absl::Status status = meta::grant(wish, nodes.format().shards, now().wall, next);
   if (changes != nullptr) *changes = next.SerializeAsString() != before;
@@ -41,7 +41,8 @@ void request_map_change(const LocalNodes& nodes, const peer::MapWish& wish, std:
   });
 }
 
-absl::Status check_peer_place(const std::string& address, const std::string& zone, bool is_plain) {
+absl::Status check_peer_place(const std::string& address, const std::string& zone, const std::string& region,
+                              bool is_plain) {
   const absl::StatusOr<PeerEndpoint> endpoint = parse_peer_endpoint(address);
   if (!endpoint.ok()) return endpoint.status();
   if (endpoint->host == "0.0.0.0" || endpoint->host == "::") {
@@ -53,6 +54,8 @@ absl::Status check_peer_place(const std::string& address, const std::string& zon
         "this cluster uses plain text between nodes, so every node must be on loopback: configure TLS certificates for "
         "the nodes first");
   }
+  if (!region.empty() && !is_cluster_name(region))
+    return absl::InvalidArgumentError("invalid region name: use 1 to 63 characters from a-z, 0-9 and -");
   if (zone.empty() || is_cluster_name(zone)) return absl::OkStatus();
   return absl::InvalidArgumentError("invalid zone name: use 1 to 63 characters from a-z, 0-9 and -");
 }

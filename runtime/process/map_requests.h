@@ -25,8 +25,10 @@ namespace chasqui {
 void request_map_change(const LocalNodes& nodes, const peer::MapWish& wish, std::function<bool()> shows,
                         std::function<void(absl::Status)> done);
 
-// Checks the peer address and the zone of a node. `is_plain`: the cluster does not use TLS between its nodes.
-[[nodiscard]] absl::Status check_peer_place(const std::string& address, const std::string& zone, bool is_plain);
+// Checks the peer address, the zone and the region of a node. `is_plain`: the cluster does not use TLS between its
+// nodes.
+[[nodiscard]] absl::Status check_peer_place(const std::string& address, const std::string& zone,
+                                            const std::string& region, bool is_plain);
 
 // The form in which the map stores the secret of a join token.
 [[nodiscard]] std::string join_secret_hash(const std::string& secret);

@@ -137,8 +137,7 @@ class OfflineCheck {
     };
     const auto store = storage::NodeStore::open(options);
     if (!store.ok()) return store.status();
-    for (std::uint32_t shard = 0; shard < raft_groups_most(format->shards); ++shard)
-      check_shard((*store)->store(), ShardId(shard));
+    for (const ShardId shard : (*store)->store().shards()) check_shard((*store)->store(), shard);
     return storage::verify_store_files((*store)->rocks(), unthrottled);
   }
 

@@ -80,7 +80,7 @@ peer::Welcome ProcessNodes::welcome_for(ProcessId process, const std::string& ad
 }
 
 void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done) {
-  if (absl::Status status = check_peer_place(join.address(), join.zone(), !peer_tls_); !status.ok())
+  if (absl::Status status = check_peer_place(join.address(), join.zone(), join.region(), !peer_tls_); !status.ok())
     return done(status);
   const std::uint64_t number = map_.processes().empty() ? 0 : map_.processes().rbegin()->number() + 1;
   if (number > processes_max) {
@@ -101,6 +101,7 @@ void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done
   }
   newcomer.set_address(join.address());
   newcomer.set_zone_name(join.zone());
+  newcomer.set_region_name(join.region());
   newcomer.set_key(join.key());
   // A stranger without a word troubles nobody else.
   if (absl::Status status = try_map_change(nodes_, wished); !status.ok()) return done(status);

@@ -18,6 +18,16 @@ namespace chasqui {
 
 using logging::Level;
 
+namespace {
+
+// A standalone server has a map only if it has added a cell, or has invited a node.
+bool names_other_processes(const std::string& saved) {
+  state::ClusterMap map;
+  return !saved.empty() && (!map.ParseFromString(saved) || map.processes_size() != 1 || map.cells().empty());
+}
+
+}  // namespace
+
 absl::Status ProcessNodes::open_memory() {
   absl::StatusOr<PeerMemory> memory = PeerMemory::open(config_.data_dir);
   if (memory.ok()) {
@@ -50,7 +60,7 @@ absl::Status ProcessNodes::open_plan(std::uint64_t nodes) {
 
     peer_tls_ = *std::move(tls);
     plan_ = *std::move(plan);
-  } else if (config_.cluster_id.empty() && !memory_->map().empty()) {
+  } else if (config_.cluster_id.empty() && names_other_processes(memory_->map())) {
     return absl::FailedPreconditionError(absl::StrCat(
         config_.data_dir, " belongs to a cluster, but this node has no cluster identity: restore the configuration's ",
         "[cluster] section, or the file MEMBER if the data directory had one"));
@@ -111,7 +121,7 @@ void ProcessNodes::follow_map() {
   const ShardCount shards = stores_[0]->format().shards;
   const std::vector<Member> alone{{plan_.nodes.front(), plan_.process.value()}};
   placement_.set({map_, plan_.members.empty() ? alone : plan_.members, shards});
-  plan_.neighbours = neighbours_of(plan_.process, *placement_.get(), shards);
+  plan_.neighbours = neighbours_of(plan_.process, *placement_.get());
   if (!map_.processes().empty()) {
     plan_.others = others_of(plan_.process, map_, config_);
   }
@@ -140,14 +150,16 @@ void ProcessNodes::keep_cluster_map(std::size_t place, KeepClusterMap keep) {
     if (std::ranges::any_of(maps_asked_, [&](std::uint64_t asked) { return asked != keep.version; })) {
       return;  // who is behind hears of the newest from the others
     }
-    CHASQUI_ASSERT(exchange_ != nullptr, "nothing is wished of the map where there can be no peer");
-    if (const absl::Status status = memory_->keep_map(keep.map); !status.ok()) {
+    absl::Status status;
+    if (memory_->nodes_per_process() == 0) status = memory_->decide(plan_.nodes.size(), plan_.zones);  // standalone
+    if (status.ok()) status = memory_->keep_map(keep.map);
+    if (!status.ok()) {
       return logging::log(Level::Error, "cannot save the cluster map: restart this node",
                           {{"reason", std_view(status.message())}});
     }
     logging::log(Level::Info, "the cluster map has changed", {{"version", keep.version}});
     follow_map();
-    exchange_->links().check_stores();
+    if (exchange_) exchange_->links().check_stores();
     for (const auto& reactor : reactors_) {
       reactor->tell(ClusterMapKept{keep.version});
     }

@@ -70,9 +70,10 @@ void ProcessNodes::make_reactors() {
   ReactorOwner& owner = *this;
   std::vector<Reactor*> all;
   for (std::size_t place = 0; place < plan_.nodes.size(); place++) {
-    reactors_.push_back(std::make_unique<Reactor>(
-        config, NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(), is_first_start_, descriptors_},
-        *stores_[place], files_, tls_, owner, failed_));
+    reactors_.push_back(std::make_unique<Reactor>(config,
+                                                  NodeSeat{place, plan_.nodes[place], plan_.members, memory_->map(),
+                                                           is_first_start_, descriptors_, plan_.region_names},
+                                                  *stores_[place], files_, tls_, owner, failed_));
     all.push_back(reactors_.back().get());
   }
   if (is_static) return;
@@ -124,6 +125,7 @@ void ProcessNodes::run() {
   nodes_.after(seconds(1), [this] {
     report_status();
     log_warnings();
+    measure_cells();
     publish_address();
     backup_.start();
   });
@@ -211,7 +213,7 @@ void ProcessNodes::announce() {
 
 void ProcessNodes::report_status() {
   const std::uint64_t leaderless = reactors_[0]->watch().shards_without_leader;
-  const std::uint64_t shards = stores_[0]->format().shards.value;
+  const std::uint64_t shards = std::max<std::uint64_t>(placement_.get()->cells().founded().shard_count(), leaderless);
   const std::string status = absl::StrCat("STATUS=", shards - leaderless, " of ", shards, " shards have a leader");
   if (sd_notify(0, status.c_str()) != 0) nodes_.after(seconds(5), [this] { report_status(); });
 }

@@ -23,6 +23,7 @@
 
 #include "absl/status/status.h"
 #include "runtime/base/shared_placement.h"
+#include "runtime/cluster/cell_load.h"
 #include "runtime/cluster/peer_exchange.h"
 #include "runtime/cluster/peer_memory.h"
 #include "runtime/cluster/status_warnings.h"
@@ -117,6 +118,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   // process_warnings.cc
   void update_report();  // after a change of the certificates or the cluster map
   void log_warnings();   // repeats itself
+  void measure_cells();  // repeats itself
   void add_warning_stats(boost::json::object& stats) const;
 
   // process_integrity.cc
@@ -144,6 +146,7 @@ class ProcessNodes final : private ReactorOwner, private ClusterAdminOwner {
   std::shared_ptr<PeerTls> peer_tls_;
   peer::NodeReport report_;
   WarningLog warning_log_;
+  CellLoadMeter cell_load_;
   std::function<void(const absl::Status&)> failed_;
   std::optional<storage::DirectoryLock> lock_;  // of the data directory
   ClusterPlan plan_;

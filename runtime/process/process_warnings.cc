@@ -49,6 +49,7 @@ void ProcessNodes::update_report() {
   const auto has_certificate = [](const PeerProcess& other) { return !other.is_removed && other.key.empty(); };
   const bool uses_certificates = !member_ || std::ranges::any_of(plan_.others, has_certificate);
   report_ = make_own_report(config_, tls_.get(), uses_certificates ? peer_tls_.get() : nullptr);
+  cell_load_.add_to(report_);
   if (exchange_) exchange_->links().set_report(report_);
 }
 
@@ -75,6 +76,20 @@ StatusWarnings ProcessNodes::warnings() const {
 void ProcessNodes::log_warnings() {
   warning_log_.update(warnings(), mono_now());
   nodes_.after(seconds(5), [this] { log_warnings(); });
+}
+
+void ProcessNodes::measure_cells() {
+  const auto sum = std::make_shared<std::map<CellId, CellWork>>();
+  const auto add = [sum](Reactor& reactor) {
+    for (const auto& [cell, work] : reactor.cell_work()) {
+      (*sum)[cell].messages += work.messages;
+      (*sum)[cell].sessions += work.sessions;
+    }
+  };
+  nodes_.at_each(add, [this, sum] {
+    if (cell_load_.sample(mono_now(), *sum)) update_report();
+    nodes_.after(seconds(5), [this] { measure_cells(); });
+  });
 }
 
 void ProcessNodes::add_warning_stats(boost::json::object& stats) const {

@@ -42,6 +42,7 @@ NodeConfig node_config(const Config& config, const NodeSeat& seat, const storage
   NodeConfig node;
   node.node = seat.node;
   node.members = seat.members;
+  node.region_names = seat.region_names;
   node.cluster_map = seat.cluster_map;
   node.shards = store.format().shards;
   node.cluster = store.format().cluster;

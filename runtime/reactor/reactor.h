@@ -54,6 +54,7 @@ struct NodeSeat {
   std::string cluster_map;      // as the process has kept it
   bool is_new_store = false;
   std::shared_ptr<DescriptorBudget> descriptors;  // shared by all reactors
+  std::vector<std::string> region_names = {};     // as NodeConfig has them
 };
 
 // What the reactors of a process have in common (process_nodes.h). From the first one's thread, but where it says any.
@@ -117,6 +118,7 @@ class Reactor final : public ServerOwner, public AdminOwner {
   void set_tls(std::shared_ptr<TlsContext> tls) { server_.set_tls(std::move(tls)); }
   [[nodiscard]] boost::json::object stats();
   [[nodiscard]] NodeId node_id() const { return seat_.node; }
+  [[nodiscard]] std::map<CellId, CellWork> cell_work() const { return node_.cell_work(); }
   [[nodiscard]] ShardStanding standing(ShardId shard) const { return node_.standing(shard); }
   [[nodiscard]] NodeWatch watch() const { return node_.watch(now()); }
   [[nodiscard]] VerificationStatus verification() const { return node_.verification(); }

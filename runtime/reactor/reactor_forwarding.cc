@@ -19,7 +19,7 @@ void Reactor::enqueue_call(ApiCall call) {
 void Reactor::submit_call(ApiCall call) {
   const ShardCount threads{static_cast<std::uint32_t>(siblings_.size())};
   const bool is_by_user = call.token && is_valid(call.token->user) && !api::has_password(api::routes()[call.operation]);
-  Reactor& target = *siblings_[is_by_user ? shard_of(call.token->user, threads).value() : 0];
+  Reactor& target = *siblings_[is_by_user ? first_cell_shard_of(call.token->user, threads).value() : 0];
   if (&target == this) return enqueue_call(std::move(call));
   boost::asio::post(target.io_, [this, &target, call = std::move(call)]() mutable {
     const CallId id = target.server_.new_call();

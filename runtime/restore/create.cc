@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "net/admin_client.h"
 #include "net/clock.h"
@@ -88,10 +89,10 @@ absl::Status upload_local_shards(Job& job, const std::string& data_dir, const js
   // A follower learns of the latest commit with the next heartbeat.
   if (info.at("peers") != 0) std::this_thread::sleep_for(std::chrono::seconds(1));
   CHASQUI_ASSIGN(files, open_server_files(data_dir, info));
-  CHASQUI_ASSIGN(checkpoints, open_checkpoints(data_dir, backup.shards));
+  CHASQUI_ASSIGN(checkpoints, open_checkpoints(data_dir, backup.cells.first_count()));
   CHASQUI_ASSIGN(missing, backup::missing_shards(history, backup));
   backup::Writer writer(history, files, job.progress(), false);
-  CHASQUI_TRY(job.for_each_shard("backing up", backup.shards, [&](ShardId shard) {
+  CHASQUI_TRY(job.for_each_shard("backing up", backup.cells.shards(), [&](ShardId shard) {
     for (const Checkpoint& checkpoint : checkpoints) {
       if (missing.contains(shard) && checkpoint.store->numbers(shard).ok())
         return writer.write_snapshot(backup.id, *checkpoint.store, shard);
@@ -143,6 +144,14 @@ absl::Status check_history_is_there(const backup::Repository& root, const backup
                    "archive in it, run `chasqui backup create --new-archive`"));
 }
 
+wire::Cells cells_of_server(const json::object& info) {
+  wire::Cells cells(ShardCount{info.at("shards").to_number<std::uint32_t>()});
+  state::ClusterMap listed;
+  if (info.contains("cells") && listed.ParseFromString(absl::HexStringToBytes(field(info, "cells"))))
+    cells.merge(listed.cells());
+  return cells;
+}
+
 // Returns a shard of which the destination has a later state than the server.
 std::optional<std::size_t> shard_ahead(const backup::Inventory& inventory, const json::object& info) {
   const json::value* applied = info.if_contains("applied");  // older servers do not report it
@@ -188,13 +197,14 @@ absl::Status run_create(Job& job) {
   CHASQUI_ASSIGN(history, root.open_or_create_history(field(info, "history")));
   CHASQUI_TRY(check_server_continues(history, data_dir));
   CHASQUI_ASSIGN(backup, backup::newest_backup(history));
-  const bool resumes =
-      backup.id != 0 && !backup.is_complete && std::abs(now().wall.ms - backup.started_ms) < resumable_ms;
+  wire::Cells cells = cells_of_server(info);
+  if (backup.id != 0) cells.merge(backup.cells.all());  // this node may not have heard of the newest
+  const bool resumes = backup.id != 0 && !backup.is_complete && backup.cells.all().size() == cells.all().size() &&
+                       std::abs(now().wall.ms - backup.started_ms) < resumable_ms;
   if (resumes) {
     job.print(absl::StrCat("resuming backup ", backup.id, " of ", format_time(backup.started_ms)));
   } else {
-    CHASQUI_ASSIGN(started, backup::start_backup(history, backup.id + 1, {info.at("shards").to_number<std::uint32_t>()},
-                                                 now().wall));
+    CHASQUI_ASSIGN(started, backup::start_backup(history, backup.id + 1, cells, now().wall));
     backup = started;
   }
   job.result = {{"history", info.at("history")}, {"backup", backup.id}, {"resumed", resumes}};
@@ -207,8 +217,8 @@ absl::Status run_create(Job& job) {
         " is incomplete, because this node does not hold every shard: run the same command on the other nodes"));
   }
   job.result["size_bytes"] = backup.size_bytes;
-  job.print(absl::StrCat("backup ", backup.id, " is complete: ", backup.shards.value, " shards, ", backup.size_bytes,
-                         " bytes before compression"));
+  job.print(absl::StrCat("backup ", backup.id, " is complete: ", backup.cells.shard_count(), " shards, ",
+                         backup.size_bytes, " bytes before compression"));
   return absl::OkStatus();
 }
 

@@ -56,13 +56,13 @@ absl::StatusOr<backup::Backup> Job::choose_backup(const std::vector<backup::Back
                                           ": see `chasqui backup list`"));
 }
 
-absl::Status Job::for_each_shard(const char* step, ShardCount shards,
+absl::Status Job::for_each_shard(const char* step, const std::vector<ShardId>& shards,
                                  const std::function<absl::Status(ShardId)>& work) {
   begin_step(step);
-  shards_ = shards.value;
+  shards_ = static_cast<std::uint32_t>(shards.size());
   // The number of threads bounds the memory.
-  absl::Status first_error = for_each_in_parallel(shards.value, args.bytes_per_s == 0 ? 4 : 1, [&](std::size_t shard) {
-    absl::Status status = work(ShardId(shard));
+  absl::Status first_error = for_each_in_parallel(shards.size(), args.bytes_per_s == 0 ? 4 : 1, [&](std::size_t i) {
+    absl::Status status = work(shards[i]);
     ++shards_done_;
     show_progress();
     return status;

@@ -50,7 +50,7 @@ class Job {
   // `args.backup`, or else the newest complete backup.
   [[nodiscard]] absl::StatusOr<backup::Backup> choose_backup(const std::vector<backup::Backup>& backups);
   // Runs `work` for each shard on a few threads, and stops at the first error. Progress goes to stderr.
-  [[nodiscard]] absl::Status for_each_shard(const char* step, ShardCount shards,
+  [[nodiscard]] absl::Status for_each_shard(const char* step, const std::vector<ShardId>& shards,
                                             const std::function<absl::Status(ShardId)>& work);
   void begin_step(const char* step);  // for work that is not divided by shard
   [[nodiscard]] backup::Progress progress();

@@ -13,24 +13,24 @@
 
 namespace chasqui::restore {
 
-NewStore::NewStore(std::unique_ptr<storage::NodeStore> node)
+NewStore::NewStore(std::unique_ptr<storage::NodeStore> node, const wire::Cells& cells)
     : node_(std::move(node)),
       state_{node_->store(),
              [&store = node_->store()](const RangeRead& range) { return store.read(*store.snapshot(), range); },
-             node_->format().shards} {}
+             node_->format().shards, cells} {}
 
-absl::StatusOr<std::unique_ptr<NewStore>> NewStore::create(const std::string& directory, ShardCount shards,
+absl::StatusOr<std::unique_ptr<NewStore>> NewStore::create(const std::string& directory, const wire::Cells& cells,
                                                            const std::string& cluster) {
   storage::NodeStore::Options options;
   options.directory = directory;
-  options.shards = shards;
+  options.shards = cells.first_count();
   options.cluster = cluster;
   options.now_ms = now().wall.ms;
   options.block_cache_bytes = 32 << 20;
   options.stores = 3;  // two work stores, and the store that is being built from them
   options.disk.ballast_bytes_max = 0;
   CHASQUI_ASSIGN(node, storage::NodeStore::open(options));
-  return std::unique_ptr<NewStore>(new NewStore(std::move(node)));
+  return std::unique_ptr<NewStore>(new NewStore(std::move(node), cells));
 }
 
 state::Shard NewStore::numbers(ShardId shard) const {
@@ -51,8 +51,7 @@ absl::Status NewStore::copy(ShardId shard, const storage::RocksStore& from) {
 absl::Status NewStore::finish(const meta::Placement& placement, NodeId node) {
   node_->store().flush_state();
   std::vector<LogAppend> appends;
-  for (std::uint32_t number = 0; number < state_.shards.value; ++number) {
-    const ShardId shard(number);
+  for (const ShardId shard : state_.cells.shards()) {
     if (!placement.holds(node, shard)) continue;
     appends.push_back(initial_log(state_, placement, shard));
     appends.back().id = AppendId(appends.size());
@@ -75,10 +74,11 @@ absl::Status distribute(Job& job, std::unique_ptr<NewStore> all, const meta::Pla
     return storage::sync_directory(directories.begin()->second + "/..");
   }
   for (const auto& [node, directory] : directories) {
-    CHASQUI_ASSIGN(store, NewStore::create(directory, format.shards, format.cluster));
-    CHASQUI_TRY(job.for_each_shard("writing a node's store", format.shards, [&, holder = node](ShardId shard) {
-      return placement.holds(holder, shard) ? store->copy(shard, all->node().store()) : absl::OkStatus();
-    }));
+    CHASQUI_ASSIGN(store, NewStore::create(directory, all->state().cells, format.cluster));
+    CHASQUI_TRY(
+        job.for_each_shard("writing a node's store", all->state().cells.shards(), [&, holder = node](ShardId shard) {
+          return placement.holds(holder, shard) ? store->copy(shard, all->node().store()) : absl::OkStatus();
+        }));
     CHASQUI_TRY(store->finish(placement, node));
   }
   return absl::OkStatus();
@@ -88,7 +88,7 @@ absl::StatusOr<std::vector<std::string>> for_each_file(
     Job& job, const State& state, const std::function<absl::Status(const backup::FileRef&)>& copy) {
   std::mutex mutex;
   std::vector<std::string> lost;
-  const absl::Status copied = job.for_each_shard("copying attachments", state.shards, [&](ShardId shard) {
+  const absl::Status copied = job.for_each_shard("copying attachments", state.cells.shards(), [&](ShardId shard) {
     RangeRead range{keys::blob_begin(shard), keys::blob_end(shard), 1'000};
     for (bool more = true; more;) {
       const RangeResult page = state.read(range);
@@ -107,6 +107,15 @@ absl::StatusOr<std::vector<std::string>> for_each_file(
   });
   CHASQUI_TRY(copied);
   return lost;
+}
+
+void place_cells(Job& job, const wire::Cells& cells, HistoryEpoch epoch, state::ClusterMap& map) {
+  const std::vector<CellId> moved = add_restored_cells(cells, epoch, map);
+  const wire::Cells placed(map, cells.first_count());
+  for (const CellId cell : moved) {
+    job.warn(absl::StrCat("cell ", cell.value(), " was in the region ", cells.find(cell)->region_name(),
+                          ", and is now in the region ", placed.find(cell)->region_name()));
+  }
 }
 
 void report_reapplied(Job& job, HistoryEpoch epoch, const Reapplied& counts) {

@@ -14,7 +14,7 @@ namespace chasqui::restore {
 
 class NewStore {
  public:
-  static absl::StatusOr<std::unique_ptr<NewStore>> create(const std::string& directory, ShardCount shards,
+  static absl::StatusOr<std::unique_ptr<NewStore>> create(const std::string& directory, const wire::Cells& cells,
                                                           const std::string& cluster);
 
   [[nodiscard]] const State& state() const { return state_; }
@@ -29,7 +29,7 @@ class NewStore {
   [[nodiscard]] absl::Status finish(const meta::Placement& placement, NodeId node);
 
  private:
-  explicit NewStore(std::unique_ptr<storage::NodeStore> node);
+  NewStore(std::unique_ptr<storage::NodeStore> node, const wire::Cells& cells);
 
   std::unique_ptr<storage::NodeStore> node_;
   State state_;
@@ -42,6 +42,9 @@ class NewStore {
 // Calls `copy` for each file that the state references. Returns Plan::lost_files: those for which it returned NotFound.
 [[nodiscard]] absl::StatusOr<std::vector<std::string>> for_each_file(
     Job& job, const State& state, const std::function<absl::Status(const backup::FileRef&)>& copy);
+
+// Adds the cells to the map of the new cluster, and warns of those whose region it lacks.
+void place_cells(Job& job, const wire::Cells& cells, HistoryEpoch epoch, state::ClusterMap& map);
 
 void report_reapplied(Job& job, HistoryEpoch epoch, const Reapplied& counts);
 

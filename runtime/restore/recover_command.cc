@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "core/base/levels.h"
 #include "net/clock.h"
 #include "net/peer/joining.h"
 #include "runtime/backup/binding.h"
@@ -111,17 +112,18 @@ class Recovery {
   }
 
   absl::Status add_replicas(storage::NodeStore& store, std::uint64_t process) {
-    choices_.resize(format_.shards.value);
     for (ReplicaImage& log : store.take_log()) {
-      if (log.shard.value() >= choices_.size()) continue;  // the cluster map is rebuilt
+      if (log.shard == map_shard_of(format_.shards)) continue;  // the cluster map is rebuilt
       const absl::StatusOr<state::Shard> numbers = store.store().numbers(log.shard);
       if (!absl::IsNotFound(numbers.status())) CHASQUI_TRY(numbers.status());
-      if (numbers.ok()) epochs_.emplace(numbers->history_epoch());
+      const bool is_unfounded =
+          cell_of(log.shard, format_.shards) && numbers.ok() && numbers->feature_level() < levels::cells;
+      if (numbers.ok() && !is_unfounded) epochs_.emplace(numbers->history_epoch());
       if (epochs_.size() > 1)
         return absl::FailedPreconditionError(
             "these nodes are in different history epochs: leave out those that an earlier recovery declared lost");
       const LogPosition position = last_position(numbers.value_or(state::Shard()), log);
-      if (Choice& best = choices_[log.shard.value()]; position > best.position)
+      if (Choice& best = choices_[log.shard]; position > best.position)
         best = {position, &store, process, std::move(log)};
     }
     return absl::OkStatus();
@@ -153,14 +155,28 @@ class Recovery {
     }
     boost::json::array at_risk;
     std::map<std::string, std::uint64_t> shards_by_origin;
-    for (std::uint32_t number = 0; number < choices_.size(); ++number) {
-      Choice& choice = choices_[number];
-      CHASQUI_ASSIGN(archived, source_ ? source_->reach(ShardId(number)) : LogPosition());
+    // The survivors' map may lack a cell that the backup has, or the end of its founding.
+    cells_ = placement.cells().founded();
+    if (source_) cells_.merge(source_->cells().all());
+    for (state::Cell cell : placement.cells().all()) {
+      const std::vector<ShardId> shards = placement.cells().shards_of(cell);
+      if (cells_.contains(shards.front()) ||
+          std::ranges::none_of(shards, [this](ShardId shard) { return choices_.contains(shard); }))
+        continue;
+      cell.set_is_founding(false);
+      cells_.put(cell);
+    }
+    for (const ShardId shard : cells_.shards()) {
+      const std::uint64_t number = shard.value();
+      Choice& choice = choices_[shard];
+      const bool is_backed_up = source_ && source_->cells().contains(shard);
+      CHASQUI_ASSIGN(archived, is_backed_up ? source_->reach(shard) : LogPosition());
       if (archived > choice.position) choice = {archived, nullptr, 0, {}};
-      if (!choice.position.index)
+      const bool may_be_empty = placement.is_founding(shard) || (is_backed_up && cell_of(shard, format_.shards));
+      if (!choice.position.index && !may_be_empty)
         return absl::FailedPreconditionError(
             absl::StrCat("shard ", number, " has no surviving replica: name a backup with --from"));
-      if (has_majority(placement, ShardId(number), survives)) continue;
+      if (placement.cells().contains(shard) && has_majority(placement, shard, survives)) continue;
       const std::string origin = choice.store == nullptr ? "the backup" : absl::StrCat("node ", choice.process);
       ++shards_by_origin[origin];
       at_risk.push_back(
@@ -174,7 +190,7 @@ class Recovery {
     job_.print(absl::StrCat("nodes that are declared lost and removed: ", absl::StrJoin(lost, ", ")));
     for (const auto& [origin, count] : shards_by_origin) {
       job_.print(absl::StrCat(
-          count, " of ", choices_.size(), " shards have lost their majority and continue from ", origin,
+          count, " of ", cells_.shard_count(), " shards have lost their majority and continue from ", origin,
           ": messages, revocations and deletions that had not reached it are lost, even if they were acknowledged"));
     }
     job_.result["lost_nodes"] = boost::json::array(lost.begin(), lost.end());
@@ -183,13 +199,14 @@ class Recovery {
   }
 
   absl::Status load(NewStore& all, NewStore& latest, ShardId shard) const {
-    if (const Choice& choice = choices_[shard.value()]; choice.store != nullptr) {
+    const bool is_backed_up = source_ && source_->cells().contains(shard);
+    if (const Choice& choice = choices_.at(shard); choice.store != nullptr) {
       if (choice.store->store().numbers(shard).ok()) CHASQUI_TRY(all.copy(shard, choice.store->store()));
       apply_log_tail(all.state(), choice.log);
-    } else {
+    } else if (is_backed_up) {
       CHASQUI_TRY(source_->restore(all, shard).status());
     }
-    return source_ ? source_->load_latest(latest, all, shard) : absl::OkStatus();
+    return is_backed_up ? source_->load_latest(latest, all, shard) : absl::OkStatus();
   }
 
   // From a survivor or from the backup. NotFound if the file is lost.
@@ -217,8 +234,7 @@ class Recovery {
 
   [[nodiscard]] std::string describe(const NewStore& all) const {
     std::int64_t last_ms = 0;
-    for (std::uint32_t shard = 0; shard < format_.shards.value; ++shard)
-      last_ms = std::max(last_ms, all.numbers(ShardId(shard)).log_time_ms());
+    for (const ShardId shard : cells_.shards()) last_ms = std::max(last_ms, all.numbers(shard).log_time_ms());
     return absl::StrCat("from nodes ", absl::StrJoin(processes_, ", "), "; the last recovered change was made at ",
                         format_time(last_ms));
   }
@@ -226,12 +242,14 @@ class Recovery {
   absl::Status build() {
     for (const Survivor& survivor : survivors_) std::filesystem::remove_all(survivor.work_dir());
     const std::string work = survivors_.front().work_dir();
-    CHASQUI_ASSIGN(all, NewStore::create(work + "/all", format_.shards, format_.cluster));
-    CHASQUI_ASSIGN(latest, NewStore::create(work + "/latest", format_.shards, format_.cluster));
-    CHASQUI_TRY(job_.for_each_shard("loading shards", format_.shards,
+    CHASQUI_ASSIGN(all, NewStore::create(work + "/all", cells_, format_.cluster));
+    CHASQUI_ASSIGN(latest, NewStore::create(work + "/latest", cells_, format_.cluster));
+    CHASQUI_TRY(job_.for_each_shard("loading shards", cells_.shards(),
                                     [&](ShardId shard) { return load(*all, *latest, shard); }));
     CHASQUI_ASSIGN(epoch, claim_epoch(root_.get(), old_epoch()));
-    const state::ClusterMap map = recovered_map(map_, survivors_.front().plan.members, processes_, epoch);
+    const ClusterPlan& plan = survivors_.front().plan;
+    state::ClusterMap map = recovered_map(map_, plan.members, processes_, epoch, plan.region_names);
+    place_cells(job_, cells_, epoch, map);
     const meta::Placement placement(map, {}, format_.shards);
     std::map<NodeId, std::string> data_dirs;
     std::map<NodeId, std::string> stores;
@@ -292,8 +310,9 @@ class Recovery {
   std::set<std::uint64_t> processes_;
   std::set<HistoryEpoch> epochs_;
   storage::Format format_;
-  state::ClusterMap map_;        // the newest that a survivor has
-  std::vector<Choice> choices_;  // by shard
+  state::ClusterMap map_;  // the newest that a survivor has
+  wire::Cells cells_;
+  std::map<ShardId, Choice> choices_;
   std::unique_ptr<backup::Repository> root_;
   std::unique_ptr<Source> source_;
 };

@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
+#include "core/meta/wishes.h"
+#include "core/restore/recovery.h"
 #include "net/clock.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/cluster/peer_memory.h"
@@ -94,18 +96,20 @@ absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards,
 
 absl::Status restore_shards(Job& job, const Source& source, const RestorePoint& point, NewStore& all,
                             NewStore& latest) {
-  std::vector<std::int64_t> complete_until(source.shards().value);
-  CHASQUI_TRY(job.for_each_shard("restoring", source.shards(), [&](ShardId shard) {
+  const std::vector<ShardId> shards = source.cells().shards();
+  std::vector<std::int64_t> complete_until(source.cells().shard_end(), INT64_MAX);
+  CHASQUI_TRY(job.for_each_shard("restoring", shards, [&](ShardId shard) {
     CHASQUI_ASSIGN(until_ms, source.restore(all, shard));
-    complete_until[shard.value()] = until_ms;
+    // An older backup that the operator has chosen is complete without the cell.
+    if (point.backup == 0 || all.numbers(shard).applied_index() != 0) complete_until[shard.value()] = until_ms;
     return source.load_latest(latest, all, shard);
   }));
   const auto earliest = std::ranges::min_element(complete_until);
   job.result["complete_until"] = format_time(*earliest);
   if (point.time_ms == INT64_MAX || *earliest >= point.time_ms) return absl::OkStatus();
   const auto is_behind = [&](std::int64_t until_ms) { return until_ms < point.time_ms; };
-  job.warn(absl::StrCat("the backup of ", std::ranges::count_if(complete_until, is_behind), " of ",
-                        source.shards().value, " shards does not reach ", format_time(point.time_ms), ". Shard ",
+  job.warn(absl::StrCat("the backup of ", std::ranges::count_if(complete_until, is_behind), " of ", shards.size(),
+                        " shards does not reach ", format_time(point.time_ms), ". Shard ",
                         earliest - complete_until.begin(), " is complete only until ", format_time(*earliest),
                         ", and later messages may be missing"));
   return absl::OkStatus();
@@ -120,21 +124,27 @@ std::string describe_restore(const Arguments& args, const RestorePoint& point, s
 
 absl::Status build(Job& job, const backup::Repository& root, const Source& source, const RestorePoint& point,
                    const Target& target) {
-  const ShardCount shards = source.shards();
+  const wire::Cells& cells = source.cells();
   const std::string work = target.plans.begin()->first + "/work";
-  CHASQUI_ASSIGN(all, NewStore::create(work + "/restored", shards, target.cluster));
-  CHASQUI_ASSIGN(latest, NewStore::create(work + "/latest", shards, target.cluster));
+  CHASQUI_ASSIGN(all, NewStore::create(work + "/restored", cells, target.cluster));
+  CHASQUI_ASSIGN(latest, NewStore::create(work + "/latest", cells, target.cluster));
   CHASQUI_TRY(restore_shards(job, source, point, *all, *latest));
   std::int64_t last_ms = 0;
   HistoryEpoch highest;
-  for (std::uint32_t shard = 0; shard < shards.value; ++shard) {
-    last_ms = std::max(last_ms, all->numbers(ShardId(shard)).log_time_ms());
-    highest = std::max(highest, HistoryEpoch(all->numbers(ShardId(shard)).history_epoch()));
+  for (const ShardId shard : cells.shards()) {
+    last_ms = std::max(last_ms, all->numbers(shard).log_time_ms());
+    highest = std::max(highest, HistoryEpoch(all->numbers(shard).history_epoch()));
   }
   job.result["last_change"] = format_time(last_ms);
   job.print("the last restored change was made at " + format_time(last_ms));
 
-  const meta::Placement placement(target.members);
+  CHASQUI_ASSIGN(epoch, claim_epoch(&root, highest));
+  state::ClusterMap map;  // a cluster without cells needs none
+  if (cells.has_added()) {
+    map = meta::next_version({}, target.members, target.plans.begin()->second.region_names);
+    place_cells(job, cells, epoch, map);
+  }
+  const meta::Placement placement(map, target.members, cells.first_count());
   std::map<NodeId, std::string> data_dirs;
   std::map<NodeId, std::string> stores;
   for (const auto& [directory, plan] : target.plans) {
@@ -142,19 +152,20 @@ absl::Status build(Job& job, const backup::Repository& root, const Source& sourc
       data_dirs[plan.nodes[place]] = directory;
       stores[plan.nodes[place]] = store_directory_in(directory, place);
     }
-    if (target.is_standalone) continue;
+    if (target.is_standalone && !cells.has_added()) continue;
     CHASQUI_ASSIGN(memory, PeerMemory::open(directory));
     CHASQUI_TRY(memory.decide(plan.nodes.size(), plan.zones));
+    if (cells.has_added()) CHASQUI_TRY(memory.keep_map(map.SerializeAsString()));
   }
   CHASQUI_ASSIGN(lost_files, for_each_file(job, all->state(), [&](const backup::FileRef& file) {
                    for (const NodeId node : placement.replicas_of(file.shard))
                      CHASQUI_TRY(source.copy_file(file, data_dirs.at(node)));
                    return absl::OkStatus();
                  }));
-  CHASQUI_ASSIGN(epoch, claim_epoch(&root, highest));
   const records::Audit entry = restore_entry("backup.restore", now().wall, describe_restore(job.args, point, last_ms));
   const Plan plan{epoch, &latest->state(), job.args.skips_deletions, lost_files, entry};
   report_reapplied(job, epoch, begin_new_history(all->state(), plan));
+  if (cells.has_added()) install_map(all->state(), map);
   latest.reset();
   CHASQUI_TRY(distribute(job, std::move(all), placement, stores));
   fs::remove_all(work);
@@ -174,17 +185,17 @@ absl::Status run_restore(Job& job) {
   CHASQUI_ASSIGN(history, lacks_marker ? absl::StatusOr<backup::Repository>(root.unmarked_history(name))
                                        : root.open_history(name));
   CHASQUI_ASSIGN(source, Source::open(job, history, point));
-  CHASQUI_ASSIGN(target, plan_target(job.args, source.shards(), histories));
-  job.result["shards"] = source.shards().value;
+  CHASQUI_ASSIGN(target, plan_target(job.args, source.cells().first_count(), histories));
+  job.result["shards"] = source.cells().shard_count();
   job.result["dry_run"] = job.args.is_dry_run;
   job.report_point(source.recovery_point(), "", job.result);
   if (!target.certificates_note.empty()) job.warn(target.certificates_note);
   if (job.args.is_dry_run) {
     if (point.time_ms != INT64_MAX) job.print("the restore would end at " + format_time(point.time_ms));
     CHASQUI_TRY(source.check_known_damage());
-    CHASQUI_TRY(job.for_each_shard("planning", source.shards(),
+    CHASQUI_TRY(job.for_each_shard("planning", source.cells().shards(),
                                    [&](ShardId shard) { return source.find_snapshot(shard, point).status(); }));
-    job.print(absl::StrCat("all ", source.shards().value,
+    job.print(absl::StrCat("all ", source.cells().shard_count(),
                            " shards have a snapshot for this restore, and the data directories are empty"));
     return absl::OkStatus();
   }

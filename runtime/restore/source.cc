@@ -36,6 +36,10 @@ absl::StatusOr<Source> Source::open(Job& job, const backup::Repository& history,
   source.inventory_ = std::move(restorable);
   if (source.inventory_.newest_complete() == nullptr)
     return absl::NotFoundError("the backup has been removed meanwhile");
+  if (const std::set<ShardId>& unlisted = source.inventory_.unlisted_shards; !unlisted.empty()) {
+    CHASQUI_TRY(source.tolerate(absl::DataLossError(absl::StrCat(
+        "the archive has entries of shard ", unlisted.begin()->value(), ", but no file in catalog/ lists its cell"))));
+  }
   for (const backup::Fault& fault : source.inventory_.faults) {
     // Without its marker, the newest backup would be passed over silently.
     const std::uint64_t id = backup::leading_number(fault.path.substr(fault.path.find('/') + 1));
@@ -85,8 +89,11 @@ absl::StatusOr<backup::ShardSnapshot> Source::find_snapshot(ShardId shard, const
 
 absl::StatusOr<LogPosition> Source::reach(ShardId shard) const {
   CHASQUI_ASSIGN(snapshot, find_snapshot(shard, {}));
-  CHASQUI_ASSIGN(manifest, backup::read_manifest(history_, snapshot.backup, shard));
-  LogPosition position = last_position(manifest.numbers(), {});
+  LogPosition position;
+  if (!snapshot.is_empty) {
+    CHASQUI_ASSIGN(manifest, backup::read_manifest(history_, snapshot.backup, shard));
+    position = last_position(manifest.numbers(), {});
+  }
   const auto advance = [&position](RaftIndex index, const ArchivedEntry& entry) {
     position = {RaftTerm(entry.term()), index};
     return true;
@@ -101,10 +108,12 @@ absl::Status Source::download_to(const std::string& directory) {
   history_ = history_.with_local_copies(directory);
   std::mutex mutex;
   std::set<std::string> needed;
-  CHASQUI_TRY(for_each_in_parallel(shards().value, backup::parallel_requests, [&](std::size_t number) {
-    const ShardId shard(number);
+  const std::vector<ShardId> shards = cells().shards();
+  CHASQUI_TRY(for_each_in_parallel(shards.size(), backup::parallel_requests, [&](std::size_t i) {
+    const ShardId shard = shards[i];
     CHASQUI_ASSIGN(snapshot, find_snapshot(shard, point_));
-    const auto manifest = backup::read_manifest(history_, snapshot.backup, shard);
+    const auto manifest =
+        snapshot.is_empty ? backup::format::ShardManifest() : backup::read_manifest(history_, snapshot.backup, shard);
     if (!manifest.ok()) return absl::IsDataLoss(manifest.status()) ? absl::OkStatus() : manifest.status();
     const std::lock_guard lock(mutex);
     for (std::uint64_t chunk = 0; chunk < manifest->chunks() && !snapshot.fault; ++chunk)
@@ -127,6 +136,7 @@ absl::Status Source::download_to(const std::string& directory) {
 absl::StatusOr<backup::ShardSnapshot> Source::load(NewStore& store, ShardId shard, const RestorePoint& point) const {
   for (std::uint64_t below = UINT64_MAX;;) {
     CHASQUI_ASSIGN(snapshot, find_snapshot(shard, point, below));
+    if (snapshot.is_empty) return snapshot;
     const absl::Status status = store.load(shard, [&](const backup::RowSink& sink) {
       return backup::read_rows(history_, snapshot.backup, shard, job_->progress(), sink);
     });
@@ -172,7 +182,7 @@ absl::StatusOr<std::int64_t> Source::restore(NewStore& store, ShardId shard) con
 
 absl::StatusOr<bool> Source::replay(NewStore& store, ShardId shard, RaftIndex cut,
                                     const std::function<bool(RaftIndex)>& suffices) const {
-  shard::Machine machine(shard, shards(), store.state().store);
+  shard::Machine machine(shard, cells().first_count(), store.state().store);
   const auto write_out = [&] {
     WriteBatch batch;
     machine.write_out(batch, backup::chunk_bytes);
@@ -216,7 +226,7 @@ absl::Status Source::load_latest(NewStore& latest, NewStore& restored, ShardId s
   if (newest.watermark.index > applied) {
     CHASQUI_TRY(load(latest, shard, {}).status());
   } else if (archive(shard).archive_end() > applied) {
-    CHASQUI_TRY(latest.copy(shard, restored.node().store()));
+    if (applied != 0) CHASQUI_TRY(latest.copy(shard, restored.node().store()));
   } else {
     return absl::OkStatus();
   }

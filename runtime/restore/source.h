@@ -21,7 +21,7 @@ class Source {
  public:
   static absl::StatusOr<Source> open(Job& job, const backup::Repository& history, const RestorePoint& point);
 
-  [[nodiscard]] ShardCount shards() const { return {static_cast<std::uint32_t>(inventory_.shards.size())}; }
+  [[nodiscard]] const wire::Cells& cells() const { return inventory_.cells; }
   [[nodiscard]] const backup::RecoveryPoint& recovery_point() const { return recovery_point_; }
   // For a dry run: fails if a restore would need a file that is known to be missing or damaged.
   [[nodiscard]] absl::Status check_known_damage() const;

@@ -89,6 +89,11 @@ class ThreadChange {
 
   absl::Status open_old_stores() {
     CHASQUI_ASSIGN(memory, PeerMemory::open(data_dir_));
+    if (state::ClusterMap map; map.ParseFromString(memory.map()) && map.processes_size() == 1 && !map.cells().empty()) {
+      return absl::FailedPreconditionError(
+          "the threads of a server with several cells cannot be changed in place: create a backup, and restore it with "
+          "cluster.nodes_per_process in --config");
+    }
     if (fs::exists(data_dir_ + "/MEMBER") || !memory.map().empty() || !memory.stores().empty()) return not_standalone();
     CHASQUI_ASSIGN(format, storage::read_format(store_directory_in(data_dir_, 0)));
     format_ = format;
@@ -163,8 +168,8 @@ class ThreadChange {
   absl::Status build_store(const meta::Placement& placement, std::size_t place) {
     const NodeId node = node_of(process_, place);
     const std::string directory = store_directory_in(work_ + "/built", place);
-    CHASQUI_ASSIGN(store, NewStore::create(directory, format_.shards, format_.cluster));
-    CHASQUI_TRY(job_.for_each_shard("copying shards", format_.shards, [&](ShardId shard) {
+    CHASQUI_ASSIGN(store, NewStore::create(directory, wire::Cells(format_.shards), format_.cluster));
+    CHASQUI_TRY(job_.for_each_shard("copying shards", store->state().cells.shards(), [&](ShardId shard) {
       return placement.holds(node, shard) ? copy_shard(shard, *store) : absl::OkStatus();
     }));
     CHASQUI_TRY(store->finish(placement, node));

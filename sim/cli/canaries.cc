@@ -32,6 +32,8 @@ PlanOverrides where_it_shows(const Canary& canary, PlanOverrides overrides) {
     overrides.nodes_most = 5;
   }
   if (canary.plans == "changing") overrides.changing = true;
+  if (canary.plans == "regions") overrides.scenario = Scenario::IsolatedRegions;
+  if (canary.plans == "cells") overrides.cells = overrides.changing = true;
   return overrides;
 }
 
@@ -110,6 +112,8 @@ int run_seed(const Canary& canary, std::uint64_t seed, const PlanOverrides& over
               static_cast<unsigned long long>(found == nobody ? options.first_seed : seed),
               canary.plans == "cluster" || canary.plans == "archive" ? " --nodes 3..5"
               : canary.plans == "changing"                           ? " --changing"
+              : canary.plans == "cells"                              ? " --cells"
+              : canary.plans == "regions"                            ? " --isolated-regions"
                                                                      : "",
               std::string(canary.name).c_str());
   std::fflush(stdout);

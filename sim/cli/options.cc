@@ -53,7 +53,9 @@ std::string Options::plan_words(std::uint64_t seed) const {
   if (overrides.nodes) absl::StrAppend(&line, " --nodes ", *overrides.nodes);
   if (overrides.nodes_most) absl::StrAppend(&line, "..", *overrides.nodes_most);
   if (overrides.unconnected) absl::StrAppend(&line, " --unconnected");
-  if (overrides.changing) absl::StrAppend(&line, " --changing");
+  if (overrides.scenario == Scenario::IsolatedRegions) absl::StrAppend(&line, " --isolated-regions");
+  if (overrides.scenario == Scenario::Growth) absl::StrAppend(&line, " --growth");
+  if (overrides.changing) absl::StrAppend(&line, overrides.cells ? " --cells" : " --changing");
   if (overrides.shards) absl::StrAppend(&line, " --shards ", *overrides.shards);
   if (overrides.devices) absl::StrAppend(&line, " --devices ", *overrides.devices);
   if (overrides.seconds) absl::StrAppend(&line, " --seconds ", *overrides.seconds);
@@ -97,6 +99,15 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
     sub->add_flag(
         "--changing", options.overrides.changing,
         "Simulate membership changes: nodes join, are drained, are removed or fail permanently, and shards move");
+    sub->add_flag_callback(
+        "--cells", [&options] { options.overrides.cells = options.overrides.changing = true; },
+        "As --changing, and also add and close cells in up to three regions, while people sign up");
+    sub->add_flag_callback(
+        "--isolated-regions", [&options] { options.overrides.scenario = Scenario::IsolatedRegions; },
+        "Run the scenario in which each of three regions is cut off in turn");
+    sub->add_flag_callback(
+        "--growth", [&options] { options.overrides.scenario = Scenario::Growth; },
+        "Run the scenario in which one node grows to --nodes (default: 1000) in three regions");
     sub->add_option("--shards", shards,
                     "Number of shards (default: random from 1 to 16, or one per node in a large cluster)")
         ->check(CLI::Range(1, 65'536));
@@ -262,8 +273,8 @@ std::optional<Options> parse_options(int argc, char** argv, int& exit_code) {
   for (const CLI::App* sub : {run, plan}) {
     if (sub->count("--fault") > 0) options.fault = fault;
     if (options.config.empty() || !*sub) continue;
-    for (const char* drawn_by_seed :
-         {"--seed", "--nodes", "--shards", "--devices", "--seconds", "--class", "--changing"}) {
+    for (const char* drawn_by_seed : {"--seed", "--nodes", "--shards", "--devices", "--seconds", "--class",
+                                      "--changing", "--cells", "--isolated-regions", "--growth"}) {
       if (sub->count(drawn_by_seed) > 0)
         return refuse(std::string(drawn_by_seed) + " cannot be combined with --config, which defines the whole run");
     }

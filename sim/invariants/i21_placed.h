@@ -20,7 +20,10 @@ class Placed : public Invariant {
   void see(Time at, const Fact& fact) override {
     if (const auto* lost = std::get_if<ReplicaLost>(&fact)) with_lost_store_.insert(lost->shard);
     if (const auto* group = std::get_if<GroupChanged>(&fact)) changed(at, *group);
-    if (const auto* place = std::get_if<ShardPlaced>(&fact)) placed(at, *place);
+    if (const auto* place = std::get_if<ShardPlaced>(&fact)) {
+      shape_.replicas.resize(std::max<std::size_t>(shape_.replicas.size(), place->shard.value() + 1));
+      placed(at, *place);
+    }
     if (const auto* erased = std::get_if<ReplicaErased>(&fact)) {
       check(std::ranges::count(shape_.replicas[erased->shard.value()], erased->node) == 0, at, [&] {
         return absl::StrCat("node ", erased->node, " erases shard ", erased->shard.value(), ", in which it votes");

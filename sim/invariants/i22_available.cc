@@ -102,11 +102,13 @@ void Available::see(Time at, const Fact& fact) {
     if (lost->on) shard.lost.insert(lost->node);
     if (!lost->on && shard.lost.erase(lost->node) != 0) shard.heard_since = at;
   } else if (const auto* placed = std::get_if<ShardPlaced>(&fact)) {
+    const std::size_t number = placed->shard.value();
+    const bool is_new = number >= shape_.replicas.size() || shape_.replicas[number].empty();
     shape_.see(fact);
-    if (shards_.size() < shape_.replicas.size()) {
-      Shard& founded = shards_.emplace_back();
-      founded.heard_since = at;
-      founded.unaware.insert(placed->wanted.begin(), placed->wanted.end());
+    shards_.resize(shape_.replicas.size());
+    if (is_new) {
+      shards_[number].heard_since = at;
+      shards_[number].unaware.insert(shape_.replicas[number].begin(), shape_.replicas[number].end());
     }
   } else if (const auto* made = std::get_if<ReplicaMade>(&fact)) {
     const auto number = static_cast<std::size_t>(made->shard.value());
@@ -173,6 +175,7 @@ void Available::look(Time at) {
 void Available::look(ShardId id, Time at) {
   const auto number = static_cast<std::uint32_t>(id.value());
   Shard& shard = shards_[number];
+  if (shape_.replicas[number].empty()) return;
   if (!shard.unaware.empty()) count_those_in_reach(number, at);
   if (judge(number, shard, at) || shard.told) return;
   shard.told = true;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/base/digest.h"
+#include "core/shard/group_work.h"
 #include "core/shard/records.h"
 #include "core/shard/search_words.h"
 #include "sim/invariants/i43_restores.h"
@@ -11,6 +12,10 @@ namespace chasqui::sim {
 void Restores::check_record(const Key& key) {
   using enum shard::Table;
   const bool is_restored = fact_.restored->get(key.bytes).has_value();
+  // The restore founds a shard of a new cell itself, if nothing of it was captured.
+  const bool is_first_row = key.bytes == shard::record_key(key.shard, Settings, shard::sweep_setting) ||
+                            key.bytes == shard::group_rules_marker_key(key.shard);
+  if (is_first_row && cell_of(key.shard, fact_.shards)) return expect(is_restored, key.bytes, "a marker is lost");
   switch (static_cast<shard::Table>(key.table)) {
     case Audit:
       if (is_own_entry(key.bytes)) return;
@@ -25,6 +30,7 @@ void Restores::check_record(const Key& key) {
     case Issued: return expect_as_in(newest(key.shard), key, "the list of an issuer's grants is outdated");
     case GroupRules: return expect_as_in(newest(key.shard), key, "a default group or a claim's group is outdated");
     case GroupWork: return expect(is_restored || !fact_.captured->get(key.bytes), key.bytes, "work on groups is lost");
+    case Cancelled: return expect_as_in(fact_.captured, key, "the cancellation of a sign-up is lost");
     case Requests: return expect_as_in(fact_.captured, key, "an Idempotency-Key is forgotten, or names a lost event");
     case Settings: {
       // The index of names belongs to the captured accounts, and a later retention period deletes messages.

@@ -1,9 +1,11 @@
 #include "sim/invariants/i43_restores.h"
 
 #include <algorithm>
+#include <map>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "core/shard/records.h"
 #include "core/shard/state_verifier.h"
 
 namespace chasqui::sim {
@@ -45,7 +47,11 @@ void Restores::check_row(const Key& key) {
     case Index: return check_index(key);
     case Hidden: return check_chat(key);
     case Handle:
-      if (fact_.captured->get(key.bytes)) return expect_as_in(fact_.captured, key, "a handle has changed its owner");
+      // A reservation whose account was not captured is removed. I66 requires the usernames of the others.
+      if (const UserId holder(row_in<state::Handle>(fact_.captured, key.bytes).user());
+          holder && (is_in_first_cell(holder, fact_.shards) || has_account(holder) ||
+                     fact_.restored->get(shard::deleted_key(shard_of(holder, fact_.shards), holder))))
+        return expect_as_in(fact_.captured, key, "a handle has changed its owner");
       return expect(!is_restored || has_account(UserId(row_in<state::Handle>(fact_.restored, key.bytes).user())),
                     key.bytes, "a handle has no account");
     case Picture: {
@@ -98,15 +104,16 @@ bool Restores::is_member(UserId user, const ConversationId& id) const {
 }
 
 void Restores::check_shards() {
-  std::vector<shard::StateVerifier> verifiers(fact_.shards.value);
-  for (const auto& [key, value] : fact_.restored->all())
-    verifiers.at(keys::shard_of(key).value().value()).add(key, value);
+  std::map<ShardId, shard::StateVerifier> verifiers;
+  for (std::uint32_t shard = 0; shard < fact_.shards.value; ++shard) verifiers.try_emplace(ShardId(shard));
+  for (const ShardId shard : fact_.other_shards) verifiers.try_emplace(shard);
+  for (const auto& [key, value] : fact_.restored->all()) verifiers.at(keys::shard_of(key).value()).add(key, value);
   std::uint64_t old_index = 0;
   std::uint64_t new_index = UINT64_MAX;
-  for (std::uint32_t shard = 0; shard < fact_.shards.value; ++shard) {
-    const std::string key = keys::numbers(ShardId(shard));
-    const peer::ReplicaScan scan = verifiers[shard].finish();
-    expect(scan.gaps() == 0, key, verifiers[shard].first_gap().c_str());
+  for (auto& [shard, verifier] : verifiers) {
+    const std::string key = keys::numbers(shard);
+    const peer::ReplicaScan scan = verifier.finish();
+    expect(scan.gaps() == 0, key, verifier.first_gap().c_str());
     expect(shard::matches_checksums(scan), key, "a shard does not match its checksums");
     for (const SimStore* store : {fact_.captured, fact_.latest}) {
       const auto old = row_in<state::Shard>(store, key);

@@ -208,7 +208,12 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
     } else if (command.has_move_cursor()) {
       entry.commands.emplace_back(LoggedCursor{RaftIndex(command.move_cursor().index())});
     } else if (command.has_raise_level()) {
-      entry.commands.emplace_back(LoggedLevel{command.raise_level().level()});
+      entry.commands.emplace_back(
+          LoggedLevel{command.raise_level().level(), command.raise_level().history_epoch() != 0});
+    } else if (command.has_reserve_handle()) {
+      const log::ReserveHandle& reserve = command.reserve_handle();
+      entry.commands.emplace_back(
+          LoggedReservation{reserve.handle(), UserId(reserve.user()), UserId(reserve.replaces())});
     } else if (command.has_replace_stores() || command.has_change_map()) {
       entry.commands.emplace_back(LoggedStores{});
     } else if (command.has_scrub()) {

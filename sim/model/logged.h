@@ -130,6 +130,12 @@ struct LoggedUnparked {  // that has taken effect there now
 };
 struct LoggedLevel {  // the shard's feature level is this one, from the next entry on
   std::uint32_t level = 0;
+  bool founds_shard = false;  // it names a history epoch, as the first command of a new cell's shard does
+};
+struct LoggedReservation {
+  std::string handle;
+  UserId user;
+  UserId replaces;
 };
 struct LoggedScrub {
   std::vector<ConversationId> deleted_groups;
@@ -206,11 +212,12 @@ struct LoggedProfile {  // likewise
   std::optional<std::string> name = std::nullopt;
   std::optional<std::string> picture = std::nullopt;  // its bytes; empty: none
 };
-using LoggedCommand = std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked,
-                                   LoggedDue, LoggedHide, LoggedGate, LoggedDecline, LoggedLevel, LoggedAccount,
-                                   LoggedPrivacy, LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores,
-                                   LoggedScrub, LoggedGroupErasure, LoggedTransaction, LoggedRetention, LoggedLeaver,
-                                   LoggedWork, LoggedChat, LoggedQuiet, LoggedSubscription, LoggedPushResult>;
+using LoggedCommand =
+    std::variant<LoggedSend, LoggedMark, LoggedNotice, LoggedCursor, LoggedParked, LoggedUnparked, LoggedDue,
+                 LoggedHide, LoggedGate, LoggedDecline, LoggedLevel, LoggedReservation, LoggedAccount, LoggedPrivacy,
+                 LoggedProfile, LoggedBlob, LoggedDueBlob, LoggedCheck, LoggedStores, LoggedScrub, LoggedGroupErasure,
+                 LoggedTransaction, LoggedRetention, LoggedLeaver, LoggedWork, LoggedChat, LoggedQuiet,
+                 LoggedSubscription, LoggedPushResult>;
 
 // A shard of one of the world's clusters, each of which counts its shards from 0.
 struct LoggedShard {

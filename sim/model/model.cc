@@ -112,6 +112,7 @@ Seq Model::append(const LoggedEntry& entry, const LoggedSend& send) {
 }
 
 void Model::apply(const LoggedEntry& entry, const LoggedLevel& raised) {
+  if (raised.founds_shard && level(entry.shard) < 15) found_shard(entry.shard.shard);
   levels_[entry.shard] = std::max(level(entry.shard), raised.level);
 }
 

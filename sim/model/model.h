@@ -266,6 +266,9 @@ class Model {
   void apply(const LoggedEntry& entry, const LoggedNotice& notice);
   void apply(const LoggedEntry& entry, const LoggedCursor& cursor);
   void apply(const LoggedEntry& entry, const LoggedLevel& raised);
+  void apply(const LoggedEntry& /*entry*/, const LoggedReservation& /*reservation*/) {}  // I66 follows these
+  void found_shard(ShardId shard);
+  [[nodiscard]] bool is_cancelled(const LoggedEntry& entry, UserId user) const;
   void apply(const LoggedEntry&, const LoggedCheck&) {}
   void apply(const LoggedEntry&, const LoggedStores&) {}
   void apply(const LoggedEntry& entry, const LoggedAccount& command);

@@ -1,9 +1,22 @@
 // The model of the commands that write records: transactions, and sends with a key.
 #include "core/base/keys.h"
+#include "core/shard/group_work.h"
+#include "core/shard/records.h"
 #include "proto/records.pb.h"
 #include "sim/model/model.h"
 
 namespace chasqui::sim {
+
+void Model::found_shard(ShardId shard) {
+  records::Record marker;
+  marker.set_marker(true);
+  records_[shard::record_key(shard, shard::Table::Settings, shard::sweep_setting)] = marker.SerializeAsString();
+  records_[shard::group_rules_marker_key(shard)] = marker.SerializeAsString();
+}
+
+bool Model::is_cancelled(const LoggedEntry& entry, UserId user) const {
+  return records_.contains(shard::cancelled_key(entry.shard.shard, user));
+}
 
 // An accepted send is remembered for 25 hours, and a refusal is not remembered.
 Model::Answer Model::send_with_key(const LoggedEntry& entry, const LoggedSend& send) {
@@ -49,6 +62,8 @@ client::Code Model::transact(const LoggedEntry& entry, const log::Transaction& t
   }
   if (is_retry) return client::OK;
   if (conflicts) return client::ABORTED;
+  if (transaction.account().has_create() && is_cancelled(entry, UserId(transaction.account().user())))
+    return client::ALREADY_EXISTS;
   const client::Code code =
       transaction.has_account() ? accounts_.apply(transaction.account(), entry, level_) : client::OK;
   if (code != client::OK) return code;

@@ -159,6 +159,11 @@ constexpr std::string_view archive_marks[] = {
     "snapshot_waits_for_archive",
     "snapshot_passes_archive",
 };
+// Only plans with cells aim at these.
+constexpr std::string_view cell_marks[] = {
+    "handle_reserved",
+    "reservation_cancelled",
+};
 constexpr std::size_t of_moves = 5;
 constexpr std::size_t of_idle = 15;
 constexpr std::size_t of_push = 5;
@@ -178,6 +183,10 @@ std::string_view why_unreached(std::string_view mark) {
 
 std::span<const std::string_view> marks_of_archive() {
   return archive_marks;
+}
+
+std::span<const std::string_view> marks_of_cells() {
+  return cell_marks;
 }
 
 std::span<const std::string_view> marks_of_moves() {

@@ -19,8 +19,9 @@ namespace chasqui::sim {
 // Of the latter, those that a plan without a group can reach.
 [[nodiscard]] std::span<const std::string_view> marks_without_groups();
 
-// Those of the continuous backup, which are in none of the lists above.
+// Those of the continuous backup and of cells, which are in none of the lists above.
 [[nodiscard]] std::span<const std::string_view> marks_of_archive();
+[[nodiscard]] std::span<const std::string_view> marks_of_cells();
 
 // Why no plan reaches this mark; empty: plans must.
 [[nodiscard]] std::string_view why_unreached(std::string_view mark);

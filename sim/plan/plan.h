@@ -134,7 +134,9 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(Destination, "destination",                                                                                        \
     "the backup destination has fault `object` (archives.h) for `length`, or in `size` objects")                       \
   X(StuckPrefetch, "stuck_prefetch", "no prefetch of node `subject` ends for `length`")                                \
-  X(Reupload, "reupload", "device `subject` uploads its `object`-th spare file, which no message references")
+  X(Reupload, "reupload", "device `subject` uploads its `object`-th spare file, which no message references")          \
+  X(AddCell, "add_cell", "an operator adds a cell of `size` shards in the region of node `subject`, as cell `object`") \
+  X(CloseCell, "close_cell", "an operator says once that cell `object` is closed; size 1: that it is open")
 
 enum class ItemKind : std::uint8_t {
 #define CHASQUI_SIM_ITEM(name, word, meaning) name,
@@ -203,6 +205,8 @@ struct Item {
   X(archive_ms, 0, "between two rounds of the continuous backup; 0: there is none")                                    \
   X(unarchived, 0, "from 1: the process that has no backup destination; 0: all have one")                              \
   X(uncached_ppm, 0, "share of the predicted rows that are not cached, so that they are prefetched")                   \
+  X(sign_up_s, 0, "people sign up within this time from the start, except for the first two; 0: all immediately")      \
+  X(local_ms, 0, "most that a message within one region may take (I67); devices then stay in their region")            \
   X(few, 0, "most that is kept where a bound of the core (CHASQUI_FEW) allows more; 0: as much as the bound")
 
 struct Knobs {
@@ -223,7 +227,9 @@ struct Plan {
   std::vector<std::uint32_t> owners;
   // For each person, whom they write to: people of the same cluster, maybe themselves.
   std::vector<std::vector<std::uint32_t>> contacts;
-  std::vector<std::uint32_t> zones;  // of each process; empty: all are in one
+  std::vector<std::uint32_t> zones;             // of each process; empty: all are in one
+  std::vector<std::uint32_t> regions;           // of each process, in ascending order; empty: all are in one
+  std::vector<std::uint32_t> region_delays_ms;  // one way, from each region to each region, row by row
   Knobs knobs;
   Limits limits;
   std::vector<Item> items;  // by time
@@ -242,6 +248,11 @@ struct Plan {
     return is_cluster() ? node / static_cast<std::uint32_t>(knobs.per_process) : node;
   }
   [[nodiscard]] std::uint32_t zone_of(std::uint32_t process) const { return zones.empty() ? 0 : zones.at(process); }
+  [[nodiscard]] std::uint32_t region_of(std::uint32_t process) const {
+    return regions.empty() ? 0 : regions.at(process);
+  }
+  [[nodiscard]] std::uint32_t region_count() const { return regions.empty() ? 1 : regions.back() + 1; }
+  [[nodiscard]] std::uint32_t region_of_person(std::uint32_t person) const { return person % region_count(); }
 };
 
 }  // namespace chasqui::sim

@@ -6,6 +6,7 @@
 
 #include "core/base/levels.h"
 #include "sim/draw.h"
+#include "sim/plan/plan_cells.h"
 #include "sim/plan/plan_changes.h"
 #include "sim/plan/plan_stores.h"
 #include "sim/plan/plan_zones.h"
@@ -331,6 +332,7 @@ void draw_cluster_size(Plan& plan, const PlanOverrides& overrides) {
   if (!overrides.nodes && !drawn && !overrides.changing) return;
   std::uint64_t nodes = choice < 60 ? 3 : choice < 85 ? 5 : many;
   if (overrides.changing) nodes = paired ? between(spread, 8, 10) : between(spread, 4, 7);  // room to move
+  if (overrides.cells && !paired) nodes = between(spread, 4, 10);                           // room for three regions
   if (overrides.nodes) nodes = between(spread, *overrides.nodes, overrides.nodes_most.value_or(*overrides.nodes));
   plan.nodes = static_cast<std::uint32_t>(std::max<std::uint64_t>(1, nodes));
   if (plan.nodes == 1) return;
@@ -371,6 +373,7 @@ void draw_cluster_faults(Plan& plan, const PlanOverrides& overrides) {
   end_devices_behind_cuts(plan);
   lose_zones(plan);
   if (overrides.changing) draw_changes(plan, !overrides.points_off);
+  if (overrides.cells) draw_cells(plan, !overrides.points_off);
 }
 
 std::uint32_t draw_shards(const Plan& plan, std::uint32_t few) {

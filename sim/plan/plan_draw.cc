@@ -21,6 +21,7 @@
 #include "sim/plan/plan_push.h"
 #include "sim/plan/plan_requests.h"
 #include "sim/plan/plan_stops.h"
+#include "sim/plan/region_scenarios.h"
 #include "sim/plan/time_left.h"
 #include "sim/plan/windows.h"
 
@@ -335,6 +336,8 @@ void draw_audits(Plan& plan) {
 }  // namespace
 
 Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
+  if (overrides.scenario == Scenario::IsolatedRegions) return isolated_regions(seed);
+  if (overrides.scenario == Scenario::Growth) return growth_to(std::max(9U, overrides.nodes.value_or(1'000)), seed);
   Dice dice(seed, Concern::Plan, 1);
   Plan plan;
   plan.seed = seed;

@@ -1,5 +1,6 @@
 #include "sim/plan/plan_text.h"
 
+#include <algorithm>
 #include <charconv>
 #include <optional>
 
@@ -53,7 +54,9 @@ class Parser {
       return absl::InvalidArgumentError(
           "invalid plan: check that nodes, shards, seconds and the knobs round_ns and per_process are at least 1, that "
           "there is a device, that every user has contacts in the same cluster, that items are sorted by time and "
-          "their subjects exist, and that zones, if present, cover every process");
+          "their subjects exist, and that zones and regions, if present, cover every process. Regions count up from 0, "
+          "and "
+          "region_delays_ms has a value for each pair of them");
     }
     return plan_;
   }
@@ -65,6 +68,8 @@ class Parser {
     if (key == "class") return words.size() == 2 && take_class(words[1]);
     if (key == "owners") return take_list(words, plan_.owners);
     if (key == "zones") return take_list(words, plan_.zones);
+    if (key == "regions") return take_list(words, plan_.regions);
+    if (key == "region_delays_ms") return take_list(words, plan_.region_delays_ms);
     if (key == "contacts") {
       plan_.contacts.emplace_back();
       return take_list(words, plan_.contacts.back());
@@ -147,11 +152,19 @@ class Parser {
     return false;
   }
 
+  [[nodiscard]] bool do_regions_fit() const {
+    const auto skips = [](std::uint32_t region, std::uint32_t next) { return next != region && next != region + 1; };
+    return plan_.process_of(plan_.nodes - 1) < plan_.regions.size() && plan_.regions.front() == 0 &&
+           std::ranges::adjacent_find(plan_.regions, skips) == plan_.regions.end() &&
+           plan_.region_delays_ms.size() == std::size_t{plan_.region_count()} * plan_.region_count();
+  }
+
   bool fits() {
     plan_.people = static_cast<std::uint32_t>(plan_.contacts.size());
     if (plan_.seconds == 0 || plan_.nodes == 0 || plan_.shards == 0 || plan_.owners.empty()) return false;
     if (plan_.knobs.round_ns == 0 || plan_.knobs.per_process == 0) return false;
     if (!plan_.zones.empty() && plan_.process_of(plan_.nodes - 1) >= plan_.zones.size()) return false;
+    if (!plan_.regions.empty() && !do_regions_fit()) return false;
     for (const std::uint32_t owner : plan_.owners) {
       if (owner >= plan_.people) return false;
     }
@@ -181,6 +194,8 @@ std::string print_plan(const Plan& plan) {
                   plan.nodes, "\nshards ", plan.shards, "\nowners", list(plan.owners), "\n");
   for (const auto& contacts : plan.contacts) absl::StrAppend(&out, "contacts", list(contacts), "\n");
   if (!plan.zones.empty()) absl::StrAppend(&out, "zones", list(plan.zones), "\n");
+  if (!plan.regions.empty())
+    absl::StrAppend(&out, "regions", list(plan.regions), "\nregion_delays_ms", list(plan.region_delays_ms), "\n");
   const Knobs usual_knobs;
 #define CHASQUI_SIM_KNOB(name, normal, meaning) \
   if (plan.knobs.name != usual_knobs.name) absl::StrAppend(&out, "knob " #name " ", plan.knobs.name, "\n");

@@ -39,7 +39,7 @@ void Archives::perform(std::uint32_t process, const std::shared_ptr<backup::Oper
 
 void Archives::wait_for_rows(std::uint32_t process, const backup::PutSnapshot& put, RaftIndex index,
                              const Finish& finish) {
-  const auto applied = world_.nodes[put.node.value() - 1]->applied(plan_.shards);
+  const auto applied = world_.nodes[put.node.value() - 1]->applied();
   const auto stored = std::ranges::find(applied, put.shard, &StoreFlushed::Shard::shard);
   if (stored != applied.end() && stored->applied < index)
     return later(process, 100 * millisecond, [=, this] { wait_for_rows(process, put, index, finish); });
@@ -81,7 +81,10 @@ void Archives::confirm_replicas(std::uint32_t process, int attempts_left, const 
   const auto is_unconfirmed = [](const ReplicaPosition& replica) { return replica.leads && !replica.confirmation; };
   if (is_queued || (attempts_left > 0 && std::ranges::any_of(replicas, is_unconfirmed)))
     return later(process, 100 * millisecond, [=, this] { confirm_replicas(process, attempts_left - 1, finish); });
-  finish({.status = absl::OkStatus(), .replicas = std::move(replicas)});
+  state::ClusterMap map;
+  if (!map.ParseFromString(world_.stores.map_of(process))) map.Clear();
+  const wire::Cells cells = wire::Cells(map, {plan_.shards}).founded();
+  finish({.status = absl::OkStatus(), .replicas = std::move(replicas), .cells = cells.all()});
 }
 
 backup::Result Archives::read_log(const backup::ReadLog& read) const {

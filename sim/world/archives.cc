@@ -83,9 +83,10 @@ void Archives::wanted(const VirtualNode& node, ShardId shard) {
 }
 
 void Archives::retain(const VirtualNode& node, LogAppend& append) const {
-  if (!takes_part(node) || append.shard.value() >= plan_.shards) return;
+  if (!takes_part(node) || append.shard.value() == plan_.shards) return;
   const auto found = processes_.find(plan_.process_of(node.index));
-  const bool has_floors = found != processes_.end() && found->second.archiver;
+  const bool has_floors =
+      found != processes_.end() && found->second.archiver && found->second.floors.contains(append.shard);
   append.drop_below = std::min(append.drop_below, has_floors ? found->second.floors.at(append.shard) : RaftIndex());
 }
 

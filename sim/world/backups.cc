@@ -26,8 +26,8 @@ std::vector<Row> verified_rows(const SimStore& store, ShardId shard) {
 
 namespace {
 
-restore::State restorable(SimStore& store, std::uint32_t shards) {
-  return {store, [&store](const RangeRead& range) { return store.read(range); }, {shards}};
+restore::State restorable(SimStore& store, const wire::Cells& cells) {
+  return {store, [&store](const RangeRead& range) { return store.read(range); }, cells.first_count(), cells};
 }
 
 }  // namespace
@@ -40,13 +40,12 @@ bool Backups::is_backed_up(const VirtualNode& node) const {
 void Backups::sample(const VirtualNode& node) {
   if (now() < next_sample_ || healed() || !is_backed_up(node)) return;
   next_sample_ = now() + second / 2;
-  for (std::uint32_t number = 0; number < plan_.shards; ++number) {
-    const ShardId shard(number);
+  for (const ShardId shard : world_.operators.cells().founded().shards()) {
     const ReplicaImage* log = node.log.durable(shard);
     if (log == nullptr || !node.store.get(keys::numbers(shard))) continue;
     Capture& capture = captures_[shard];
     ++capture.candidates;  // reservoir sampling
-    if (noise(Concern::Backups, number, capture.candidates) % capture.candidates != 0) continue;
+    if (noise(Concern::Backups, shard.value(), capture.candidates) % capture.candidates != 0) continue;
     if (std::vector<Row> rows = verified_rows(node.store, shard); !rows.empty())
       capture = {capture.candidates, std::move(rows), *log};
   }
@@ -55,7 +54,7 @@ void Backups::sample(const VirtualNode& node) {
 void Backups::load_latest(SimStore& latest) const {
   for (const auto& node : world_.nodes) {
     if (!is_backed_up(*node)) continue;
-    for (const auto& [shard, applied] : node->applied(plan_.shards)) {
+    for (const auto& [shard, applied] : node->applied()) {
       if (!captures_.contains(shard) || applied < model().applied({0, shard}) || latest.get(keys::numbers(shard)))
         continue;
       latest.ingest(keys::shard_begin(shard), keys::shard_end(shard), verified_rows(node->store, shard));
@@ -65,6 +64,7 @@ void Backups::load_latest(SimStore& latest) const {
 
 void Backups::restore() const {
   if (captures_.empty() || course_.judge().has_violations()) return;
+  const wire::Cells cells = world_.operators.cells().founded();
   const std::uint64_t choice = noise(Concern::Backups, 0, 0);
   const bool recovers = choice % 2 == 0;
   const bool skips_deletions = choice % 8 == 1;
@@ -78,7 +78,7 @@ void Backups::restore() const {
   for (const auto& [shard, capture] : captures_) {
     captured.ingest(keys::shard_begin(shard), keys::shard_end(shard), capture.rows);
     note_position(captured, shard);
-    if (recovers && !capture.rows.empty()) restore::apply_log_tail(restorable(captured, plan_.shards), capture.log);
+    if (recovers && !capture.rows.empty()) restore::apply_log_tail(restorable(captured, cells), capture.log);
   }
   SimStore latest;
   if (!recovers) load_latest(latest);
@@ -87,13 +87,15 @@ void Backups::restore() const {
   WriteBatch copy;
   for (const auto& [key, value] : captured.all()) copy.put(key, value);
   restored.write(copy);
-  const restore::State known = restorable(latest, plan_.shards);
+  const restore::State known = restorable(latest, cells);
   restore::Plan restore_plan{HistoryEpoch(2), &known, skips_deletions};
   restore_plan.audit_entry = restore::restore_entry("backup.restore", {wall_at_start_ms + now() / millisecond}, "");
-  (void)restore::begin_new_history(restorable(restored, plan_.shards), restore_plan);
-  see(BackupRestored{{plan_.shards}, &captured, &latest, &restored, skips_deletions});
+  (void)restore::begin_new_history(restorable(restored, cells), restore_plan);
+  const std::vector<ShardId> shards = cells.shards();
+  see(BackupRestored{
+      {plan_.shards}, &captured, &latest, &restored, skips_deletions, {shards.begin() + plan_.shards, shards.end()}});
   const auto has_rows = [](const auto& capture) { return !capture.second.rows.empty(); };
-  if (std::cmp_equal(std::ranges::count_if(captures_, has_rows), plan_.shards))
+  if (std::cmp_equal(std::ranges::count_if(captures_, has_rows), shards.size()))
     world_.continuation.run_on(restored, contained);
 }
 

@@ -83,7 +83,7 @@ void Blobs::arrives(VirtualNode& node, std::uint64_t token) {
 }
 
 void Blobs::compare(VirtualNode& node) const {
-  for (std::uint32_t shard = 0; shard < plan_.shards; ++shard) (void)compare(node, ShardId(shard));
+  for (const ShardId shard : world_.operators.cells().shards()) (void)compare(node, shard);
 }
 
 bool Blobs::compare(VirtualNode& node, ShardId shard) const {

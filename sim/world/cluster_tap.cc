@@ -197,7 +197,7 @@ void ClusterTap::node_crashed(VirtualNode& node) {
   node.leads.clear();
   node.wrote.clear();
   node.applied_up_to.clear();
-  for (const StoreFlushed::Shard& shard : node.applied(plan_.shards)) node.applied_up_to[shard.shard] = shard.applied;
+  for (const StoreFlushed::Shard& shard : node.applied()) node.applied_up_to[shard.shard] = shard.applied;
 }
 
 void ClusterTap::heal() {

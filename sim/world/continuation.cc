@@ -66,10 +66,10 @@ void run_until_quiet(testing::Nodes& cluster, std::deque<ReturningDevice>& devic
   }
 }
 
-void start_on(testing::Nodes& cluster, const SimStore& restored) {
+void start_on(testing::Nodes& cluster, const SimStore& restored, const wire::Cells& cells) {
   testing::MemStore rows;
   rows.set_rows({restored.all().begin(), restored.all().end()});
-  testing::install_restored(cluster, rows);
+  testing::install_restored(cluster, rows, cells);
   for (std::size_t node = 1; node <= cluster.count(); ++node) {
     for (const auto& [key, value] : rows.rows()) {
       const keys::Parsed parsed = keys::parse(key).value();
@@ -91,7 +91,7 @@ void Continuation::run_on(const SimStore& restored, const std::map<ShardId, Raft
   AccountPolicy policy;
   policy.registration = AccountPolicy::Registration::Invite;
   cluster.set_account_policy(policy);
-  start_on(cluster, restored);
+  start_on(cluster, restored, world_.operators.cells().founded());
 
   std::deque<ReturningDevice> devices;
   for (const auto& device : world_.devices) {

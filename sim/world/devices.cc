@@ -33,6 +33,7 @@ Devices::Devices(Course& course, Parts& world) : Part(course, world) {
     device->index = i;
     device->person = plan_.owners[i];
     device->node = (plan_.is_cluster() ? i : device->person) % plan_.nodes;
+    if (plan_.knobs.local_ms != 0) next_server(*device);
     device->first = !has_first[device->person];
     has_first[device->person] = true;
     all_.push_back(std::move(device));
@@ -50,7 +51,11 @@ Device& Devices::add(std::unique_ptr<Device> device) {
 
 // The server that a device tries next.
 void Devices::next_server(Device& device) const {
-  if (plan_.is_cluster()) device.node = (device.node + 1) % plan_.nodes;
+  if (!plan_.is_cluster()) return;
+  do {
+    device.node = (device.node + 1) % plan_.nodes;
+  } while (plan_.knobs.local_ms != 0 &&
+           plan_.region_of(plan_.process_of(device.node)) != plan_.region_of_person(device.person));
 }
 
 void Devices::rises(Device& device) {

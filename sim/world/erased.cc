@@ -72,8 +72,7 @@ void Findings::search_disks() const {
   for (const auto& node : world_.nodes) {
     if (!node->up()) continue;
     DiskSearched searched{node->index, count, {}};
-    for (std::uint32_t i = 0; i < plan_.shards; ++i) {
-      const ShardId shard(i);
+    for (const ShardId shard : world_.operators.cells().shards()) {
       if (!is_up_to_date(*node, shard)) continue;
       RangeRead all;
       all.begin = keys::shard_begin(shard);

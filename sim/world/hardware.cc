@@ -187,7 +187,7 @@ bool Hardware::may_start(VirtualNode& node) {
   }
   // Elsewhere the judges are to see what becomes of a world that lies: nobody looks at the disk.
   const bool looks = node.damaged || plan_.plan_class == PlanClass::Beyond;
-  const std::string why = !emptied.empty() ? emptied : looks ? node.data_loss(plan_.shards) : std::string();
+  const std::string why = !emptied.empty() ? emptied : looks ? node.data_loss() : std::string();
   if (why.empty()) {
     see(NodeStarted{node.index, std::exchange(node.lost, {})});
     return true;

@@ -126,6 +126,8 @@ void Items::start(const Item& item) {
     case ItemKind::Join:
     case ItemKind::Drain:
     case ItemKind::Remove:
+    case ItemKind::AddCell:
+    case ItemKind::CloseCell:
     case ItemKind::Move: return world_.operators.say(item);
     case ItemKind::Vanish: return world_.operators.vanish(item);
 
@@ -150,7 +152,8 @@ void Items::end(const Item& item) {
   if (item.kind == ItemKind::Wipe) return world_.stores.say_so(item);
   if (item.kind == ItemKind::Corrupt || item.kind == ItemKind::Rot) return world_.repairs.tick();
   if (item.kind == ItemKind::StaleDisk) return world_.stale_disks.advance(node);
-  if (item.kind == ItemKind::Join || item.kind == ItemKind::Remove) return world_.operators.say(item);
+  if (item.kind == ItemKind::Join || item.kind == ItemKind::Remove || item.kind == ItemKind::AddCell)
+    return world_.operators.say(item);
   if (healed()) return;
   if (item.kind == ItemKind::Destination) return world_.archives.end_fault(item);
   if (item.kind == ItemKind::Twin) return world_.phones.end_copy(item);

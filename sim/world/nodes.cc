@@ -83,6 +83,8 @@ void Nodes::rises(VirtualNode& node) {
 void Nodes::join_cluster(const VirtualNode& node, NodeConfig& config) const {
   if (!plan_.is_cluster()) return;
   config.members = members_of(plan_);
+  for (std::uint32_t region = 0; region < plan_.region_count() && !plan_.regions.empty(); ++region)
+    config.region_names.push_back(region_name(region));
   config.cluster = "simulated.world!";
   config.cluster_map = world_.stores.map_of(plan_.process_of(node.index));
   CHASQUI_ASSERT(config.cluster.size() == 16 && node.index < plan_.nodes, "a cluster is named by 16 bytes");
@@ -101,7 +103,7 @@ void Nodes::crashes(VirtualNode& node, Time down, std::optional<std::size_t> sur
   const std::size_t survivors = survivors_known.value_or(survivors_drawn);
   const AppendId survived = node.log.crash(survivors);
   const auto fits_log = [&] {
-    const auto applied = node.applied(plan_.shards);
+    const auto applied = node.applied();
     return std::all_of(applied.begin(), applied.end(), [&](const StoreFlushed::Shard& shard) {
       return shard.applied <= node.log.last_index(shard.shard) || node.is_as_ingested(shard);
     });
@@ -114,7 +116,7 @@ void Nodes::crashes(VirtualNode& node, Time down, std::optional<std::size_t> sur
   }
   if (options_.lie == Lie::LoseAckedLog) {
     // Never below what the store holds: that would be seen at once.
-    for (const StoreFlushed::Shard& shard : node.applied(plan_.shards)) {
+    for (const StoreFlushed::Shard& shard : node.applied()) {
       for (std::uint64_t entry = dice.roll(0, 5); entry > 0; --entry) {
         if (node.log.last_index(shard.shard) > shard.applied) (void)node.log.forget_last_entry(shard.shard);
       }
@@ -313,14 +315,15 @@ void Nodes::log_synced(VirtualNode& node) {
 // Beside those that are due in their time.
 void Nodes::flush_soon(VirtualNode& node) {
   node.flush_version = node.store.version();
-  node.flush_applied = node.applied(plan_.shards);
+  node.flush_applied = node.applied();
   push(now() + 20 * millisecond, EventKind::FlushDone, node.index, node.incarnation);
 }
 
 void Nodes::flush_due(VirtualNode& node) {
+  if (plan_.knobs.local_ms != 0) see(ReadinessProbed{node.index, node.node->ready() && node.node->reaches_majority()});
   save_clock(node);
   node.flush_version = node.store.version();
-  node.flush_applied = node.applied(plan_.shards);
+  node.flush_applied = node.applied();
   const std::uint64_t bits = noise(Concern::Flush, node.index, static_cast<std::uint64_t>(now()));
   const Time takes = static_cast<Time>(log_uniform(bits, 1, 500)) * millisecond;
   push(now() + takes, EventKind::FlushDone, node.index, node.incarnation);

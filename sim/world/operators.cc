@@ -27,7 +27,8 @@ std::string hash_of(std::string_view what, std::uint32_t process) {
 
 }  // namespace
 
-Operators::Operators(Course& course, Parts& world) : Part(course, world), placement_(members_of(plan_)) {
+Operators::Operators(Course& course, Parts& world)
+    : Part(course, world), placement_({}, members_of(plan_), {plan_.shards}) {
   for (const auto& node : world_.nodes) node->is_outside = !plan_.is_founder(plan_.process_of(node->index));
 }
 
@@ -41,6 +42,12 @@ void Operators::say(const Item& item) {
     goes_on = remove(process, item);
   } else if (item.kind == ItemKind::Move) {
     move(item);
+  } else if (item.kind == ItemKind::AddCell) {
+    goes_on = add_cell(process, item);
+  } else if (item.kind == ItemKind::CloseCell) {
+    peer::MapWish said;
+    item.size == 0 ? said.set_close_cell(item.object) : said.set_open_cell(item.object);
+    wish(said);
   } else {
     peer::MapWish said;
     item.size == 0 ? said.set_drain(process + 1) : said.set_undrain(process + 1);
@@ -65,6 +72,7 @@ bool Operators::join(std::uint32_t process) {
     described.set_number(which + 1);
     described.set_address(absl::StrCat("machine-", which));
     if (!plan_.zones.empty()) described.set_zone_name(absl::StrCat("zone-", plan_.zone_of(which)));
+    if (!plan_.regions.empty()) described.set_region_name(region_name(plan_.region_of(which)));
   };
   const std::string word_hash = hash_of("word", process);
   peer::MapWish said;
@@ -97,8 +105,21 @@ bool Operators::remove(std::uint32_t process, const Item& item) {
   return true;
 }
 
+// It waits for the cells before it, and for the nodes of its region.
+bool Operators::add_cell(std::uint32_t process, const Item& item) {
+  if (healed() || cells().find(CellId(item.object)) != nullptr) return false;
+  peer::MapWish said;
+  said.mutable_add_cell()->set_number(item.object);
+  said.mutable_add_cell()->set_shards(static_cast<std::uint32_t>(item.size));
+  if (!plan_.regions.empty()) said.mutable_add_cell()->set_region_name(region_name(plan_.region_of(process)));
+  wish(said);
+  return true;
+}
+
 void Operators::move(const Item& item) {
-  const ShardId shard(item.object % plan_.shards);
+  const std::vector<ShardId> shards = cells().shards();
+  const ShardId shard = cells().has_added() ? shards[(item.object + number_of(item)) % shards.size()]
+                                            : shards[item.object % shards.size()];
   const std::vector<NodeId> replicas = placement_.replicas_of(shard);
   peer::MapWish said;
   said.mutable_move()->set_shard(static_cast<std::uint32_t>(shard.value()));
@@ -137,6 +158,7 @@ void Operators::vanish(const Item& item) {
   };
   const ClusterShape& shape = course_.shape();
   for (std::uint32_t shard = 0; shard < shape.replicas.size(); ++shard) {
+    if (shape.replicas[shard].empty()) continue;  // no shard has this number
     if (!is_enough(shape.replicas[shard]) || !is_enough(shape.logged(shard)) || !is_enough(shape.wanted(shard))) return;
     if (shape.replicas[shard].size() < meta::replicas_wanted) return;
   }
@@ -146,22 +168,33 @@ void Operators::vanish(const Item& item) {
 void Operators::map_kept(const state::ClusterMap& kept) {
   if (kept.version() <= map_.version() || kept.processes().empty()) return;
   const std::uint64_t before = std::exchange(map_, kept).version();
-  placement_ = meta::Placement(map_, {}, {plan_.shards});
-  std::set<std::uint32_t> zones;
+  const meta::Placement earlier = std::exchange(placement_, meta::Placement(map_, {}, {plan_.shards}));
+  std::map<std::uint32_t, std::set<std::uint32_t>> zones;  // by region
   for (const Member& member : placement_.described()) {
-    if (!placement_.drains(member.node)) zones.insert(member.zone);
+    // A move may have been planned before a process that was admitted in the same version of the map.
+    if (before > 0 && !earlier.is_member(member.node)) continue;
+    if (!placement_.drains(member.node)) zones[member.region].insert(member.zone);
   }
   std::vector<Fact> facts;
+  for (const state::Cell& cell : cells().all()) {
+    if (cell.changed() <= before) continue;
+    const std::uint32_t host = index_of(placement_.replicas_of(cells().shards_of(cell).front()).front());
+    facts.emplace_back(CellListed{CellId(cell.number()), plan_.region_of(plan_.process_of(host)),
+                                  !cell.is_closed() && !cell.is_founding()});
+  }
   for (const state::ShardPlace& place : map_.places()) {
     if (place.changed() <= before) continue;
     ShardPlaced fact{ShardId(place.shard()), {}, {}, {}, false};
     // Of a map that nobody has kept it is not known how many zones it had.
-    fact.has_three_zones = zones.size() >= meta::replicas_wanted && place.changed() == map_.version();
+    fact.has_three_zones =
+        zones[placement_.region_of(NodeId(place.replicas(0).node()))].size() >= meta::replicas_wanted &&
+        place.changed() == map_.version();
     if (place.founded() > 0) fact.has_three_zones = false;  // it may have five replicas
     for (const meta::Holder& holder : placement_.holders_of(fact.shard)) {
       (holder.goes ? fact.leaving : fact.wanted).push_back(index_of(holder.node));
       if (holder.since == place.changed() && !holder.goes) fact.newcomers.push_back(index_of(holder.node));
     }
+    for (const std::uint64_t founder : place.founders()) fact.founders.push_back(index_of(NodeId(founder)));
     facts.emplace_back(std::move(fact));
   }
   see_all(facts);
@@ -170,6 +203,9 @@ void Operators::map_kept(const state::ClusterMap& kept) {
 std::string Operators::unsettled(ShardId shard) const {
   const auto number = static_cast<std::uint32_t>(shard.value());
   if (placement_.moves_since(shard) != 0) return absl::StrCat("shard ", shard.value(), " still moves");
+  const auto is_up = [this](NodeId node) { return world_.nodes[index_of(node)]->up(); };
+  if (placement_.is_founding(shard) && std::ranges::all_of(placement_.replicas_of(shard), is_up))
+    return absl::StrCat("shard ", shard.value(), " is still being founded");
   if (!std::ranges::is_permutation(course_.shape().replicas[number], course_.shape().wanted(number))) {
     return absl::StrCat("the voters of shard ", shard.value(), " are not those that the map wants");
   }
@@ -188,8 +224,8 @@ std::string Operators::unsettled(ShardId shard) const {
 
 std::string Operators::unsettled() const {
   if (!plan_.changes()) return {};
-  for (std::uint32_t shard = 0; shard < placement_.raft_groups({plan_.shards}) && placement_.is_mapped(); ++shard) {
-    if (std::string why = unsettled(ShardId(shard)); !why.empty()) return why;
+  for (const ShardId shard : placement_.is_mapped() ? placement_.raft_groups() : std::vector<ShardId>()) {
+    if (std::string why = unsettled(shard); !why.empty()) return why;
   }
   // Whose clock stays wrong is given nothing.
   const auto spoils_clock = [](const Item& item) { return item.kind == ItemKind::WallJump; };
@@ -202,7 +238,7 @@ std::string Operators::unsettled() const {
       std::ranges::all_of(placement_.members(), [&](NodeId node) { return life_of(node) == meta::Life::Fit; });
   if (!placement_.is_mapped() && (is_whole || std::ranges::any_of(world_.nodes, is_old))) return {};
   if (model().level({0, ShardId(0)}) < levels::moves) return {};  // it waits for a machine that has vanished
-  const meta::Moves moves = meta::next_moves(placement_, {plan_.shards}, life_of, plan_.limits.moves_node_max);
+  const meta::Moves moves = meta::next_moves(placement_, life_of, plan_.limits.moves_node_max);
   return moves.next.empty() ? "" : absl::StrCat("shard ", moves.next.front().shard.value(), " is still to move");
 }
 

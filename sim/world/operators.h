@@ -20,6 +20,7 @@ class Operators : public Part {
   void vanish(const Item& item);
   void map_kept(const state::ClusterMap& kept);  // by some process
 
+  [[nodiscard]] const wire::Cells& cells() const { return placement_.cells(); }  // of the newest map
   // What is still under way, or left undone; empty: nothing.
   [[nodiscard]] std::string unsettled() const;
 
@@ -27,6 +28,7 @@ class Operators : public Part {
   // False: it is done, or cannot be.
   [[nodiscard]] bool join(std::uint32_t process);
   [[nodiscard]] bool remove(std::uint32_t process, const Item& item);
+  [[nodiscard]] bool add_cell(std::uint32_t process, const Item& item);
   void move(const Item& item);
   void wish(const peer::MapWish& wish);
   void switch_off(std::uint32_t process);

@@ -51,6 +51,11 @@ Time Peers::frame_delay(PeerLink& link, std::size_t side) {
   const bool is_near = plan_.zone_of(link.ends[0]) == plan_.zone_of(link.ends[1]);
   const std::uint64_t usual = std::max<std::uint64_t>(4, is_near ? plan_.knobs.peer_us : plan_.knobs.zone_us);
   Time delay = static_cast<Time>(log_uniform(bits, usual / 4, 2 * usual)) * microsecond;
+  if (!plan_.regions.empty()) {
+    const std::size_t from = plan_.region_of(link.ends[side]);
+    delay +=
+        Time{plan_.region_delays_ms[from * plan_.region_count() + plan_.region_of(link.ends[1 - side])]} * millisecond;
+  }
   if (chance_ppm(rare, 1'000)) delay += static_cast<Time>(below(mix(rare, bits), 100'000)) * microsecond;
   if (sender.stall_until > now()) delay += sender.stall;
   // A stream recovers from most losses without a timeout; from the others after 200 ms, doubled for each.

@@ -131,9 +131,11 @@ void RecoveryPoints::restore(const backup::Inventory& inventory, std::int64_t ti
   // Whatever the clocks did, nothing was accepted at this time by any of them before one had shown it.
   const auto shown = first_shown_.lower_bound(time_ms / 1'000);
   checked.accepted_before = shown == first_shown_.end() ? now() : shown->second;
-  if (inventory.shards.size() != plan_.shards) checked.problem = "the destination has no backup";
-  for (std::uint32_t shard = 0; shard < plan_.shards && checked.problem.empty(); ++shard)
-    checked.problem = restore_shard(inventory.shards[shard], ShardId(shard), time_ms, store);
+  if (inventory.shards.size() < plan_.shards) checked.problem = "the destination has no backup";
+  for (const ShardId shard : inventory.shard_ids()) {
+    if (checked.problem.empty())
+      checked.problem = restore_shard(inventory.shards[shard.value()], shard, time_ms, store);
+  }
   see(std::move(checked));
 }
 
@@ -142,11 +144,13 @@ std::string RecoveryPoints::restore_shard(const backup::ShardInventory& archive,
                                           SimStore& store) const {
   const testing::MemoryDestination& destination = world_.archives.destination();
   const backup::ShardSnapshot* snapshot = backup::choose_snapshot(archive, time_ms, UINT64_MAX, true_time());
-  while (snapshot != nullptr && !destination.get(destination.chunk_of(snapshot->backup, shard)).ok())
+  while (snapshot != nullptr && !snapshot->is_empty &&
+         !destination.get(destination.chunk_of(snapshot->backup, shard)).ok())
     snapshot = backup::choose_snapshot(archive, time_ms, snapshot->backup, true_time());
   backup::format::Chunk chunk;
   if (snapshot == nullptr ||
-      !chunk.ParseFromString(destination.objects.at(destination.chunk_of(snapshot->backup, shard)).content))
+      (!snapshot->is_empty &&
+       !chunk.ParseFromString(destination.objects.at(destination.chunk_of(snapshot->backup, shard)).content)))
     return absl::StrCat("shard ", shard.value(), " has no snapshot among", describe_snapshots(archive, true_time()));
   std::vector<Row> rows;
   for (int i = 0; i < chunk.keys_size(); ++i) rows.push_back({chunk.keys(i), chunk.values(i)});

@@ -25,9 +25,10 @@ void Retention::sweep(const VirtualNode& node) {
   State& state = nodes_[node.index];
   media::FileSweep::Files files;
   for (const std::string& hash : node.blobs) files[hash] = wall_at_start_ms * 1'000'000;
-  files = state.files.pass(node.node->watch(node.now(now())).permit, std::move(files), {plan_.shards}, {&read, 1});
+  files = state.files.pass(node.node->watch(node.now(now())).permit, std::move(files),
+                           world_.operators.cells().shards(), {&read, 1});
 
-  for (const StoreFlushed::Shard& replica : node.applied(plan_.shards)) {
+  for (const StoreFlushed::Shard& replica : node.applied()) {
     const Objects needed = referenced(node, replica.shard);
     for (const auto& [hash, stored] : needed)
       see(DecisionCompared{node.index, !files.contains(hash), "deletes a file that is referenced"});
@@ -42,7 +43,7 @@ void Retention::sweep(const VirtualNode& node) {
 void Retention::trim_logs(VirtualNode& node) {
   if (!node.up() || nodes_[node.index].trimming) return;
   see(OperatorStep{node.index, "trim_logs"});
-  nodes_[node.index].trimming = node.applied(plan_.shards);
+  nodes_[node.index].trimming = node.applied();
   world_.nodes.feed(node, TrimLogs{});
 }
 

@@ -91,7 +91,8 @@ void Findings::list_accounts() const {
 }
 
 void Findings::list_records() const {
-  for (ShardId shard; plan_.clusters() == 1 && shard.value() < plan_.shards; shard = shard.next()) {
+  if (plan_.clusters() > 1) return;
+  for (const ShardId shard : world_.operators.cells().founded().shards()) {
     for (const VirtualNode* node : holders_of(shard)) {
       if (is_up_to_date(*node, shard)) see(ShardRowsFound{node->index, shard, &node->store});
     }

@@ -182,11 +182,11 @@ bool Stores::minds_store(std::uint32_t process, std::uint32_t other) const {
       const NodeId id(node->index + 1);
       return node->level < levels::few_links ||
              (placement.is_member(id) &&
-              std::ranges::any_of(meta::neighbours_of(id, placement, {plan_.shards}), is_of_other, &NodeId::value));
+              std::ranges::any_of(meta::neighbours_of(id, placement), is_of_other, &NodeId::value));
     });
   };
   // A replica that moves makes new neighbours.
-  return are_neighbours(meta::Placement(members_of(plan_))) ||
+  return are_neighbours(meta::Placement({}, members_of(plan_), {plan_.shards})) ||
          are_neighbours(meta::Placement(map, members_of(plan_), {plan_.shards}));
 }
 

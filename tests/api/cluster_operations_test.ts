@@ -75,6 +75,12 @@ test('a_standalone_server_gives_the_same_results_both_ways', async (t) => {
     checkpoints: ['/store/staging/checkpoint', '/store-2/staging/checkpoint'],
   });
 
+  const added = { cell: 1, shards: 2 };
+  assertHas(await same(server, 'cell-add 1 2 dry-run', 'add_cell', { ...added, dry_run: true }), { done: false });
+  assert.match(await sameRefusal(server, 'cell-close 0', 'close_cell', { cell: 0 }), /no cell would be open/);
+  assert.match(await sameRefusal(server, 'cell-open 1', 'open_cell', { cell: 1 }), /no cell 1/);
+  assert.match(await sameRefusal(server, 'cell-add 1 2 region=x', 'add_cell', { ...added, region: 'x' }), /region x/);
+
   assert.match(await sameRefusal(server, 'replace 2', 'replace_node', { node: 2 }), /standalone/);
   assert.match(await sameRefusal(server, 'invite', 'invite_node'), /no peer address/);
   const address = `127.0.0.1:${await freePort()}`;

@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "core/base/levels.h"
 #include "core/shard/apply.h"
 #include "core/shard/commands/commands.h"
 #include "core/testing/mem_store.h"
@@ -49,7 +50,10 @@ TEST(Completeness, every_command_is_known_to_the_machine_and_to_the_model) {
     const log::Entry entry = entry_of(*bodies().field(i));
     testing::MemStore store;
     shard::Machine machine(ShardId(0), ShardCount{1}, store);
-    const auto applied = machine.apply(RaftIndex(1), RaftTerm(1), true, entry.SerializeAsString());
+    log::Entry raise;  // A newer command is unknown below its feature level.
+    raise.add_commands()->mutable_raise_level()->set_level(levels::newest);
+    (void)machine.apply(RaftIndex(1), RaftTerm(1), true, raise.SerializeAsString());
+    const auto applied = machine.apply(RaftIndex(2), RaftTerm(1), true, entry.SerializeAsString());
     ASSERT_EQ(applied.replies.size(), 1U);
     const auto* refused = std::get_if<shard::Refused>(&applied.replies[0]);
     EXPECT_TRUE(refused == nullptr || refused->code != client::UNIMPLEMENTED) << bodies().field(i)->name();
@@ -129,7 +133,7 @@ TEST(Completeness, only_the_intended_commands_are_accepted_from_routes_and_nodes
   }
   EXPECT_EQ(from_api,
             (std::set<std::string>{"add_device", "apply_retention", "finish_push", "finish_work", "flag_leaver", "mark",
-                                   "set_push", "set_quiet", "touch_device", "transaction"}));
+                                   "reserve_handle", "set_push", "set_quiet", "touch_device", "transaction"}));
   EXPECT_EQ(from_nodes, (std::set<std::string>{"add_device", "create_account", "delete_account", "replace_stores",
                                                "set_credential"}));
   EXPECT_EQ(shard::source_of(log::Command()), shard::CommandSource::Leader);

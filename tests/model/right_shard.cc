@@ -140,6 +140,8 @@ shard::Reply RightShard::answer(const log::Command& command) {
       break;
     case log::Command::kTransaction: return transaction(command);
     case log::Command::kFinishWork: finish_work(command.finish_work()); break;
+    case log::Command::kReserveHandle:  // the model has only cell 0; I66 follows reservations in the simulator
+      return refused(level() < levels::cells ? client::UNAVAILABLE : client::INVALID_ARGUMENT);
     case log::Command::kFlagLeaver: return flag_leaver(command);
     case log::Command::kChangeChat: return change_chat(command);
     case log::Command::kSetQuiet:

@@ -162,7 +162,7 @@ void Sessions::tell_gone(ShardId shard, SessionId session) {
 }
 
 void Sessions::take(Now now, NodeId from, const peer::Tells& tells, Outputs& out) {
-  if (tells.shard() >= shards_.count()) return;
+  if (!shards_.may_have_data(tells.shard())) return;
   const ShardId id(tells.shard());
   Told& told = told_by(id);
   if (told.leader != from) return;
@@ -240,7 +240,7 @@ bool Sessions::is_whole(ShardId shard) const {
 }
 
 void Sessions::check_invariants() const {
-  CHASQUI_ASSERT(told_.size() <= shards_.count(), "sessions are registered with known shards");
+  CHASQUI_ASSERT(told_.size() <= shard_ids_max, "sessions are registered once with each shard");
   for (const auto& [id, sessions] : gateway_.by_shard()) {
     const Told* told = told_.find(id);
     if (told == nullptr) continue;

@@ -192,6 +192,8 @@ void TaskScheduler::run(Now now, Outputs& out) {
   while (!timers_.empty() && timers_.begin()->first <= now.mono) make_ready(timers_.begin()->second);
   if (ready_.empty()) return;
   context_.level = node_.agreed_level();
+  context_.cells = &node_.cells();
+  context_.region = node_.region();
   context_.erasure_time = node_.clock().erasure_time(now);
   CHASQUI_ASSERT(context_.erasure_time.ms <= now.wall.ms, "the confirmed time is never ahead of the clock (R7)");
   for (int i = 0; i < resumptions_per_step_max && !ready_.empty(); ++i) {

@@ -151,10 +151,13 @@ void FeatureLevel::agree() {
 void FeatureLevel::propose(Shard& shard, Now now) {
   std::uint32_t level = CHASQUI_CANARY("level_early") ? config_.level : level_agreed_;
   if (shards_.is_of_map(shard.id)) level = std::max(level, levels::moves);  // else it would not have been founded
+  const state::Cell* new_cell = shards_.is_unfounded(shard) ? node_.cells().find(shard.id) : nullptr;
+  if (new_cell != nullptr) level = std::max(level, levels::cells);
   if (level <= std::max(shard.machine.level(), shard.leading->level_proposed)) return;
   CHASQUI_MARK("level_rises");
   log::Command command;
   command.mutable_raise_level()->set_level(level);
+  if (new_cell != nullptr) command.mutable_raise_level()->set_history_epoch(new_cell->history_epoch());
   // Refused for want of room, or dropped for its age: it is proposed again in the shard's next turn.
   const auto proposer = [&shard](Now, Fate& fate, Outputs&) {
     if (shard.led() && std::holds_alternative<Outcome>(fate)) shard.leading->level_proposed = 0;

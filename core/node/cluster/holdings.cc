@@ -35,30 +35,37 @@ Holdings::Holdings(const NodeConfig& config, const meta::Placement& placement, c
       owner_(std::move(owner)) {}
 
 void Holdings::open(std::vector<ReplicaImage> log) {
-  std::vector<ReplicaImage> images(raft_groups_most(config_.shards));
+  std::map<ShardId, ReplicaImage> images;
   for (ReplicaImage& image : log) {
-    CHASQUI_ASSERT(image.shard.value() < images.size(), "the log is of this cluster: its owner has checked");
-    images[image.shard.value()] = std::move(image);
+    const bool is_unlisted = cell_of(image.shard, config_.shards) && !placement_.cells().contains(image.shard);
+    (is_unlisted ? unlisted_ : images)[image.shard] = std::move(image);
   }
-  for (std::uint32_t i = 0; i < placement_.raft_groups(config_.shards); ++i) {
-    const ShardId id(i);
-    const bool is_placed = placement_.holds(config_.node, id);
-    if (replica::is_empty(images[i]) ? !is_placed || is_of_lost_store(id) : !is_placed && !placement_.is_mapped())
-      continue;
-    const bool stays = is_placed && !is_being_erased(id) && !is_from_before_rescue(images[i]);
-    make(id, stays ? std::move(images[i]) : ReplicaImage());
-    if (stays) {
-      shards_.hold(id);
-    } else {
-      erased_[id].step = Step::Waits;
-    }
+  for (const ShardId id : placement_.raft_groups()) {
+    const auto image = images.find(id);
+    open_replica(id, image == images.end() ? ReplicaImage() : std::move(image->second));
   }
 }
 
-// A founder has had a log since before any map named processes. Begun anew under its name, the replica would vote by
-// entry 1, and lead at once where that names no other.
+bool Holdings::open_replica(ShardId id, ReplicaImage image) {
+  const bool is_placed = placement_.holds(config_.node, id);
+  if (replica::is_empty(image) ? !is_placed || is_of_lost_store(id) : !is_placed && !placement_.is_mapped())
+    return false;
+  const bool stays = is_placed && !is_being_erased(id) && !is_from_before_rescue(image);
+  make(id, stays ? std::move(image) : ReplicaImage());
+  if (stays) {
+    shards_.hold(id);
+  } else {
+    erased_[id].step = Step::Waits;
+  }
+  return stays;
+}
+
+// A founder has had a log since before any map named processes, or since its new cell's shard stopped founding. Begun
+// anew under its name, the replica would vote by entry 1, and lead at once where that names no other.
 bool Holdings::is_of_lost_store(ShardId id) const {
-  return placement_.is_mapped() && since_of(stores_.replica_of(id, config_.node)) == 0;
+  if (!placement_.is_mapped() || placement_.is_founding(id)) return false;
+  const std::uint64_t founded = shards_.is_of_map(id) ? 0 : placement_.founded(id);
+  return since_of(stores_.replica_of(id, config_.node)) == founded;
 }
 
 bool Holdings::is_from_before_rescue(const ReplicaImage& image) const {
@@ -80,9 +87,9 @@ replica::Replica Holdings::replica_of(ShardId id, ReplicaImage image, RaftIndex 
   config.shard = id;
   config.self = stores_.replica_of(id, config_.node);
   if (!config.self) config.self = replica_at(config_.node, 0);  // it is not started
-  const std::uint64_t founded = shards_.is_of_map(id) ? placement_.map_founded() : 0;
+  const std::uint64_t founded = placement_.founded(id);
   for (const NodeId node : placement_.first_replicas_of(id)) config.voters.push_back(replica_at(node, founded));
-  if (founded > 0) config.first_term = RaftTerm(founded);
+  if (shards_.is_of_map(id)) config.first_term = RaftTerm(founded);
   config.limits = &config_.limits;
   config.may_quiesce = config_.level >= levels::quiescence;
   config.seed = random_.seed();
@@ -98,8 +105,9 @@ Shard& Holdings::make(ShardId id, ReplicaImage image) {
 
 void Holdings::follow_map(Now now, Outputs& out) {
   if (!placement_.is_mapped()) return;
-  for (std::uint32_t i = 0; i < placement_.raft_groups(config_.shards); ++i) {
-    const ShardId id(i);
+  for (const ShardId id : placement_.raft_groups()) {
+    if (auto unlisted = unlisted_.extract(id); unlisted && open_replica(id, std::move(unlisted.mapped())))
+      owner_.made(shards_.at(id), now, out);
     const bool is_placed = placement_.holds(config_.node, id);
     if (erased_.contains(id)) continue;
     if (const Shard* shard = shards_.find(id)) {

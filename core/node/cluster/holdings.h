@@ -52,6 +52,7 @@ class Holdings {
   };
   [[nodiscard]] replica::Replica replica_of(ShardId id, ReplicaImage image, RaftIndex applied);
   Shard& make(ShardId id, ReplicaImage image);
+  bool open_replica(ShardId id, ReplicaImage image);  // returns true if the replica is held now
   void make_anew(Now now, ShardId id, Outputs& out);
   void advance(Shard& shard, Erased& erased, bool has_turn, Outputs& out);
   void replace_state(ShardId id, std::vector<Row> rows, Erased& erased, Outputs& out);
@@ -71,6 +72,8 @@ class Holdings {
   StateTransfer& state_transfer_;
   Owner owner_;
   std::map<ShardId, Erased> erased_;
+  // The logs of cells that the saved map does not list, because it was lost. They wait until the map is back.
+  std::map<ShardId, ReplicaImage> unlisted_;
 };
 
 }  // namespace chasqui

@@ -30,7 +30,7 @@ struct City {
   [[nodiscard]] bool are_neighbours(std::size_t a, std::size_t b) const {
     std::vector<Member> members;
     for (std::size_t node = 1; node <= node_count; ++node) members.push_back({NodeId(node), node});
-    return std::ranges::binary_search(meta::neighbours_of(NodeId(a), meta::Placement(members), world.shards()),
+    return std::ranges::binary_search(meta::neighbours_of(NodeId(a), meta::Placement({}, members, world.shards())),
                                       NodeId(b));
   }
   [[nodiscard]] std::size_t far_from(std::size_t node) const {

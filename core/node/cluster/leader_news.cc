@@ -73,7 +73,7 @@ void LeaderNews::tell_all(NodeId to) {
   peer::LeaderNews& news = *peers_.to(to).others.emplace_back().mutable_leader_news();
   news.set_number(number_);
   news.set_is_all(true);
-  for (std::uint32_t shard = 0; shard < raft_groups_most(router_.shards()); ++shard) put(ShardId(shard), news);
+  for (std::uint32_t shard = 0; shard < router_.shard_end(); ++shard) put(ShardId(shard), news);
 }
 
 // Of a shard that nobody here needs only the last leader is asked. Else whoever misses one node would try its fellows,
@@ -81,15 +81,14 @@ void LeaderNews::tell_all(NodeId to) {
 void LeaderNews::seek(Now now, const std::function<bool(ShardId)>& is_needed) {
   if (!neighbours_.are_few()) return;
   Questions questions;
-  const ShardCount shards = router_.shards();
-  for (std::uint32_t id = router_.all_led() ? shards.value : 0; id < placement_.raft_groups(shards); ++id) {
-    const ShardId shard(id);
+  const bool are_all_led = router_.without_leader() == 0;
+  for (const ShardId shard : are_all_led ? std::vector{placement_.shard_of_map()} : placement_.raft_groups()) {
     if (router_.of(shard).leader) continue;
     const NodeId last = router_.last_leader(shard);
     if (is_needed(shard)) {
       sought_[shard] = now.mono;
     } else if (last && last != self_) {
-      questions[last].add_shards(id);
+      questions[last].add_shards(static_cast<std::uint32_t>(shard.value()));
     }
   }
   for (auto next = sought_.begin(); next != sought_.end();) {

@@ -84,7 +84,8 @@ bool Leadership::reaches_majority() const {
   if (placement_.is_mapped() && !placement_.is_member(config_.node)) return false;
   if (neighbours_.are_few()) return neighbours_.misses_no_majority() && reaches_own_shards();
   if (reached() >= config_.members.size()) return true;
-  return placement_.is_majority([this](NodeId node) { return node == config_.node || is_reachable(node); });
+  return placement_.is_majority([this](NodeId node) { return node == config_.node || is_reachable(node); },
+                                placement_.serving_region_of(config_.node));
 }
 
 void Leadership::unreachable(Now now, NodeId node) {

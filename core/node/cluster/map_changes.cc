@@ -21,6 +21,9 @@ namespace chasqui {
 namespace {
 
 constexpr char kept_elsewhere[] = "the leader of the cluster map has changed: try again";
+constexpr char no_cells_yet[] =
+    "cells and regions require all nodes to run this version: upgrade them, and run `chasqui cluster upgrade` if "
+    "upgrades are confirmed by hand";
 constexpr std::size_t wished_max = 1'024;
 constexpr std::int64_t told_before_gone = 10;  // times that neighbours say whom they miss, within gone_after_ms
 
@@ -51,6 +54,8 @@ void MapChanges::asked(Now now, const ChangeMapCall& in, Outputs& out) {
     const absl::Status status = rescue(now, wish.rescue().is_trial(), out);
     return out.push_back(MapAnswer{in.call, static_cast<std::uint32_t>(status.code()), std::string(status.message())});
   }
+  if (meta::concerns_cells(wish) && node_.agreed_level() < levels::cells && !placement_.cells().has_added())
+    return out.push_back(MapAnswer{in.call, client::FAILED_PRECONDITION, no_cells_yet});
   node_.ask_shard(now, placement_.shard_of_map(), deadline_of(now, config_.limits),
                   for_operator(in.call, std::move(wish)), out);
 }
@@ -96,10 +101,17 @@ void MapChanges::serve(Now now, Shard& shard, const Asker& asker, const peer::Ma
         now, asker, client::FAILED_PRECONDITION,
         "the cluster cannot be changed until all nodes run this version and have been up at the same time", out);
   }
+  wish.has_add_cell() ? prepare_cell(now, {asker, wish}, out) : queue(now, {asker, wish}, out);
+}
+
+void MapChanges::queue(Now now, Wished request, Outputs& out) {
+  const Asker& asker = request.asker;
+  if (shards_.led(placement_.shard_of_map()) == nullptr)
+    return node_.refuse(now, asker, client::UNAVAILABLE, kept_elsewhere, out);
   if (wished_.size() >= wished_max) {
     return node_.refuse(now, asker, client::UNAVAILABLE, "too many cluster changes are pending: try again", out, 1'000);
   }
-  wished_.push_back({asker, wish});
+  wished_.push_back(std::move(request));
   shards_.touch(placement_.shard_of_map());
 }
 
@@ -113,7 +125,7 @@ void MapChanges::map_moved() {
 bool MapChanges::keeps_map(Shard& shard) const {
   if (shard.id != placement_.shard_of_map()) return false;
   const state::ClusterMap* stored = shard.machine.cluster_map();
-  return shards_.is_of_map(shard.id) || stored == nullptr || wire::founded(*stored) == 0;
+  return shards_.is_of_map(shard.id) || stored == nullptr || wire::founded(*stored, config_.shards) == 0;
 }
 
 void MapChanges::propose(Now now, Shard& shard, Outputs& out) {
@@ -131,12 +143,13 @@ void MapChanges::propose(Now now, Shard& shard, Outputs& out) {
   }
   are_moves_due_ = false;
   const state::ClusterMap before = stored == nullptr ? state::ClusterMap() : *stored;
-  state::ClusterMap next = meta::next_version(before, placement_.described());
+  state::ClusterMap next = meta::next_version(before, placement_.described(), config_.region_names);
   const auto delta = [&] { return shard::serialize(wire::delta_since(next, before.version())); };
   const std::string unchanged = delta();
   std::vector<Asker> granted;
   for (const Wished& one : std::exchange(wished_, {})) {
-    const absl::Status status = meta::grant(one.wish, config_.shards, now.wall, next);
+    const absl::Status status =
+        meta::grant(one.wish, config_.shards, now.wall, next, [&](NodeId node) { return life_of(now, node); });
     if (status.ok()) {
       granted.push_back(one.asker);
     } else {  // the codes of both are those of google.rpc.Code
@@ -144,7 +157,8 @@ void MapChanges::propose(Now now, Shard& shard, Outputs& out) {
     }
   }
   add_moves(now, next, out);
-  if (wire::founded(next) == 0 && (!before.processes().empty() || delta() != unchanged)) found(now, next);
+  if (wire::founded(next, config_.shards) == 0 && (!before.processes().empty() || delta() != unchanged))
+    found(now, next);
   command.mutable_change_map()->set_delta(delta());
   if (command.change_map().delta() != unchanged) return propose_change(now, shard, command, std::move(granted), out);
   for (const Asker& asker : granted) node_.respond(now, asker, CommandTaken{}, out);
@@ -168,7 +182,7 @@ void MapChanges::propose_change(Now now, Shard& shard, const log::Command& comma
 
 // The whole map is one command of that shard.
 bool MapChanges::can_found(const state::ClusterMap& map) const {
-  return shards_.may_exist(map_shard_of(config_.shards).value()) &&
+  return Shards::may_exist(map_shard_of(config_.shards).value()) &&
          2 * map.ByteSizeLong() < config_.limits.raft_entry_bytes_max;
 }
 
@@ -182,8 +196,8 @@ void MapChanges::found(Now now, state::ClusterMap& next) {
 
 void MapChanges::add_moves(Now now, state::ClusterMap& next, Outputs& out) {
   const meta::Placement placement(next, {}, config_.shards);
-  const meta::Moves moves = meta::next_moves(
-      placement, config_.shards, [&](NodeId node) { return life_of(now, node); }, config_.limits.moves_node_max);
+  const meta::Moves moves =
+      meta::next_moves(placement, [&](NodeId node) { return life_of(now, node); }, config_.limits.moves_node_max);
   if (std::exchange(held_back_, moves.held_back) != moves.held_back && moves.held_back > 0) {
     out.push_back(Note{NoteKind::HealingHeldBack, {}, {}, moves.held_back, 0});
   }

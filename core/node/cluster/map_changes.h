@@ -55,6 +55,13 @@ class MapChanges {
     Asker asker;
     peer::MapWish wish;
   };
+  struct FirstCellSurvey;
+
+  // map_cells.cc
+  void prepare_cell(Now now, Wished request, Outputs& out);
+  void take_survey_result(Now now, FirstCellSurvey& survey, ShardId shard, const Outcome& outcome, Outputs& out);
+
+  void queue(Now now, Wished request, Outputs& out);
   void tell_missed(Now now, Outputs& out);
   [[nodiscard]] absl::Status rescue(Now now, bool is_trial, Outputs& out);
   [[nodiscard]] absl::Status check_lost(Now now);
@@ -77,6 +84,7 @@ class MapChanges {
   Service& node_;
   std::vector<Wished> wished_;  // and not yet proposed
   bool is_proposed_ = false;    // a change, and its fate is not known
+  bool is_surveying_ = false;   // for the first new cell
   bool are_moves_due_ = false;
   bool is_at_rest_ = false;                      // none was, when that was looked at last
   std::vector<meta::Life> lives_;                // of the members, at the last beat

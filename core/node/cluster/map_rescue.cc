@@ -23,9 +23,12 @@ constexpr char being_tried[] = "this node does not know yet which nodes are up: 
 absl::Status MapChanges::check_lost(Now now) {
   const std::vector<NodeId> holders = placement_.nodes_of(placement_.shard_of_map());
   const auto is_missed = [this](NodeId node) { return neighbours_.is_missed(node); };
-  const auto first = std::ranges::find_if_not(placement_.described(), is_missed, &Member::node);
+  const auto may_rescue = [&](const Member& member) { return member.region == 0 && !is_missed(member.node); };
+  const auto first = std::ranges::find_if(placement_.described(), may_rescue);
   if (!placement_.is_member(config_.node))
     return absl::OutOfRangeError("this node was removed: run the command on another node");
+  if (first == placement_.described().end())
+    return absl::OutOfRangeError("the cluster map belongs in the region of cell 0, and no node of that region is up");
   if (!are_linked(holders) || !are_linked({first->node})) return absl::UnavailableError(being_tried);
   std::vector<NodeId> missed;
   std::vector<NodeId> gone;
@@ -57,7 +60,7 @@ absl::Status MapChanges::rescue(Now now, bool is_trial, Outputs& out) {
   }
   state::ClusterMap map = stores_.map();
   map.set_version(map.version() + meta::rescue_leap);
-  map = meta::next_version(std::move(map), placement_.described());
+  map = meta::next_version(std::move(map), placement_.described(), config_.region_names);
   if (!can_found(map) || map.version() > UINT32_MAX - meta::rescue_leap) {
     return absl::OutOfRangeError(
         "cannot rescue the cluster map: the cluster has too many shards or has been rescued too many times");

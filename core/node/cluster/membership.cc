@@ -56,7 +56,7 @@ bool Membership::move(Now now, Outputs& out) {
       proposals_.forget_committed(shard->id);  // it is handed out again
       CHASQUI_MARK("replica_of_new_store");
     } else if (shard->led() && shard->leading->settled_version != stores_.version()) {
-      is_moving = is_moving || placement_.moves_since(shard->id) != 0;
+      is_moving = is_moving || placement_.unsettled_since(shard->id) != 0;
       if (!shard->leading->handing_to) lead(now, *shard, outputs, out);
     } else {
       continue;
@@ -79,7 +79,13 @@ void Membership::lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs&
   };
   const auto may_vote = [&](ReplicaId replica) { return has_files(replica) && is_known_to(now, voters, replica); };
   if (shard.replica.approach(now, voters, may_vote, outputs)) CHASQUI_MARK("group_changes");
-  const std::uint64_t moves_since = placement_.moves_since(shard.id);
+  const std::uint64_t moves_since = placement_.unsettled_since(shard.id);
+  // After the founding, a first replica without a log counts as lost (holdings.cc).
+  const auto has_log = [&](ReplicaId voter) {
+    return voter == shard.replica.self() || shard.replica.can_transfer(voter);
+  };
+  if (placement_.is_founding(shard.id) && (shards_.is_unfounded(shard) || !std::ranges::all_of(voters, has_log)))
+    return;
   const bool is_there = shard.replica.is_at(voters) || CHASQUI_CANARY("settled_early");
   if (moves_since == 0 && is_there) shard.leading->settled_version = stores_.version();
   if (moves_since == 0 || !is_there || now.mono < shard.leading->settle_due) return;

@@ -17,8 +17,7 @@ void Neighbours::follow_map() {
   is_large_ = meta::is_large(placement_.domains()) && config_.level >= levels::few_links;
   if (placement_.is_mapped()) is_agreed_ = true;
   near_.clear();
-  if (is_large_ && placement_.is_member(config_.node))
-    near_ = meta::neighbours_of(config_.node, placement_, config_.shards);
+  if (is_large_ && placement_.is_member(config_.node)) near_ = meta::neighbours_of(config_.node, placement_);
   misses_no_majority_.reset();
 }
 
@@ -79,7 +78,8 @@ MonoTime Neighbours::missed_since(NodeId node) const {
 
 bool Neighbours::misses_no_majority() const {
   if (!misses_no_majority_) {
-    misses_no_majority_ = missed_.empty() || placement_.is_majority([this](NodeId node) { return !is_missed(node); });
+    misses_no_majority_ = missed_.empty() || placement_.is_majority([this](NodeId node) { return !is_missed(node); },
+                                                                    placement_.serving_region_of(config_.node));
   }
   return *misses_no_majority_;
 }

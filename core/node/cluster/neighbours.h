@@ -48,7 +48,7 @@ class Neighbours {
   [[nodiscard]] Duration gone_after() const;               // who is missed for so long is given up
   [[nodiscard]] bool is_gone(Now now, NodeId node) const;  // missed for that long
   [[nodiscard]] std::size_t missed() const { return missed_.size(); }
-  // Those that are not missed hold more than half of all replicas.
+  // Those that are not missed hold more than half of the replicas in this node's region.
   [[nodiscard]] bool misses_no_majority() const;
   // So many of the missed at most, each in its turn.
   [[nodiscard]] std::vector<NodeId> next_missed(std::size_t most);

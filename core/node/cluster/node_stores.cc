@@ -41,7 +41,9 @@ void NodeStores::told(const peer::ClusterMapTold& told, Outputs& out) {
   if (delta.version() <= newest_version() || told.since() > newest_version()) return;  // it hears of that with a clock
   state::ClusterMap map = told.since() == 0 ? state::ClusterMap() : newest();
   wire::merge(delta, map);
-  if (meta::is_whole(map, shards_)) learn(map, out);
+  // A rescue that had not heard of a cell must not make this node forget it, and erase its replicas.
+  const bool lacks_cell = wire::Cells(map, shards_).all().size() < wire::Cells(newest(), shards_).all().size();
+  if (meta::is_whole(map, shards_) && !lacks_cell) learn(map, out);
 }
 
 void NodeStores::tell(NodeId node, std::uint64_t version) {
@@ -49,7 +51,7 @@ void NodeStores::tell(NodeId node, std::uint64_t version) {
   versions_[node] = std::max(version, newest_version());
   if (version >= newest_version()) return;
   // An older program takes it whole. And what a node has from before a rescue may not be what the rescuer had.
-  const std::uint64_t since = newest().processes().empty() || version < wire::founded(newest()) ? 0 : version;
+  const std::uint64_t since = newest().processes().empty() || version < wire::founded(newest(), shards_) ? 0 : version;
   peer::ClusterMapTold& told = *peers_.to(node).others.emplace_back().mutable_cluster_map();
   told.set_map(shard::serialize(wire::delta_since(newest(), since)));
   told.set_since(since);

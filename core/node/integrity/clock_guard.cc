@@ -38,9 +38,11 @@ void ClockGuard::start(Now now, LogTime newest) {
 }
 
 void ClockGuard::follow_map(Now now) {
-  has_witnesses_ = placement_.domains() >= meta::replicas_wanted;
-  for (std::uint32_t shard = 0; has_witnesses_ && shard < placement_.raft_groups(config_.shards); ++shard)
-    has_witnesses_ = !may_be_sole_voter(config_.node, placement_.holders_of(ShardId(shard)));
+  const auto is_sole_voter = [this](ShardId shard) {
+    return may_be_sole_voter(config_.node, placement_.holders_of(shard));
+  };
+  has_witnesses_ =
+      placement_.domains() >= meta::replicas_wanted && std::ranges::none_of(placement_.raft_groups(), is_sole_voter);
   evaluate(now);
 }
 

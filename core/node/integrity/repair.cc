@@ -124,10 +124,8 @@ bool Repair::is_in_map(NodeId node, const std::string& store) const {
 }
 
 std::vector<ShardId> Repair::shards_of(NodeId node) const {
-  std::vector<ShardId> shards;
-  for (std::uint32_t id = 0; id < placement_.raft_groups(config_.shards); ++id) {
-    if (placement_.holds(node, ShardId(id))) shards.emplace_back(id);
-  }
+  std::vector<ShardId> shards = placement_.raft_groups();
+  std::erase_if(shards, [&](ShardId shard) { return !placement_.holds(node, shard); });
   return shards;
 }
 

@@ -170,19 +170,19 @@ void FeedExchange::take(Now now, NodeId from, peer::Notifies& notifies, Outputs&
 }
 
 void FeedExchange::take(Now now, NodeId from, const peer::NotifyBatch& batch, Outputs& out) {
-  if (batch.to_shard() >= shards_.count() || batch.from_shard() >= shards_.count()) return;
+  if (!shards_.may_have_data(batch.to_shard()) || !shards_.may_have_data(batch.from_shard())) return;
   // Marks count only from the leader of the shard that owns them (R8).
   if (RaftTerm(batch.from_term()) < router_.term(ShardId(batch.from_shard()))) return;
-  const auto is_there = [&](std::uint64_t user) {
-    return router_.of_user(UserId(user)).shard.value() == batch.to_shard();
+  // An update for a made-up ID may have been parked for cell 0 below feature level 15. It must not fail its batch.
+  const auto belongs = [&](const auto& id) {
+    const ShardId to(batch.to_shard());
+    return shard_of(id, config_.shards) == to || first_cell_shard_of(id, config_.shards) == to;
   };
+  const auto is_there = [&](std::uint64_t user) { return belongs(UserId(user)); };
   for (const peer::NotifyItem& item : batch.items()) {
     const Owed owed = Owed::of(item);
     const auto conversation = ConversationId::parse(item.conversation());
-    if (owed.is_stance() &&
-        (!conversation || router_.of_conversation(*conversation).shard.value() != batch.to_shard())) {
-      return;
-    }
+    if (owed.is_stance() && (!conversation || !belongs(*conversation))) return;
     Owed of_index = owed;
     of_index.stance_version = 0;
     const bool is_for_index = !owed.is_stance() || !of_index.says_nothing();
@@ -277,7 +277,8 @@ void FeedExchange::propose_parking(Shard& shard, Now now) {
 
 void FeedExchange::check_invariants() const {
   for (const ShardId id : feeding_) CHASQUI_ASSERT(shards_.find(id) != nullptr, "only shards that are here send");
-  CHASQUI_ASSERT(led_anew_.empty() || led_anew_.rbegin()->value() < shards_.count(), "leaders are of known shards");
+  CHASQUI_ASSERT(led_anew_.empty() || shards_.may_have_data(led_anew_.rbegin()->value()),
+                 "updates go to shards with data");
 }
 
 void FeedExchange::check_invariants(const Shard& shard) {

@@ -311,7 +311,7 @@ void Files::follows(Now now, ShardId shard, Outputs& out) {
 // --------------------------------------------------------------------------------------------------- at each replica
 
 void Files::offered(NodeId leader, const peer::BlobOffer& blob, Outputs& out) {
-  if (blob.hash().size() != bounds::digest_bytes || blob.shard() >= shards_.count()) return;
+  if (blob.hash().size() != bounds::digest_bytes || !shards_.may_have_data(blob.shard())) return;
   if (wanted_.size() >= wanted_max && !wanted_.contains(blob.hash())) wanted_.erase(wanted_.begin());  // offered again
   wanted_[blob.hash()].insert({leader, ShardId(blob.shard())});
   BlobWanted wanted{blob.hash(), blob.size_bytes(), {}};

@@ -61,6 +61,7 @@ std::vector<ReplicaPosition> ArchiveGate::positions(Now now) const {
   std::vector<ReplicaPosition> positions;
   for (const Shard* shard : shards_.held()) {
     if (shards_.is_of_map(shard->id) || !shard->machine.applied_index() || shard->has_stopped) continue;
+    if (shards_.is_unfounded(*shard)) continue;  // it would name the wrong history
     ReplicaPosition& position = positions.emplace_back();
     position.node = config_.node;
     position.shard = shard->id;
@@ -100,7 +101,7 @@ bool ArchiveGate::delays(Now now, const Shard& shard, NodeId puller, RaftIndex i
 
 void ArchiveGate::check_invariants() const {
   for (const auto& [shard, wait] : waits_) {
-    CHASQUI_ASSERT(shard.value() < config_.shards.value, "the shard of the cluster map is not archived");
+    CHASQUI_ASSERT(!shards_.is_of_map(shard), "the shard of the cluster map is not archived");
     CHASQUI_ASSERT(!is_archived(shard, wait.index), "a wait ends when the archive has caught up");
   }
   for (const Shard* shard : shards_.held()) {

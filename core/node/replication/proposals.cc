@@ -66,6 +66,8 @@ void Proposals::enqueue_or_tell(Shard& shard, const log::Command& command, Propo
 
 std::optional<Outcome> Proposals::admit(Shard& shard, const log::Command& command, Proposer& proposer, Now now,
                                         MonoTime deadline, MonoTime due) {
+  if (shards_.is_unfounded(shard) && !command.has_raise_level())
+    return gateway::Refusal{client::UNAVAILABLE, "this shard is being created: try again", 200, OutboxSeq()};
   if (CHASQUI_MAYBE("shard_full") || !shard.leading->batch.add(command, std::move(proposer), now, deadline)) {
     const bool are_too_many = shard.leading->batch.size() >= limits_.shard_waiting_commands_max;
     limits_reached_.push_back(are_too_many ? LimitId::shard_waiting_commands_max : LimitId::shard_waiting_bytes_max);

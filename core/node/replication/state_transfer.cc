@@ -144,7 +144,8 @@ void StateTransfer::bound_tails(Now now, std::uint64_t tails_bytes, Outputs& out
 replica::Replica::Keep StateTransfer::log_kept(Now now, const Shard& shard, std::uint64_t tails_bytes) const {
   replica::Replica::Keep keep;
   const std::uint64_t most = limits_.log_tails_bytes_max;
-  if (tails_bytes > most) keep.bytes_max = std::min<std::uint64_t>(keep.bytes_max, most / 2 / shards_.count());
+  const std::size_t sharers = std::max(shards_.first_cell_count(), shards_.held().size());
+  if (tails_bytes > most) keep.bytes_max = std::min<std::uint64_t>(keep.bytes_max, most / 2 / sharers);
   keep.none_up_to = shard.trimmed;
   keep.above = source_.holds(shard.id);
   if (!keep.above && tails_bytes <= most) keep.above = source_.holds_for_served(shard.id, now.mono);

@@ -23,7 +23,6 @@ void refuse_missing_user(Service& node, Now now, const RequestPtr& request, User
       out);
 }
 
-// A user and their handle live on one shard.
 void tell_profile(Service& node, Now now, Shard& shard, const RequestPtr& request, UserId user, Outputs& out) {
   const bool is_asked_well = is_valid(user) && is_valid(request->user);
   if (!is_asked_well) return node.refuse(now, request->asker, client::NOT_FOUND, nobody, out);
@@ -59,6 +58,20 @@ void tell_profile(Service& node, Now now, Shard& shard, const RequestPtr& reques
       out);
 }
 
+// The user's shard answers as if it were asked for the ID, so a mere reservation of the handle is not found.
+void forward_lookup(Service& node, Now now, const RequestPtr& request, UserId user, Outputs& out) {
+  client::ClientFrame frame = request->frame;
+  frame.mutable_lookup()->clear_handle();
+  frame.mutable_lookup()->set_user(user.value());
+  peer::ApiQuery query;
+  query.set_user(request->user.value());
+  query.set_frame(frame.SerializeAsString());
+  const auto respond = [&node, asker = request->asker](Now then, Outcome& outcome, Outputs& more) {
+    node.respond(then, asker, std::move(outcome), more);
+  };
+  node.ask_shard(now, node.router().of_user(user).shard, request->deadline, {std::move(query), respond}, out);
+}
+
 }  // namespace
 
 void look_up(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
@@ -68,7 +81,9 @@ void look_up(Service& node, Now now, Shard& shard, const RequestPtr& request, Ou
       now, shard, request->asker, {RangeRead::row(keys::handle(shard.id, look_up.handle()))},  // folded by the gateway
       [&node, &shard, request](Now then, ReadDone& done, Outputs& outputs) {
         const auto claim = parsed<state::Handle>(done, 0);
-        tell_profile(node, then, shard, request, UserId(claim ? claim->user() : 0), outputs);
+        const UserId user(claim ? claim->user() : 0);
+        if (!is_in_first_cell(user, node.router().shards())) return forward_lookup(node, then, request, user, outputs);
+        tell_profile(node, then, shard, request, user, outputs);
       },
       out);
 }

@@ -42,7 +42,9 @@ void get_rows(Service& node, Now now, Shard& shard, const Asker& asker, const pe
   }
   peer::ApiRows rows;
   for (const std::string& key : query.keys()) {
-    std::optional<CachedRow> cached = shard.machine.peek(key);
+    std::optional<CachedRow> cached = key == keys::numbers(shard.id)
+                                          ? CachedRow{shard.machine.numbers().SerializeAsString()}
+                                          : shard.machine.peek(key);
     if (!cached || CHASQUI_MAYBE("row_not_cached")) {
       std::vector<RangeRead> all;
       for (const std::string& each : query.keys()) all.push_back(RangeRead::row(each));

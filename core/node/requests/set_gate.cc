@@ -47,6 +47,10 @@ void set_gate(Service& node, Now now, Shard& shard, const RequestPtr& request, O
   if (!is_valid(other) || other == request->user || !client::Gate_IsValid(wanted.gate())) {
     return node.refuse(now, request->asker, client::INVALID_ARGUMENT, malformed_gate, out);
   }
+  // An update for a shard that does not exist would stay parked forever.
+  if (!node.cells().contains(node.router().of_conversation(ConversationId::direct(request->user, other)).shard))
+    return node.refuse(now, request->asker, client::UNAVAILABLE, "that user's cell is not known here: try again", out,
+                       200);
   log::Command command;
   command.mutable_set_gate()->set_user(request->user.value());
   command.mutable_set_gate()->set_other(other.value());

@@ -13,7 +13,8 @@ bool may_keep_map(const ShardView& view) {
 
 bool is_map_elsewhere(const ShardView& view) {
   const state::ClusterMap* stored = view.cluster_map();
-  return view.shard() == ShardId(0) ? stored != nullptr && wire::founded(*stored) > 0 : stored == nullptr;
+  return view.shard() == ShardId(0) ? stored != nullptr && wire::founded(*stored, view.shards()) > 0
+                                    : stored == nullptr;
 }
 
 Effects map_is_elsewhere() {
@@ -29,7 +30,7 @@ Effects change_map(const ShardView& view, const log::ChangeMap& command) {
   const state::ClusterMap* stored = view.cluster_map();
   const bool is_founding = view.shard() == map_shard_of(view.shards()) && stored == nullptr;
   if (!may_keep_map(view) || !delta.ParseFromString(command.delta()) || !wire::is_well_formed(delta, view.shards()) ||
-      (is_founding ? wire::founded(delta) != delta.version() : !delta.stores().empty())) {
+      (is_founding ? wire::founded(delta, view.shards()) != delta.version() : !delta.stores().empty())) {
     return Effects::refused(client::INVALID_ARGUMENT,
                             "the cluster map change is invalid or was sent to the wrong shard");
   }

@@ -24,6 +24,7 @@ enum class CommandSource : std::uint8_t {
 // One row per command: its message in log.proto, the name of both its field and its function, and its CommandSource.
 #define CHASQUI_COMMANDS(X)               \
   X(CreateAccount, create_account, Node)  \
+  X(ReserveHandle, reserve_handle, Api)   \
   X(AddDevice, add_device, ApiOrNode)     \
   X(RemoveDevice, remove_device, Leader)  \
   X(RenewDevice, renew_device, Leader)    \
@@ -82,6 +83,8 @@ CHASQUI_COMMANDS(CHASQUI_COMMAND)
 // Creates an account that has neither a password nor a device.
 [[nodiscard]] Effects create_managed_account(const ShardView& view, UserId user,
                                              const log::AccountChange::Create& create);
+// Adds the rows with which a shard outside cell 0 begins.
+void found_shard(const ShardView& view, Effects& effects);
 // Deletes an existing account, even a suspended one.
 [[nodiscard]] Effects erase_account(const ShardView& view, UserId user, bool leaves_groups);
 

@@ -1,39 +1,32 @@
-// Handle, user and first device in one command on one shard: an account exists whole or not at all.
+// Handle, user and first device in one command on one shard: an account exists whole or not at all. For an
+// account outside cell 0, reserve_handle() has written the handle before (core/api/handles.h).
 //
 // A retry is told by the handle and the first device's secret: it hears the first answer, whatever id it drew this
 // time.
 #include "core/base/bounds.h"
+#include "core/base/points.h"
 #include "core/base/text.h"
 #include "core/shard/access.h"
 #include "core/shard/commands/commands.h"
 #include "core/shard/devices.h"
 #include "core/shard/group_work.h"
+#include "core/shard/handles.h"
+#include "core/shard/records.h"
 
 namespace chasqui::shard {
 namespace {
 
-constexpr std::uint64_t handle_bytes_min = Limits{}.handle_bytes_min;
-constexpr std::uint64_t handle_bytes_max = Limits{}.handle_bytes_max;
-
-bool is_folded_handle(std::string_view handle) {
-  if (handle.size() < handle_bytes_min || handle.size() > handle_bytes_max) return false;
-  for (const char c : handle) {
-    const bool fits = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_' || c == '.';
-    if (!fits) return false;
-  }
-  return true;
+bool stores_handles(const ShardView& view) {
+  return !cell_of(view.shard(), view.shards());
 }
 
 // Empty: nothing is wrong with it.
 std::string fault(const ShardView& view, const log::CreateAccount& command) {
   const UserId user(command.user());
-  if (!is_folded_handle(command.handle())) {
-    return absl::StrCat("a handle must have ", handle_bytes_min, " to ", handle_bytes_max,
-                        " characters from a-z, 0-9, '_' and '.': choose another");
-  }
+  if (!is_folded_handle(command.handle())) return handle_rules();
   if (!is_valid(user)) return absl::StrCat("user ID ", command.user(), " is invalid: generate another");
   if (std::string why = credential_fault(command.credential()); !why.empty()) return why;
-  if (shard_of_handle(command.handle(), view.shards()) != view.shard() ||
+  if ((stores_handles(view) && shard_of_handle(command.handle(), view.shards()) != view.shard()) ||
       shard_of(user, view.shards()) != view.shard()) {
     return absl::StrCat("handle ", command.handle(), " and user ", user.value(), " do not both belong to shard ",
                         view.shard().value(), ": generate a user ID that maps to the handle's shard");
@@ -48,8 +41,7 @@ Effects repeat(const ShardView& view, const log::CreateAccount& command, UserId 
   if (device != nullptr && device->secret_hash() == command.secret_hash()) {
     return Effects::only(AccountCreated{owner, first});
   }
-  return Effects::refused(client::ALREADY_EXISTS,
-                          absl::StrCat("handle ", command.handle(), " is taken: choose another, or log in"));
+  return handle_is_taken(command.handle());
 }
 
 Effects id_is_taken(UserId user) {
@@ -57,12 +49,16 @@ Effects id_is_taken(UserId user) {
                           absl::StrCat("user ID ", user.value(), " is taken: generate another and try again"));
 }
 
+// In cell 0, the handle's row has this effect.
+bool is_deleted_or_cancelled(const ShardView& view, UserId user) {
+  if (stores_handles(view)) return false;
+  return view.record(deleted_key(view.shard(), user)) != nullptr ||
+         (view.record(cancelled_key(view.shard(), user)) != nullptr && !CHASQUI_CANARY("cancelled_account_created"));
+}
+
 // Returns the new account, which the caller writes.
 state::Account claim_handle(const ShardView& view, const log::CreateAccount& command, Effects& effects) {
-  state::Handle handle;
-  handle.set_user(command.user());
-  handle.set_claim(view.index().value());
-  effects.put(keys::handle(view.shard(), command.handle()), std::move(handle));
+  if (stores_handles(view)) put_handle(view, command.handle(), UserId(command.user()), effects);
   state::Account account;
   account.set_handle(command.handle());
   account.set_credential(command.credential());
@@ -78,7 +74,11 @@ Effects create_account(const ShardView& view, const log::CreateAccount& command)
   if (!why.empty()) return Effects::refused(client::INVALID_ARGUMENT, std::move(why));
   const UserId user(command.user());
   if (const state::Handle* taken = view.handle(command.handle())) return repeat(view, command, UserId(taken->user()));
+  const state::Account* existing = view.account(user);
+  if (existing != nullptr && !stores_handles(view) && existing->handle() == command.handle())
+    return repeat(view, command, user);
   if (view.account(user) != nullptr) return id_is_taken(user);
+  if (is_deleted_or_cancelled(view, user)) return handle_is_taken(command.handle());
 
   Effects effects;
   state::Account account = claim_handle(view, command, effects);
@@ -112,6 +112,7 @@ Effects create_managed_account(const ShardView& view, UserId user, const log::Ac
   if (std::string why = fault(view, command); !why.empty())
     return Effects::refused(client::INVALID_ARGUMENT, std::move(why));
   if (view.account(user) != nullptr) return id_is_taken(user);
+  if (is_deleted_or_cancelled(view, user)) return handle_is_taken(command.handle());
   Effects effects;
   state::Account account = claim_handle(view, command, effects);
   account.set_name(create.name());

@@ -26,7 +26,8 @@ Effects erase_account(const ShardView& view, UserId user, bool leaves_groups) {
   for (const std::uint32_t device : devices) revoke_device(view, user, account, DeviceId(device), effects);
   if (!account.picture_hash().empty()) effects.remove(keys::picture(view.shard(), user));
   effects.remove(keys::account(view.shard(), user));
-  if (!leaves_groups) return effects;
+  // Outside cell 0, only the tombstone tells a deleted account from a reservation of its username.
+  if (!leaves_groups && !cell_of(view.shard(), view.shards())) return effects;
   records::Record tombstone;
   tombstone.set_was_suspended(account.security().is_suspended());
   effects.put(deleted_key(view.shard(), user), serialize(tombstone));

@@ -150,7 +150,9 @@ void flag_unlisted(const ShardView& view, UserId user, const state::Account* acc
 // What a user says of another goes to the shard of their conversation, which may be new there.
 void merge_into_header(const ShardView& view, UserId user, const ConversationId& conversation, const Owed& owed,
                        std::map<ConversationId, state::Header>& headers, Effects& effects) {
-  if (conversation.is_group() || shard_of(conversation, view.shards()) != view.shard()) return;
+  const bool is_here = shard_of(conversation, view.shards()) == view.shard() ||
+                       first_cell_shard_of(conversation, view.shards()) == view.shard();  // as older versions apply it
+  if (conversation.is_group() || !is_here) return;
   auto header = headers.find(conversation);
   if (header == headers.end()) {
     const state::Header* stored = view.header(conversation);

@@ -4,6 +4,7 @@
 // A mark that the destination would drop (no member, no conversation, nothing said) is dropped here.
 #include <map>
 
+#include "core/base/points.h"
 #include "core/shard/commands/commands.h"
 
 namespace chasqui::shard {
@@ -21,7 +22,9 @@ Effects park(const ShardView& view, const log::Park& command) {
     const Owed owed = Owed::of(mark);
     if (!conversation || !is_valid(user) || owed.says_nothing()) continue;
     if (!conversation->is_group() && !conversation->has_direct_member(user)) continue;
-    const ShardId destination = owed.destination(user, *conversation, view.shards());
+    const ShardId destination = view.level() >= levels::cells && !CHASQUI_CANARY("parked_for_first_cell")
+                                    ? owed.destination(user, *conversation, view.shards())
+                                    : owed.first_cell_destination(user, *conversation, view.shards());
     rows[keys::parked(view.shard(), destination, user, *conversation)].merge(owed);
   }
   Effects effects;

@@ -48,6 +48,8 @@ class Deployment:
         self.environment: dict[str, str] = {}  # additional variables for the servers
         self.wrapper: list[str] = []  # see Server
         self.extra_config = ""  # continues the last table, and may contain {node} for the node's number
+        self.regions: dict[int, str] = {}  # of all founders, or of none
+        self.remote_addresses: dict[int, str] = {}  # at which the nodes of other regions reach a founder
         self.servers: dict[int, Server] = {}  # those that were started and not stopped
         (root / "password").write_text(PASSWORD_TEXT + "\n")
 
@@ -80,13 +82,20 @@ class Deployment:
     def peer_address(self, node: int) -> str:
         return f"{self.host}:{7500 + node}"
 
+    def _peer_entry(self, node: int, peer: int) -> str:
+        if not self.regions:
+            return f'{{node = {peer}, address = "{self.peer_address(peer)}"}}'
+        is_remote = self.regions[peer] != self.regions[node] and peer in self.remote_addresses
+        address = self.remote_addresses[peer] if is_remote else self.peer_address(peer)
+        return f'{{node = {peer}, address = "{address}", region = "{self.regions[peer]}"}}'
+
     def config(self, node: int) -> str:
         # A disk of this size gets table files of 1 MiB.
         lines = ["[storage]", "disk_bytes_max = 900000000", "ballast_bytes_max = 0", "[limits]", 'profile = "bench"']
         lines += [f"{name} = {value}" for name, value in self.limits.items()]
         lines += ["[node]", f"shards = {self.shards}"]
         if self.founders > 1:
-            peers = [f'{{node = {n}, address = "{self.peer_address(n)}"}}' for n in self.nodes]
+            peers = [self._peer_entry(node, peer) for peer in self.nodes]
             lines += [f"id = {node}", "[cluster]", f'id = "{self.cluster_id}"', f"nodes_per_process = {self.nodes_per_process}"]
             lines += [f"peers = [{', '.join(peers)}]"]
         return "\n".join([*lines, self.extra_config.replace("{node}", str(node))])

@@ -46,6 +46,14 @@ class Proxy:
         with contextlib.suppress(BrokenPipeError):
             self._process.communicate()
 
+    def set_faults(self, **faults: object) -> None:
+        """Replaces the faults of both directions. tests/harness/proxy/faults.mjs lists them."""
+        self._call("set", proxy=0, direction="both", faults=faults)
+
+    def reset(self) -> None:
+        """Resets all open connections."""
+        self._call("reset", proxy=0)
+
     def counts(self) -> dict[str, int]:
         """Returns the proxy's counters, including `bytes` and `resets`."""
         return dict(self._call("counts"))

@@ -85,6 +85,10 @@ export interface components {
       is_blocked: boolean;
       is_in_force: boolean;
     };
+    CellChange: {
+      cell: components['schemas']['ClusterCell'];
+      done: boolean;
+    };
     Chat: {
       conversation: string;
       /** @enum {string} */
@@ -121,6 +125,18 @@ export interface components {
       done: boolean;
       time_ms: number;
     };
+    ClusterCell: {
+      cell: number;
+      first_shard: number;
+      load_percent: number;
+      messages_per_minute: number;
+      nodes: number[];
+      region: string;
+      sessions: number;
+      shards: number;
+      /** @enum {string} */
+      state: 'founding' | 'open' | 'closed';
+    };
     ClusterNode: {
       address: string;
       awaits_repair?: boolean;
@@ -128,6 +144,7 @@ export interface components {
       holds: number;
       leads: number;
       process: number;
+      region?: string;
       /** @enum {string} */
       standing: 'serves' | 'drains' | 'removed';
       /** @enum {string} */
@@ -140,6 +157,7 @@ export interface components {
       backup?: {
         [key: string]: unknown;
       };
+      cells: components['schemas']['ClusterCell'][];
       clock_unconfirmed: boolean;
       cluster: string;
       feature_level: number;
@@ -428,6 +446,7 @@ export interface components {
       backup?: {
         [key: string]: unknown;
       };
+      cells?: string;
       checkpoints?: string[];
       destination: string;
       expects_history?: boolean;
@@ -453,6 +472,7 @@ export interface components {
     NodeInvitation: {
       address: string;
       done: boolean;
+      has_regions?: boolean;
       has_zones: boolean;
       lasts_s: number;
       word: string;
@@ -721,9 +741,11 @@ export type AuditPage = components['schemas']['AuditPage'];
 export type Backlog = components['schemas']['Backlog'];
 export type BacklogPage = components['schemas']['BacklogPage'];
 export type BlockState = components['schemas']['BlockState'];
+export type CellChange = components['schemas']['CellChange'];
 export type Chat = components['schemas']['Chat'];
 export type ChatSettings = components['schemas']['ChatSettings'];
 export type ClockConfirmation = components['schemas']['ClockConfirmation'];
+export type ClusterCell = components['schemas']['ClusterCell'];
 export type ClusterNode = components['schemas']['ClusterNode'];
 export type ClusterStatus = components['schemas']['ClusterStatus'];
 export type ClusterUpgrade = components['schemas']['ClusterUpgrade'];

@@ -9,7 +9,7 @@ import { Facts, Heading, Panel } from '../ui/elements.js';
 import { Graph } from './graph.js';
 import { metrics, withSample, type Sample } from './series.js';
 import { isUp, lastBackup, problemsOf, servingNode, type Backup, type Health } from './status.js';
-import { Nodes, Shards } from './topology.js';
+import { Cells, Nodes, Shards } from './topology.js';
 
 const pollIntervalMs = 2_000;
 const responseMsMax = 10_000;
@@ -135,6 +135,7 @@ export function HealthPage(): JSX.Element {
         <>
           <Summary {...health} />
           <Nodes cluster={health.cluster} />
+          {health.cluster.cells && <Cells cells={health.cluster.cells} />}
           <Shards cluster={health.cluster} />
           <Panel title="Live graphs" text="There is one line for each node that has responded to this page.">
             <div class="graphs">

@@ -10,11 +10,23 @@ export interface ClusterNode {
   standing: string;
   address: string;
   zone?: string;
+  region?: string;
   version?: string; // Absent if the node is unreachable, or older than 0.2.0.
   commit?: string;
   leads: number;
   holds: number;
   awaits_repair?: boolean;
+}
+
+export interface Cell {
+  cell: number;
+  state: 'founding' | 'open' | 'closed';
+  region: string;
+  first_shard: number;
+  shards: number;
+  sessions: number;
+  messages_per_minute: number;
+  load_percent: number;
 }
 
 export interface Backup {
@@ -24,7 +36,8 @@ export interface Backup {
 
 export interface Cluster {
   processes: ClusterNode[];
-  places: number[][]; // For each shard, the nodes that hold its replicas.
+  places: number[][]; // For each shard in ascending order, the nodes that hold its replicas.
+  cells?: Cell[]; // Absent if the node runs an older version.
   map_at: number[];
   shards: number;
   without_leader: number;
@@ -80,6 +93,12 @@ export function replicaState({ processes }: Cluster, holders: number[]): 'good' 
   const up = processes.filter((node) => isUp(node) && holders.includes(node.process)).length;
   if (up === holders.length) return 'good';
   return 2 * up > holders.length ? 'warning' : 'bad';
+}
+
+// Returns the number of each shard in `places`. The numbers of different cells are not consecutive.
+export function shardNumbers({ cells, places }: Cluster): number[] {
+  if (!cells) return places.map((_, index) => index);
+  return cells.flatMap(({ first_shard, shards }) => Array.from({ length: shards }, (_, index) => first_shard + index));
 }
 
 export function lastBackup({ backup_interval_ms, backup_age_ms }: Stats): string {

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 
 import { count, number } from '../format.js';
 import { Badge, Panel, Table } from '../ui/elements.js';
-import { isUp, replicaState, type Cluster, type ClusterNode } from './status.js';
+import { isUp, replicaState, shardNumbers, type Cell, type Cluster, type ClusterNode } from './status.js';
 
 const shownShardsMax = 1024;
 const replicaLabels = { good: 'All replicas reachable', warning: 'Replica unreachable', bad: 'No quorum' };
@@ -22,10 +22,10 @@ export function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
         label="Nodes"
         rows={cluster.processes.map((node) => ({ ...node, id: node.process })).sort((a, b) => a.id - b.id)}
         columns={{
-          Node: ({ id, zone }) => (
+          Node: ({ id, zone, region }) => (
             <>
               Node {id}
-              <small>{zone}</small>
+              <small>{[region, zone].filter(Boolean).join(', ')}</small>
             </>
           ),
           Status: nodeBadge,
@@ -44,8 +44,45 @@ export function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
   );
 }
 
+function cellBadge({ state }: Cell): JSX.Element {
+  if (state === 'closed') return <Badge>Closed</Badge>;
+  return state === 'open' ? <Badge tone="good">Open</Badge> : <Badge tone="warning">Being created</Badge>;
+}
+
+export function Cells({ cells }: { cells: Cell[] }): JSX.Element {
+  return (
+    <Panel title="Cells" text="Open cells get new accounts. The load is relative to the planned capacity.">
+      <Table
+        label="Cells"
+        rows={cells.map((cell) => ({ ...cell, id: cell.cell }))}
+        columns={{
+          Cell: ({ id, shards }) => (
+            <>
+              Cell {id}
+              <small>{count(shards, 'shard')}</small>
+            </>
+          ),
+          Status: cellBadge,
+          Region: ({ region }) => region,
+          Sessions: ({ sessions }) => count(sessions, 'session'),
+          Load: ({ load_percent, messages_per_minute }) => (
+            <>
+              {number(load_percent)}%<small>{count(messages_per_minute, 'message')} a minute</small>
+            </>
+          ),
+        }}
+      />
+    </Panel>
+  );
+}
+
 export function Shards({ cluster }: { cluster: Cluster }): JSX.Element {
-  const shards = cluster.places.map((holders, id) => ({ id, holders, state: replicaState(cluster, holders) }));
+  const numbers = shardNumbers(cluster);
+  const shards = cluster.places.map((holders, index) => ({
+    id: numbers[index] ?? index,
+    holders,
+    state: replicaState(cluster, holders),
+  }));
   const shown = shards.slice(0, shownShardsMax);
   return (
     <Panel title="Shards" text={cluster.moving > 0 && `Moving ${count(cluster.moving, 'shard')} to other nodes.`}>
