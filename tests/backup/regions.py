@@ -8,7 +8,7 @@ import pathlib
 import statistics
 import time
 
-from cells import cell, register
+from cells import PASSWORD, cell, register
 from pyharness.backup_site import backup_site
 from pyharness.proxy import Proxy
 from pyharness.scenarios import main, manual_scenario, scenario
@@ -110,7 +110,7 @@ def long_partition(site, released_client: pathlib.Path):
 def local_latency(site, rounds: int = 5):
     """Prints the median time of a send within the west, without a delay between the regions and with 80 ms each way."""
     with two_regions(site) as set_faults:
-        walter = site.objects("walter", "whoami", node=5)[0]["user"]
+        wendy = site.objects("wendy", "register", "wendy", *PASSWORD, node=5)[0]["user"]
         headers = {"Authorization": "Bearer " + site.cli("wanda", "token", node=4).stdout.strip()}
         connection = http.client.HTTPConnection(site.host, 7404, timeout=10)
         times = {0: [], 80: []}
@@ -119,7 +119,7 @@ def local_latency(site, rounds: int = 5):
             time.sleep(2)
             for _ in range(100):
                 begun = time.monotonic()
-                connection.request("POST", "/v1/messages", json.dumps({"to": f"id:{walter}", "text": "hola"}), headers)
+                connection.request("POST", "/v1/messages", json.dumps({"to": f"id:{wendy}", "text": "hola"}), headers)
                 response = connection.getresponse()
                 assert response.read() and response.status == 201
                 times[delay_ms].append(1_000 * (time.monotonic() - begun))
