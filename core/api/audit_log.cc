@@ -141,8 +141,10 @@ Task<Listing> list_category(Call& call, const ListAuditRequest& request, AuditCa
                             const std::string& start, std::uint32_t limit) {
   if (request.has_category() && request.category() != category) co_return Listing();
   const std::string prefix = shard::record_key(ShardId(), category == ACCESS ? Table::AccessLog : Table::Audit, "");
-  const std::string end = request.has_since_ms() ? shard::ids_older_than(request.since_ms()) : std::string();
-  Listing listing = co_await list_range(call, prefix, start, end, limit);
+  NameRange ids;
+  if (request.has_until_ms()) ids.begin = shard::ids_older_than(request.until_ms());
+  if (request.has_since_ms()) ids.end = shard::ids_older_than(request.since_ms());
+  Listing listing = co_await list_range(call, prefix, start, ids, limit);
   co_return listing;
 }
 
@@ -168,7 +170,7 @@ Task<std::optional<std::string>> add_audit_batch(Call& call, const ListAuditRequ
   for (const auto& [id, value] : both.rows) {
     const records::Audit stored = decode<records::Record>(value).audit();
     if (!filter.matches(stored)) continue;
-    if (std::cmp_equal(page.items_size(), request.limit())) co_return id;
+    if (std::cmp_equal(page.items_size(), request.limit())) co_return both.section + id;
     describe_audit_entry(id, stored, administration.rows.contains(id) ? ADMINISTRATION : ACCESS, *page.add_items());
   }
   co_return both.next;
@@ -183,7 +185,6 @@ Task<> list_audit(Call& call, const ListAuditRequest& request, AuditPage& respon
   if (is_reversed) co_await call.invalid("the period ends before it begins: swap since and until");
   const AuditFilter filter = co_await audit_filter(call, request);
   std::string start = co_await decode_cursor(call, request.cursor());
-  if (request.has_until_ms()) start = std::max(start, shard::ids_older_than(request.until_ms()));
   const std::uint32_t batch = filter.is_empty() ? request.limit() : filtered_batch_entries;
   for (int left = filter.is_empty() ? 1 : filtered_batches_max; left > 0; --left) {
     const std::optional<std::string> next = co_await add_audit_batch(call, request, filter, start, batch, response);

@@ -28,11 +28,36 @@ Query range_query(const std::string& begin, const std::string& end, std::uint32_
 }
 
 // Usernames and the tables that are placed by hash are stored only in cell 0.
-std::vector<ShardId> shards_with_prefix(const Call& call, const std::string& prefix) {
+wire::Cells cells_with_prefix(const Call& call, const std::string& prefix) {
   const auto is_of = [&](Table table) { return prefix.starts_with(shard::record_key(ShardId(), table, "")); };
   const bool is_in_first_cell = prefix.starts_with(keys::handle(ShardId(), "")) || is_of(Table::Invitations) ||
                                 is_of(Table::Reports) || is_of(Table::ResolvedReports);
-  return is_in_first_cell ? wire::Cells(call.shards()).shards() : call.cells().founded().shards();
+  return is_in_first_cell ? wire::Cells(call.shards()) : call.cells().founded();
+}
+
+// It sorts after every name. Only the ID of a record from before 1970 could begin like this.
+constexpr std::string_view marker_prefix = "\xff\xff\xff\xff\xff\xff\xff\xff";
+
+std::string section_marker(std::uint32_t cell) {
+  const std::uint32_t section = cell / section_cells;
+  return section == 0 ? std::string() : std::string(marker_prefix) + static_cast<char>(section);
+}
+
+struct Section {
+  std::string marker;
+  std::vector<ShardId> shards;
+  std::optional<std::string> next_marker;
+};
+
+Section section_at(const std::string& position, const wire::Cells& cells) {
+  Section section;
+  if (position.starts_with(marker_prefix)) section.marker = position.substr(0, marker_prefix.size() + 1);
+  for (const state::Cell& cell : cells.all()) {
+    std::string marker = section_marker(cell.number());
+    if (marker == section.marker) std::ranges::copy(cells.shards_of(cell), std::back_inserter(section.shards));
+    if (marker > section.marker && !section.next_marker) section.next_marker = std::move(marker);
+  }
+  return section;
 }
 
 class ListingSlot {
@@ -49,7 +74,7 @@ class ListingSlot {
   Context& context_;
 };
 
-// A listing reads every shard. Many at once would use up the reads that chat needs.
+// A listing reads every shard of a section. Many at once would use up the reads that chat needs.
 Task<> wait_for_listing_slot(Call& call) {
   const MonoTime deadline = call.now().mono + seconds(2);
   while (call.context.listings >= listings_max) {
@@ -115,25 +140,30 @@ std::vector<ShardId> shards_from(const Call& call, const std::string& position) 
   return shards;
 }
 
-Task<Listing> list_range(Call& call, const std::string& prefix, const std::string& start, const std::string& end,
+Task<Listing> list_range(Call& call, const std::string& prefix, const std::string& position, const NameRange& names,
                          std::uint32_t limit) {
   CHASQUI_ASSERT(prefix.starts_with(keys::shard_begin(ShardId(0))), "a listing is named by a prefix in shard 0");
   CHASQUI_ASSERT(limit > 0, "the limit has been checked");
-  if (!end.empty() && start >= end) co_return Listing();
+  const std::string& end = names.end;
+  if (!end.empty() && names.begin >= end) co_return Listing();
+  const Section section = section_at(position, cells_with_prefix(call, prefix));
+  const std::string start = std::max(names.begin, position.substr(section.marker.size()));
   co_await wait_for_listing_slot(call);
   const ListingSlot slot(call.context);
   std::map<std::uint32_t, std::string> unread;  // for each shard that may have more rows, where they begin
-  for (const ShardId shard : shards_with_prefix(call, prefix))
-    unread[static_cast<std::uint32_t>(shard.value())] = start;
+  for (const ShardId shard : section.shards) {
+    if (end.empty() || start < end) unread[static_cast<std::uint32_t>(shard.value())] = start;
+  }
   const auto shard_count = static_cast<std::uint32_t>(unread.size());
   Listing listing;
-  std::optional<std::string>& next = listing.next;  // the page ends before this
+  listing.section = section.marker;
+  std::optional<std::string> next;  // the page ends before this name
   const auto end_before = [&](const std::string& name) {
     if (!next || name < *next) next = name;
     listing.rows.erase(listing.rows.lower_bound(*next), listing.rows.end());
   };
   // The first round suffices if the rows are spread evenly. The second reads on in the shards that have more.
-  for (int round = 0; round < 2; ++round) {
+  for (int round = 0; round < 2 && !unread.empty(); ++round) {
     const std::uint32_t rows_max = round == 0 ? std::min(limit, 2 * limit / shard_count + 4) : limit;
     std::vector<Query> queries;
     std::vector<std::uint32_t> shards;
@@ -159,13 +189,15 @@ Task<Listing> list_range(Call& call, const std::string& prefix, const std::strin
   CHASQUI_ASSERT(listing.rows.size() <= limit, "a page respects its limit");
   CHASQUI_ASSERT(!next || listing.rows.empty() || listing.rows.rbegin()->first < *next, "the next page repeats no row");
   CHASQUI_ASSERT(next || unread.empty(), "the last page leaves no shard unread");
-  if (next) listing.next_cursor = encode_cursor(*next);
+  listing.next = next ? section.marker + *next : section.next_marker;
+  if (listing.next) listing.next_cursor = encode_cursor(*listing.next);
   co_return listing;
 }
 
 Task<Listing> list_rows(Call& call, const std::string& prefix, const std::string& cursor, std::uint32_t limit) {
   const std::string start = co_await decode_cursor(call, cursor);
-  Listing listing = co_await list_range(call, prefix, start, "", limit);
+  const NameRange all;
+  Listing listing = co_await list_range(call, prefix, start, all, limit);
   co_return listing;
 }
 
@@ -177,11 +209,12 @@ Task<Listing> list_table(Call& call, Table table, const std::string& cursor, std
 Listing merge_listings(Listing first, Listing second, std::uint32_t limit) {
   CHASQUI_ASSERT(limit > 0, "the limit was checked when the listings were read");
   first.rows.merge(second.rows);
+  first.section = std::max(first.section, second.section);  // a listing that was not read has none
   if (second.next && (!first.next || *second.next < *first.next)) first.next = second.next;
-  if (first.next) first.rows.erase(first.rows.lower_bound(*first.next), first.rows.end());
+  std::erase_if(first.rows, [&](const auto& row) { return first.next && first.section + row.first >= *first.next; });
   if (first.rows.size() > limit) {
     const auto end = std::next(first.rows.begin(), limit);
-    first.next = std::prev(end)->first + '\0';
+    first.next = first.section + std::prev(end)->first + '\0';
     first.rows.erase(end, first.rows.end());
   }
   if (first.next) first.next_cursor = encode_cursor(*first.next);

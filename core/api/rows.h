@@ -54,18 +54,30 @@ class Scan {
 // The shards of all cells that a scan has yet to read when it has reached the key `position`, which may be empty.
 [[nodiscard]] std::vector<ShardId> shards_from(const Call& call, const std::string& position);
 
+// A page reads the shards of one section, which is a range of this many cell numbers. A list is sorted within each
+// section, and the sections follow each other.
+inline constexpr std::uint32_t section_cells = 16;
+
+// A position in a list is a section's marker followed by a row's name. The first section's marker is empty.
 struct Listing {
-  RowMap rows;                      // by the part of the key after the prefix
+  RowMap rows;                      // by name, which is the part of the key after the prefix
+  std::string section;              // the marker of these rows
   std::string next_cursor;          // empty on the last page
   std::optional<std::string> next;  // the position that the cursor encodes
 };
 
-// One page of the rows of all shards that start with `prefix`, a key of shard 0. The cost depends on the number of
-// shards and on `limit`, but not on the number of rows.
+// An empty `end` sets no bound.
+struct NameRange {
+  std::string begin;
+  std::string end;
+};
+
+// One page of the rows of all shards that start with `prefix`, a key of shard 0. The cost depends on `limit`, but not
+// on the number of rows or cells. A page that has a next one can be short or empty.
 Task<Listing> list_rows(Call& call, const std::string& prefix, const std::string& cursor, std::uint32_t limit);
 Task<Listing> list_table(Call& call, Table table, const std::string& cursor, std::uint32_t limit);
-// The same for the rows whose key after the prefix is in [start, end). An empty `end` sets no bound.
-Task<Listing> list_range(Call& call, const std::string& prefix, const std::string& start, const std::string& end,
+// The same from a position on, for the rows whose names are in `names`.
+Task<Listing> list_range(Call& call, const std::string& prefix, const std::string& position, const NameRange& names,
                          std::uint32_t limit);
 // One page of the union of two listings that were read with the same cursor and limit.
 [[nodiscard]] Listing merge_listings(Listing first, Listing second, std::uint32_t limit);

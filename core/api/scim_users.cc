@@ -141,9 +141,10 @@ Task<> page_scim_users(Call& call, const ScimListRequest& request, ScimUserPage&
   const std::string prefix = shard::provisioned_key(ShardId(), call.caller.id, "");
   const std::uint32_t count = std::min(request.count(), scim_page_users_max);
   Listing wanted;
+  const NameRange all;
   std::optional<std::string> start = std::string();
   while (start) {
-    const Listing batch = co_await list_range(call, prefix, *start, "", batch_rows);
+    const Listing batch = co_await list_range(call, prefix, *start, all, batch_rows);
     for (const auto& row : batch.rows) {
       page.set_total(page.total() + 1);
       if (page.total() >= page.start_index() && wanted.rows.size() < count) wanted.rows.insert(row);

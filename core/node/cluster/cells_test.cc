@@ -1,6 +1,7 @@
 // Cells and regions on whole nodes: sign-up, messages, partitions and restores.
 #include <gtest/gtest.h>
 
+#include "core/api/rows.h"
 #include "core/restore/restore.h"
 #include "core/testing/api_calls.h"
 #include "core/testing/restored_nodes.h"
@@ -164,6 +165,51 @@ TEST_F(Cells, the_username_of_a_deleted_account_stays_taken) {
   (void)world.provision("beto");
   ASSERT_EQ(api_test::call(world, nullptr, api::Operation::delete_user, "user: 'beto'").code, 0U);
   EXPECT_EQ(sign_up(world, "beto", "two").code, client::ALREADY_EXISTS);
+}
+
+TEST_F(Cells, a_page_of_a_list_reads_one_section_and_the_pages_omit_nothing) {
+  std::set<std::string> created;
+  for (std::uint32_t number = 2; number <= 2 * api::section_cells + 1; ++number) {
+    peer::MapWish wish;
+    wish.mutable_add_cell()->set_number(number);
+    wish.mutable_add_cell()->set_shards(1);
+    ASSERT_EQ(world.wish(1, wish).code, 0U);
+  }
+  world.run_for(seconds(5));
+  while (created.size() < 60) {
+    const std::string handle = *created.insert("bot" + std::to_string(created.size())).first;
+    ASSERT_EQ(api_test::call(world, nullptr, api::Operation::create_bot, "handle: '" + handle + "'").code, 0U);
+  }
+  std::set<ShardId> scanned;
+  world.on_output = [&](const Output& output) {
+    const auto* read = std::get_if<Read>(&output);
+    for (const RangeRead& range : read != nullptr ? read->ranges : std::vector<RangeRead>()) {
+      const ShardId shard = keys::shard_of(range.begin).value();
+      if (range.begin.starts_with(shard::record_key(shard, shard::Table::Audit, ""))) scanned.insert(shard);
+    }
+  };
+  std::multiset<std::string> audited;
+  std::string cursor;
+  do {
+    scanned.clear();
+    const auto page = api_test::body<api::AuditPage>(
+        api_test::call(world, nullptr, api::Operation::list_audit, "limit: 7 since_ms: 1 cursor: '" + cursor + "'"));
+    EXPECT_FALSE(scanned.empty());
+    EXPECT_LE(scanned.size(), first.value + api::section_cells - 1);
+    for (const api::AuditEntry& entry : page.items()) {
+      if (entry.action() == "bot.create") audited.insert(entry.target());
+    }
+    cursor = page.next_cursor();
+  } while (!cursor.empty());
+  EXPECT_EQ(audited, std::multiset(created.begin(), created.end()));
+  std::multiset<std::string> listed;
+  do {
+    const auto page = api_test::body<api::AccountPage>(
+        api_test::call(world, nullptr, api::Operation::list_users, "limit: 7 filter: BOTS cursor: '" + cursor + "'"));
+    for (const api::Account& account : page.items()) listed.insert(account.handle());
+    cursor = page.next_cursor();
+  } while (!cursor.empty());
+  EXPECT_EQ(listed, audited);
 }
 
 TEST_F(Cells, a_message_to_a_cell_that_does_not_exist_is_not_accepted) {
