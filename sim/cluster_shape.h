@@ -12,7 +12,7 @@
 namespace chasqui::sim {
 
 struct ClusterShape {
-  std::vector<std::uint32_t> process_of;  // by node; empty: no cluster, each node stands alone
+  std::vector<std::uint32_t> process_of;  // by node; empty: no cluster, each node is standalone
   std::vector<std::vector<std::uint32_t>>
       replicas;                // by shard: nodes that vote, as is committed; empty: an unused number
   bool rare_branches = false;  // of the core are made to happen: what is told may be refused, and then comes again

@@ -46,7 +46,7 @@ Task<bool> cancel_reservation(Call& call, UserId holder) {
 state::Cell cell_for_new_account(Call& call) {
   std::vector<const state::Cell*> open;
   for (const state::Cell& cell : call.cells().all()) {
-    if (!cell.is_closed() && !cell.is_founding()) open.push_back(&cell);
+    if (wire::is_open(cell)) open.push_back(&cell);
   }
   const auto is_remote = [&](const state::Cell* cell) { return cell->region() != call.context.region; };
   if (!std::ranges::all_of(open, is_remote) && !CHASQUI_CANARY("sign_up_ignores_region"))

@@ -146,8 +146,10 @@ UserId user_in_cell(CellId cell, std::uint32_t shards, std::uint64_t random) {
 
 ShardId shard_of(UserId user, ShardCount count) {
   const std::uint64_t id = user.value();
-  if (!names_cell(id, count) || !has_user_checksum(id)) return first_cell_shard_of(user, count);
-  return shard_in_cell(id, hash_of_user(id), count);
+  if (!names_cell(id, count)) return first_cell_shard_of(user, count);
+  const std::uint64_t hash = hash_of_user(id);
+  const bool has_checksum = ((id ^ hash) & user_checksum_bits) == 0;
+  return has_checksum ? shard_in_cell(id, hash, count) : first_cell_shard_of(user, count);
 }
 
 ShardId shard_of(const ConversationId& conversation, ShardCount count) {

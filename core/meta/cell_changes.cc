@@ -128,7 +128,7 @@ absl::Status set_cell_closed(CellId id, bool is_closed, ShardCount first, state:
   }
   if (known->is_closed() == is_closed) return absl::OkStatus();
   const auto stays_open = [&](const state::Cell& other) {
-    return other.number() != id.value() && !other.is_closed() && !other.is_founding();
+    return other.number() != id.value() && wire::is_open(other);
   };
   if (is_closed && std::ranges::none_of(cells.all(), stays_open)) {
     return absl::OutOfRangeError(absl::StrCat("without cell ", id.value(),

@@ -19,6 +19,11 @@ namespace chasqui::wire {
 inline constexpr std::string_view default_region = "default";
 [[nodiscard]] std::string region_name_of(const state::Process& process);
 
+// Whether it gets new accounts.
+[[nodiscard]] inline bool is_open(const state::Cell& cell) {
+  return !cell.is_closed() && !cell.is_founding();
+}
+
 // Whether its number and size fit a cluster whose cell 0 has `first` shards.
 [[nodiscard]] bool is_well_formed(const state::Cell& cell, ShardCount first);
 

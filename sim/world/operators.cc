@@ -179,8 +179,7 @@ void Operators::map_kept(const state::ClusterMap& kept) {
   for (const state::Cell& cell : cells().all()) {
     if (cell.changed() <= before) continue;
     const std::uint32_t host = index_of(placement_.replicas_of(cells().shards_of(cell).front()).front());
-    facts.emplace_back(CellListed{CellId(cell.number()), plan_.region_of(plan_.process_of(host)),
-                                  !cell.is_closed() && !cell.is_founding()});
+    facts.emplace_back(CellListed{CellId(cell.number()), plan_.region_of(plan_.process_of(host)), wire::is_open(cell)});
   }
   for (const state::ShardPlace& place : map_.places()) {
     if (place.changed() <= before) continue;

@@ -61,7 +61,7 @@ bool Holdings::open_replica(ShardId id, ReplicaImage image) {
 }
 
 // A founder has had a log since before any map named processes, or since its new cell's shard stopped founding. Begun
-// anew under its name, the replica would vote by entry 1, and lead at once where that names no other.
+// again under its name, the replica would vote by entry 1, and lead at once where that names no other.
 bool Holdings::is_of_lost_store(ShardId id) const {
   if (!placement_.is_mapped() || placement_.is_founding(id)) return false;
   const std::uint64_t founded = shards_.is_of_map(id) ? 0 : placement_.founded(id);
