@@ -31,7 +31,8 @@
 //  13  a reply mentions its target's author; an account has do-not-disturb and quiet hours; a mute also stops edits;
 //      admins are notified of join requests; an invitation can be declined; an event lists the changed permissions
 //  14  a direct message from a device advances its sender's delivered watermark
-//  15  the cluster map has cells and regions; an ID can select a cell; a username can be reserved for an account
+//  15  the cluster map has cells and regions; an ID can select a cell; a username can be reserved for an account;
+//      session renewals are relayed; process numbers can exceed 4,095
 #pragma once
 
 #include <cstdint>
@@ -65,6 +66,7 @@ constexpr std::uint32_t organizations = 12;
 constexpr std::uint32_t alerts = 13;
 constexpr std::uint32_t sender_watermarks = 14;
 constexpr std::uint32_t cells = 15;
+constexpr std::uint32_t renewal_relay = 15;
 constexpr std::uint32_t newest = cells;  // that this program applies
 
 }  // namespace chasqui::levels

@@ -38,6 +38,7 @@ void Node::Impl::take_processes(Now now, Outputs& out) {
   follow_cells();
   neighbours_.follow_map();
   clock_.follow_map(now);
+  sessions_.follow_map();
   feature_level_.is_agreed(levels::moves, out);
   if (neighbours_.is_large() && !was_large) {  // so far nobody has told any news
     for (const ShardId shard : placement_.raft_groups()) news_.add(shard);

@@ -111,7 +111,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
                    }),
       fresh_reads_(shards_, proposals_, *this),
       asks_(config_, shards_, router_, gateway_, sessions_, peers_, *this, random_.next_64() >> 1),
-      sessions_(config_, shards_, router_, gateway_, peers_, *this, random_.next_64() >> 16),
+      sessions_(config.node, config_, shards_, router_, gateway_, placement_, peers_, *this, random_.next_64() >> 16),
       receipts_(config_, shards_, router_, gateway_, asks_, sessions_, peers_, *this),
       ephemeral_(config_, shards_, router_, gateway_, asks_, peers_, *this),
       gates_(router_, *this, config.limits.rate_entries_max),
@@ -195,6 +195,7 @@ void Node::Impl::step(Now now, Input input_value, Outputs& out) {
   if (asks_.next_deadline() <= now.mono) asks_.expire(now, out);
   if (leadership_.disk_due() <= now.mono) leadership_.judge_disk(now, out);
   if (beat_due_ <= now.mono) beat(now, out);
+  sessions_.renew_due(now, out);
   if (moves_due_ <= now.mono) move_replicas(now, out);
   settle(now, out);
   if (liveness_.take_news()) leadership_.tell_clock(now);
@@ -243,7 +244,7 @@ MonoTime Node::Impl::next_deadline() const {
                    leadership_.disk_due(), state_transfer_.next_deadline(), state_check_.next_deadline(),
                    peers_.next_deadline(), news_.next_deadline(), scrub_.next_deadline(),
                    verifications_.next_deadline(), repair_.next_deadline(), log_trim_.next_deadline(),
-                   tasks_.next_deadline(), liveness_.next_deadline()});
+                   tasks_.next_deadline(), liveness_.next_deadline(), sessions_.next_deadline()});
 }
 
 std::uint64_t Node::Impl::memory_bytes() const {

@@ -8,7 +8,7 @@
 namespace chasqui {
 namespace {
 
-constexpr std::uint64_t beats_per_renewal = 5;
+constexpr std::uint64_t beats_per_announcement = 5;
 constexpr std::size_t strangers_max = 65'536;
 
 // These frames may share the rest of their step with the next input. Any other frame takes full effect first.
@@ -62,6 +62,8 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     case peer::PeerFrame::kRegistration: return sessions_.take(now, in.from, frame.registration(), out);
     case peer::PeerFrame::kSessionsGone: return sessions_.take(in.from, frame.sessions_gone());
     case peer::PeerFrame::kRenewal: return sessions_.take(now, in.from, frame.renewal());
+    case peer::PeerFrame::kRelayedRenewals: return sessions_.take(now, *frame.mutable_relayed_renewals());
+    case peer::PeerFrame::kRenewalWanted: return sessions_.take(frame.renewal_wanted());
     case peer::PeerFrame::kRegisterAgain: {
       if (!shards_.may_have_data(frame.register_again().shard())) return;
       const ShardId id(frame.register_again().shard());
@@ -210,9 +212,9 @@ void Node::Impl::beat(Now now, Outputs& out) {
   news_.seek(now, [this](ShardId shard) { return waits_for(shard); });
   const auto is_linked = [this](NodeId node) { return leadership_.is_reachable(node); };
   if (neighbours_.is_large()) feature_level_.gather(is_linked, out);
-  if (beats_ % beats_per_renewal == 0) {
+  sessions_.schedule_renewal(now, tick_);
+  if (beats_ % beats_per_announcement == 0) {
     if (!neighbours_.is_large()) feature_level_.refuse_older_in_store(is_linked, out);
-    sessions_.renew(now, out);
     for (Shard* shard : shards_.held()) {
       if (!shard->led()) continue;
       shard->leading->registry.expire(config_.node, now);

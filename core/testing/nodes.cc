@@ -10,11 +10,11 @@
 namespace chasqui::testing {
 
 Nodes::Nodes(std::size_t count, ShardCount shards, const Limits& limits, const std::vector<std::uint32_t>& levels,
-             bool confirms_upgrades) {
+             bool confirms_upgrades, std::size_t nodes_per_process) {
   config_.confirms_upgrades = confirms_upgrades;
   config_.shards = shards;
   config_.limits = limits;
-  for (std::size_t i = 1; i <= count; ++i) config_.members.push_back({NodeId(i), i});
+  for (std::size_t i = 1; i <= count; ++i) config_.members.push_back({NodeId(i), (i - 1) / nodes_per_process + 1});
   machines_.resize(count);
   for (std::size_t i = 0; i < levels.size(); ++i) machines_[i].level = levels[i];
   for (std::size_t i = 1; i <= count; ++i) start(i);

@@ -37,7 +37,8 @@ struct Client {
 class Nodes {
  public:
   explicit Nodes(std::size_t count, ShardCount shards = {6}, const Limits& limits = Limits{},
-                 const std::vector<std::uint32_t>& levels = {}, bool confirms_upgrades = false);
+                 const std::vector<std::uint32_t>& levels = {}, bool confirms_upgrades = false,
+                 std::size_t nodes_per_process = 1);
 
   void run_for(Duration time);
   void set_wall_clock(WallTime time);  // of all nodes

@@ -65,6 +65,7 @@ constexpr std::string_view all_marks[] = {
     "read_waits_its_turn",
     "reads_full",
     "sums_differ",
+    "renewal_relayed",
     "registered_amid_hello",
     "registered_but_revoked",
     "replaced_elsewhere",

@@ -324,14 +324,28 @@ void Sessions::take(NodeId from, const peer::SessionsGone& gone) {
   for (const std::uint64_t session : gone.sessions()) shard->leading->registry.remove(from, SessionId(session));
 }
 
+bool Sessions::is_renewed(Now now, NodeId gateway, const peer::RenewedShard& renewed) {
+  Shard* shard = shards_.led(ShardId(renewed.shard()));
+  const gateway::SessionSum sum{renewed.count(), renewed.hash()};
+  return shard != nullptr && shard->leading->registry.renewed(gateway, renewed.round(), sum, renewed.told(), now);
+}
+
 void Sessions::take(Now now, NodeId from, const peer::Renewal& renewal) {
   for (const peer::RenewedShard& renewed : renewal.shards()) {
-    Shard* shard = shards_.led(ShardId(renewed.shard()));
-    if (shard == nullptr) continue;
-    const gateway::SessionSum sum{renewed.count(), renewed.hash()};
-    if (shard->leading->registry.renewed(from, renewed.round(), sum, renewed.told(), now)) continue;
+    if (shards_.led(ShardId(renewed.shard())) == nullptr || is_renewed(now, from, renewed)) continue;
     CHASQUI_MARK("sums_differ");
     peers_.to(from).others.emplace_back().mutable_register_again()->set_shard(renewed.shard());
+  }
+}
+
+// A shard that is not led here counts as a mismatch too, so that the direct renewal is answered with its leader.
+void Sessions::take(Now now, peer::RelayedRenewals& renewals) {
+  for (const peer::RelayedRenewal& entry : relay_.take(now, renewals)) {
+    const NodeId gateway(entry.gateway());
+    if (is_renewed(now, gateway, entry.renewed())) continue;
+    std::vector<peer::PeerFrame>& frames = peers_.to(gateway).others;
+    if (frames.empty() || !frames.back().has_renewal_wanted()) frames.emplace_back();
+    frames.back().mutable_renewal_wanted()->add_shards(entry.renewed().shard());
   }
 }
 

@@ -12,9 +12,11 @@
 #include <memory>
 #include <vector>
 
+#include "core/base/background_tick.h"
 #include "core/base/hash_index.h"
 #include "core/gateway/gateway.h"
 #include "core/io.h"
+#include "core/node/accounts/renewal_relay.h"
 #include "core/node/outcome.h"
 #include "core/node/shard.h"
 #include "core/router/router.h"
@@ -30,14 +32,16 @@ class Shards;
 class Sessions {
  public:
   // `first_round`: a random number, so that what was told to another life of this node is not taken for ours.
-  Sessions(const NodeConfig& config, Shards& shards, const router::Router& router, gateway::Gateway& gateway,
-           PeerOutbox& peers, Service& node, std::uint64_t first_round)
+  Sessions(NodeId self, const NodeConfig& config, Shards& shards, const router::Router& router,
+           gateway::Gateway& gateway, const meta::Placement& placement, PeerOutbox& peers, Service& node,
+           std::uint64_t first_round)
       : config_(config),
         shards_(shards),
         router_(router),
         gateway_(gateway),
         peers_(peers),
         node_(node),
+        relay_(self, placement, peers),
         last_round_(first_round) {}
 
   // --- At the leader of a user's shard.
@@ -57,13 +61,19 @@ class Sessions {
 
   void take(Now now, NodeId from, const peer::Registration& registration, Outputs& out);
   void take(Now now, NodeId from, const peer::Renewal& renewal);
+  void take(Now now, peer::RelayedRenewals& renewals);  // also at a relay
   void take(NodeId from, const peer::SessionsGone& gone);
 
   // --- At the node of the sessions.
 
   void register_all(Now now, ShardId shard, Outputs& out);  // those of that shard's users, with its leader
   void register_again(Now now, const gateway::Gateway::OfShard& session, Outputs& out);  // one, in the same round
-  void renew(Now now, Outputs& out);                                                     // each few seconds
+  // Called each second. Renewals are due at the same wall-clock instants on all nodes.
+  void schedule_renewal(Now now, const BackgroundTick& tick);
+  [[nodiscard]] MonoTime next_deadline() const { return earlier(renewal_due_, relay_.next_deadline()); }
+  void renew_due(Now now, Outputs& out);
+  void take(const peer::RenewalWanted& wanted);
+  void follow_map() { relay_.follow_map(); }
   [[nodiscard]] std::uint64_t round(ShardId shard) const;  // another one with each register_all() that sends a list
   void tell_gone(ShardId shard, SessionId session);
   void tell_gone();  // all that have gone since
@@ -114,6 +124,11 @@ class Sessions {
   static void count_read(Shard& shard, CatchUp& list, bool is_asked);
   void all_told(Shard& shard, const CatchUpPtr& list);
 
+  [[nodiscard]] bool is_renewed(Now now, NodeId gateway, const peer::RenewedShard& renewed);
+
+  void renew(Now now, Outputs& out);
+  [[nodiscard]] peer::RenewedShard renewal_of(ShardId shard);
+  void renew_directly(ShardId shard);
   Told& told_by(ShardId shard);
   void leave_list(Now now, const peer::Registration& list, Outputs& out);
   void take(Now now, ShardId shard, const peer::Tell& tell, Outputs& out);
@@ -128,6 +143,8 @@ class Sessions {
   gateway::Gateway& gateway_;
   PeerOutbox& peers_;
   Service& node_;
+  RenewalRelay relay_;
+  MonoTime renewal_due_ = MonoTime::never();
   HashIndex<ShardId, Told> told_;  // shards of which sessions are or were here
   std::uint64_t last_round_;       // only grows
 };

@@ -1,6 +1,5 @@
 // The node of the sessions: it registers them with the leaders of their users, and takes what those tell.
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "core/base/check.h"
@@ -15,6 +14,7 @@
 namespace chasqui {
 namespace {
 
+constexpr Duration renewal_period = seconds(5);
 constexpr std::size_t sessions_per_registration = 4096;  // some 150 KB of a frame
 // A low estimate. Resending lists that a leader is still reading would keep it from ever finishing.
 constexpr std::size_t sessions_checked_per_renewal = 50'000;
@@ -90,9 +90,19 @@ bool Sessions::is_in_doubt(UserId user) const {
   return told != nullptr && told->is_in_doubt;
 }
 
+void Sessions::schedule_renewal(Now now, const BackgroundTick& tick) {
+  if (renewal_due_ == MonoTime::never() && !gateway_.by_shard().empty())
+    renewal_due_ = tick.round_up(now.mono + Duration{1}, renewal_period);
+}
+
+void Sessions::renew_due(Now now, Outputs& out) {
+  if (renewal_due_ <= now.mono) renew(now, out);
+  relay_.send_due(now);
+}
+
 // What the leaders should know of this node. One that knows something else asks for all anew.
 void Sessions::renew(Now now, Outputs& out) {
-  std::map<NodeId, peer::Renewal> renewals;
+  renewal_due_ = MonoTime::never();
   std::vector<ShardId> unlike;
   for (const auto& [id, sessions] : gateway_.by_shard()) {
     const router::Route route = router_.of(id);
@@ -104,17 +114,39 @@ void Sessions::renew(Now now, Outputs& out) {
     const std::size_t known = here == nullptr ? 0 : here->leading->registry.count(config_.node);
     if (is_stuck || (route.here && known != sessions.size())) unlike.push_back(id);
     if (route.here) continue;
-    gateway::SessionSum sum;
-    for (const SessionId session : sessions) sum.add(session);
-    peer::RenewedShard& renewed = *renewals[route.leader].add_shards();
-    renewed.set_shard(static_cast<std::uint32_t>(id.value()));
-    renewed.set_round(told.round);
-    renewed.set_count(sum.count);
-    renewed.set_hash(sum.hash);
-    renewed.set_told(told.number);
+    if (node_.agreed_level() >= levels::renewal_relay && relay_.is_worthwhile(route.leader)) {
+      relay_.send(now, route.leader, renewal_of(id));
+    } else {
+      renew_directly(id);
+    }
   }
-  for (auto& [node, renewal] : renewals) peers_.to(node).others.emplace_back().mutable_renewal()->Swap(&renewal);
   for (const ShardId id : unlike) register_all(now, id, out);
+}
+
+peer::RenewedShard Sessions::renewal_of(ShardId shard) {
+  gateway::SessionSum sum;
+  for (const SessionId session : gateway_.by_shard().at(shard)) sum.add(session);
+  const Told& told = told_by(shard);
+  peer::RenewedShard renewed;
+  renewed.set_shard(static_cast<std::uint32_t>(shard.value()));
+  renewed.set_round(told.round);
+  renewed.set_count(sum.count);
+  renewed.set_hash(sum.hash);
+  renewed.set_told(told.number);
+  return renewed;
+}
+
+void Sessions::renew_directly(ShardId shard) {
+  std::vector<peer::PeerFrame>& frames = peers_.to(router_.of(shard).leader).others;
+  if (frames.empty() || !frames.back().has_renewal()) frames.emplace_back();
+  *frames.back().mutable_renewal()->add_shards() = renewal_of(shard);
+}
+
+void Sessions::take(const peer::RenewalWanted& wanted) {
+  for (const std::uint32_t id : wanted.shards()) {
+    const router::Route route = router_.of(ShardId(id));
+    if (route.leader && !route.here && gateway_.by_shard().contains(route.shard)) renew_directly(route.shard);
+  }
 }
 
 void Sessions::register_again(Now now, const gateway::Gateway::OfShard& session, Outputs& out) {
@@ -240,6 +272,7 @@ bool Sessions::is_whole(ShardId shard) const {
 }
 
 void Sessions::check_invariants() const {
+  relay_.check_invariants();
   CHASQUI_ASSERT(told_.size() <= shard_ids_max, "sessions are registered once with each shard");
   for (const auto& [id, sessions] : gateway_.by_shard()) {
     const Told* told = told_.find(id);
