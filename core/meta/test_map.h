@@ -58,7 +58,7 @@ struct TestMap {
     return wish(wished);
   }
   absl::Status join(const std::string& region = "") {
-    const std::uint64_t number = map.processes().rbegin()->number() + 1;
+    const std::uint64_t number = next_process_number(map).value().value();
     (void)invite(number);
     peer::MapWish::Process newcomer = process(number);
     newcomer.set_region_name(region);

@@ -91,7 +91,9 @@ absl::Status Granting::check_newcomer(const Wish::Process& newcomer, std::uint32
   for (const state::Process& process : map_.processes()) {
     const bool shares_node =
         std::ranges::any_of(process.nodes(), [&](std::uint64_t one) { return nodes.contains(one); });
-    if (process.number() == newcomer.number() || shares_node) {
+    const bool has_slot = slot_of(ProcessId(process.number())) == slot_of(ProcessId(newcomer.number())) &&
+                          (is_in(process) || process.number() >= newcomer.number());
+    if (has_slot || shares_node) {
       return absl::AbortedError("another node joined at the same time: try again");
     }
     if (!is_in(process)) continue;
@@ -297,6 +299,21 @@ const state::Process* find_process(const state::ClusterMap& map, std::uint64_t n
   return found != map.processes().end() && found->number() == number ? &*found : nullptr;
 }
 
+absl::StatusOr<ProcessId> next_process_number(const state::ClusterMap& map) {
+  std::vector<bool> is_taken(node_step);
+  is_taken[0] = true;
+  for (const state::Process& process : map.processes()) {
+    if (is_in(process)) is_taken[slot_of(ProcessId(process.number()))] = true;
+  }
+  std::uint64_t number = map.processes().empty() ? 0 : map.processes().rbegin()->number();
+  for (std::uint64_t tried = 0; tried < node_step; ++tried) {
+    if (++number % generation_step == node_step) number += generation_step - node_step;
+    if (number <= UINT32_MAX && !is_taken[slot_of(ProcessId(number))]) return ProcessId(number);
+  }
+  return absl::OutOfRangeError(
+      absl::StrCat("cannot add a node: a cluster can have ", processes_max, " at a time; remove one first"));
+}
+
 state::ClusterMap next_version(state::ClusterMap map, const std::vector<Member>& configured,
                                const std::vector<std::string>& region_names) {
   map.set_version(map.version() + 1);
@@ -319,7 +336,7 @@ state::ClusterMap next_version(state::ClusterMap map, const std::vector<Member>&
 bool concerns_cells(const peer::MapWish& wish) {
   const auto names_region = [](const Wish::Process& process) { return !process.region_name().empty(); };
   return wish.has_add_cell() || wish.has_close_cell() || wish.has_open_cell() || names_region(wish.admit().process()) ||
-         std::ranges::any_of(wish.invite().known(), names_region);
+         wish.admit().process().number() > processes_max || std::ranges::any_of(wish.invite().known(), names_region);
 }
 
 absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, state::ClusterMap& map,

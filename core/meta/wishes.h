@@ -11,9 +11,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/base/member.h"
 #include "core/base/now.h"
+#include "core/base/process_numbers.h"
 #include "core/meta/moves.h"
 #include "proto/peer.pb.h"
 #include "proto/state.pb.h"
@@ -33,10 +35,13 @@ inline constexpr int invitations_max = 256;  // one more ends the oldest
 [[nodiscard]] absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, state::ClusterMap& map,
                                  const LifeOf& life_of = nullptr);
 
-// Whether an older version would ignore a part of it. Such a wish needs feature level 15.
+// Whether an older version would ignore or misread a part of it. Such a wish needs feature level 15.
 [[nodiscard]] bool concerns_cells(const peer::MapWish& wish);
 
-// nullptr: there never was one of that number.
+// The number for the next process that joins. OutOfRange: the cluster has no free slot.
+[[nodiscard]] absl::StatusOr<ProcessId> next_process_number(const state::ClusterMap& map);
+
+// nullptr: there never was one of that number, or it was removed and its slot is reused.
 [[nodiscard]] const state::Process* find_process(const state::ClusterMap& map, std::uint64_t number);
 
 }  // namespace chasqui::meta

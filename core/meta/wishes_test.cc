@@ -6,6 +6,7 @@
 #include <string>
 
 #include "core/meta/test_map.h"
+#include "core/wire/map_delta.h"
 
 namespace chasqui::meta::wishes_test {
 namespace {
@@ -49,6 +50,38 @@ TEST(Wishes, a_member_can_change_its_address) {
   EXPECT_EQ(find_process(t.map, 2)->address(), "192.0.2.2:7400");
   wish.mutable_set_address()->set_number(9);
   EXPECT_TRUE(absl::IsNotFound(t.wish(wish)));
+}
+
+TEST(Wishes, machines_can_be_replaced_without_end_and_the_map_stays_small) {
+  TestMap t(3, 4);
+  state::ClusterMap lagging = t.map;
+  std::uint64_t last = 3;
+  for (int generation = 0; generation < 3; ++generation) {
+    for (int joined = 0; joined < 5; ++joined) {
+      ASSERT_TRUE(t.join().ok());
+      const std::uint64_t number = t.map.processes().rbegin()->number();
+      EXPECT_GT(number, std::exchange(last, number));
+      EXPECT_GT(slot_of(ProcessId(number)), 3U);
+      if (generation == 0 && joined == 0) lagging = t.map;  // it never hears that this one was removed
+      ASSERT_TRUE(remove(t, number).ok());
+    }
+    last = generation * generation_step + processes_max;
+    ASSERT_TRUE(t.invite(last).ok() && t.admit(last, t.process(last)).ok() && remove(t, last).ok());
+  }
+  EXPECT_EQ(t.map.processes_size(), 3 + 5 + 1);
+  wire::merge(wire::delta_since(t.map, lagging.version()), lagging);
+  EXPECT_EQ(lagging.SerializeAsString(), t.map.SerializeAsString());
+  EXPECT_TRUE(is_whole(lagging, t.shards));
+}
+
+TEST(Wishes, a_slot_is_not_given_to_two_members_nor_to_an_earlier_generation) {
+  TestMap t(3, 4);
+  ASSERT_TRUE(t.invite(1).ok());
+  EXPECT_TRUE(absl::IsAborted(t.admit(1, t.process(generation_step + 2))));
+  ASSERT_TRUE(t.admit(1, t.process(generation_step + 4)).ok());
+  ASSERT_TRUE(remove(t, generation_step + 4).ok() && t.invite(2).ok());
+  EXPECT_TRUE(absl::IsAborted(t.admit(2, t.process(4))));
+  EXPECT_THAT(why(next_process_number(TestMap(processes_max, 4).map).status()), HasSubstr("4095 at a time"));
 }
 
 TEST(Wishes, a_map_that_none_of_them_makes_is_not_whole) {

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <functional>
+#include <map>
+#include <set>
 #include <utility>
 
+#include "core/base/process_numbers.h"
 #include "core/wire/cells.h"
 
 namespace chasqui::wire {
@@ -37,6 +40,28 @@ bool ascends(const Entries<Entry>& entries, Key key) {
   return std::ranges::adjacent_find(entries, std::greater_equal(), key) == entries.end();
 }
 
+// Drops the processes whose slot is reused, so that the map does not grow with every replacement. Founders stay,
+// because the first placement is computed from them.
+void drop_replaced(const Entries<state::Process>& added, state::ClusterMap& map) {
+  std::map<std::uint64_t, std::uint64_t> reused;  // by slot
+  for (const state::Process& process : added) {
+    if (process.number() >= generation_step) reused[slot_of(ProcessId(process.number()))] = process.number();
+  }
+  if (reused.empty()) return;
+  std::set<std::uint64_t> nodes;
+  const auto is_replaced = [&](const state::Process& process) {
+    const auto successor = reused.find(slot_of(ProcessId(process.number())));
+    if (successor == reused.end() || successor->second <= process.number() || process.is_founder()) return false;
+    nodes.insert(process.nodes().begin(), process.nodes().end());
+    return true;
+  };
+  auto& processes = *map.mutable_processes();
+  processes.erase(std::remove_if(processes.begin(), processes.end(), is_replaced), processes.end());
+  const auto is_dropped = [&](const state::ReplacedStore& store) { return nodes.contains(store.node()); };
+  auto& stores = *map.mutable_stores();
+  stores.erase(std::remove_if(stores.begin(), stores.end(), is_dropped), stores.end());
+}
+
 bool is_node(std::uint64_t node) {
   return node != 0 && node <= UINT32_MAX;
 }
@@ -58,6 +83,7 @@ void merge(const state::ClusterMap& delta, state::ClusterMap& map) {
   map.set_version(delta.version());
   merge_by(&state::ReplacedStore::node, delta.stores(), *map.mutable_stores());
   merge_by(&state::Process::number, delta.processes(), *map.mutable_processes());
+  drop_replaced(delta.processes(), map);
   merge_by(&state::ShardPlace::shard, delta.places(), *map.mutable_places());
   merge_by(&state::Cell::number, delta.cells(), *map.mutable_cells());
   *map.mutable_invitations() = delta.invitations();
@@ -68,6 +94,7 @@ void put(state::Process process, state::ClusterMap& map) {
   Entries<state::Process> one;
   one.Add(std::move(process));
   merge_by(&state::Process::number, one, *map.mutable_processes());
+  drop_replaced(one, map);
 }
 
 void put(state::ShardPlace place, state::ClusterMap& map) {

@@ -35,7 +35,7 @@ std::size_t LaneLayout::thread_of(std::size_t lane) const {
 
 std::size_t LaneLayout::connection_for(const PeerMail& mail) const {
   if (lanes == 0 || is_file_transfer(mail.bytes)) return lanes;
-  const std::size_t sender = mail.from.value() / node_step;
+  const std::size_t sender = place_of(mail.from);
   return 1 + (sender + threads - thread_of(1)) % threads % (lanes - 1);
 }
 

@@ -14,24 +14,13 @@
 #include "absl/status/statusor.h"
 #include "core/base/ids.h"
 #include "core/base/levels.h"
+#include "core/base/process_numbers.h"
 #include "proto/peer.pb.h"
 
 namespace chasqui {
 
-using ProcessId = Number<struct ProcessIdTag>;
-
 constexpr std::uint32_t peer_protocol_version = 1;
-constexpr std::uint64_t processes_max = 4095;  // the number of a process is below the step between its nodes
-constexpr std::uint64_t node_step = 4096;
-constexpr std::uint64_t nodes_per_process_max = 64;
 constexpr std::uint64_t hello_bytes_max = 16 * 1024;
-
-[[nodiscard]] constexpr NodeId node_of(ProcessId process, std::uint64_t index) {
-  return NodeId(process.value() + node_step * index);
-}
-[[nodiscard]] constexpr ProcessId process_of(NodeId node) {
-  return ProcessId(node.value() % node_step);
-}
 
 struct PeerIdentity {
   ProcessId process;

@@ -32,9 +32,9 @@ void PeerLinks::set_others(const std::vector<PeerProcess>& others) {
     CHASQUI_ASSERT(process.process != config_.self.process, "a process needs no link to itself");
     std::unique_ptr<Peer>& peer = peers_[process.process];
     if (!peer) {
-      peer = std::make_unique<Peer>(config_.queue);
+      peer = std::make_unique<Peer>(process.process, config_.queue);
       peer->timer = std::make_unique<Timer>(io_.get_executor());
-      if (process.process.value() < by_number_.size()) by_number_[process.process.value()] = peer.get();
+      take_slot(*peer);
     }
     peer->process = process;
     peer->outbox->set_closed(process.is_removed || is_stopped_);
@@ -44,6 +44,18 @@ void PeerLinks::set_others(const std::vector<PeerProcess>& others) {
       others_[process.process] = process.nodes;
     }
   }
+}
+
+// The slot's earlier process has been removed, although this process may never have seen a map that said so.
+void PeerLinks::take_slot(Peer& peer) {
+  std::atomic<Peer*>& slot = by_slot_[slot_of(peer.number)];
+  Peer* const earlier = slot;
+  if (earlier != nullptr && earlier->number > peer.number) return;
+  slot = &peer;
+  if (earlier == nullptr) return;
+  earlier->process.is_removed = true;
+  earlier->outbox->set_closed(true);
+  remove(*earlier);
 }
 
 void PeerLinks::remove(Peer& peer) {
@@ -114,8 +126,9 @@ PeerLinks::Stats PeerLinks::stats() const {
 // ---------------------------------------------------------------------------------------------------------- sending
 
 void PeerLinks::send(PeerMail mail, std::size_t thread) {
-  Peer* peer = by_number_[process_of(mail.to).value()];
-  if (peer == nullptr) return;
+  const ProcessId process = process_of(mail.to);
+  Peer* peer = by_slot_[slot_of(process)];
+  if (peer == nullptr || peer->number != process) return;
   if (auto lane = peer->outbox->push(std::move(mail))) to_flush_[thread].push_back({peer, *std::move(lane)});
 }
 

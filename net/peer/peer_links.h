@@ -155,16 +155,17 @@ class PeerLinks final : private PeerLinkOwner {
 
  private:
   struct Peer {
-    explicit Peer(PeerQueue::Bounds bounds) : outbox(std::make_shared<LinkOutbox>(bounds)) {}
+    Peer(ProcessId id, PeerQueue::Bounds bounds) : number(id), outbox(std::make_shared<LinkOutbox>(bounds)) {}
     PeerProcess process;
-    const std::shared_ptr<LinkOutbox> outbox;  // the only member that other threads use
-    std::shared_ptr<PeerLink> link;            // that stands
-    LinkOutbox::Lanes lanes;                   // of `link`
-    std::shared_ptr<PeerDial> dial;            // until it is connected
-    std::shared_ptr<PeerLink> outgoing;        // connected, and not yet greeted
-    std::shared_ptr<PeerLink> candidate;       // accepted and greeted, and not yet confirmed
-    std::unique_ptr<LaneSetup> setup;          // of `outgoing` or `candidate`, which never exist together
-    PeerIdentity identity;                     // as it said last
+    const ProcessId number;  // other threads use only this and the next member
+    const std::shared_ptr<LinkOutbox> outbox;
+    std::shared_ptr<PeerLink> link;       // that stands
+    LinkOutbox::Lanes lanes;              // of `link`
+    std::shared_ptr<PeerDial> dial;       // until it is connected
+    std::shared_ptr<PeerLink> outgoing;   // connected, and not yet greeted
+    std::shared_ptr<PeerLink> candidate;  // accepted and greeted, and not yet confirmed
+    std::unique_ptr<LaneSetup> setup;     // of `outgoing` or `candidate`, which never exist together
+    PeerIdentity identity;                // as it said last
     std::optional<peer::NodeReport> report;
     std::unique_ptr<Timer> timer;  // until the next try
     bool waits = false;            // for the timer
@@ -196,6 +197,7 @@ class PeerLinks final : private PeerLinkOwner {
   }
   void stop_dialling(Peer& peer);
   static void drop_candidate(Peer& peer);
+  void take_slot(Peer& peer);
   void remove(Peer& peer);
   void tell(Peer& peer, Peer::Told what);
   void write(Peer& peer);
@@ -247,8 +249,8 @@ class PeerLinks final : private PeerLinkOwner {
   Timer idle_timer_;
   std::map<ProcessId, std::unique_ptr<Peer>> peers_;
   std::vector<std::shared_ptr<PeerLink>> strangers_;  // accepted, oldest first
-  // The entries of `peers_` by process number, for all threads. An entry is set once.
-  std::vector<std::atomic<Peer*>> by_number_ = std::vector<std::atomic<Peer*>>(node_step);
+  // The entries of `peers_` by slot, for all threads. A slot has the peer of its highest generation.
+  std::vector<std::atomic<Peer*>> by_slot_ = std::vector<std::atomic<Peer*>>(node_step);
   std::vector<std::vector<Flush>> to_flush_;  // by thread
   std::map<std::pair<std::string, std::string>, MonoTime> refusals_told_;
   std::string report_frame_;  // empty until set_report()

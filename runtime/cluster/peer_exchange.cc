@@ -15,11 +15,6 @@ PeerLinksConfig links_config(const ClusterPlan& plan, PeerIdentity self, std::sh
   return {std::move(self), plan.others, std::move(tls), times, {}, loops};
 }
 
-// The place of a node in its process.
-std::size_t place_of(NodeId node) {
-  return node.value() / node_step;
-}
-
 }  // namespace
 
 PeerExchange::PeerExchange(const ClusterPlan& plan, PeerIdentity self, std::shared_ptr<PeerTls> tls, PeerMemory& memory,

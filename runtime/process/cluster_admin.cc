@@ -43,7 +43,7 @@ api::VerificationProblem verification_problem(const VerificationStatus::Problem&
   const auto of_store = [&](Described::Kind kind) {
     described.set_kind(kind);
     described.set_process(process_of(problem.node).value());
-    described.set_store(problem.node.value() / node_step + 1);
+    described.set_store(place_of(problem.node) + 1);
   };
   switch (problem.kind) {
     case DamagedReplica: of_replica(Described::DAMAGED_REPLICA); break;

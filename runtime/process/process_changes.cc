@@ -82,11 +82,8 @@ peer::Welcome ProcessNodes::welcome_for(ProcessId process, const std::string& ad
 void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done) {
   if (absl::Status status = check_peer_place(join.address(), join.zone(), join.region(), !peer_tls_); !status.ok())
     return done(status);
-  const std::uint64_t number = map_.processes().empty() ? 0 : map_.processes().rbegin()->number() + 1;
-  if (number > processes_max) {
-    return done(absl::OutOfRangeError(
-        absl::StrCat("cannot add a node: all node IDs up to ", processes_max, " have been used")));
-  }
+  const absl::StatusOr<ProcessId> number = meta::next_process_number(map_);
+  if (!number.ok()) return done(number.status());
   const std::uint64_t nodes = join.nodes() != 0 ? join.nodes() : plan_.nodes.size();
   if (nodes > nodes_per_process_max) {
     return done(
@@ -95,9 +92,9 @@ void ProcessNodes::on_join(const peer::Join& join, PeerLinksOwner::Welcomed done
   peer::MapWish wished;
   wished.mutable_admit()->set_word_hash(join_secret_hash(join.word()));
   peer::MapWish::Process& newcomer = *wished.mutable_admit()->mutable_process();
-  newcomer.set_number(number);
+  newcomer.set_number(number->value());
   for (std::size_t place = 0; place < nodes; ++place) {
-    newcomer.add_nodes(node_of(ProcessId(number), place).value());
+    newcomer.add_nodes(node_of(*number, place).value());
   }
   newcomer.set_address(join.address());
   newcomer.set_zone_name(join.zone());

@@ -22,7 +22,8 @@ namespace {
 
 constexpr char kept_elsewhere[] = "the leader of the cluster map has changed: try again";
 constexpr char no_cells_yet[] =
-    "cells and regions require all nodes to run this version: upgrade them, and run `chasqui cluster upgrade` if "
+    "cells, regions and node IDs above 4095 require all nodes to run this version: upgrade them, and run `chasqui "
+    "cluster upgrade` if "
     "upgrades are confirmed by hand";
 constexpr std::size_t wished_max = 1'024;
 constexpr std::int64_t told_before_gone = 10;  // times that neighbours say whom they miss, within gone_after_ms

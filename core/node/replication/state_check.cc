@@ -89,7 +89,7 @@ void StateCheck::told(NodeId from, const peer::ShardHash& told, Outputs& out) {
   if (found == nullptr) return;
   Shard& shard = *found;
   const std::vector<ReplicaId> voters = shard.replica.voters();
-  const bool votes = std::ranges::find(voters, from, node_of) != voters.end();
+  const bool votes = std::ranges::any_of(voters, [from](ReplicaId voter) { return node_of(voter) == from; });
   const RaftIndex index(told.index());
   const auto ours = shard.machine.hash_at(index);
   // Of an index that we have left behind, or not reached: the next check brings the next one.
