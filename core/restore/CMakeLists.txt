@@ -1,2 +1,2 @@
-chasqui_library(core_restore DEPS core_shard core_meta core_replica TEST_DEPS core_testing)
+chasqui_library(core_restore DEPS core_shard core_meta core_replica restore_proto TEST_DEPS core_testing)
 chasqui_cold(core_restore)

@@ -24,32 +24,43 @@ UserId user_outside_first_cell(const State& state, const keys::Parsed& key) {
   if (!cell_of(key.shard, state.shards)) return {};
   if (key.kind == keys::Kind::Account) return key.user;
   if (key.kind != keys::Kind::Record || key.table != static_cast<char>(shard::Table::Deleted)) return {};
+  return user_of_record(key);
+}
+
+UserId user_of_record(const keys::Parsed& key) {
   std::uint64_t user = 0;
-  for (const char byte : key.name) user = user << 8 | static_cast<std::uint8_t>(byte);
+  for (const char byte : key.name.substr(0, sizeof(user))) user = user << 8 | static_cast<std::uint8_t>(byte);
   return UserId(user);
 }
 
-void reconcile_handles(Editor& editor) {
-  const State& state = editor.state();
-  if (!state.cells.has_added()) return;
-  // Cell 0 comes first, so a reservation is removed before the account that has taken it over is visited.
-  state.for_each(false, [&](const keys::Parsed& key, const Row& row) {
-    if (key.kind == keys::Kind::Handle) {
-      const UserId user(State::decode<state::Handle>(row.value).user());
-      const ShardId home = shard_of(user, state.shards);
-      if (home != key.shard && !state.store.get(keys::account(home, user)) &&
-          !state.store.get(shard::deleted_key(home, user)))
-        editor.remove(row.key);
-    }
-    if (key.kind != keys::Kind::Account || !cell_of(key.shard, state.shards)) return;
-    const std::string handle = State::decode<state::Account>(row.value).handle();
-    const std::string handle_key = keys::handle(shard_of_handle(handle, state.shards), handle);
-    if (state.store.get(handle_key) || CHASQUI_CANARY("restore_loses_handle")) return;
-    state::Handle claim;
-    claim.set_user(key.user.value());
-    claim.set_claim(editor.first_index());
-    editor.put(handle_key, std::move(claim));
-  });
+void check_handle(Reconciliation& own, const std::string& handle, UserId holder) {
+  Update update;
+  update.set_check_handle(handle);
+  own.send(holder, {}, std::move(update));
+}
+
+void release_unused_handle(Reconciliation& own, const std::string& handle, UserId holder) {
+  const State& state = own.state();
+  const ShardId home = shard_of(holder, state.shards);
+  if (state.store.get(keys::account(home, holder)) || state.store.get(shard::deleted_key(home, holder))) return;
+  Update update;
+  update.set_release_handle(handle);
+  own.send(holder, {}, std::move(update));
+}
+
+void claim_handle(Reconciliation& own, const std::string& handle, UserId user) {
+  Update update;
+  update.set_claim_handle(handle);
+  own.send(user, {}, std::move(update));
+}
+
+void restore_handle(Editor& editor, const std::string& handle, UserId user) {
+  const std::string key = keys::handle(shard_of_handle(handle, editor.state().shards), handle);
+  if (editor.state().store.get(key) || CHASQUI_CANARY("restore_loses_handle")) return;
+  state::Handle claim;
+  claim.set_user(user.value());
+  claim.set_claim(editor.first_index());
+  editor.put(key, std::move(claim));
 }
 
 }  // namespace chasqui::restore

@@ -8,15 +8,16 @@
 
 namespace chasqui::restore {
 
-Editor::Editor(const State& state, HistoryEpoch epoch) : state_(state) {
-  // Epochs count seconds, and no shard commits 2^20 entries a second. The second bound holds if the clock is wrong.
-  first_index_ = epoch.value() << 20;
-  for (const ShardId shard : state.cells.shards()) {
+Editor::Editor(const State& state, HistoryEpoch epoch, std::uint64_t highest_index) : state_(state) {
+  for (const ShardId shard : state.own_shards()) {
     const state::Shard& numbers = numbers_[shard] =
         state.get<state::Shard>(keys::numbers(shard)).value_or(state::Shard());
     CHASQUI_ASSERT(numbers.history_epoch() < epoch.value(), "a restore raises the history epoch (R14)");
-    first_index_ = std::max(first_index_, numbers.applied_index() + (std::uint64_t{1} << 32));
+    if (!state.is_own) highest_index = std::max(highest_index, numbers.applied_index());
+    CHASQUI_ASSERT(numbers.applied_index() <= highest_index + 1, "only complete_founding() has added an entry since");
   }
+  // Epochs count seconds, and no shard commits 2^20 entries a second. The second bound holds if the clock is wrong.
+  first_index_ = std::max(epoch.value() << 20, highest_index + (std::uint64_t{1} << 32));
   for (auto& [shard, numbers] : numbers_) {
     numbers.set_history_epoch(static_cast<std::uint32_t>(epoch.value()));
     numbers.set_feature_level(levels::newest);
@@ -26,6 +27,7 @@ Editor::Editor(const State& state, HistoryEpoch epoch) : state_(state) {
 }
 
 void Editor::apply(ShardId shard, const Change& change) {
+  CHASQUI_ASSERT(!state_.is_elsewhere(shard), "no step changes the shards of another process");
   if (!numbers_.contains(shard)) return;  // a client has made up an ID in a cell that does not exist
   state::Shard& numbers = numbers_.at(shard);
   numbers.set_applied_index(numbers.applied_index() + 1);

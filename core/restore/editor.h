@@ -13,8 +13,9 @@ namespace chasqui::restore {
 
 class Editor {
  public:
-  // Moves all shards to `epoch`, and to Raft indexes above any that an earlier epoch can have used.
-  Editor(const State& state, HistoryEpoch epoch);
+  // Moves the state's shards to `epoch`, and to Raft indexes above any that an earlier epoch can have used. For
+  // `highest_index`, see Plan.
+  Editor(const State& state, HistoryEpoch epoch, std::uint64_t highest_index);
 
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] std::uint64_t first_index() const { return first_index_; }

@@ -1,4 +1,4 @@
-// What holds after begin_new_history(). A restore that breaks one of these must not start a cluster.
+// What holds after a Reconciliation. A restore that breaks one of these must not start a cluster.
 //
 // Only rows that the restore has written or removed itself are asserted. The others come from a backup, which may have
 // gaps.
@@ -25,6 +25,7 @@ void check_header(std::uint32_t epoch, const state::Header& header) {
 }
 
 void check_hidden(const State& state, const keys::Parsed& key, const state::Hidden& row) {
+  if (state.is_elsewhere(shard_of(key.conversation, state.shards))) return;
   const std::uint64_t kept = last_kept_seq(state, key.conversation);
   const shard::ChatRow chat = shard::ChatRow::of(&row);
   CHASQUI_ASSERT(chat.hidden.empty() || chat.hidden.numbers().back() <= kept, "no future event is hidden");
@@ -43,7 +44,7 @@ void check_postconditions(const Editor& editor, const Plan& plan) {
   using enum keys::Kind;
   const State& state = editor.state();
   const auto epoch = static_cast<std::uint32_t>(plan.epoch.value());
-  for (const ShardId shard : state.cells.shards()) check_numbers(editor, epoch, shard);
+  for (const ShardId shard : state.own_shards()) check_numbers(editor, epoch, shard);
   state.for_each(false, [&](const keys::Parsed& key, const Row& row) {
     CHASQUI_ASSERT(key.kind != Feed && key.kind != Parked, "the rebuilt indexes replace all pending updates");
     CHASQUI_ASSERT(key.kind != ClusterMap && key.kind != Ingested, "nothing describes the earlier cluster's nodes");

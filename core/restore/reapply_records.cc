@@ -3,7 +3,6 @@
 
 #include "core/base/digest.h"
 #include "core/restore/steps.h"
-#include "core/shard/group.h"
 #include "core/shard/records.h"
 
 namespace chasqui::restore {
@@ -22,16 +21,6 @@ bool follows_latest(const keys::Parsed& key, const Plan& plan) {
          table == Reports || table == ResolvedReports || table == GroupRules;
 }
 
-void rewind_record(Editor& editor, const keys::Parsed& key, const Row& row) {
-  const auto conversation = ConversationId::parse(key.name.substr(sizeof(std::uint64_t)));
-  if (!conversation) return;
-  const std::uint64_t kept = last_kept_seq(editor.state(), *conversation);
-  auto record = State::decode<records::Record>(row.value);
-  record.mutable_pending()->set_done(std::min(record.pending().done(), kept));
-  record.mutable_pending()->set_head(std::min(record.pending().head(), kept));
-  editor.put(row.key, shard::serialize(record));
-}
-
 }  // namespace
 
 void reapply_records(Editor& editor, const Plan& plan) {
@@ -44,7 +33,7 @@ void reapply_records(Editor& editor, const Plan& plan) {
 }
 
 void record_restore(Editor& editor, const Plan& plan) {
-  if (plan.audit_entry.action().empty()) return;
+  if (plan.audit_entry.action().empty() || editor.state().is_elsewhere(ShardId(0))) return;
   records::Record record;
   *record.mutable_audit() = plan.audit_entry;
   const std::string id =
@@ -52,21 +41,22 @@ void record_restore(Editor& editor, const Plan& plan) {
   editor.put(shard::record_key(ShardId(0), shard::Table::Audit, id), shard::serialize(record));
 }
 
-void rewind_pending_work(Editor& editor) {
-  editor.state().for_each(false, [&](const keys::Parsed& key, const Row& row) {
-    if (key.table == static_cast<char>(shard::Table::Pending)) rewind_record(editor, key, row);
-    if (key.table == static_cast<char>(shard::Table::FileGrants) ||
-        key.table == static_cast<char>(shard::Table::PushQueues))
-      editor.remove(row.key);  // its seqs may be reused
-    if (key.kind != keys::Kind::Group) return;
-    for (const UserId user : shard::member_users(State::decode<state::Group>(row.value))) {
-      const ShardId home = shard_of(user, editor.state().shards);
-      if (!editor.state().store.get(shard::deleted_key(home, user))) continue;
-      editor.apply(home, [&](const shard::ShardView& view, shard::Effects& effects) {
-        shard::add_pending_work(view, user, key.conversation.bytes(), Seq(), Seq(), effects);
-      });
-    }
-  });
+void rewind_record(Reconciliation& own, const keys::Parsed& key, const Row& row) {
+  const auto table = static_cast<shard::Table>(key.table);
+  if (table == shard::Table::FileGrants || table == shard::Table::PushQueues)
+    own.editor().remove(row.key);  // its seqs may be reused
+  if (table != shard::Table::Pending) return;
+  if (const auto conversation = ConversationId::parse(key.name.substr(sizeof(std::uint64_t))))
+    ask_kept_seq(own, user_of_record(key), *conversation);
+}
+
+void rewind_pending_work(Editor& editor, UserId user, const ConversationId& id, std::uint64_t kept) {
+  const std::string key = shard::pending_key(shard_of(user, editor.state().shards), user, id.bytes());
+  auto record = editor.state().get<records::Record>(key);
+  if (!record) return;
+  record->mutable_pending()->set_done(std::min(record->pending().done(), kept));
+  record->mutable_pending()->set_head(std::min(record->pending().head(), kept));
+  editor.put(key, shard::serialize(*record));
 }
 
 }  // namespace chasqui::restore

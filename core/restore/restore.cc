@@ -12,26 +12,6 @@ namespace chasqui::restore {
 namespace {
 
 constexpr int restore_points_max = 8;
-constexpr std::uint32_t skipped_device_ids = 100;  // lost logins have used some, and IDs are never reused
-
-void record_restore_point(Editor& editor, HistoryEpoch epoch, const keys::Parsed& key, const Row& row) {
-  auto header = State::decode<state::Header>(row.value);
-  if (header.restore_points_size() >= restore_points_max) header.mutable_restore_points()->DeleteSubrange(0, 1);
-  state::RestorePoint& point = *header.add_restore_points();
-  point.set_epoch(static_cast<std::uint32_t>(epoch.value()));
-  point.set_previous_epoch(editor.state().get<state::Shard>(keys::numbers(key.shard)).value().history_epoch());
-  point.set_seq(header.head());
-  editor.put(row.key, header);
-  if (key.conversation.is_group()) return;
-  // The conversation may know of a block that was made after the blocker's shard was captured.
-  for (const UserId user : {key.conversation.lower(), key.conversation.higher()}) {
-    const state::DirectMember& member = shard::member(header, key.conversation, user);
-    if (member.stance() != state::BLOCKED) continue;
-    const UserId other = key.conversation.other_than(user);
-    const auto gate = editor.state().get<state::Gate>(keys::gate(shard_of(user, editor.state().shards), user, other));
-    if (!gate || gate->version() < member.stance_version()) block(editor, user, other);
-  }
-}
 
 void forget_file(Editor& editor, const keys::Parsed& key) {
   editor.apply(key.shard, [&](const shard::ShardView& view, shard::Effects& effects) {
@@ -62,26 +42,6 @@ void drop_dangling_references(Editor& editor, const keys::Parsed& key, const Row
     group.clear_picture();
     editor.put(row.key, std::move(group));
   }
-}
-
-Reapplied reapply_restrictions(Editor& editor, const Plan& plan) {
-  using enum keys::Kind;
-  Reapplied counts;
-  // A conversation's events sort before its group row, so deletions still reach the members who are then removed.
-  plan.latest->for_each(!plan.skips_deletions, [&](const keys::Parsed& key, const Row& row) {
-    if (key.kind == Event) reapply_deletion(editor, plan, key, State::decode<client::Event>(row.value), counts);
-    if (key.kind == Group) reapply_group(editor, plan, key, State::decode<state::Group>(row.value), counts);
-    const UserId user = key.kind == Handle ? UserId(State::decode<state::Handle>(row.value).user())
-                                           : user_outside_first_cell(*plan.latest, key);
-    if (user && shard_of(user, plan.latest->shards) == key.shard) reapply_account(editor, plan, user, counts);
-    if (key.kind == Revocations) editor.put(row.key, row.value);
-    if (key.kind == Hidden && !plan.skips_deletions)
-      reapply_hidden(editor, key, State::decode<state::Hidden>(row.value));
-    if (key.kind == Gate && State::decode<state::Gate>(row.value).stance() == state::BLOCKED) {
-      if (block(editor, key.user, UserId(key.number))) ++counts.blocks;
-    }
-  });
-  return counts;
 }
 
 // What these commands expect may have been written in the gap before them.
@@ -136,33 +96,54 @@ std::uint64_t last_kept_seq(const State& state, const ConversationId& id) {
   return header && !header->restore_points().empty() ? header->restore_points().rbegin()->seq() : 0;
 }
 
-Reapplied begin_new_history(const State& state, const Plan& plan) {
-  using enum keys::Kind;
-  for (const ShardId shard : state.cells.shards()) {
-    complete_founding(state, shard);
-    if (plan.latest != nullptr && plan.latest->store.get(keys::numbers(shard))) complete_founding(*plan.latest, shard);
+void record_restore_point(Reconciliation& own, HistoryEpoch epoch, const keys::Parsed& key, const Row& row) {
+  Editor& editor = own.editor();
+  auto header = State::decode<state::Header>(row.value);
+  if (header.restore_points_size() >= restore_points_max) header.mutable_restore_points()->DeleteSubrange(0, 1);
+  state::RestorePoint& point = *header.add_restore_points();
+  point.set_epoch(static_cast<std::uint32_t>(epoch.value()));
+  point.set_previous_epoch(editor.state().get<state::Shard>(keys::numbers(key.shard)).value().history_epoch());
+  point.set_seq(header.head());
+  editor.put(row.key, header);
+  if (key.conversation.is_group()) return;
+  // The conversation may know of a block that was made after the blocker's shard was captured.
+  for (const UserId user : {key.conversation.lower(), key.conversation.higher()}) {
+    const state::DirectMember& member = shard::member(header, key.conversation, user);
+    if (member.stance() != state::BLOCKED) continue;
+    Update update;
+    update.set_known_block(member.stance_version());
+    own.send(user, key.conversation, std::move(update));
   }
-  Editor editor(state, plan.epoch);
-  state.for_each(false, [&](const keys::Parsed& key, const Row& row) {
-    if (key.kind == Header) record_restore_point(editor, plan.epoch, key, row);
-    if (key.kind == Feed || key.kind == Parked || key.kind == Version || key.kind == ClusterMap) editor.remove(row.key);
-  });
+}
+
+void adopt_block(Editor& editor, UserId user, UserId other, std::uint64_t version) {
+  const auto gate = editor.state().get<state::Gate>(keys::gate(shard_of(user, editor.state().shards), user, other));
+  if (!gate || gate->version() < version) block(editor, user, other);
+}
+
+void forget_lost_files(Editor& editor, const Plan& plan) {
   for (const std::string& key : plan.lost_files) forget_file(editor, keys::parse(key).value());
-  if (!plan.lost_files.empty()) state.for_each(true, std::bind_front(drop_dangling_references, std::ref(editor)));
-  const Reapplied counts = plan.latest != nullptr ? reapply_restrictions(editor, plan) : Reapplied();
-  if (plan.latest != nullptr) reapply_records(editor, plan);
-  reconcile_handles(editor);
-  record_restore(editor, plan);
-  rewind_pending_work(editor);
-  rebuild_derived_rows(editor);
-  state.for_each(false, [&](const keys::Parsed& key, const Row& row) {
-    if (key.kind != Account) return;
-    auto account = State::decode<state::Account>(row.value);
-    account.set_last_device(account.last_device() + skipped_device_ids);
-    editor.put(row.key, std::move(account));
+  if (!plan.lost_files.empty())
+    editor.state().for_each(true, std::bind_front(drop_dangling_references, std::ref(editor)));
+}
+
+Reapplied reapply_restrictions(Editor& editor, const Plan& plan) {
+  using enum keys::Kind;
+  Reapplied counts;
+  // A conversation's events sort before its group row, so deletions still reach the members who are then removed.
+  plan.latest->for_each(!plan.skips_deletions, [&](const keys::Parsed& key, const Row& row) {
+    if (key.kind == Event) reapply_deletion(editor, plan, key, State::decode<client::Event>(row.value), counts);
+    if (key.kind == Group) reapply_group(editor, plan, key, State::decode<state::Group>(row.value), counts);
+    const UserId user = key.kind == Handle ? UserId(State::decode<state::Handle>(row.value).user())
+                                           : user_outside_first_cell(*plan.latest, key);
+    if (user && shard_of(user, plan.latest->shards) == key.shard) reapply_account(editor, plan, user, counts);
+    if (key.kind == Revocations) editor.put(row.key, row.value);
+    if (key.kind == Hidden && !plan.skips_deletions)
+      reapply_hidden(editor, key, State::decode<state::Hidden>(row.value));
+    if (key.kind == Gate && State::decode<state::Gate>(row.value).stance() == state::BLOCKED) {
+      if (block(editor, key.user, UserId(key.number))) ++counts.blocks;
+    }
   });
-  editor.finish();
-  check_postconditions(editor, plan);
   return counts;
 }
 

@@ -1,5 +1,5 @@
 // Turns shards that were captured at different moments into the consistent start of a new history epoch
-// (docs/internals/backup.md). Memory use does not depend on the size of the state.
+// (docs/internals/backup.md). Memory use depends only on the number of suspended and deleted accounts.
 #pragma once
 
 #include <cstdint>
@@ -28,10 +28,12 @@ struct Plan {
   // The keys of references to files that no longer exist anywhere. A new replica would wait for them forever.
   std::vector<std::string> lost_files = {};
   records::Audit audit_entry = {};  // describes this restore; without an action, none is written
+  std::uint64_t highest_index = 0;  // that any shard has applied; needed only if several processes have shards
 };
 
 [[nodiscard]] records::Audit restore_entry(const char* action, WallTime now, std::string detail);
 
+// For a state that has all shards. Otherwise, see reconciliation.h.
 [[nodiscard]] Reapplied begin_new_history(const State& state, const Plan& plan);
 
 // Above `highest_known`, and above the epochs of earlier restores that left no trace, because it follows the clock.

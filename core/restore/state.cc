@@ -4,6 +4,12 @@
 
 namespace chasqui::restore {
 
+std::vector<ShardId> State::own_shards() const {
+  std::vector<ShardId> own = cells.shards();
+  std::erase_if(own, [this](ShardId shard) { return is_elsewhere(shard); });
+  return own;
+}
+
 void State::for_each(bool with_events, const Visit& visit) const {
   RangeRead range{keys::shard_begin(ShardId(0)), keys::shard_end(ShardId(cells.shard_end() - 1)),
                   with_events ? 4'096U : 32U};

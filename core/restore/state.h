@@ -1,9 +1,10 @@
-// The rows of all shards of a cluster, while no node runs on them.
+// The rows of a cluster's shards, or of some of them, while no node runs on them.
 #pragma once
 
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/check.h"
 #include "core/base/keys.h"
@@ -17,9 +18,15 @@ struct State {
   std::function<RangeResult(const RangeRead&)> read;  // sees all earlier writes to `store`
   ShardCount shards;                                  // of cell 0
   wire::Cells cells = wire::Cells(shards);
+  std::function<bool(ShardId)> is_own = nullptr;  // null: it has all shards of `cells`
+
+  // False for a shard that does not exist, which reads as empty in every process.
+  [[nodiscard]] bool is_elsewhere(ShardId shard) const { return is_own && cells.contains(shard) && !is_own(shard); }
+  [[nodiscard]] std::vector<ShardId> own_shards() const;
 
   template <class Message>
   [[nodiscard]] std::optional<Message> get(const std::string& key) const {
+    CHASQUI_ASSERT(!is_elsewhere(keys::shard_of(key).value()), "no step reads the shards of another process");
     const std::optional<std::string> bytes = store.get(key);
     return bytes ? std::optional(decode<Message>(*bytes)) : std::nullopt;
   }
@@ -31,7 +38,7 @@ struct State {
     return row;
   }
 
-  // Visits the rows of all shards in key order, a page at a time. `visit` may write. Unless `with_events`, it seeks
+  // Visits the rows of its shards in key order, a page at a time. `visit` may write. Unless `with_events`, it seeks
   // past the events, so the cost does not depend on the number of messages.
   using Visit = std::function<void(const keys::Parsed& key, const Row& row)>;
   void for_each(bool with_events, const Visit& visit) const;

@@ -8,9 +8,42 @@
 #include "core/shard/state_verifier.h"
 #include "core/wire/row_checksums.h"
 #include "runtime/backup/bundle.h"
+#include "runtime/backup/object_operations.h"
+#include "runtime/base/parallel.h"
 #include "runtime/base/status_macros.h"
 
 namespace chasqui::backup {
+namespace {
+
+// Reads the segments of one shard's extents, which are requested in ascending order.
+class SegmentReader {
+ public:
+  SegmentReader(const Repository& history, ShardId shard, const std::vector<Extent>& extents)
+      : history_(history), shard_(shard), extents_(extents) {}
+
+  absl::StatusOr<format::Segment> read(const Extent& extent) {
+    if (!history_.reads_ahead()) return read_segment(history_, shard_, extent);
+    const auto index = static_cast<std::size_t>(&extent - extents_.data());
+    if (index >= first_ + segments_.size()) {
+      first_ = index;
+      segments_.assign(std::min(parallel_requests, extents_.size() - index), format::Segment());
+      (void)for_each_in_parallel(segments_.size(), parallel_requests, [this](std::size_t i) {
+        if (!extents_[first_ + i].is_gap) segments_[i] = read_segment(history_, shard_, extents_[first_ + i]);
+        return absl::OkStatus();
+      });
+    }
+    return std::move(segments_[index - first_]);
+  }
+
+ private:
+  const Repository& history_;
+  const ShardId shard_;
+  const std::vector<Extent>& extents_;
+  std::size_t first_ = 0;  // the extent of segments_[0]
+  std::vector<absl::StatusOr<format::Segment>> segments_;
+};
+
+}  // namespace
 
 absl::StatusOr<format::ShardManifest> read_manifest(const Repository& history, std::uint64_t backup, ShardId shard) {
   CHASQUI_ASSIGN(manifest, history.read<format::ShardManifest>(manifest_path(backup, shard)));
@@ -88,11 +121,12 @@ absl::Status read_archive(const Repository& history, ShardId shard, const ShardI
     if (const std::optional<Fault> cause = archive.cause_of(shard, gap)) damage.Update(history.damaged(*cause));
     return visitor.gap(gap, std::exchange(damage, {}));
   };
+  SegmentReader reader(history, shard, archive.extents);
   // Extents overlap after a change of leader. One with a recorded fault is tried too, because it may have been
   // repaired.
   for (const Extent& extent : archive.extents) {
     if (extent.is_gap || extent.last <= reached) continue;
-    const absl::StatusOr<format::Segment> segment = read_segment(history, shard, extent);
+    const absl::StatusOr<format::Segment> segment = reader.read(extent);
     if (absl::IsDataLoss(segment.status())) {
       damage.Update(segment.status());
       continue;

@@ -21,9 +21,20 @@ Fault fault_of(const absl::Status& damage) {
           damage.GetPayload(missing_payload).has_value()};
 }
 
+Repository Repository::folder(const std::string& name) const {
+  Repository folder = *this;
+  folder.prefix_ = name + "/";
+  return folder;
+}
+
+Repository Repository::with_read_ahead() const {
+  Repository reading = *this;
+  reading.reads_ahead_ = true;
+  return reading;
+}
+
 Repository Repository::unchecked_history(const std::string& name) const {
-  Repository history = *this;
-  history.prefix_ = name + "/";
+  Repository history = folder(name);
   history.marker_ = "histories/" + name;
   return history;
 }

@@ -36,10 +36,14 @@ class Repository {
   [[nodiscard]] absl::StatusOr<Repository> open_or_create_history(const std::string& name) const;
   [[nodiscard]] Repository unchecked_history(const std::string& name) const;
   [[nodiscard]] Repository unmarked_history(const std::string& name) const;  // for reading, in either layout
+  [[nodiscard]] Repository folder(const std::string& name) const;            // for objects that are no history
   [[nodiscard]] absl::Status put_history_marker(const std::string& name, Layout layout) const;
 
   [[nodiscard]] Layout layout() const { return layout_; }                          // when the history was opened
   [[nodiscard]] Repository with_local_copies(const std::string& directory) const;  // see destination.h
+  // A hint for readers that requests are slow, so they should make several at once.
+  [[nodiscard]] Repository with_read_ahead() const;
+  [[nodiscard]] bool reads_ahead() const { return reads_ahead_; }
 
   [[nodiscard]] absl::Status put(const std::string& path, std::string_view content) const;
   [[nodiscard]] absl::StatusOr<std::string> get(const std::string& path) const;  // DataLoss if it is missing
@@ -77,6 +81,7 @@ class Repository {
   std::string prefix_;
   std::string marker_;  // of the history; empty for the root
   Layout layout_ = Layout::Segments;
+  bool reads_ahead_ = false;
 };
 
 }  // namespace chasqui::backup

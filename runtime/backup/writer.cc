@@ -38,23 +38,16 @@ absl::StatusOr<format::ShardManifest> scan_shard(const storage::RocksStore& stor
   return manifest;
 }
 
-absl::Status Writer::write_snapshot(std::uint64_t backup, const storage::RocksStore& store, ShardId shard,
-                                    std::optional<std::int64_t> time_ms,
-                                    const std::vector<std::string>& damaged_paths) {
-  CHASQUI_ASSIGN(existing, history_.list(files_folder(shard)));
-  for (const std::string& path : damaged_paths) {
-    if (!path.starts_with(files_folder(shard))) continue;
-    const std::string name = path.substr(files_folder(shard).size());
-    const std::string stem = name.substr(0, name.find('.')) + ".";  // a verification names only the first faulty part
-    std::erase_if(existing, [&stem](const std::string& part) { return part.starts_with(stem); });
-  }
+absl::Status write_rows(const Repository& history, std::uint64_t backup, const storage::RocksStore& store,
+                        ShardId shard, const Progress& progress, std::optional<std::int64_t> time_ms,
+                        const std::function<absl::Status(const FileRef&)>& on_file) {
   // After a change of leader, two nodes can upload the same shard at once.
   const std::string attempt = absl::BytesToHexString(storage::random_store_id().substr(0, 6));
   std::string pending;  // concatenated Chunk messages are one Chunk
   std::uint64_t chunks = 0;
   std::uint64_t size_bytes = 0;
   const auto flush = [&] {
-    absl::Status status = history_.put(chunk_path(backup, shard, attempt, chunks++), pending);
+    absl::Status status = history.put(chunk_path(backup, shard, attempt, chunks++), pending);
     pending.clear();
     return status;
   };
@@ -68,7 +61,7 @@ absl::Status Writer::write_snapshot(std::uint64_t backup, const storage::RocksSt
       page.add_values(row.value);
       bytes += row.key.size() + row.value.size();
       if (const std::optional<FileRef> file = FileRef::of(row)) {
-        CHASQUI_TRY(write_file(*file, existing, true));
+        if (on_file) CHASQUI_TRY(on_file(*file));
         size_bytes += file->size_bytes;
       }
     }
@@ -78,7 +71,7 @@ absl::Status Writer::write_snapshot(std::uint64_t backup, const storage::RocksSt
     const bool ends_files = !rows.empty() && rows.back().key >= keys::blob_end(shard) && !has_passed_files;
     has_passed_files = has_passed_files || ends_files;
     if (pending.size() >= chunk_bytes || ends_files) CHASQUI_TRY(flush());
-    return progress_(bytes);
+    return progress(bytes);
   };
   CHASQUI_ASSIGN(manifest, scan_shard(store, shard, add));
   if (!pending.empty()) CHASQUI_TRY(flush());
@@ -86,7 +79,21 @@ absl::Status Writer::write_snapshot(std::uint64_t backup, const storage::RocksSt
   manifest.set_chunks(chunks);
   manifest.set_size_bytes(size_bytes);
   if (time_ms) manifest.set_time_ms(*time_ms);
-  return history_.put(manifest_path(backup, shard), manifest.SerializeAsString());
+  return history.put(manifest_path(backup, shard), manifest.SerializeAsString());
+}
+
+absl::Status Writer::write_snapshot(std::uint64_t backup, const storage::RocksStore& store, ShardId shard,
+                                    std::optional<std::int64_t> time_ms,
+                                    const std::vector<std::string>& damaged_paths) {
+  CHASQUI_ASSIGN(existing, history_.list(files_folder(shard)));
+  for (const std::string& path : damaged_paths) {
+    if (!path.starts_with(files_folder(shard))) continue;
+    const std::string name = path.substr(files_folder(shard).size());
+    const std::string stem = name.substr(0, name.find('.')) + ".";  // a verification names only the first faulty part
+    std::erase_if(existing, [&stem](const std::string& part) { return part.starts_with(stem); });
+  }
+  return write_rows(history_, backup, store, shard, progress_, time_ms,
+                    [&](const FileRef& file) { return write_file(file, existing, true); });
 }
 
 absl::StatusOr<std::shared_ptr<const storage::BlobReader>> Writer::open_file(const std::string& hash) {

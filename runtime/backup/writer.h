@@ -17,6 +17,12 @@ namespace chasqui::backup {
 [[nodiscard]] absl::StatusOr<format::ShardManifest> scan_shard(const storage::RocksStore& store, ShardId shard,
                                                                const RowSink& sink);
 
+// Writes a shard's rows, and then its manifest with `time_ms`. `on_file` gets each file before the row that names it.
+[[nodiscard]] absl::Status write_rows(const Repository& history, std::uint64_t backup, const storage::RocksStore& store,
+                                      ShardId shard, const Progress& progress,
+                                      std::optional<std::int64_t> time_ms = std::nullopt,
+                                      const std::function<absl::Status(const FileRef&)>& on_file = nullptr);
+
 // One job. Several threads may work on different shards.
 class Writer {
  public:

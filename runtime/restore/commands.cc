@@ -106,6 +106,12 @@ void add_backup_commands(CLI::App& app, Arguments& args, Run& run) {
       ->excludes("--at");
   restore->add_flag("--skip-deletions", args.skips_deletions,
                     "Bring back the messages, groups and accounts that were deleted after the restore point");
+  restore
+      ->add_option("--parallel", args.parallel,
+                   "Restore only the node of --config, while all others run the same command. They exchange data "
+                   "through this shared directory or bucket")
+      ->type_name("DIR|URL")
+      ->check([](const std::string& location) { return location.empty() ? "the location is empty" : ""; });
   add_rebuild_options(*restore, args);
 }
 

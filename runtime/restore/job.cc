@@ -106,6 +106,12 @@ void Job::clear_progress() {
   if (std::exchange(is_progress_visible_, false)) std::fputs("\r\x1b[K", stderr);
 }
 
+void Job::notice(const std::string& line) {
+  const std::lock_guard lock(mutex_);
+  clear_progress();
+  std::fprintf(stderr, "chasqui: %s\n", line.c_str());
+}
+
 void Job::print(const std::string& line) {
   const std::lock_guard lock(mutex_);
   clear_progress();

@@ -23,6 +23,7 @@ struct Arguments {
   std::vector<std::string> configs;
   std::uint64_t backup = 0;
   std::string at;
+  std::string parallel;  // the location through which the nodes exchange data
   std::uint64_t keep_days = 0;
   std::uint64_t bytes_per_s = 0;  // 0: unlimited
   std::uint64_t threads = 0;
@@ -55,8 +56,9 @@ class Job {
   void begin_step(const char* step);  // for work that is not divided by shard
   [[nodiscard]] backup::Progress progress();
 
-  // These three are thread-safe.
-  void print(const std::string& line);  // unless the output is JSON
+  // These four are thread-safe.
+  void notice(const std::string& line);  // on stderr
+  void print(const std::string& line);   // unless the output is JSON
   void warn(const std::string& warning);
   void report_gap(ShardId shard, backup::IndexRange gap);
 

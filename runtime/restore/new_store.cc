@@ -13,14 +13,16 @@
 
 namespace chasqui::restore {
 
-NewStore::NewStore(std::unique_ptr<storage::NodeStore> node, const wire::Cells& cells)
+NewStore::NewStore(std::unique_ptr<storage::NodeStore> node, const wire::Cells& cells,
+                   std::function<bool(ShardId)> is_own)
     : node_(std::move(node)),
       state_{node_->store(),
              [&store = node_->store()](const RangeRead& range) { return store.read(*store.snapshot(), range); },
-             node_->format().shards, cells} {}
+             node_->format().shards, cells, std::move(is_own)} {}
 
 absl::StatusOr<std::unique_ptr<NewStore>> NewStore::create(const std::string& directory, const wire::Cells& cells,
-                                                           const std::string& cluster) {
+                                                           const std::string& cluster,
+                                                           std::function<bool(ShardId)> is_own) {
   storage::NodeStore::Options options;
   options.directory = directory;
   options.shards = cells.first_count();
@@ -30,7 +32,7 @@ absl::StatusOr<std::unique_ptr<NewStore>> NewStore::create(const std::string& di
   options.stores = 3;  // two work stores, and the store that is being built from them
   options.disk.ballast_bytes_max = 0;
   CHASQUI_ASSIGN(node, storage::NodeStore::open(options));
-  return std::unique_ptr<NewStore>(new NewStore(std::move(node), cells));
+  return std::unique_ptr<NewStore>(new NewStore(std::move(node), cells, std::move(is_own)));
 }
 
 state::Shard NewStore::numbers(ShardId shard) const {
@@ -88,7 +90,7 @@ absl::StatusOr<std::vector<std::string>> for_each_file(
     Job& job, const State& state, const std::function<absl::Status(const backup::FileRef&)>& copy) {
   std::mutex mutex;
   std::vector<std::string> lost;
-  const absl::Status copied = job.for_each_shard("copying attachments", state.cells.shards(), [&](ShardId shard) {
+  const absl::Status copied = job.for_each_shard("copying attachments", state.own_shards(), [&](ShardId shard) {
     RangeRead range{keys::blob_begin(shard), keys::blob_end(shard), 1'000};
     for (bool more = true; more;) {
       const RangeResult page = state.read(range);

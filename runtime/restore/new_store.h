@@ -15,7 +15,8 @@ namespace chasqui::restore {
 class NewStore {
  public:
   static absl::StatusOr<std::unique_ptr<NewStore>> create(const std::string& directory, const wire::Cells& cells,
-                                                          const std::string& cluster);
+                                                          const std::string& cluster,
+                                                          std::function<bool(ShardId)> is_own = nullptr);
 
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] storage::NodeStore& node() { return *node_; }
@@ -29,7 +30,7 @@ class NewStore {
   [[nodiscard]] absl::Status finish(const meta::Placement& placement, NodeId node);
 
  private:
-  NewStore(std::unique_ptr<storage::NodeStore> node, const wire::Cells& cells);
+  NewStore(std::unique_ptr<storage::NodeStore> node, const wire::Cells& cells, std::function<bool(ShardId)> is_own);
 
   std::unique_ptr<storage::NodeStore> node_;
   State state_;

@@ -7,16 +7,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
-#include "core/meta/wishes.h"
 #include "core/restore/recovery.h"
 #include "net/clock.h"
 #include "runtime/base/status_macros.h"
-#include "runtime/cluster/peer_memory.h"
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/machine.h"
 #include "runtime/process/store_layout.h"
 #include "runtime/restore/restore_directories.h"
-#include "runtime/restore/source.h"
+#include "runtime/restore/restore_steps.h"
 
 namespace chasqui::restore {
 namespace {
@@ -39,14 +37,6 @@ absl::StatusOr<RestorePoint> restore_point_of(const Arguments& args) {
       "--at ", args.at, " is not a time with a time zone: use 2027-03-01T14:30:00Z or '2027-03-01 15:30 +01:00'"));
 }
 
-struct Target {
-  std::string cluster = storage::random_store_id();
-  bool is_standalone = true;
-  std::vector<Member> members;
-  std::string certificates_note;             // what the nodes still need before they can start
-  std::map<std::string, ClusterPlan> plans;  // by data directory
-};
-
 // A certificate names its cluster, and the restored cluster has a new name.
 std::string note_on_certificates(const Config& config) {
   if (config.peer_certificate.empty()) return "";
@@ -61,11 +51,16 @@ std::string note_on_certificates(const Config& config) {
 absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards,
                                    const std::vector<std::string>& histories) {
   CHASQUI_ASSIGN(config, args.load_config(args.configs.empty() ? "" : args.configs.front()));
-  const std::size_t processes = std::max<std::size_t>(config.peers.size(), 1);
+  const bool is_parallel = !args.parallel.empty();
+  if (is_parallel && (config.peers.size() < 2 || args.data_dirs.size() != 1)) {
+    return absl::InvalidArgumentError(
+        "--parallel restores one node of a cluster: pass one --data-dir, and that node's --config with cluster.peers");
+  }
+  const std::size_t processes = is_parallel ? 1 : std::max<std::size_t>(config.peers.size(), 1);
   if (args.data_dirs.size() != processes) {
-    return absl::InvalidArgumentError(absl::StrCat("expected ", processes, " --data-dir, but got ",
-                                                   args.data_dirs.size(),
-                                                   ": pass one for each entry of cluster.peers in --config"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("expected ", processes, " --data-dir, but got ", args.data_dirs.size(),
+                     ": pass one for each entry of cluster.peers in --config, or use --parallel"));
   }
   if (!args.configs.empty() && config.shards != 0 && config.shards != shards.value) {
     return absl::InvalidArgumentError(
@@ -75,7 +70,7 @@ absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards,
   if (!config.cluster_id.empty()) target.certificates_note = note_on_certificates(config);
   target.is_standalone = config.cluster_id.empty();
   for (std::size_t i = 0; i < processes; ++i) {
-    if (!config.peers.empty()) config.node_id = config.peers[i].node;
+    if (!config.peers.empty() && !is_parallel) config.node_id = config.peers[i].node;
     const ClusterPlan plan = plan_cluster(config, nodes_for(config, inspect_machine(args.data_dirs[i]), shards));
     target.cluster = plan.cluster.value_or(target.cluster);
     target.members =
@@ -94,82 +89,45 @@ absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards,
   return target;
 }
 
-absl::Status restore_shards(Job& job, const Source& source, const RestorePoint& point, NewStore& all,
-                            NewStore& latest) {
-  const std::vector<ShardId> shards = source.cells().shards();
-  std::vector<std::int64_t> complete_until(source.cells().shard_end(), INT64_MAX);
-  CHASQUI_TRY(job.for_each_shard("restoring", shards, [&](ShardId shard) {
-    CHASQUI_ASSIGN(until_ms, source.restore(all, shard));
-    // An older backup that the operator has chosen is complete without the cell.
-    if (point.backup == 0 || all.numbers(shard).applied_index() != 0) complete_until[shard.value()] = until_ms;
-    return source.load_latest(latest, all, shard);
-  }));
-  const auto earliest = std::ranges::min_element(complete_until);
-  job.result["complete_until"] = format_time(*earliest);
-  if (point.time_ms == INT64_MAX || *earliest >= point.time_ms) return absl::OkStatus();
-  const auto is_behind = [&](std::int64_t until_ms) { return until_ms < point.time_ms; };
-  job.warn(absl::StrCat("the backup of ", std::ranges::count_if(complete_until, is_behind), " of ", shards.size(),
-                        " shards does not reach ", format_time(point.time_ms), ". Shard ",
-                        earliest - complete_until.begin(), " is complete only until ", format_time(*earliest),
-                        ", and later messages may be missing"));
-  return absl::OkStatus();
+absl::Status check_exchange(Job& job) {
+  backup::Location location = job.args.location;
+  location.url = job.args.parallel;
+  if (!location.is_s3() && !fs::is_directory(location.url)) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "--parallel ", location.url, " is not a directory: create it on a file system that all nodes share"));
+  }
+  CHASQUI_ASSIGN(root, job.open_root(location));
+  return root.histories().status();
 }
 
-std::string describe_restore(const Arguments& args, const RestorePoint& point, std::int64_t last_change_ms) {
-  std::string target = point.time_ms == INT64_MAX ? "the latest state" : format_time(point.time_ms);
-  if (args.backup != 0) target = absl::StrCat("backup ", args.backup);
-  return absl::StrCat("to ", target, args.skips_deletions ? ", with --skip-deletions" : "",
-                      "; the last restored change was made at ", format_time(last_change_ms));
-}
-
-absl::Status build(Job& job, const backup::Repository& root, const Source& source, const RestorePoint& point,
-                   const Target& target) {
-  const wire::Cells& cells = source.cells();
-  const std::string work = target.plans.begin()->first + "/work";
-  CHASQUI_ASSIGN(all, NewStore::create(work + "/restored", cells, target.cluster));
-  CHASQUI_ASSIGN(latest, NewStore::create(work + "/latest", cells, target.cluster));
-  CHASQUI_TRY(restore_shards(job, source, point, *all, *latest));
-  std::int64_t last_ms = 0;
-  HistoryEpoch highest;
-  for (const ShardId shard : cells.shards()) {
-    last_ms = std::max(last_ms, all->numbers(shard).log_time_ms());
-    highest = std::max(highest, HistoryEpoch(all->numbers(shard).history_epoch()));
-  }
-  job.result["last_change"] = format_time(last_ms);
-  job.print("the last restored change was made at " + format_time(last_ms));
-
-  CHASQUI_ASSIGN(epoch, claim_epoch(&root, highest));
-  state::ClusterMap map;  // a cluster without cells needs none
-  if (cells.has_added()) {
-    map = meta::next_version({}, target.members, target.plans.begin()->second.region_names);
-    place_cells(job, cells, epoch, map);
-  }
-  const meta::Placement placement(map, target.members, cells.first_count());
+absl::Status restore_on_one_machine(Job& job, const Request& request) {
+  const wire::Cells& cells = request.source.cells();
+  WorkStores work(request, nullptr);
+  CHASQUI_ASSIGN(loaded, work.load(job));
+  CHASQUI_ASSIGN(agreed, plan_history(request, {loaded}));
+  report_loaded(job, request, agreed);
+  const state::ClusterMap map = restored_map(request, HistoryEpoch(agreed.epoch()), &job);
+  CHASQUI_TRY(write_memories(request, map));
+  const meta::Placement placement(map, request.target.members, cells.first_count());
   std::map<NodeId, std::string> data_dirs;
   std::map<NodeId, std::string> stores;
-  for (const auto& [directory, plan] : target.plans) {
+  for (const auto& [directory, plan] : request.target.plans) {
     for (std::size_t place = 0; place < plan.nodes.size(); ++place) {
       data_dirs[plan.nodes[place]] = directory;
       stores[plan.nodes[place]] = store_directory_in(directory, place);
     }
-    if (target.is_standalone && !cells.has_added()) continue;
-    CHASQUI_ASSIGN(memory, PeerMemory::open(directory));
-    CHASQUI_TRY(memory.decide(plan.nodes.size(), plan.zones));
-    if (cells.has_added()) CHASQUI_TRY(memory.keep_map(map.SerializeAsString()));
   }
-  CHASQUI_ASSIGN(lost_files, for_each_file(job, all->state(), [&](const backup::FileRef& file) {
+  const State& state = work.restored->state();
+  CHASQUI_ASSIGN(lost_files, for_each_file(job, state, [&](const backup::FileRef& file) {
                    for (const NodeId node : placement.replicas_of(file.shard))
-                     CHASQUI_TRY(source.copy_file(file, data_dirs.at(node)));
+                     CHASQUI_TRY(request.source.copy_file(file, data_dirs.at(node)));
                    return absl::OkStatus();
                  }));
-  const records::Audit entry = restore_entry("backup.restore", now().wall, describe_restore(job.args, point, last_ms));
-  const Plan plan{epoch, &latest->state(), job.args.skips_deletions, lost_files, entry};
-  report_reapplied(job, epoch, begin_new_history(all->state(), plan));
-  if (cells.has_added()) install_map(all->state(), map);
-  latest.reset();
-  CHASQUI_TRY(distribute(job, std::move(all), placement, stores));
-  fs::remove_all(work);
-  return absl::OkStatus();
+  const Plan plan = work.plan(job, agreed, lost_files);
+  report_reapplied(job, plan.epoch, begin_new_history(state, plan));
+  if (cells.has_added()) install_map(state, map);
+  work.latest.reset();
+  return distribute(job, std::move(work.restored), placement, stores);
 }
 
 }  // namespace
@@ -190,6 +148,7 @@ absl::Status run_restore(Job& job) {
   job.result["dry_run"] = job.args.is_dry_run;
   job.report_point(source.recovery_point(), "", job.result);
   if (!target.certificates_note.empty()) job.warn(target.certificates_note);
+  if (!job.args.parallel.empty()) CHASQUI_TRY(check_exchange(job));
   if (job.args.is_dry_run) {
     if (point.time_ms != INT64_MAX) job.print("the restore would end at " + format_time(point.time_ms));
     CHASQUI_TRY(source.check_known_damage());
@@ -206,8 +165,14 @@ absl::Status run_restore(Job& job) {
   CHASQUI_ASSIGN(resumes, directories.begin(absl::StrCat(name, " ", point.time_ms, " ", point.backup)));
   job.result["resumed"] = resumes;
   if (resumes) job.print("resuming the interrupted restore");
-  absl::Status status = job.args.location.is_s3() ? source.download_to(directories.downloads()) : absl::OkStatus();
-  if (status.ok()) status = build(job, root, source, point, target);
+  const Request request{root, source, point, target, name};
+  const bool is_parallel = !job.args.parallel.empty();
+  absl::Status status;
+  // An object of the archive holds many shards, so a node of a parallel restore reads only parts of it.
+  if (job.args.location.is_s3() && is_parallel) source.read_ahead();
+  if (job.args.location.is_s3() && !is_parallel) status = source.download_to(directories.downloads());
+  if (status.ok())
+    status = is_parallel ? restore_in_parallel(job, request, resumes) : restore_on_one_machine(job, request);
   CHASQUI_TRY(directories.end(status));
   for (const auto& [directory, plan] : target.plans)
     job.print(absl::StrCat("restored node ", plan.process.value(), ": start chasquid on ", directory));

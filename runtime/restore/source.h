@@ -32,6 +32,8 @@ class Source {
   [[nodiscard]] absl::StatusOr<LogPosition> reach(ShardId shard) const;
   // Downloads the rows and entries that the restore needs into `directory`, many at a time, and reads them from there.
   [[nodiscard]] absl::Status download_to(const std::string& directory);
+  // Instead of that: reads many entries of the archive at a time, without storing them.
+  void read_ahead() { history_ = history_.with_read_ahead(); }
 
   // Loads the shard as of the restore point: a snapshot, and the archived entries up to the time or the first gap.
   // Returns the time up to which the result is complete, which is the restore point's time at most.

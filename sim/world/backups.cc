@@ -6,6 +6,7 @@
 #include "core/restore/recovery.h"
 #include "core/restore/restore.h"
 #include "core/shard/state_verifier.h"
+#include "sim/world/parallel_restore.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
@@ -23,14 +24,6 @@ std::vector<Row> verified_rows(const SimStore& store, ShardId shard) {
   if (!shard::is_complete_copy(verifier.finish())) rows.clear();
   return rows;
 }
-
-namespace {
-
-restore::State restorable(SimStore& store, const wire::Cells& cells) {
-  return {store, [&store](const RangeRead& range) { return store.read(range); }, cells.first_count(), cells};
-}
-
-}  // namespace
 
 bool Backups::is_backed_up(const VirtualNode& node) const {
   constexpr std::uint32_t shards_max = 256;  // larger runs measure scale
@@ -84,13 +77,9 @@ void Backups::restore() const {
   if (!recovers) load_latest(latest);
   for (const auto& [shard, capture] : captures_) note_position(latest, shard);
   SimStore restored;
-  WriteBatch copy;
-  for (const auto& [key, value] : captured.all()) copy.put(key, value);
-  restored.write(copy);
-  const restore::State known = restorable(latest, cells);
-  restore::Plan restore_plan{HistoryEpoch(2), &known, skips_deletions};
+  restore::Plan restore_plan{HistoryEpoch(2), nullptr, skips_deletions};
   restore_plan.audit_entry = restore::restore_entry("backup.restore", {wall_at_start_ms + now() / millisecond}, "");
-  (void)restore::begin_new_history(restorable(restored, cells), restore_plan);
+  restore_in_parallel(captured, latest, cells, restore_plan, 1 + choice / 8 % 4, choice, restored);
   const std::vector<ShardId> shards = cells.shards();
   see(BackupRestored{
       {plan_.shards}, &captured, &latest, &restored, skips_deletions, {shards.begin() + plan_.shards, shards.end()}});

@@ -90,7 +90,7 @@ def survive_partition(site, length_s, client_of_walter="chasqui"):
         check = next(steps)
         site.wait_for_archive()
         site.extra_config = ""
-        assert "warnings" not in site.restore(nodes=6)
+        assert all("warnings" not in result for result in site.restore_in_parallel(nodes=6).values())
         assert [one["nodes"] for one in cell(site, "list")["cells"]] == [[1, 2, 3], [4, 5, 6]]
         check()
 

@@ -7,10 +7,12 @@ import os
 import pathlib
 import shutil
 import signal
+import subprocess
 import time
 from collections.abc import Iterator
 from typing import Any
 
+from .processes import running
 from .team import Team
 from .waiting import wait_for
 
@@ -33,6 +35,7 @@ def reasons(point: Any) -> set[str]:
 
 class BackupSite(Team):
     source: tuple[str, ...] = ("--from", "backups")  # the flags with which `chasqui backup` finds the destination
+    exchange = "exchange"  # of a parallel restore
 
     def archive_continuously(self) -> None:
         os.mkdir("backups")
@@ -67,9 +70,39 @@ class BackupSite(Team):
         for directory in filter(pathlib.Path.is_dir, self.root.glob("data-*")):
             shutil.rmtree(directory)
 
-    def restore(self, *arguments: object, nodes: int = 1) -> Any:
+    def replace_cluster(self, nodes: int) -> None:
         self.destroy()
         self.founders, self.cluster_id = nodes, self.cluster_id + "x"
+
+    def restore_command(self, node: int, *arguments: object) -> list[Any]:
+        """Returns one node's command for a parallel restore."""
+        own = ["--config", self.write_config(node), "--data-dir", self.data(node)]
+        return ["chasqui", "backup", "restore", "--json", *self.source, *own, "--parallel", self.exchange, *arguments]
+
+    def restore_in_parallel(self, *arguments: object, nodes: int, starts: bool = True) -> dict[int, Any]:
+        """Returns each node's result, with the bytes that its process has passed to write() as `written_bytes`."""
+        self.replace_cluster(nodes)
+        os.makedirs("exchange", exist_ok=True)
+        results = {}
+        with contextlib.ExitStack() as stack:
+            started = {}
+            for node in self.nodes:
+                program, *words = self.restore_command(node, *arguments)
+                log = self.root / f"restore-{node}.log"
+                started[node] = stack.enter_context(running([self.programs / program, *words], log, stdout=subprocess.PIPE))
+            for node, process in started.items():
+                assert process.stdout
+                results[node] = json.load(process.stdout)
+                counters = pathlib.Path(f"/proc/{process.pid}/io").read_text().split()
+                results[node]["written_bytes"] = int(counters[counters.index("wchar:") + 1])
+                assert process.wait() == 0, results[node]
+        if starts:
+            self.start_all()
+            self.cluster(1, "verify")
+        return results
+
+    def restore(self, *arguments: object, nodes: int = 1) -> Any:
+        self.replace_cluster(nodes)
         result = self.backup("restore", "--config", self.write_config(1), "--data-dir", *map(self.data, self.nodes), *arguments)
         self.start_all()
         self.cluster(1, "verify")
