@@ -143,7 +143,6 @@ void RaftGroup::timeout(Now now, Outputs& out) {
     return;
   }
   gives_way_ = false;
-  quiescence_.confirmed.clear();
   if (rules_->ask_again_first && raft_.state == RAFT_CANDIDATE) {  // rule 25
     raft_.candidate_state.in_pre_vote = raft_.pre_vote;
     raft_.candidate_state.disrupt_leader = false;

@@ -264,7 +264,7 @@ class RaftGroup {
     bool is_on = false;
     MonoTime active_at;                // of the last proposal or wake()
     MonoTime woke_at;                  // when `is_on` last became false
-    std::vector<ReplicaId> confirmed;  // followers that have reported quiescence since the last heartbeat
+    std::vector<ReplicaId> confirmed;  // followers that have reported quiescence since their last heartbeat
     std::vector<ReplicaId> followers;  // those that had when this leader quiesced, unless suspected since
   } quiescence_;
   std::set<ReplicaId> links_down_;        // messages to these are dropped

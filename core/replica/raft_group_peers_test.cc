@@ -147,6 +147,28 @@ TEST(Links, nothing_is_filled_for_a_peer_whose_link_is_down) {
   EXPECT_FALSE(bench.sent(peer::RaftMessage::kAppend, 3).empty());
 }
 
+TEST(Quiescence, a_leader_quiesces_although_the_heartbeats_of_its_followers_are_out_of_phase) {
+  Bench bench(1);
+  bench.quiesce_after = milliseconds(100);
+  bench.have(servers({1, 2, 3}));
+  bench.boot();
+  bench.lead(2);
+  bench.ms += 50;
+  bench.receive(bench.append_result(3, 0, 1));  // a rejection, which the leader answers at once
+  bench.take_messages();
+  const std::uint64_t last = bench.group->last_index().value();
+  bench.receive(bench.append_result(3, last));
+  for (int ticks = 0; ticks < 10 && !bench.group->is_quiesced(); ++ticks) {
+    bench.sleep_until_deadline();
+    const std::vector<peer::RaftMessage> heartbeats = bench.take_messages();
+    ASSERT_EQ(heartbeats.size(), 1U);
+    peer::RaftMessage answer = bench.append_result(heartbeats[0].to(), last, 0, heartbeats[0].append().sent_at());
+    answer.mutable_append_result()->set_quiesced(heartbeats[0].append().quiesce());
+    bench.receive(answer);
+  }
+  EXPECT_TRUE(bench.group->is_quiesced());
+}
+
 TEST(Bootstrap, entry_1_is_the_same_at_every_voter) {
   const ReplicaImage one = first_image(ShardId(3), {ReplicaId(1), ReplicaId(2), ReplicaId(3)});
   const ReplicaImage other = first_image(ShardId(3), {ReplicaId(3), ReplicaId(1), ReplicaId(2)});

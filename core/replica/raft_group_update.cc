@@ -84,6 +84,8 @@ void RaftGroup::send(const raft_message& message, Outputs& out) {
       auto* append = sent.mutable_append();
       append->set_sent_at(Lease::stamp(now_.mono));
       append->set_quiesce(is_idle());
+      // Only this follower must confirm again, because the heartbeats of different followers can be out of phase.
+      std::erase(quiescence_.confirmed, ReplicaId(message.server_id));
       raft_index match = 0;
       if (raft_match_index(&raft_, message.server_id, &match) == 0) append->set_stored(match);
       std::uint64_t bytes = 0;

@@ -63,6 +63,7 @@ class Bench {
     RaftGroup::Settings settings;
     settings.self = ReplicaId(self_);
     settings.random = static_cast<unsigned>(self_ * 7919);
+    settings.quiesce_after = quiesce_after;
     group = std::make_unique<RaftGroup>(settings, rules_);
     base_ = disk.given();
     out = Outputs();
@@ -201,6 +202,7 @@ class Bench {
   }
 
   std::int64_t ms = 10'000;
+  Duration quiesce_after{};
   TestDisk disk;
   std::unique_ptr<RaftGroup> group;
   Outputs out;  // all since boot
