@@ -89,7 +89,8 @@ void add_backup_commands(CLI::App& app, Arguments& args, Run& run) {
       add("restore", &run_restore, "Create the data directories of a new server or cluster from a backup");
   restore
       ->add_option("--data-dir", args.data_dirs,
-                   "New, empty data directory. With --config, one for each entry of cluster.peers, in their order")
+                   "New, empty data directory. With --config, one for each entry of cluster.peers, in their order; "
+                   "with --parallel, only this node's")
       ->type_name("DIR")
       ->required();
   restore

@@ -60,8 +60,11 @@ Exchange::Exchange(Job& job, backup::Repository folder, ProcessId self, std::set
 absl::Status Exchange::enter(bool resumes) {
   CHASQUI_ASSIGN(finished, listed("finished/"));
   if (finished.contains(self_) && !resumes) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "node ", self_.value(), " has already finished a restore through this --parallel location: use an empty one"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("node ", self_.value(),
+                     " has already finished a restore through this --parallel location. To restore all nodes again, "
+                     "use an empty one. If only this node has lost its data directory, start chasquid on an empty "
+                     "directory after the other nodes, and it copies the data from them"));
   }
   CHASQUI_ASSIGN(earlier, folder_.list("entered/"));
   const std::string nonce = absl::BytesToHexString(storage::random_store_id());
@@ -140,7 +143,7 @@ absl::Status Exchange::begin_run() {
   for (const ProcessId process : all_) {
     if (process != self_) outboxes_[process] = {};
   }
-  return wait_for("start this restore", all_, [this] { return entered(run_); });
+  return wait_for("start this restore with the same --parallel location", all_, [this] { return entered(run_); });
 }
 
 absl::StatusOr<Summary> Exchange::gather(const char* step, const std::string& outcome_folder, const Summary& own,

@@ -48,8 +48,7 @@ std::string note_on_certificates(const Config& config) {
                       absl::StrJoin(config.peers, ",", add_node), " --out DIR`");
 }
 
-absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards,
-                                   const std::vector<std::string>& histories) {
+absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards) {
   CHASQUI_ASSIGN(config, args.load_config(args.configs.empty() ? "" : args.configs.front()));
   const bool is_parallel = !args.parallel.empty();
   if (is_parallel && (config.peers.size() < 2 || args.data_dirs.size() != 1)) {
@@ -80,13 +79,16 @@ absl::StatusOr<Target> plan_target(const Arguments& args, ShardCount shards,
     if (!target.plans.emplace(directory, plan).second)
       return absl::InvalidArgumentError(absl::StrCat("--data-dir ", directory, " is given twice"));
   }
-  const auto is_taken = [&](const std::string& name) { return name.ends_with(absl::BytesToHexString(target.cluster)); };
-  if (std::ranges::any_of(histories, is_taken)) {
-    return absl::InvalidArgumentError(absl::StrCat("cluster.id \"", config.cluster_id,
-                                                   "\" belongs to a backed-up cluster: choose a new one, so that the "
-                                                   "copy cannot disturb that cluster or its bucket"));
-  }
+  target.cluster_name = config.cluster_id;
   return target;
+}
+
+absl::Status check_new_cluster(const Target& target, const std::vector<std::string>& histories) {
+  const auto is_taken = [&](const std::string& name) { return name.ends_with(absl::BytesToHexString(target.cluster)); };
+  if (std::ranges::none_of(histories, is_taken)) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("cluster.id \"", target.cluster_name,
+                                                 "\" belongs to a backed-up cluster: choose a new one, so that the "
+                                                 "copy cannot disturb that cluster or its bucket"));
 }
 
 absl::Status check_exchange(Job& job) {
@@ -136,19 +138,30 @@ absl::Status run_restore(Job& job) {
   CHASQUI_ASSIGN(point, restore_point_of(job.args));
   CHASQUI_ASSIGN(root, job.open_root(job.args.location));
   CHASQUI_ASSIGN(histories, root.histories());
+  // The other nodes of a parallel restore may have started, and added their own history to the backup.
+  const bool is_parallel = !job.args.parallel.empty();
+  const std::string unfinished =
+      is_parallel && job.args.history.empty() ? RestoreDirectories::unfinished_history(job.args.data_dirs.front()) : "";
   const bool lacks_marker =
       job.args.ignores_damage && !job.args.history.empty() && !std::ranges::binary_search(histories, job.args.history);
   if (lacks_marker) histories.push_back(job.args.history);
-  CHASQUI_ASSIGN(name, lacks_marker ? absl::StatusOr<std::string>(job.args.history) : job.choose_history(root));
+  absl::StatusOr<std::string> chosen = lacks_marker ? job.args.history : unfinished;
+  if (!std::ranges::count(histories, *chosen)) chosen = job.choose_history(root);
+  CHASQUI_ASSIGN(name, chosen);
   CHASQUI_ASSIGN(history, lacks_marker ? absl::StatusOr<backup::Repository>(root.unmarked_history(name))
                                        : root.open_history(name));
   CHASQUI_ASSIGN(source, Source::open(job, history, point));
-  CHASQUI_ASSIGN(target, plan_target(job.args, source.cells().first_count(), histories));
+  CHASQUI_ASSIGN(target, plan_target(job.args, source.cells().first_count()));
+  std::vector<std::string> paths;
+  for (const auto& [directory, plan] : target.plans) paths.push_back(directory);
+  RestoreDirectories directories(paths, name, absl::StrCat(point.time_ms, " ", point.backup, " ", target.cluster_name));
+  const bool resumes = directories.resumes();
+  if (!resumes || !is_parallel) CHASQUI_TRY(check_new_cluster(target, histories));
   job.result["shards"] = source.cells().shard_count();
   job.result["dry_run"] = job.args.is_dry_run;
   job.report_point(source.recovery_point(), "", job.result);
   if (!target.certificates_note.empty()) job.warn(target.certificates_note);
-  if (!job.args.parallel.empty()) CHASQUI_TRY(check_exchange(job));
+  if (is_parallel) CHASQUI_TRY(check_exchange(job));
   if (job.args.is_dry_run) {
     if (point.time_ms != INT64_MAX) job.print("the restore would end at " + format_time(point.time_ms));
     CHASQUI_TRY(source.check_known_damage());
@@ -159,14 +172,10 @@ absl::Status run_restore(Job& job) {
     return absl::OkStatus();
   }
 
-  std::vector<std::string> paths;
-  for (const auto& [directory, plan] : target.plans) paths.push_back(directory);
-  RestoreDirectories directories(paths);
-  CHASQUI_ASSIGN(resumes, directories.begin(absl::StrCat(name, " ", point.time_ms, " ", point.backup)));
+  CHASQUI_TRY(directories.begin());
   job.result["resumed"] = resumes;
   if (resumes) job.print("resuming the interrupted restore");
   const Request request{root, source, point, target, name};
-  const bool is_parallel = !job.args.parallel.empty();
   absl::Status status;
   // An object of the archive holds many shards, so a node of a parallel restore reads only parts of it.
   if (job.args.location.is_s3() && is_parallel) source.read_ahead();

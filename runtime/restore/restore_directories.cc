@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <algorithm>
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,7 @@ namespace fs = std::filesystem;
 
 // Other commands write INCOMPLETE too, into directories whose contents must never be removed.
 constexpr const char* unfinished_restore = "the restore into this data directory has not finished";
+constexpr absl::string_view history_label = " of history ";
 
 // A mount point is empty even though it has lost+found.
 std::vector<fs::path> contents_of(const std::string& directory) {
@@ -48,22 +50,35 @@ absl::Status RestoreDirectories::check(const std::string& directory) {
   return absl::FailedPreconditionError(absl::StrCat(directory, " is not empty: restore into a new directory"));
 }
 
-absl::StatusOr<bool> RestoreDirectories::begin(const std::string& request) {
-  const std::string advice = absl::StrCat(unfinished_restore, ": run the same command again to resume it (restore ",
-                                          absl::Hex(xxh3_64(request)), ")");
-  bool resumes = false;
+std::string RestoreDirectories::unfinished_history(const std::string& directory) {
+  const std::string advice = advice_in(directory);
+  const std::size_t label = advice.find(history_label.data());
+  if (!advice.starts_with(unfinished_restore) || label == std::string::npos) return "";
+  const std::size_t name = label + history_label.size();
+  return advice.substr(name, advice.find(')', name) - name);
+}
+
+RestoreDirectories::RestoreDirectories(std::vector<std::string> directories, const std::string& history,
+                                       const std::string& request)
+    : directories_(std::move(directories)),
+      advice_(absl::StrCat(unfinished_restore, ": run the same command again to resume it (restore ",
+                           absl::Hex(xxh3_64(request)), history_label, history, ")")) {}
+
+bool RestoreDirectories::resumes() const {
+  return std::ranges::any_of(directories_, [this](const std::string& path) { return advice_in(path) == advice_; });
+}
+
+absl::Status RestoreDirectories::begin() {
   for (const std::string& directory : directories_) {
     CHASQUI_TRY(storage::make_directory(directory));
     const storage::Fd& lock = locks_.emplace_back(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
       return absl::FailedPreconditionError(absl::StrCat("another restore is writing to ", directory, ": wait for it"));
     CHASQUI_TRY(check(directory));
-    const bool is_same = advice_in(directory) == advice;
-    resumes = resumes || is_same;
-    clear(directory, is_same);
-    CHASQUI_TRY(storage::write_file(directory, incomplete_file, advice));
+    clear(directory, advice_in(directory) == advice_);
+    CHASQUI_TRY(storage::write_file(directory, incomplete_file, advice_));
   }
-  return resumes;
+  return absl::OkStatus();
 }
 
 absl::Status RestoreDirectories::end(const absl::Status& status) {

@@ -18,17 +18,22 @@ class RestoreDirectories {
   // FailedPrecondition unless the directory is absent, empty, or left by an unfinished restore.
   [[nodiscard]] static absl::Status check(const std::string& directory);
 
-  explicit RestoreDirectories(std::vector<std::string> directories) : directories_(std::move(directories)) {}
+  // The history that an unfinished restore has been reading into the directory, or "".
+  [[nodiscard]] static std::string unfinished_history(const std::string& directory);
 
-  // `request` identifies what is restored. Returns true if an earlier attempt at it has left something to continue
-  // with.
-  [[nodiscard]] absl::StatusOr<bool> begin(const std::string& request);
+  // `request` identifies the restore point and the new cluster.
+  RestoreDirectories(std::vector<std::string> directories, const std::string& history, const std::string& request);
+
+  // Whether an earlier attempt at the same restore has left something to continue with.
+  [[nodiscard]] bool resumes() const;
+  [[nodiscard]] absl::Status begin();
   [[nodiscard]] std::string downloads() const { return directories_.front() + "/downloads"; }
   // Takes the result of the restore, and returns the result of the command.
   [[nodiscard]] absl::Status end(const absl::Status& status);
 
  private:
   const std::vector<std::string> directories_;
+  const std::string advice_;  // the contents of INCOMPLETE
   std::vector<storage::Fd> locks_;
 };
 

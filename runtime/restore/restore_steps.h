@@ -14,6 +14,7 @@ namespace chasqui::restore {
 // The cluster that is created.
 struct Target {
   std::string cluster = storage::random_store_id();
+  std::string cluster_name;  // cluster.id
   bool is_standalone = true;
   std::vector<Member> members;
   std::string certificates_note;             // what the nodes still need before they can start

@@ -3,6 +3,7 @@
 
 import base64
 import contextlib
+import functools
 import os
 import pathlib
 import random
@@ -20,6 +21,15 @@ MIB = 1 << 20
 
 def store_bytes(site, node):
     return sum(table.stat().st_size for table in site.data(node).glob("store*/db/*.sst"))
+
+
+def exist(pattern):
+    return lambda: list(pathlib.Path("exchange").glob("restore-*/" + pattern))
+
+
+def start_restore(site, stack, node):
+    program, *words = site.restore_command(node)
+    return stack.enter_context(running([site.programs / program, *words], site.root / f"restore-{node}.log"))
 
 
 @scenario
@@ -68,14 +78,8 @@ def parallel_interrupted(site):
     assert "is not a directory" in site.run(*site.restore_command(1), code=2).stderr
     os.mkdir("exchange")
 
-    def exist(pattern):
-        return lambda: list(pathlib.Path("exchange").glob("restore-*/" + pattern))
-
     with contextlib.ExitStack() as stack:
-        def start(node):
-            command = site.restore_command(node)
-            return stack.enter_context(running([site.programs / command[0], *command[1:]], site.root / f"restore-{node}.log"))
-
+        start = functools.partial(start_restore, site, stack)
         first, second = start(1), start(2)
         wait_for("node 1 says whom it waits for", lambda: "waiting for node 3" in pathlib.Path("restore-1.log").read_text())
         assert "another restore" in site.run(*site.restore_command(3, "--skip-deletions"), code=1).stderr
@@ -102,6 +106,30 @@ def parallel_interrupted(site):
     check_dora(site)
     site.destroy()
     assert "use an empty one" in site.run(*site.restore_command(1), code=1).stderr
+
+
+@scenario
+def parallel_after_the_others_have_started(site):
+    site.archive_continuously()
+    site.start_with_users()
+    site.send("ana", "team", "kept")
+    site.wait_for_archive()
+    site.replace_cluster(3)
+    os.mkdir("exchange")
+    with contextlib.ExitStack() as stack:
+        third = start_restore(site, stack, 3)
+        wait_for("node 3 has begun", exist("entered/3-*"))
+        advice = (site.data(3) / "INCOMPLETE").read_bytes()
+        restores = [start_restore(site, stack, 1), start_restore(site, stack, 2), third]
+        assert [process.wait(60) for process in restores] == [0, 0, 0]
+    (site.data(3) / "INCOMPLETE").write_bytes(advice)  # as if it had been killed while it waited for the others
+    site.start(1, 2)
+    wait_for("the new cluster has its own history", lambda: len(site.backup("list")["histories"]) > 1)
+    site.run(*site.restore_command(3))
+    site.start(3)
+    site.wait_until_ready(1, 2, 3)
+    site.cluster(1, "verify")
+    assert site.read("beto") == ["kept"]
 
 
 @scenario
