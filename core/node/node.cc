@@ -77,7 +77,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
       gateway_(config_.limits, config_.accounts, config.shards),
       router_(config.node, config.shards),
       shards_(config.shards),
-      stores_(map_of(config), placement_, config.shards, peers_),
+      stores_(config.node, map_of(config), placement_, config.shards, peers_),
       rows_(config_.limits, store, shards_),
       proposals_(config_.limits, pressure_, clock_, shards_, router_, stores_, peers_,
                  [this](Shard& shard, const replica::Install& install, Outputs& out) {

@@ -80,7 +80,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     case peer::PeerFrame::kLevels:
       if (!neighbours_.is_large()) break;
       return feature_level_.told(in.from, frame.levels(), out);
-    case peer::PeerFrame::kClusterMap: return stores_.told(frame.cluster_map(), out);
+    case peer::PeerFrame::kClusterMap: return stores_.told(now, in.from, frame.cluster_map(), out);
     case peer::PeerFrame::kScrub: return scrub_.frame(now, in.from, frame.scrub());
     case peer::PeerFrame::kVerifyRequest: return verifications_.requested(now, in.from, frame.verify_request(), out);
     case peer::PeerFrame::kVerifyResponse: return verifications_.responded(now, in.from, frame.verify_response());

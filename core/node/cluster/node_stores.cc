@@ -5,14 +5,25 @@
 
 #include "core/base/check.h"
 #include "core/base/points.h"
+#include "core/base/process_numbers.h"
 #include "core/node/peer_outbox.h"
 #include "core/shard/overlay.h"
 #include "core/wire/map_delta.h"
 
 namespace chasqui {
 
-NodeStores::NodeStores(state::ClusterMap kept, const meta::Placement& placement, ShardCount shards, PeerOutbox& peers)
-    : placement_(placement), shards_(shards), peers_(peers) {
+namespace {
+
+// Applying a version costs time in proportion to the cluster. A large cluster therefore pauses for a time in the same
+// proportion, and then applies all versions at once, so a burst of changes takes a constant share of a node's CPU.
+constexpr std::size_t unpaused_processes_max = 100;
+constexpr std::int64_t pause_ms_per_process = 2;
+
+}  // namespace
+
+NodeStores::NodeStores(NodeId self, state::ClusterMap kept, const meta::Placement& placement, ShardCount shards,
+                       PeerOutbox& peers)
+    : self_(self), placement_(placement), shards_(shards), peers_(peers) {
   put_in_force(std::move(kept));
 }
 
@@ -35,7 +46,9 @@ void NodeStores::see(Shard& shard, Outputs& out) {
   if (map != nullptr) learn(*map, out);
 }
 
-void NodeStores::told(const peer::ClusterMapTold& told, Outputs& out) {
+void NodeStores::told(Now now, NodeId from, const peer::ClusterMapTold& told, Outputs& out) {
+  // The threads of a process store the same version together. Others repeat it in answer to this node's next clock.
+  if (now.mono < paused_until_ && process_of(from) != process_of(self_)) return;
   state::ClusterMap delta;
   if (!delta.ParseFromString(told.map()) || !wire::is_well_formed(delta, shards_)) return;
   if (delta.version() <= newest_version() || told.since() > newest_version()) return;  // it hears of that with a clock
@@ -43,7 +56,10 @@ void NodeStores::told(const peer::ClusterMapTold& told, Outputs& out) {
   wire::merge(delta, map);
   // A rescue that had not heard of a cell must not make this node forget it, and erase its replicas.
   const bool lacks_cell = wire::Cells(map, shards_).all().size() < wire::Cells(newest(), shards_).all().size();
-  if (meta::is_whole(map, shards_) && !lacks_cell) learn(map, out);
+  if (!meta::is_whole(map, shards_) || lacks_cell) return;
+  learn(map, out);
+  if (placement_.domains() > unpaused_processes_max)
+    paused_until_ = now.mono + milliseconds(pause_ms_per_process * static_cast<std::int64_t>(placement_.domains()));
 }
 
 void NodeStores::tell(NodeId node, std::uint64_t version) {

@@ -27,7 +27,8 @@ class PeerOutbox;
 class NodeStores {
  public:
   // `placement`: its owner keeps it as map() says.
-  NodeStores(state::ClusterMap kept, const meta::Placement& placement, ShardCount shards, PeerOutbox& peers);
+  NodeStores(NodeId self, state::ClusterMap kept, const meta::Placement& placement, ShardCount shards,
+             PeerOutbox& peers);
 
   [[nodiscard]] const state::ClusterMap& map() const { return map_; }    // in force
   [[nodiscard]] ReplicaId replica_of(ShardId shard, NodeId node) const;  // 0: the shard has left that node
@@ -41,7 +42,7 @@ class NodeStores {
 
   // The map may be newer than what is known here: that of a shard's state, if it keeps one; or another node's.
   void see(Shard& shard, Outputs& out);
-  void told(const peer::ClusterMapTold& told, Outputs& out);
+  void told(Now now, NodeId from, const peer::ClusterMapTold& told, Outputs& out);
   void learn(const state::ClusterMap& map, Outputs& out);
   // That node says that it has this version, and is told what it lacks.
   void says(NodeId node, std::uint64_t version);
@@ -58,11 +59,13 @@ class NodeStores {
   void tell(NodeId node, std::uint64_t version);  // what is newer than that
   void put_in_force(state::ClusterMap map);
 
+  NodeId self_;
   const meta::Placement& placement_;
   ShardCount shards_;
   PeerOutbox& peers_;
   state::ClusterMap map_;    // in force
   state::ClusterMap newer_;  // being kept; version 0: none is
+  MonoTime paused_until_;    // until then, maps from other processes are ignored
   std::map<NodeId, std::uint64_t> since_;
   std::map<NodeId, std::uint64_t> versions_;  // that peers have, or were told
   std::map<NodeId, std::uint64_t> said_;      // that they have
