@@ -200,7 +200,9 @@ std::string invited(const json::object& answer) {
 std::string joined(const Options& options, const json::object& answer) {
   std::string text = absl::StrCat(
       "this is node ", number_at(answer, "process"), ": start chasquid on ", options.data_directory,
-      number_at(answer, "processes") < 3 ? "; shards are copied once a third node runs" : ", and shards move to it");
+      number_at(answer, "processes") < 3 ? "; shards are copied once a third node runs"
+      : flag_at(answer, "needs_cell")    ? "; its region gets shards with `chasqui cluster cell add --region NAME`"
+                                         : ", and shards move to it");
   if (options.threads != 0 && number_at(answer, "threads") != options.threads) {
     absl::StrAppend(&text, "\n--threads was ignored, and this node has ", number_at(answer, "threads"),
                     ": the inviting node runs an older version, or had already admitted this node");

@@ -145,9 +145,12 @@ absl::StatusOr<boost::json::object> join_cluster(const Options& options) {
     ++processes;
     nodes += static_cast<std::uint64_t>(process.nodes_size());
   }
-  return boost::json::object{
-      {"done", true},   {"process", welcome.process()}, {"processes", processes},
-      {"nodes", nodes}, {"threads", welcome.nodes()},   {"shards", wire::Cells(map, {welcome.shards()}).shard_count()}};
+  const wire::Cells cells(map, {welcome.shards()});
+  boost::json::object joined{{"done", true},   {"process", welcome.process()}, {"processes", processes},
+                             {"nodes", nodes}, {"threads", welcome.nodes()},   {"shards", cells.shard_count()}};
+  if (own != map.processes().end() && std::ranges::count(cells.all(), own->region(), &state::Cell::region) == 0)
+    joined["needs_cell"] = true;
+  return joined;
 }
 
 }  // namespace chasqui::cli

@@ -81,6 +81,10 @@ absl::Status add_cell(const peer::MapWish::AddCell& request, ShardCount first, c
   if (known != nullptr && known->number() != 0 && known->shards() == request.shards() && known->region() == *region)
     return absl::OkStatus();  // the response to this request was lost
   if (absl::Status status = check_new_cell(request, placement.cells()); !status.ok()) return status;
+  if (map.ByteSizeLong() > growing_map_bytes_max) {
+    return absl::OutOfRangeError(
+        absl::StrCat("cannot add a cell: the cluster map has reached its limit of ", growing_map_bytes_max, " bytes"));
+  }
 
   state::Cell cell;
   cell.set_number(request.number());

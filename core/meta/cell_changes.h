@@ -9,6 +9,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
 #include "core/meta/moves.h"
@@ -16,6 +17,9 @@
 #include "proto/state.pb.h"
 
 namespace chasqui::meta {
+
+// A joining node receives the whole map in one frame. The rest of that frame is left for further nodes and for moves.
+inline constexpr std::size_t growing_map_bytes_max = bounds::peer_frame_bytes_max / 8 * 5;
 
 // The number of the region with that name; nullopt if no process has ever been in it.
 [[nodiscard]] std::optional<std::uint32_t> find_region(const state::ClusterMap& map, const std::string& name);

@@ -40,6 +40,24 @@ TEST(CellChanges, a_cell_opens_only_after_all_of_its_shards_are_founded) {
   EXPECT_TRUE(absl::IsNotFound(close(cluster, 2)));
 }
 
+// The largest plan of docs/operating/capacity.md: 900 processes of 64 core nodes, and 625 cells.
+TEST(CellChanges, the_map_has_room_for_two_billion_users_but_never_outgrows_a_frame) {
+  TestMap cluster(3, 64);
+  cluster.map.set_version(1'000'000);
+  ASSERT_TRUE(add(cluster, 1, 64).ok());
+  state::ShardPlace place = *cluster.map.places().rbegin();
+  place.set_shard(40'000);
+  const std::uint64_t node = node_of(ProcessId(900), 63).value();
+  for (state::PlacedReplica& replica : *place.mutable_replicas()) replica.set_node(node);
+  std::ranges::fill(*place.mutable_founders(), node);
+  constexpr std::size_t process_bytes = 64 * 3 + 150;
+  EXPECT_LT(625 * 64 * (place.ByteSizeLong() + 2) + 900 * process_bytes, growing_map_bytes_max);
+  EXPECT_LT(growing_map_bytes_max + processes_max * process_bytes, bounds::peer_frame_bytes_max);
+
+  cluster.map.mutable_processes(0)->set_address(std::string(growing_map_bytes_max, 'a'));
+  EXPECT_TRUE(absl::IsOutOfRange(add(cluster, 2, 1)));
+}
+
 TEST(CellChanges, a_repeated_request_adds_one_cell_and_a_rival_is_refused) {
   TestMap cluster(3, 4);
   ASSERT_TRUE(add(cluster, 1, 8).ok());

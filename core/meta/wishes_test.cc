@@ -56,7 +56,7 @@ TEST(Wishes, machines_can_be_replaced_without_end_and_the_map_stays_small) {
   TestMap t(3, 4);
   state::ClusterMap lagging = t.map;
   std::uint64_t last = 3;
-  for (int generation = 0; generation < 3; ++generation) {
+  for (std::uint64_t generation = 0; generation < 3; ++generation) {
     for (int joined = 0; joined < 5; ++joined) {
       ASSERT_TRUE(t.join().ok());
       const std::uint64_t number = t.map.processes().rbegin()->number();

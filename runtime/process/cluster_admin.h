@@ -81,6 +81,8 @@ class ClusterAdmin {
 
   // cluster_admin_cells.cc
   void change_cell(const peer::MapWish& wish, CellId id, bool is_dry_run, const Respond<api::CellChange>& respond);
+  void apply_cell_change(const peer::MapWish& wish, CellId id, bool is_dry_run,
+                         const Respond<api::CellChange>& respond);
   [[nodiscard]] bool is_up(ProcessId process) const;
   [[nodiscard]] CellLoads cell_loads() const;
   void add_cells(api::ClusterStatus& status, StatusWarnings& warnings) const;

@@ -1,7 +1,9 @@
 // The part of ClusterAdmin that adds, closes and describes cells (docs/operating/cells.md).
+#include <algorithm>
 #include <set>
 
 #include "core/meta/wishes.h"
+#include "proto/client.pb.h"
 #include "runtime/cluster/cell_load.h"
 #include "runtime/process/cluster_admin.h"
 #include "runtime/process/map_requests.h"
@@ -54,8 +56,26 @@ void ClusterAdmin::open_cell(const api::CellRequest& request, const Respond<api:
   change_cell(wish, CellId(request.cell()), request.dry_run(), respond);
 }
 
+// A new cluster reaches the feature level by itself in a moment, so the command waits for that. An upgrade may take
+// days.
 void ClusterAdmin::change_cell(const peer::MapWish& wish, CellId id, bool is_dry_run,
                                const Respond<api::CellChange>& respond) {
+  if (nodes_.placement()->cells().has_added()) return apply_cell_change(wish, id, is_dry_run, respond);
+  nodes_.first().raise_level(true, [=, this](const MapAnswer& trial) {
+    std::uint32_t level = 0;  // of the replicas on this thread, if it has any
+    for (const ShardId shard : nodes_.placement()->cells().shards())
+      level = std::max(level, nodes_.first().standing(shard).level);
+    const bool has_older_node = trial.code == client::OUT_OF_RANGE;
+    const bool awaits_operator = config_.confirms_upgrades && level > 0;
+    if (level >= levels::cells || (!has_older_node && !awaits_operator))
+      return apply_cell_change(wish, id, is_dry_run, respond);
+    respond(absl::FailedPreconditionError("cells require a finished upgrade: " +
+                                          (has_older_node ? trial.message : "run `chasqui cluster upgrade`")));
+  });
+}
+
+void ClusterAdmin::apply_cell_change(const peer::MapWish& wish, CellId id, bool is_dry_run,
+                                     const Respond<api::CellChange>& respond) {
   const auto finish = [this, id, is_dry_run, respond](const meta::Placement& placement) {
     api::CellChange change;
     change.set_done(!is_dry_run);

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/digest.h"
 #include "core/base/text.h"
+#include "core/meta/wishes.h"
 #include "net/peer/joining.h"
 #include "runtime/base/logging.h"
 #include "runtime/process/process_nodes.h"
@@ -112,6 +113,12 @@ void ProcessNodes::make_exchange() {
   exchange_->on_repair([this](RepairRequested request) { reactors_[0]->step_now(std::move(request)); });
   for (const auto& reactor : reactors_) reactor->set_exchange(exchange_.get());
   follow_map();
+  for (const PeerEntry& entry : config_.peers) {
+    const state::Process* mapped = meta::find_process(map_, entry.node);
+    if (mapped == nullptr || entry.region.empty() || entry.region == wire::region_name_of(*mapped)) continue;
+    logging::log(Level::Warn, "a node's region cannot change: correct cluster.peers",
+                 {{"node", entry.node}, {"configured", entry.region}, {"region", wire::region_name_of(*mapped)}});
+  }
 }
 
 void ProcessNodes::follow_map() {

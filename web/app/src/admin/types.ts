@@ -452,6 +452,7 @@ export interface components {
       expects_history?: boolean;
       history: string;
       key_file: string;
+      object_names?: string;
       object_store: string;
       object_store_ca: string;
       object_store_keys: string;

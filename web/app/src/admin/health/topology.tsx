@@ -44,17 +44,25 @@ export function Nodes({ cluster }: { cluster: Cluster }): JSX.Element {
   );
 }
 
-function cellBadge({ state }: Cell): JSX.Element {
-  if (state === 'closed') return <Badge>Closed</Badge>;
-  return state === 'open' ? <Badge tone="good">Open</Badge> : <Badge tone="warning">Being created</Badge>;
+const fillingPercent = 50;
+
+function cellBadge({ state, load_percent }: Cell): JSX.Element {
+  if (state === 'closed') return <Badge>Closed to new accounts</Badge>;
+  if (state !== 'open') return <Badge tone="warning">Founding</Badge>;
+  return load_percent < fillingPercent ? <Badge tone="good">Open</Badge> : <Badge tone="warning">Open, filling</Badge>;
 }
 
+// The cells that get new accounts come first.
 export function Cells({ cells }: { cells: Cell[] }): JSX.Element {
+  const rank = (cell: Cell): number => Number(cell.state === 'closed');
   return (
-    <Panel title="Cells" text="Open cells get new accounts. The load is relative to the planned capacity.">
+    <Panel
+      title="Cells"
+      text={`New accounts go to open cells. When one reaches a load of ${String(fillingPercent)}%, replace it with “chasqui cluster cell add” and “cell close”. A closed cell keeps serving its accounts.`}
+    >
       <Table
         label="Cells"
-        rows={cells.map((cell) => ({ ...cell, id: cell.cell }))}
+        rows={cells.map((cell) => ({ ...cell, id: cell.cell })).sort((a, b) => rank(a) - rank(b))}
         columns={{
           Cell: ({ id, shards }) => (
             <>
@@ -63,11 +71,16 @@ export function Cells({ cells }: { cells: Cell[] }): JSX.Element {
             </>
           ),
           Status: cellBadge,
-          Region: ({ region }) => region,
-          Sessions: ({ sessions }) => count(sessions, 'session'),
+          Region: ({ region, nodes }) => (
+            <>
+              {region}
+              <small>{nodes.length > 6 ? count(nodes.length, 'node') : `Nodes ${nodes.join(', ')}`}</small>
+            </>
+          ),
+          Sessions: ({ sessions }) => number(sessions),
           Load: ({ load_percent, messages_per_minute }) => (
             <>
-              {number(load_percent)}%<small>{count(messages_per_minute, 'message')} a minute</small>
+              {load_percent === 0 && messages_per_minute > 0 ? '<1' : number(load_percent)}%<small>{count(messages_per_minute, 'message')} a minute</small>
             </>
           ),
         }}
