@@ -103,6 +103,7 @@ struct KeepCall {  // they are here, whole and synced: done when messages there 
   ConversationId conversation;
   std::string hash;  // 32 bytes
   std::uint64_t size_bytes = 0;
+  std::string direct_id = {};  // if set, they are in this verified object instead (core/base/direct_object.h)
 };
 struct DownloadCall {  // may this user have what that message names?
   ConversationId conversation;
@@ -335,6 +336,8 @@ struct FileAnswer {
   std::uint64_t size_bytes = 0;  // of a download
   std::vector<NodeId> at;        // likewise: nodes that have it
   bool is_to_stranger = false;   // as in ApiAnswer
+  std::string direct_id = {};    // of a download: only this object has the file
+  bool allows_direct = false;    // of an upload: all nodes accept a KeepCall::direct_id
 };
 // A blob should be here: if it is not, its bytes are taken from one of these nodes. Answered once it is here, however
 // long that takes, or not at all. Said again, it is answered again.

@@ -665,6 +665,7 @@ struct BlobListed {  // that a replica's rows name, once all has settled
   bool is_here = false;
   std::string hash = {};
   std::uint64_t names = 0;  // events that name it, as the row says
+  std::string direct_id = {};
 };
 struct BlobRowMissing {  // an up-to-date replica has no row for a file of the model
   std::uint32_t node = 0;

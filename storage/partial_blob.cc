@@ -19,9 +19,36 @@ constexpr std::size_t read_bytes = 256 * 1'024;
 
 }  // namespace
 
-PartialBlob::PartialBlob(std::string path, Fd file) : path_(std::move(path)), file_(std::move(file)) {
-  crypto_generichash_init(&at_.hash, nullptr, 0, bounds::digest_bytes);
+BlobDigest::BlobDigest() {
+  crypto_generichash_init(&state, nullptr, 0, bounds::digest_bytes);
 }
+
+void BlobDigest::add(std::string_view bytes) {
+  crypto_generichash_update(&state, reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());
+  while (!bytes.empty()) {
+    const std::uint64_t room = sum_block_bytes - size_bytes % sum_block_bytes;
+    const std::string_view part = bytes.substr(0, room);
+    last_sum = crc32c(part, last_sum);
+    size_bytes += part.size();
+    bytes.remove_prefix(part.size());
+    if (size_bytes % sum_block_bytes == 0) whole_sums.push_back(std::exchange(last_sum, 0));
+  }
+}
+
+std::string BlobDigest::hash() const {
+  crypto_generichash_state copy = state;
+  std::string hash(bounds::digest_bytes, '\0');
+  crypto_generichash_final(&copy, reinterpret_cast<unsigned char*>(hash.data()), hash.size());
+  return hash;
+}
+
+BlobSums BlobDigest::sums() const {
+  BlobSums all{size_bytes, whole_sums};
+  if (size_bytes % sum_block_bytes != 0) all.sums.push_back(last_sum);
+  return all;
+}
+
+PartialBlob::PartialBlob(std::string path, Fd file) : path_(std::move(path)), file_(std::move(file)) {}
 
 absl::StatusOr<std::unique_ptr<PartialBlob>> PartialBlob::open(std::string path) {
   Fd file(::open(path.c_str(), O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
@@ -38,19 +65,7 @@ absl::Status PartialBlob::read_what_is_there() {
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return io_error("cannot read", path_, errno);
     if (got == 0) return absl::OkStatus();
-    count({bytes.data(), static_cast<std::size_t>(got)});
-  }
-}
-
-void PartialBlob::count(std::string_view bytes) {
-  crypto_generichash_update(&at_.hash, reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size());
-  while (!bytes.empty()) {
-    const std::uint64_t room = sum_block_bytes - at_.size_bytes % sum_block_bytes;
-    const std::string_view part = bytes.substr(0, room);
-    at_.last_sum = crc32c(part, at_.last_sum);
-    at_.size_bytes += part.size();
-    bytes.remove_prefix(part.size());
-    if (at_.size_bytes % sum_block_bytes == 0) at_.sums.push_back(std::exchange(at_.last_sum, 0));
+    at_.add({bytes.data(), static_cast<std::size_t>(got)});
   }
 }
 
@@ -59,7 +74,7 @@ absl::Status PartialBlob::append(std::string_view bytes) {
     (void)back_to(at_);
     return status;
   }
-  count(bytes);
+  at_.add(bytes);
   return absl::OkStatus();
 }
 
@@ -70,19 +85,6 @@ absl::Status PartialBlob::back_to(const Place& place) {
   }
   if (&place != &at_) at_ = place;
   return absl::OkStatus();
-}
-
-std::string PartialBlob::hash() const {
-  crypto_generichash_state state = at_.hash;
-  std::string hash(bounds::digest_bytes, '\0');
-  crypto_generichash_final(&state, reinterpret_cast<unsigned char*>(hash.data()), hash.size());
-  return hash;
-}
-
-BlobSums PartialBlob::sums() const {
-  BlobSums all{at_.size_bytes, at_.sums};
-  if (at_.size_bytes % sum_block_bytes != 0) all.sums.push_back(at_.last_sum);
-  return all;
 }
 
 absl::Status PartialBlob::sync() {

@@ -19,6 +19,19 @@
 
 namespace chasqui::storage {
 
+// The hash and the checksums of a blob's bytes so far.
+struct BlobDigest {
+  BlobDigest();
+  void add(std::string_view bytes);
+  [[nodiscard]] std::string hash() const;  // BLAKE2b-256
+  [[nodiscard]] BlobSums sums() const;
+
+  std::uint64_t size_bytes = 0;
+  crypto_generichash_state state{};
+  std::vector<std::uint32_t> whole_sums;  // of whole blocks
+  std::uint32_t last_sum = 0;             // of the block that is not whole yet
+};
+
 class PartialBlob {
  public:
   // Made if it is not there.
@@ -29,24 +42,17 @@ class PartialBlob {
   // After an error nothing of these bytes counts, and it can be tried again.
   absl::Status append(std::string_view bytes);
 
-  // Where it stands, to go back to.
-  struct Place {
-    std::uint64_t size_bytes = 0;
-    crypto_generichash_state hash{};
-    std::vector<std::uint32_t> sums;  // of whole blocks
-    std::uint32_t last_sum = 0;       // of the block that is not whole yet
-  };
+  using Place = BlobDigest;  // where it stands, to go back to
   [[nodiscard]] const Place& place() const { return at_; }
   absl::Status back_to(const Place& place);
 
-  [[nodiscard]] std::string hash() const;  // BLAKE2b-256 of all of it
-  [[nodiscard]] BlobSums sums() const;
+  [[nodiscard]] std::string hash() const { return at_.hash(); }
+  [[nodiscard]] BlobSums sums() const { return at_.sums(); }
   absl::Status sync();
 
  private:
   PartialBlob(std::string path, Fd file);
   absl::Status read_what_is_there();
-  void count(std::string_view bytes);
 
   std::string path_;
   Fd file_;

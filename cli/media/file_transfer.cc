@@ -27,6 +27,7 @@
 #include "cli/format/printable.h"
 #include "cli/home/credentials.h"
 #include "cli/home/file.h"
+#include "cli/media/direct_transfer.h"
 #include "cli/media/stall_detector.h"
 #include "core/base/bounds.h"
 #include "core/base/text.h"
@@ -55,6 +56,7 @@ constexpr std::uint64_t chunk_bytes_min = 16 << 10;
 constexpr char chunk_size_key[] = "chunk_size";  // in the memory file, after a proxy has rejected a larger size
 
 constexpr unsigned upload_restarts_max = 5;
+constexpr std::uint64_t verified_bytes_per_s_min = 5 << 20;
 
 constexpr auto pause_max = std::chrono::seconds(8);
 constexpr std::chrono::milliseconds stop_looked_at(50);
@@ -143,6 +145,7 @@ struct FileTransfer::Upload {
   std::uint64_t chunk_bytes = chunk_bytes_max;
   unsigned restarts = 0;
   StallDetector sent = {};
+  std::string direct_url = {};  // offered with `location`, and not yet tried
 };
 
 FileTransfer::FileTransfer(net::ServerList servers, const client::Credentials& me, Duration patience,
@@ -184,7 +187,7 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
     return written.ok();
   };
   request.on_progress = [&](std::uint64_t sent_bytes, std::uint64_t received_bytes) {
-    if (is_stopped_ != nullptr && *is_stopped_) return false;
+    if (is_stopped()) return false;
     const std::uint64_t done_bytes = call.source_offset + (call.source != nullptr ? sent_bytes : received_bytes);
     if (call.progress && call.source_bytes > 0)
       call.progress(std::min(done_bytes, call.source_bytes), call.source_bytes);
@@ -197,7 +200,7 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
 }
 
 absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
-  if (is_stopped_ != nullptr && *is_stopped_) return absl::CancelledError("stopped");
+  if (is_stopped()) return absl::CancelledError("stopped");
   std::string why;
   bool is_answer = reply.is_complete();
   if (is_answer) {
@@ -228,7 +231,7 @@ absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
     return {is_answer ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kUnavailable, why};
   }
   for (auto waited = std::chrono::milliseconds(0); waited < pause; waited += stop_looked_at) {
-    if (is_stopped_ != nullptr && *is_stopped_) return absl::CancelledError("stopped");
+    if (is_stopped()) return absl::CancelledError("stopped");
     std::this_thread::sleep_for(std::min(pause - waited, stop_looked_at));
   }
   if (!is_answer && servers_.size() > 1) servers_.next();
@@ -243,11 +246,13 @@ absl::Status FileTransfer::begin(Upload& upload) {
     const Reply reply = perform({"POST",
                                  "/v1/uploads",
                                  {absl::StrCat("Upload-Length: ", upload.file.size_bytes()),
-                                  absl::StrCat("Upload-Metadata: conversation ", base64(upload.conversation.hex()))}});
+                                  absl::StrCat("Upload-Metadata: conversation ", base64(upload.conversation.hex()),
+                                               tries_direct_ ? ",direct " + base64("1") : "")}});
     const auto location = reply.headers.find("location");
     if (reply.status == created && location != reply.headers.end()) {
       upload.location = location->second;
       upload.offset = 0;
+      upload.direct_url = direct_url_in(reply.body);
       has_moved();
     } else if (absl::Status status = wait_after(reply); !status.ok()) {
       return status;
@@ -257,8 +262,27 @@ absl::Status FileTransfer::begin(Upload& upload) {
   return absl::OkStatus();
 }
 
+// The server reads the whole file before it responds, and a repeated request joins that work.
+bool FileTransfer::upload_directly(Upload& upload, const Progress& progress) {
+  const std::uint64_t size_bytes = upload.file.size_bytes();
+  const auto report = [&](std::uint64_t sent_bytes) {
+    if (progress) progress(std::min(sent_bytes, size_bytes), size_bytes);
+    return !is_stopped();
+  };
+  tries_direct_ = put_directly({std::exchange(upload.direct_url, {}), servers_.current().ca_file}, upload.file, report);
+  const MonoTime deadline = now() + seconds(static_cast<std::int64_t>(size_bytes / verified_bytes_per_s_min));
+  while (tries_direct_) {
+    const Reply reply = perform({"POST", upload.location, {"Upload-Metadata: hash " + base64(to_hex(upload.hash))}});
+    if (reply.is_complete() && reply.header("chasqui-blob") == to_hex(upload.hash)) return true;
+    tries_direct_ = reply.failure == curl::Failure::Timeout && now() < deadline;
+  }
+  has_moved();
+  return false;
+}
+
 // From where the server stands. True: it has all of it, and so has a majority.
 absl::StatusOr<bool> FileTransfer::go_on(Upload& upload, const Progress& progress) {
+  if (!upload.direct_url.empty()) return upload_directly(upload, progress);
   Call call{"HEAD", upload.location};
   if (const std::optional<std::uint64_t> offset = std::exchange(upload.offset, std::nullopt)) {
     call.method = "PATCH";
@@ -355,6 +379,19 @@ absl::Status FileTransfer::copy(const ConversationId& from, Seq seq, const clien
 
 // ----------------------------------------------------------------------------------------------------------- download
 
+bool FileTransfer::download_directly(const std::string& path, const client::Attachment& file, int target,
+                                     std::uint64_t offset, const Progress& progress) {
+  const std::string url = direct_url_in(perform({"POST", path + "?direct=1"}).body);
+  if (url.empty()) return false;
+  get_directly({url, servers_.current().ca_file}, offset, file.size_bytes(), target, [&](std::uint64_t received_bytes) {
+    if (progress) progress(offset + received_bytes, file.size_bytes());
+    return !is_stopped();
+  });
+  has_moved();
+  tries_direct_ = std::cmp_greater(::lseek(target, 0, SEEK_END), offset);
+  return tries_direct_;
+}
+
 absl::Status FileTransfer::download(const ConversationId& conversation, Seq seq, const client::Attachment& file,
                                     const std::string& path, const Progress& progress) {
   // Named after the content, so that a download resumes only its own partial file.
@@ -367,11 +404,16 @@ absl::Status FileTransfer::download(const ConversationId& conversation, Seq seq,
   }
   const std::string from = absl::StrCat("/v1/files/", conversation.hex(), "/", seq.value(), "/", to_hex(file.hash()));
   has_moved();
+  bool is_direct = tries_direct_;
+  bool has_direct_bytes = false;
   for (;;) {
     const off_t have = ::lseek(target.get(), 0, SEEK_END);
     if (have < 0) return errno_status("cannot write", part);
     const auto offset = static_cast<std::uint64_t>(have);
     if (offset >= file.size_bytes()) break;
+    is_direct = is_direct && download_directly(from, file, target.get(), offset, progress);
+    has_direct_bytes = has_direct_bytes || is_direct;
+    if (is_direct) continue;
     Call call{"GET", from, {absl::StrCat("Range: bytes=", offset, "-")}};
     call.source_offset = offset;
     call.source_bytes = file.size_bytes();
@@ -391,6 +433,10 @@ absl::Status FileTransfer::download(const ConversationId& conversation, Seq seq,
   if (!hash.ok()) return hash.status();
   if (*hash != file.hash()) {
     ::unlink(part.c_str());
+    if (has_direct_bytes) {  // a cache on the way may have altered them
+      tries_direct_ = false;
+      return download(conversation, seq, file, path, progress);
+    }
     return absl::DataLossError("the download does not match the file's checksum: try again");
   }
   return ::fsync(target.get()) == 0 ? rename_without_replacing(part, path) : errno_status("cannot write", path);

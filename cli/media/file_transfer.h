@@ -53,13 +53,19 @@ class FileTransfer {
   absl::Status recover(Upload& upload, const Reply& reply, std::uint64_t chunk_bytes);
 
   absl::StatusOr<bool> go_on(Upload& upload, const Progress& progress);
+  [[nodiscard]] bool is_stopped() const { return is_stopped_ != nullptr && *is_stopped_; }
+  [[nodiscard]] bool upload_directly(Upload& upload, const Progress& progress);
+  // Returns true if it has added bytes to `target`, which has the first `offset`.
+  [[nodiscard]] bool download_directly(const std::string& path, const client::Attachment& file, int target,
+                                       std::uint64_t offset, const Progress& progress);
 
   net::ServerList servers_;
   const std::string token_;
   const Duration patience_;
   const std::atomic<bool>* is_stopped_;
   MonoTime moved_at_;
-  unsigned failures_ = 0;  // in a row
+  unsigned failures_ = 0;     // in a row
+  bool tries_direct_ = true;  // until the object store has failed once
 };
 
 // What a message says of a file, but for its hash.

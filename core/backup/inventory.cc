@@ -14,7 +14,7 @@ std::optional<FileRef> FileRef::of(const Row& row) {
   const std::optional<keys::Parsed> key = keys::parse(row.key);
   state::Blob blob;
   if (!key || !blob.ParseFromString(row.value)) return std::nullopt;
-  return FileRef{key->shard, blob.stored_index(), key->hash, blob.size_bytes()};
+  return FileRef{key->shard, blob.stored_index(), key->hash, blob.size_bytes(), blob.direct_id()};
 }
 
 std::vector<FileRef> files_of_entry(ShardId shard, RaftIndex index, const format::Segment::Entry& entry) {
@@ -24,7 +24,7 @@ std::vector<FileRef> files_of_entry(ShardId shard, RaftIndex index, const format
   for (const log::Command& command : parsed.commands()) {
     const log::StoreBlob& blob = command.store_blob();
     if (blob.hash().size() == bounds::digest_bytes)
-      files.push_back({shard, index.value(), blob.hash(), blob.size_bytes()});
+      files.push_back({shard, index.value(), blob.hash(), blob.size_bytes(), blob.direct_id()});
   }
   return files;
 }

@@ -29,6 +29,7 @@ struct FileRef {
   std::uint64_t stored_index = 0;
   std::string hash;
   std::uint64_t size_bytes = 0;
+  std::string direct_id = {};  // where the server has it, if not on its disks; a backup does not record this
   friend auto operator<=>(const FileRef&, const FileRef&) = default;
 
   [[nodiscard]] static std::optional<FileRef> of(const Row& row);

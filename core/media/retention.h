@@ -16,6 +16,7 @@
 #include "core/base/now.h"
 #include "core/node_watch.h"
 #include "core/store.h"
+#include "proto/state.pb.h"
 
 namespace chasqui::media {
 
@@ -30,12 +31,13 @@ struct Reference {
   std::string hash;
   RaftIndex stored;  // the entry that created the row; 0 if an early version did not record it
   std::uint64_t size_bytes = 0;
+  std::string direct_id = {};  // if set, the row needs that object instead, and no local file
 };
 
-// Visits all file references of a shard. Returns the shard's applied index (0 if the store has no replica), or nullopt
+// Visits all file references of a shard. Returns the shard's numbers (empty if the store has no replica), or nullopt
 // if the scan may have missed a reference.
-[[nodiscard]] std::optional<RaftIndex> scan_references(ShardId shard, const ReadRows& read,
-                                                       const std::function<void(const Reference&)>& visit);
+[[nodiscard]] std::optional<state::Shard> scan_references(ShardId shard, const ReadRows& read,
+                                                          const std::function<void(const Reference&)>& visit);
 
 class FileSweep {
  public:
@@ -64,6 +66,23 @@ class ObjectCollector {
 
   // Returns the candidates that may be deleted: this replica has applied the entry that created the object's row, and
   // the row has been gone for long enough. No replica can need such an object again, however far behind it is.
+  [[nodiscard]] std::vector<Object> pass(MonoTime now, ShardId shard, std::set<Object> candidates,
+                                         const ReadRows& read);
+
+ private:
+  Duration kept_;
+  std::map<ShardId, std::map<Object, MonoTime>> unreferenced_since_;
+};
+
+// The same for the objects of core/base/direct_object.h.
+class DirectCollector {
+ public:
+  using Object = std::pair<std::string, std::string>;  // Reference::hash and Reference::direct_id
+
+  explicit DirectCollector(Duration kept) : kept_(kept) {}
+
+  // Returns the candidates that may be deleted: this replica's log time has passed the object's deadline, and no row
+  // has named the object for long enough.
   [[nodiscard]] std::vector<Object> pass(MonoTime now, ShardId shard, std::set<Object> candidates,
                                          const ReadRows& read);
 

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "core/base/direct_object.h"
 #include "core/base/keys.h"
 #include "core/media/retention.h"
 #include "core/testing/mem_store.h"
@@ -73,6 +74,19 @@ TEST_F(Retention, an_object_is_deleted_only_after_its_own_row_has_come_and_gone)
   const std::set<ObjectCollector::Object> objects{{used, RaftIndex(5)}, {used, RaftIndex(10)}, {unused, RaftIndex(21)}};
   EXPECT_TRUE(collector.pass({}, ShardId(), objects, read).empty());
   EXPECT_TRUE(collector.pass(MonoTime() + seconds(60), ShardId(), objects, read) == std::vector{*objects.begin()});
+}
+
+TEST_F(Retention, a_direct_object_is_deleted_only_when_no_row_names_it_and_none_can_any_more) {
+  const DirectCollector::Object named{used, make_direct_id(10, 1)};
+  const DirectCollector::Object replaced{used, make_direct_id(10, 2)};
+  const DirectCollector::Object recordable{unused, make_direct_id(11, 3)};
+  state::Blob blob;
+  blob.set_direct_id(named.second);
+  state::Shard numbers;
+  numbers.set_log_time_ms(11);
+  store.set_rows({{key, blob.SerializeAsString()}, {keys::numbers(ShardId()), numbers.SerializeAsString()}});
+  EXPECT_TRUE(DirectCollector({}).pass({}, ShardId(), {named, replaced, recordable}, read) == std::vector{replaced});
+  EXPECT_EQ(two_passes().size(), 2U) << "the row needs no local file";
 }
 
 }  // namespace

@@ -62,6 +62,7 @@ struct CommandTaken {};  // of a log.Command that has nothing to say in return
 struct DeviceProven {};
 struct FileGranted {
   std::uint64_t size_bytes = 0;  // of a download
+  std::string direct_id = {};    // likewise
 };
 using Outcome =
     std::variant<client::ServerFrame, gateway::Refusal, Moved, SessionRegistered, HandleOwner, Credential,

@@ -42,6 +42,11 @@ void Reconciliation::mark_restore_points() {
     if (key.kind == Header) record_restore_point(*this, plan_.epoch, key, row);
     if (key.kind == Feed || key.kind == Parked || key.kind == Version || key.kind == ClusterMap)
       editor_.remove(row.key);
+    if (key.kind != Blob || plan_.keeps_direct_objects) return;
+    auto blob = State::decode<state::Blob>(row.value);
+    if (blob.direct_id().empty()) return;
+    blob.clear_direct_id();
+    editor_.put(row.key, std::move(blob));
   });
   forget_lost_files(editor_, plan_);
 }

@@ -27,8 +27,9 @@ struct Plan {
   bool skips_deletions = false;
   // The keys of references to files that no longer exist anywhere. A new replica would wait for them forever.
   std::vector<std::string> lost_files = {};
-  records::Audit audit_entry = {};  // describes this restore; without an action, none is written
-  std::uint64_t highest_index = 0;  // that any shard has applied; needed only if several processes have shards
+  records::Audit audit_entry = {};    // describes this restore; without an action, none is written
+  bool keeps_direct_objects = false;  // otherwise the owner has copied these files to the replicas
+  std::uint64_t highest_index = 0;    // that any shard has applied; needed only if several processes have shards
 };
 
 [[nodiscard]] records::Audit restore_entry(const char* action, WallTime now, std::string detail);

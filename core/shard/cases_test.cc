@@ -15,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "core/base/bounds.h"
 #include "core/base/digest.h"
+#include "core/base/direct_object.h"
 #include "core/base/keys.h"
 #include "core/base/text.h"
 #include "core/shard/access.h"
@@ -677,6 +678,8 @@ class World {
       body.set_hash(blob_hash(line.word(2)));
       body.set_size_bytes(line.options.contains("size") ? line.number("size") : line.word(2).size());
       body.set_user(user_of(line.option("by")).value());
+      if (line.options.contains("direct"))
+        body.set_direct_id(make_direct_id(static_cast<std::int64_t>(line.number("direct")), 0));
     } else if (what == "forget") {
       log::DueBlob& due = *command.mutable_forget_blobs()->add_blobs();
       due.set_conversation(conversation_bytes(line.word(1)));

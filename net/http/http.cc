@@ -184,7 +184,7 @@ void HttpConnection::on_request(HttpRequest request) {
   if (auto file = answer_web_file(server_.config_.web, path, std_text(request[http::field::accept_encoding]),
                                   std_text(request[http::field::if_none_match]))) {
     if (!is_get && !is_head_) return respond(method_not_allowed("GET, HEAD"));
-    file->policy = policy_with(std::move(file->policy), server_.config_.addresses);
+    file->policy = policy_with(std::move(file->policy), server_.config_.addresses, server_.config_.file_origin);
     const std::string_view host = std_text(request[http::field::host]);
     const bool is_known = server_.is_named(normalized_origin(absl::StrCat("https://", text(host)))) ||
                           server_.is_named(normalized_origin(absl::StrCat("http://", text(host))));

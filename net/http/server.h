@@ -94,6 +94,7 @@ struct ServerConfig {
   bool proxy_protocol = false;  // connections from trusted proxies start with a PROXY header
   bool has_api = false;
   std::shared_ptr<DescriptorBudget> descriptors = std::make_shared<DescriptorBudget>();
+  std::string file_origin = {};  // from which the web client may also fetch, for direct transfers
 };
 
 // Only the HTTP connections whose standing is Unknown count against sockets_before_hello_max.

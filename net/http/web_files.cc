@@ -99,7 +99,8 @@ std::string why_no_page(std::string_view host) {
                       "[http]\npublic = [\"https://", text(host), "\"]\n");
 }
 
-std::string policy_with(std::string policy, const std::vector<std::string>& addresses) {
+std::string policy_with(std::string policy, const std::vector<std::string>& addresses, const std::string& file_origin) {
+  if (!file_origin.empty()) absl::StrReplaceAll({{"connect-src 'self'", "connect-src 'self' " + file_origin}}, &policy);
   if (addresses.empty()) return policy;
   const std::string pages = absl::StrJoin(addresses, " ");
   // Of a WebSocket its scheme counts: http is ws, https is wss.

@@ -40,6 +40,7 @@ struct WebFile {
 [[nodiscard]] std::string why_no_page(std::string_view host);
 
 // A page's policy that lets it connect to these addresses, too.
-[[nodiscard]] std::string policy_with(std::string policy, const std::vector<std::string>& addresses);
+[[nodiscard]] std::string policy_with(std::string policy, const std::vector<std::string>& addresses,
+                                      const std::string& file_origin = {});
 
 }  // namespace chasqui

@@ -1,5 +1,6 @@
 // Files on their way to who may have them: FileRequests, its second half.
 #include <algorithm>
+#include <boost/json.hpp>
 #include <optional>
 #include <utility>
 
@@ -76,31 +77,38 @@ void FileRequests::follow_link(CallId call, std::string_view path) {
 }
 
 void FileRequests::give_link(CallId call, std::string_view path) {
-  with_file(call, path, [this, call, path = std::string(path)](const DownloadCall&, const FileAnswer&) {
-    const std::int64_t now_s = now().wall.ms / 1'000;
-    const std::string link = make_link(path, at(call).proof, now_s);
-    answer(call,
-           {201, "application/json", absl::StrCat("{\"url\":\"", link, "\",\"lasts_s\":", link_lasts_s, "}"), {}});
+  with_file(call, path, [this, call, path = std::string(path)](const DownloadCall& file, const FileAnswer& granted) {
+    const boost::json::object body{{"url", make_link(path, at(call).proof, now().wall.ms / 1'000)},
+                                   {"lasts_s", link_lasts_s}};
+    const auto respond = [this, call](const boost::json::object& links) {
+      answer(call, {201, "application/json", boost::json::serialize(links), {}});
+    };
+    const bool wants_url = at(call).request.target.ends_with("?direct=1");
+    if (!wants_url || granted.direct_id.empty() || !files_.direct || !files_.direct->gives_urls()) return respond(body);
+    const auto add_url = [this, links = body, object = direct_file(file, granted)]() mutable {
+      links["direct"] = describe_direct_url(files_.direct->download_url(object));
+      return links;
+    };
+    on_disk(call, add_url, respond);
   });
 }
 
 void FileRequests::open(CallId call, const DownloadCall& file, const FileAnswer& granted) {
+  if (!granted.direct_id.empty() && files_.direct) return open_direct(call, direct_file(file, granted));
   on_disk(
       call, [this, hash = file.hash] { return files_.read(hash); },
       [this, call, file, granted](std::shared_ptr<const storage::BlobReader> reader) {
-        if (reader) {
-          const auto download = std::make_shared<Download>();
-          download->hash = file.hash;
-          download->reader = std::move(reader);
-          return serve(call, download);
-        }
+        if (reader) return serve(call, file.hash, std::move(reader));
         puller_.want({file.hash, granted.size_bytes, granted.at});
         if (again_later(call, [this, call, file, granted] { open(call, file, granted); })) return;
         refuse(call, {call, unavailable, "the file is still being copied to this node: try again", 2'000, 0, {}});
       });
 }
 
-void FileRequests::serve(CallId call, const std::shared_ptr<Download>& download) {
+void FileRequests::serve(CallId call, const std::string& hash, std::shared_ptr<const storage::BlobReader> reader) {
+  const auto download = std::make_shared<Download>();
+  download->hash = hash;
+  download->reader = std::move(reader);
   const ExchangeRequest& request = at(call).request;
   const std::string tag = absl::StrCat("\"", absl::BytesToHexString(download->hash), "\"");
   const std::uint64_t size = download->reader->size_bytes();

@@ -44,7 +44,7 @@ bool FileRequests::relay_to_holder(CallId call, const std::string& id) {
   request.set_user(exchange.proof.user.value());
   request.set_device(exchange.proof.device.value());
   request.set_secret_hash(exchange.proof.secret_hash);
-  for (const char* name : {"content-type", "upload-offset", "upload-checksum"}) {
+  for (const char* name : {"content-type", "upload-offset", "upload-checksum", "upload-metadata"}) {
     peer::UploadRelay::Header& header = *request.add_headers();
     header.set_name(name);
     header.set_value(std::string(exchange.request.field(name)));

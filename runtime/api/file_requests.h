@@ -3,6 +3,7 @@
 //   POST   /v1/uploads                        a new upload, or a copy of a file  (docs/reference/protocol.md, Files)
 //   HEAD   /v1/uploads/ID                     how far it is
 //   PATCH  /v1/uploads/ID                     goes on with it
+//   POST   /v1/uploads/ID                     completes it with what the client has put into the object store
 //   DELETE /v1/uploads/ID                     gives it up
 //   GET    /v1/files/CONVERSATION/SEQ/HASH    what that message names
 //   POST   /v1/files/CONVERSATION/SEQ/HASH    a link to it (file_links.h)
@@ -14,6 +15,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/json/object.hpp>
 #include <functional>
 #include <memory>
 #include <string>
@@ -39,6 +41,7 @@ class FileRequests {
     std::function<bool(NodeId)> is_peer;
     std::function<void(PeerSend)> send;
     std::uint64_t exchange_idle_ms = 0;
+    ShardCount shards = {};
   };
 
   // `ask`: the node, which answers by answered().
@@ -110,7 +113,15 @@ class FileRequests {
   void patch_bytes(CallId call, const std::shared_ptr<Patch>& patch);
   void end_patch(CallId call, const std::shared_ptr<Patch>& patch);
   void finish(CallId call, const std::string& id, const storage::UploadAbout& about);
-  void keep(CallId call, const storage::UploadAbout& about);
+  void keep(CallId call, const storage::UploadAbout& about, const std::string& direct_id = {});
+
+  // file_direct.cc
+  [[nodiscard]] static boost::json::object describe_direct_url(std::string url);
+  [[nodiscard]] DirectFile direct_file(const DownloadCall& file, const FileAnswer& granted) const;
+  void finish_direct(CallId call, const std::string& id, const storage::UploadAbout& about);
+  void copy_direct(CallId call, const DirectFile& source, const ConversationId& to);
+  void adopt(CallId call, const ConversationId& conversation, const DirectObjects::Adoption& adoption);
+  void open_direct(CallId call, const DirectFile& file);
 
   // What the path names, if who asks may have it.
   using OnFile = std::function<void(const DownloadCall&, const FileAnswer& granted)>;
@@ -119,7 +130,7 @@ class FileRequests {
   void follow_link(CallId call, std::string_view path);
   void give_link(CallId call, std::string_view path);
   void open(CallId call, const DownloadCall& file, const FileAnswer& granted);
-  void serve(CallId call, const std::shared_ptr<Download>& download);
+  void serve(CallId call, const std::string& hash, std::shared_ptr<const storage::BlobReader> reader);
   template <class Job, class Then>
   void where_it_is(CallId call, const Download& download, Job job, Then then);
   void refuse_moved(CallId call, const absl::Status& why);

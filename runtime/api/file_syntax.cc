@@ -11,16 +11,13 @@
 #include "core/base/text.h"
 
 namespace chasqui {
-namespace {
 
-std::optional<std::string> hash_of(std::string_view hex) {
+std::optional<std::string> file_hash_of(std::string_view hex) {
   if (hex.size() != 2 * bounds::digest_bytes || hex.find_first_not_of("0123456789abcdef") != std::string_view::npos) {
     return std::nullopt;
   }
   return absl::HexStringToBytes(text(hex));
 }
-
-}  // namespace
 
 std::optional<DeviceProof> proof_of(std::string_view authorization) {
   constexpr std::string_view scheme = "bearer ";
@@ -49,7 +46,7 @@ std::optional<DownloadCall> file_of(const std::vector<std::string>& parts) {
   std::uint64_t seq = 0;
   if (parts.size() != 3 || !absl::SimpleAtoi(parts[1], &seq)) return std::nullopt;
   const auto conversation = ConversationId::from_hex(parts[0]);
-  const auto hash = hash_of(parts[2]);
+  const auto hash = file_hash_of(parts[2]);
   if (!conversation || !hash) return std::nullopt;
   return DownloadCall{*conversation, Seq(seq), *hash};
 }

@@ -30,4 +30,7 @@ struct ByteRange {
 // one: there is nothing.
 [[nodiscard]] std::optional<ByteRange> range_of(std::string_view field, std::uint64_t size);
 
+// From 64 hexadecimal digits in lower case.
+[[nodiscard]] std::optional<std::string> file_hash_of(std::string_view hex);
+
 }  // namespace chasqui

@@ -2,6 +2,7 @@
 #include <openssl/evp.h>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/json.hpp>
 #include <chrono>
 #include <ctime>
 #include <map>
@@ -20,6 +21,7 @@
 #include "runtime/api/file_syntax.h"
 #include "runtime/base/logging.h"
 #include "runtime/base/running_digest.h"
+#include "runtime/base/status_macros.h"
 
 namespace chasqui {
 namespace {
@@ -51,6 +53,9 @@ void FileRequests::begin_upload_request(CallId call, std::string_view id) {
   if (method == "PATCH") {
     return with_upload(call, upload, [this, call, upload](const auto& about) { patch(call, upload, about); });
   }
+  if (method == "POST" && !at(call).request.field("upload-metadata").empty()) {
+    return with_upload(call, upload, [this, call, upload](const auto& about) { finish_direct(call, upload, about); });
+  }
   if (method != "DELETE") return refuse(call, 405, "method not allowed: an upload supports HEAD, PATCH and DELETE");
   with_upload(call, upload, [this, call, upload](const storage::UploadAbout&) {
     on_disk(
@@ -81,18 +86,28 @@ void FileRequests::create(CallId call) {
   if (!absl::SimpleAtoi(text(request.field("upload-length")), &size_bytes) || size_bytes == 0) {
     return refuse(call, 400, "Upload-Length must be the size of the file in bytes, at least 1");
   }
-  ask(call, UploadCall{*conversation, size_bytes}, [this, call, conversation, size_bytes](const FileAnswer& granted) {
+  const storage::UploadAbout about{at(call).proof.user, *conversation, size_bytes};
+  const bool wants_url = metadata.contains("direct") && files_.direct && files_.direct->gives_urls();
+  ask(call, UploadCall{*conversation, size_bytes}, [this, call, about, wants_url](const FileAnswer& granted) {
     if (granted.code != 0) return refuse(call, granted);
-    const storage::UploadAbout about{at(call).proof.user, *conversation, size_bytes};
     on_disk(
-        call, [this, about] { return files_.uploads->begin(about, cluster_.node); },
-        [this, call](const absl::StatusOr<std::string>& id) {
-          if (absl::IsResourceExhausted(id.status())) return refuse_full(call);
-          if (!id.ok()) return refuse(call, 503, "the server cannot store the file now: try again later");
-          answer(call, {201,
-                        "application/json",
-                        "{}",
-                        {{"Tus-Resumable", tus_version}, {"Location", "/v1/uploads/" + *id}, upload_expires()}});
+        call,
+        [this, about, gives_url = wants_url && granted.allows_direct]() -> absl::StatusOr<HttpResponse> {
+          CHASQUI_ASSIGN(id, files_.uploads->begin(about, cluster_.node));
+          boost::json::object body;
+          if (gives_url) {
+            const ShardId shard = shard_of(about.conversation, cluster_.shards);
+            body["direct"] = describe_direct_url(files_.direct->upload_url(shard, id, about.size_bytes));
+          }
+          return HttpResponse{201,
+                              "application/json",
+                              boost::json::serialize(body),
+                              {{"Tus-Resumable", tus_version}, {"Location", "/v1/uploads/" + id}, upload_expires()}};
+        },
+        [this, call](absl::StatusOr<HttpResponse> response) {
+          if (absl::IsResourceExhausted(response.status())) return refuse_full(call);
+          if (!response.ok()) return refuse(call, 503, "the server cannot store the file now: try again later");
+          answer(call, *std::move(response));
         });
   });
 }
@@ -100,7 +115,9 @@ void FileRequests::create(CallId call) {
 // Whoever may fetch a file may bring it elsewhere, without bringing its bytes.
 void FileRequests::copy(CallId call, const DownloadCall& from, const ConversationId& to) {
   ask(call, from, [this, call, from, to](const FileAnswer& granted) {
-    granted.code == 0 ? copy_here(call, from, to, granted) : refuse(call, granted);
+    if (granted.code != 0) return refuse(call, granted);
+    const bool is_direct = !granted.direct_id.empty() && files_.direct;
+    is_direct ? copy_direct(call, direct_file(from, granted), to) : copy_here(call, from, to, granted);
   });
 }
 
@@ -253,9 +270,10 @@ void FileRequests::finish(CallId call, const std::string& id, const storage::Upl
 }
 
 // Answered once messages may name it, so that who has brought a file can send it at once.
-void FileRequests::keep(CallId call, const storage::UploadAbout& about) {
-  ask(call, KeepCall{about.conversation, about.hash, about.size_bytes}, [this, call, about](const FileAnswer& kept) {
-    if (kept.code == unavailable && again_later(call, [this, call, about] { keep(call, about); })) return;
+void FileRequests::keep(CallId call, const storage::UploadAbout& about, const std::string& direct_id) {
+  const KeepCall kept_file{about.conversation, about.hash, about.size_bytes, direct_id};
+  ask(call, kept_file, [this, call, about, direct_id](const FileAnswer& kept) {
+    if (kept.code == unavailable && again_later(call, [=, this] { keep(call, about, direct_id); })) return;
     if (kept.code != 0) return refuse(call, kept);
     const std::string size = absl::StrCat(about.size_bytes);
     answer(call, {at(call).method == "HEAD" ? 200U : 204U,

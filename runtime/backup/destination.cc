@@ -18,7 +18,6 @@
 #include "absl/strings/str_split.h"
 #include "core/base/text.h"
 #include "runtime/backup/envelope.h"
-#include "runtime/base/running_digest.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/config/object_config.h"
 #include "runtime/media/s3/open_object_store.h"
@@ -167,13 +166,7 @@ class S3Destination final : public Destination {
       : store_(std::move(store)), prefix_(std::move(prefix)) {}
 
   absl::Status put(const std::string& name, const std::string& bytes, const std::string& /*required*/) override {
-    const auto digest = [&bytes](const EVP_MD* kind) {
-      RunningDigest running(kind);
-      running.add(bytes);
-      return running.end();
-    };
-    const auto read = [&bytes](std::uint64_t offset, std::uint64_t count) { return bytes.substr(offset, count); };
-    return about_backup(store_->put(prefix_ + name, {bytes.size(), digest(EVP_sha256()), digest(EVP_md5()), read}));
+    return about_backup(store_->put(prefix_ + name, object_of(bytes)));
   }
 
   absl::StatusOr<std::string> get(const std::string& name) override {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/keys.h"
 #include "core/shard/state_verifier.h"
+#include "runtime/base/logging.h"
 #include "runtime/base/status_macros.h"
 #include "storage/format.h"
 
@@ -96,7 +97,13 @@ absl::Status Writer::write_snapshot(std::uint64_t backup, const storage::RocksSt
                     [&](const FileRef& file) { return write_file(file, existing, true); });
 }
 
-absl::StatusOr<std::shared_ptr<const storage::BlobReader>> Writer::open_file(const std::string& hash) {
+absl::StatusOr<std::shared_ptr<const storage::BlobReader>> Writer::open_file(const FileRef& file) {
+  const std::string& hash = file.hash;
+  if (!file.direct_id.empty() && !files_.blobs->has(hash)) {
+    if (!files_.direct)
+      return absl::FailedPreconditionError("an attachment is in an object store: set media.object_store again");
+    return files_.direct->reader({file.shard, hash, file.size_bytes, file.direct_id});
+  }
   for (;; std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
     auto reader = files_.blobs->read(hash);
     if (auto moved = !reader.ok() && files_.objects ? files_.objects->reader(hash) : nullptr) return moved;
@@ -113,11 +120,13 @@ absl::Status Writer::write_file(const FileRef& file, const std::vector<std::stri
   for (std::uint64_t number = 0; number < parts_of(file); ++number) {
     const std::string part = absl::StrCat(name, ".", number);
     if (std::ranges::binary_search(existing, part)) continue;
-    if (!reader.ok()) reader = open_file(file.hash);
+    if (!reader.ok()) reader = open_file(file);
     const absl::Status read = reader.ok() ? (*reader)->read(number * chunk_bytes, chunk_bytes, bytes) : reader.status();
     if (absl::IsNotFound(read) || absl::IsDataLoss(read)) {  // one lost file must not prevent all backups
       if (!records_loss) return absl::NotFoundError(read.message());
       ++lost_files_;
+      logging::log(logging::Level::Error, "an attachment is lost, so the backup continues without it",
+                   {{"file", absl::BytesToHexString(file.hash)}, {"error", std::string(read.message())}});
       return history_.put(folder + name + ".lost", "");
     }
     CHASQUI_TRY(read);

@@ -47,7 +47,7 @@ class Writer {
   [[nodiscard]] std::uint64_t lost_files() const { return lost_files_; }  // that this node does not have
 
  private:
-  [[nodiscard]] absl::StatusOr<std::shared_ptr<const storage::BlobReader>> open_file(const std::string& hash);
+  [[nodiscard]] absl::StatusOr<std::shared_ptr<const storage::BlobReader>> open_file(const FileRef& file);
 
   const Repository& history_;
   const FileStore& files_;

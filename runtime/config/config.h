@@ -68,6 +68,9 @@ struct Config {
   std::string object_store_prefix;
   std::uint64_t keep_local_h = 24;
   std::uint64_t keep_objects_h = 24;
+  bool direct_transfers = false;
+  std::string direct_url;  // empty: object_store
+  bool direct_url_rewrites_host = false;
 
   std::string backup_destination;  // empty: no continuous backup
   std::string backup_key_file;

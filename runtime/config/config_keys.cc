@@ -259,6 +259,18 @@ const std::vector<KeyRow>& config_key_rows() {
                  "copies.",
                  &Config::keep_objects_h, 0, hours_max)
           .same_value("media.object_store"),
+      bool_row("media.direct_transfers",
+               "Let clients upload files to the object store and download them from there, with signed URLs that last "
+               "60 s. Files that were uploaded in this way stay readable if you turn it off.",
+               &Config::direct_transfers),
+      string_row("media.direct_url",
+                 "URL at which clients reach the bucket for direct transfers, such as that of a CDN. If empty, they "
+                 "use media.object_store.",
+                 &Config::direct_url),
+      bool_row("media.direct_url_rewrites_host",
+               "Set it if the CDN at media.direct_url sends requests to the store with the host and path of "
+               "media.object_store. Leave it false if it preserves them.",
+               &Config::direct_url_rewrites_host),
       string_row("backup.destination",
                  "Where to keep continuous backups: an existing directory that all nodes share, or the URL of an S3 "
                  "bucket with an optional folder, such as \"https://s3.example.org/backups/chat\". If empty, "

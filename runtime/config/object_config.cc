@@ -4,6 +4,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/config/s3_address.h"
 
 namespace chasqui {
@@ -21,7 +22,13 @@ std::string tidy_prefix(const Config& config) {
 }  // namespace
 
 absl::Status check_object_store(const Config& config) {
+  if (config.object_store.empty() && config.direct_transfers)
+    return absl::InvalidArgumentError("media.direct_transfers needs an object store: set media.object_store");
   if (config.object_store.empty()) return absl::OkStatus();
+  if (const auto address = S3Address::parse(config.direct_url); !config.direct_url.empty() && !address.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrReplaceAll(address.status().message(), {{"media.object_store is", "media.direct_url is"}}));
+  }
   if (const auto address = S3Address::parse(config.object_store); !address.ok()) return address.status();
   if (config.object_store_keys.empty()) {
     return absl::InvalidArgumentError(
@@ -44,6 +51,11 @@ absl::Status check_object_store(const Config& config) {
       absl::StrCat("media.object_store_prefix is \"", prefix,
                    "\": it must consist of letters, digits, -, _ and ., with / only between names, and have at most ",
                    prefix_bytes_max, " characters"));
+}
+
+std::optional<S3Address> direct_address(const Config& config) {
+  const auto address = S3Address::parse(config.direct_url.empty() ? config.object_store : config.direct_url);
+  return config.direct_transfers && address.ok() ? std::optional(*address) : std::nullopt;
 }
 
 std::string object_names_begin(const Config& config, const std::string& cluster) {

@@ -1,10 +1,12 @@
 // The object store that the configuration names ([media]): its values. open_object_store.h goes there.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "runtime/config/config.h"
+#include "runtime/config/s3_address.h"
 
 namespace chasqui {
 
@@ -13,5 +15,8 @@ namespace chasqui {
 
 // How all names of objects begin: "[PREFIX/]CLUSTER/". `cluster`: its 16 bytes.
 [[nodiscard]] std::string object_names_begin(const Config& config, const std::string& cluster);
+
+// Where clients reach the bucket; nullopt unless direct transfers are on.
+[[nodiscard]] std::optional<S3Address> direct_address(const Config& config);
 
 }  // namespace chasqui

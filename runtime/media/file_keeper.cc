@@ -82,8 +82,9 @@ std::optional<std::uint64_t> FileKeeper::compare(std::size_t node, ShardId shard
   bool is_told = false;
   std::uint64_t missing = 0;
   const auto visit = [&](const media::Reference& row) {
-    if (is_stopping_ || files_.blobs->has(row.hash)) return;
-    const bool has_moved = files_.blobs->has_moved(row.hash);
+    const bool is_direct = !row.direct_id.empty();
+    if (is_stopping_ || (is_direct ? mover_ != nullptr : files_.blobs->has(row.hash))) return;
+    const bool has_moved = is_direct || files_.blobs->has_moved(row.hash);
     if (has_moved && mover_ == nullptr) {
       ++missing;
       if (std::exchange(is_told, true)) return;

@@ -55,7 +55,10 @@ FileMover::FileMover(const FileStore& files, const FileRows& rows, Options optio
       objects_(*files.objects),
       rows_(rows),
       options_(std::move(options)),
-      collector_(Duration{static_cast<std::int64_t>(options_.keep_objects_h) * hour_ns}) {}
+      collector_(Duration{static_cast<std::int64_t>(options_.keep_objects_h) * hour_ns}) {
+  if (files.direct)
+    direct_sweep_.emplace(*files.direct, rows, Duration{static_cast<std::int64_t>(options_.keep_objects_h) * hour_ns});
+}
 
 void FileMover::start() {
   thread_ = std::thread([this] {
@@ -267,35 +270,44 @@ void FileMover::collect() {
   }
 }
 
-void FileMover::collect(std::size_t node, ShardId shard) {
-  const std::string begin = absl::StrCat(options_.begin, shard.value(), "/");
-  std::set<media::ObjectCollector::Object> candidates;
+void FileMover::list(const std::string& prefix, const std::function<bool(const std::string&)>& visit) {
   std::string token;
-  for (std::size_t pages = 1; goes_on() && candidates.size() < media::candidates_max; ++pages) {
-    const absl::StatusOr<ObjectPage> page = objects_.store().list(begin, token);
+  for (std::size_t pages = 1; goes_on(); ++pages) {
+    const absl::StatusOr<ObjectPage> page = objects_.store().list(prefix, token);
     if (!page.ok()) return tell(page.status());
     for (const std::string& name : page->names) {
-      const std::vector<std::string> parts = absl::StrSplit(name.substr(std::min(begin.size(), name.size())), '/');
-      std::uint64_t stored = 0;
-      const bool is_ours = parts.size() == 2 && parts[0].size() == 2 * bounds::digest_bytes &&
-                           absl::SimpleAtoi(parts[1], &stored) && stored != 0;
-      if (!is_ours) continue;
-      const std::string hash = absl::HexStringToBytes(parts[0]);
-      if (!rows_.has_row(node, shard, hash, RaftIndex(stored))) candidates.emplace(hash, RaftIndex(stored));
+      if (!visit(name.substr(std::min(prefix.size(), name.size())))) return;
     }
-    if (!page->is_truncated) break;
+    if (!page->is_truncated) return;
     if (page->is_dead_end(token) || pages == listing_pages_max) {
-      tell(absl::DataLossError(absl::StrCat(
+      // The candidates found so far can still be deleted.
+      return tell(absl::DataLossError(absl::StrCat(
           "the object listing cannot continue after page ", pages,
           ", so some deleted files remain stored; check that the store supports ListObjectsV2 continuation tokens")));
-      break;  // The candidates found so far can still be deleted.
     }
     token = page->next_token;
   }
+}
+
+void FileMover::collect(std::size_t node, ShardId shard) {
+  std::set<media::ObjectCollector::Object> candidates;
+  list(absl::StrCat(options_.begin, shard.value(), "/"), [&](const std::string& name) {
+    const std::vector<std::string> parts = absl::StrSplit(name, '/');
+    std::uint64_t stored = 0;
+    const bool is_ours = parts.size() == 2 && parts[0].size() == 2 * bounds::digest_bytes &&
+                         absl::SimpleAtoi(parts[1], &stored) && stored != 0;
+    if (!is_ours) return true;
+    const std::string hash = absl::HexStringToBytes(parts[0]);
+    if (!rows_.has_row(node, shard, hash, RaftIndex(stored))) candidates.emplace(hash, RaftIndex(stored));
+    return candidates.size() < media::candidates_max;
+  });
   if (!goes_on()) return;
-  for (const auto& [hash, stored] : collector_.pass(mono_now(), shard, std::move(candidates), rows_.snapshot(node))) {
-    const absl::Status removed = objects_.store().remove(name_of({node, shard, hash, 0, stored}));
-    if (!removed.ok()) return tell(removed);
+  std::vector<std::string> due;
+  if (direct_sweep_) due = direct_sweep_->pass(node, shard, std::bind_front(&FileMover::list, this));
+  for (const auto& [hash, stored] : collector_.pass(mono_now(), shard, std::move(candidates), rows_.snapshot(node)))
+    due.push_back(name_of({node, shard, hash, 0, stored}));
+  for (const std::string& name : due) {
+    if (const absl::Status removed = objects_.store().remove(name); !removed.ok()) return tell(removed);
     ++objects_.counts().removed;
   }
 }

@@ -14,9 +14,11 @@
 #include <condition_variable>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -25,6 +27,7 @@
 #include "core/base/ids.h"
 #include "core/base/now.h"
 #include "runtime/base/shared_placement.h"
+#include "runtime/media/direct_sweep.h"
 #include "runtime/media/file_rows.h"
 #include "runtime/media/file_store.h"
 #include "runtime/media/object_files.h"
@@ -75,6 +78,7 @@ class FileMover {
   void look_again();
   void collect();
   void collect(std::size_t node, ShardId shard);
+  void list(const std::string& prefix, const std::function<bool(const std::string&)>& visit);  // a DirectSweep::List
   void tell(const absl::Status& failure);
 
   const FileStore& files_;
@@ -90,6 +94,7 @@ class FileMover {
   MonoTime collected_at_;     // likewise
   std::uint64_t turn_ = 0;    // of looks for objects that can go
   media::ObjectCollector collector_;
+  std::optional<DirectSweep> direct_sweep_;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::atomic<bool> is_stopping_{false};

@@ -68,6 +68,12 @@ class Objects final : public ObjectStore {
     const bool is_full = names.size() == 2;
     return ObjectPage{names, is_full, is_full ? names.back() : ""};
   }
+  absl::Status copy(const std::string& from, const std::string& to) override {
+    if (!all.contains(from)) return absl::NotFoundError("none");
+    all[to] = all[from];
+    return absl::OkStatus();
+  }
+  std::string signed_url(const ObjectGrant& grant, const ClientAccess& /*access*/) override { return grant.name; }
   absl::Status remove(const std::string& name) override {
     all.erase(name);
     return absl::OkStatus();

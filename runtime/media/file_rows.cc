@@ -24,7 +24,7 @@ std::string FileRows::page(const storage::ReadSnapshot& snapshot, std::size_t no
     const auto key = keys::parse(row.key);
     state::Blob blob;
     if (!key || !blob.ParseFromString(row.value)) continue;
-    rows.push_back({node, shard, key->hash, blob.size_bytes(), RaftIndex(blob.stored_index())});
+    rows.push_back({node, shard, key->hash, blob.size_bytes(), RaftIndex(blob.stored_index()), blob.direct_id()});
   }
   return found.more ? found.rows.back().key + '\0' : std::string();
 }
@@ -64,6 +64,7 @@ std::vector<FileRow> FileRows::of(const std::string& hash) const {
     const auto snapshot = stores_[node]->store().snapshot();
     for (const ShardId shard : shards(node)) add(*snapshot, node, shard, hash, rows);
   }
+  std::erase_if(rows, [](const FileRow& row) { return !row.direct_id.empty(); });
   return rows;
 }
 
@@ -75,6 +76,12 @@ bool FileRows::has_row(std::size_t node, ShardId shard, const std::string& hash,
   std::vector<FileRow> rows;
   add(*stores_[node]->store().snapshot(), node, shard, hash, rows);
   return std::ranges::count(rows, stored, &FileRow::stored) > 0;
+}
+
+bool FileRows::has_direct_row(std::size_t node, ShardId shard, const std::string& hash, const std::string& id) const {
+  std::vector<FileRow> rows;
+  add(*stores_[node]->store().snapshot(), node, shard, hash, rows);
+  return std::ranges::count(rows, id, &FileRow::direct_id) > 0;
 }
 
 }  // namespace chasqui

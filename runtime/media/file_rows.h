@@ -21,6 +21,7 @@ struct FileRow {
   std::string hash;
   std::uint64_t size_bytes = 0;
   RaftIndex stored;  // by that entry; 0: unknown
+  std::string direct_id = {};
 };
 
 class FileRows {
@@ -31,11 +32,13 @@ class FileRows {
   [[nodiscard]] std::vector<ShardId> shards(std::size_t node) const;  // that can have rows at that node
   // Reads from a snapshot of that node's store, taken now.
   [[nodiscard]] media::ReadRows snapshot(std::size_t node) const;
-  // All that name this file, at all nodes.
+  // All that need this file on the disk or among the moved objects, at all nodes.
   [[nodiscard]] std::vector<FileRow> of(const std::string& hash) const;
   [[nodiscard]] bool is_named(const std::string& hash) const;
   // Whether a lookup finds the row that the entry `stored` created. A deletion needs more: core/media/retention.h.
   [[nodiscard]] bool has_row(std::size_t node, ShardId shard, const std::string& hash, RaftIndex stored) const;
+  [[nodiscard]] bool has_direct_row(std::size_t node, ShardId shard, const std::string& hash,
+                                    const std::string& id) const;
 
  private:
   // Adds rows from `begin` on; where to go on: empty, if those are all.

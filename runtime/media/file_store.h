@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "runtime/media/direct_objects.h"
 #include "runtime/media/object_files.h"
 #include "storage/blob_files.h"
 #include "storage/uploads.h"
@@ -13,8 +14,9 @@ namespace chasqui {
 struct FileStore {
   std::unique_ptr<storage::BlobFiles> blobs;
   std::unique_ptr<storage::Uploads> uploads;
-  std::string pulled;                    // folder of what comes from other nodes
-  std::unique_ptr<ObjectFiles> objects;  // what has moved; nullptr: there is no object store
+  std::string pulled;                     // folder of what comes from other nodes
+  std::unique_ptr<ObjectFiles> objects;   // what has moved; nullptr: there is no object store
+  std::unique_ptr<DirectObjects> direct;  // null if `objects` is
 
   // Here or, if it has moved, in the object store. nullptr: neither.
   [[nodiscard]] std::shared_ptr<const storage::BlobReader> read(const std::string& hash) const;

@@ -40,8 +40,11 @@ void ObjectFiles::stop() {
 
 std::shared_ptr<const storage::BlobReader> ObjectFiles::reader(const std::string& hash) {
   absl::StatusOr<storage::MovedBlob> moved = blobs_.moved(hash);
-  if (!moved.ok()) return nullptr;
-  const auto blob = std::make_shared<const storage::MovedBlob>(*std::move(moved));
+  return moved.ok() ? reader(hash, *std::move(moved)) : nullptr;
+}
+
+std::shared_ptr<const storage::BlobReader> ObjectFiles::reader(const std::string& hash, storage::MovedBlob moved) {
+  const auto blob = std::make_shared<const storage::MovedBlob>(std::move(moved));
   const auto read = [this, hash, blob](std::uint64_t offset, std::size_t bytes, char* into) {
     const absl::StatusOr<Piece> found = piece(hash, *blob, offset / fetched_bytes);
     if (found.ok()) std::memcpy(into, (*found)->data() + offset % fetched_bytes, bytes);

@@ -26,11 +26,14 @@ namespace chasqui {
 
 // Of this process, since it has begun.
 struct ObjectCounts {
-  std::atomic<std::uint64_t> moved{0};     // files whose bytes have gone from here
-  std::atomic<std::uint64_t> fetched{0};   // pieces
-  std::atomic<std::uint64_t> returned{0};  // files brought back
-  std::atomic<std::uint64_t> removed{0};   // objects that nothing names
-  std::atomic<std::uint64_t> failures{0};  // calls that failed, whatever for
+  std::atomic<std::uint64_t> moved{0};        // files whose bytes have gone from here
+  std::atomic<std::uint64_t> fetched{0};      // pieces
+  std::atomic<std::uint64_t> returned{0};     // files brought back
+  std::atomic<std::uint64_t> removed{0};      // objects that nothing names
+  std::atomic<std::uint64_t> failures{0};     // calls that failed, whatever for
+  std::atomic<std::uint64_t> upload_urls{0};  // these three: see direct_objects.h
+  std::atomic<std::uint64_t> download_urls{0};
+  std::atomic<std::uint64_t> verified{0};
 };
 
 class ObjectFiles {
@@ -47,6 +50,7 @@ class ObjectFiles {
 
   // One that has moved; nullptr: it has not. Its reads wait for the network: in jobs that are submitted here.
   [[nodiscard]] std::shared_ptr<const storage::BlobReader> reader(const std::string& hash);
+  [[nodiscard]] std::shared_ptr<const storage::BlobReader> reader(const std::string& hash, storage::MovedBlob moved);
   // False: too many wait.
   [[nodiscard]] bool submit(std::function<void()> job) { return readers_.submit(std::move(job)); }
 

@@ -11,6 +11,7 @@
 #include "net/clock.h"
 #include "runtime/backup/binding.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/config/object_config.h"
 #include "runtime/process/store_layout.h"
 #include "storage/export.h"
 
@@ -182,6 +183,7 @@ api::NodeBackup BackupDriver::description(const backup::Server::Replicas& replic
   info.set_object_store_ca(absolute_path(config_.object_store_ca));
   info.set_object_store_proxy(config_.object_store_proxy);
   info.set_object_store_region(config_.object_store_region);
+  if (!config_.object_store.empty()) info.set_object_names(object_names_begin(config_, nodes_.format().cluster));
   boost::json::object applied;
   for (const ReplicaPosition& replica : replicas)
     applied[absl::StrCat(replica.shard.value())] = replica.applied.value();

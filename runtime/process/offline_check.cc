@@ -153,6 +153,7 @@ class OfflineCheck {
         verifier.add(row.key, row.value);
         const auto key = keys::parse(row.key);
         if (!key || key->kind != keys::Kind::Blob || files_.has(key->hash) || files_.moved(key->hash).ok()) continue;
+        if (state::Blob blob; blob.ParseFromString(row.value) && !blob.direct_id().empty()) continue;
         problem(absl::StrCat(name, "the attachment ", absl::BytesToHexString(key->hash), " is missing"));
       }
       more = page->more;

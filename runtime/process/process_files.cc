@@ -31,6 +31,10 @@ absl::Status ProcessNodes::open_files() {
   auto objects = open_object_store(config_);
   if (objects.ok() && *objects) {
     files_.objects = std::make_unique<ObjectFiles>(*std::move(objects), *files_.blobs, files_.pulled);
+    std::optional<ClientAccess> access;
+    if (const auto address = direct_address(config_)) access = {*address, config_.direct_url_rewrites_host};
+    files_.direct = std::make_unique<DirectObjects>(
+        *files_.objects, object_names_begin(config_, stores_[0]->format().cluster), std::move(access));
   }
   return objects.status();
 }

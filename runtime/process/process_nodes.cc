@@ -134,6 +134,7 @@ void ProcessNodes::run() {
   watchdog_.reset();
   if (files_.objects) {
     files_.objects->stop();
+    files_.direct->stop();
     file_mover_->stop();
   }
   file_keeper_->stop();
@@ -263,7 +264,10 @@ void ProcessNodes::gather(std::function<void(Metrics::Stats)> done) {
                                                   {"fetched", counts.fetched.load()},
                                                   {"returned", counts.returned.load()},
                                                   {"removed", counts.removed.load()},
-                                                  {"failed", counts.failures.load()}};
+                                                  {"failed", counts.failures.load()},
+                                                  {"upload_urls", counts.upload_urls.load()},
+                                                  {"download_urls", counts.download_urls.load()},
+                                                  {"verified", counts.verified.load()}};
                    }
                    if (has_peer_stats()) {
                      const PeerLinks::Stats links = exchange_->links().stats();

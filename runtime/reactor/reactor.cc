@@ -13,6 +13,7 @@
 #include "net/clock.h"
 #include "runtime/base/logging.h"
 #include "runtime/cluster/peer_exchange.h"
+#include "runtime/config/object_config.h"
 #include "runtime/json_api/integrations.h"
 #include "storage/quarantine.h"
 
@@ -76,7 +77,7 @@ Reactor::Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store,
               ServerConfig{config.limits, config.http_origins, server_name(), std::move(tls), true,
                            config.http_web ? embedded_web_files() : std::span<const WebFile>(), config.http_public,
                            TrustedProxies::parse(config.trusted_proxies).value(), config.proxy_protocol, true,
-                           seat_.descriptors},
+                           seat_.descriptors, direct_address(config).value_or(S3Address()).origin},
               *this),
       admin_(io_, *this),
       started_(mono_now()),
@@ -86,10 +87,11 @@ Reactor::Reactor(const Config& config, NodeSeat seat, storage::NodeStore& store,
       blob_puller_(io_, files,
                    {seat_.node, [this](PeerSend send) { peer_sends_.push_back(std::move(send)); },
                     [this](const std::string& hash) { inputs_.emplace_back(BlobHere{hash}); }}),
-      file_requests_(
-          io_, server_, files, blob_puller_, [this](FileCall call) { inputs_.emplace_back(std::move(call)); },
-          {seat_.node, [this](NodeId node) { return node_.is_peer(node); },
-           [this](PeerSend send) { peer_sends_.push_back(std::move(send)); }, config.limits.exchange_idle_ms}),
+      file_requests_(io_, server_, files, blob_puller_,
+                     [this](FileCall call) { inputs_.emplace_back(std::move(call)); },
+                     {seat_.node, [this](NodeId node) { return node_.is_peer(node); },
+                      [this](PeerSend send) { peer_sends_.push_back(std::move(send)); }, config.limits.exchange_idle_ms,
+                      store.format().shards}),
       passwords_pool_(config.limits, [this](PasswordHashed done) { post(std::move(done)); }),
       log_thread_(
           LogSink{[&store](std::span<const LogAppend> group) { return store.log().write(group); },

@@ -54,7 +54,10 @@ absl::StatusOr<FileStore> open_server_files(const std::string& data_dir, const j
   CHASQUI_ASSIGN(objects, open_object_store(config));
   FileStore files;
   files.blobs = std::make_unique<storage::BlobFiles>(data_dir + "/files", nullptr);
-  if (objects) files.objects = std::make_unique<ObjectFiles>(std::move(objects), *files.blobs, "");
+  if (!objects) return files;
+  files.objects = std::make_unique<ObjectFiles>(std::move(objects), *files.blobs, "");
+  if (info.contains("object_names"))
+    files.direct = std::make_unique<DirectObjects>(*files.objects, field(info, "object_names"), std::nullopt);
   return files;
 }
 

@@ -212,7 +212,7 @@ class Recovery {
   // From a survivor or from the backup. NotFound if the file is lost.
   [[nodiscard]] absl::Status supply_file(const backup::FileRef& file, const std::string& data_dir) const {
     const storage::BlobFiles target(data_dir + "/files", nullptr);
-    if (target.has(file.hash) || target.has_moved(file.hash)) return absl::OkStatus();
+    if (!file.direct_id.empty() || target.has(file.hash) || target.has_moved(file.hash)) return absl::OkStatus();
     for (const Survivor& survivor : survivors_) {
       const storage::BlobFiles files(survivor.data_dir + "/files", nullptr);
       if (const auto moved = files.moved(file.hash); moved.ok()) return target.note_moved(file.hash, *moved);
@@ -269,7 +269,12 @@ class Recovery {
                      return absl::OkStatus();
                    }));
     const records::Audit entry = restore_entry("cluster.recover", now().wall, describe(*all));
-    report_reapplied(job_, epoch, begin_new_history(all->state(), {epoch, &latest->state(), false, lost_files, entry}));
+    const Plan history{.epoch = epoch,
+                       .latest = &latest->state(),
+                       .lost_files = lost_files,
+                       .audit_entry = entry,
+                       .keeps_direct_objects = true};
+    report_reapplied(job_, epoch, begin_new_history(all->state(), history));
     install_map(all->state(), map);
     return distribute(job_, std::move(all), placement, stores);
   }

@@ -81,6 +81,7 @@ Plan WorkStores::plan(const Job& job, const Summary& agreed, std::vector<std::st
           job.args.skips_deletions,
           std::move(lost_files),
           restore_entry("backup.restore", now().wall, detail),
+          false,
           agreed.highest_index()};
 }
 

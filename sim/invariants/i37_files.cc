@@ -32,7 +32,13 @@ void Files::see(Time at, const Fact& fact) {
     violated(at, absl::StrCat("node ", missing->node, " collected a file of conversation ", missing->conversation.hex(),
                               " that was not due"));
   } else if (const auto* listed = std::get_if<BlobListed>(&fact)) {
-    check(listed->is_here, at, [&] {
+    const auto blob = model_.blobs().find({listed->conversation, listed->hash});
+    const std::string direct_id = blob == model_.blobs().end() ? "" : blob->second.direct_id;
+    check(listed->direct_id == direct_id, at, [&] {
+      return absl::StrCat("node ", listed->node, " names the wrong object for a file of conversation ",
+                          listed->conversation.hex());
+    });
+    check(listed->is_here || !direct_id.empty(), at, [&] {
       return absl::StrCat("node ", listed->node, " lacks a file of conversation ", listed->conversation.hex(),
                           ", which its own rows name");
     });
@@ -46,6 +52,7 @@ void Files::see(Time at, const Fact& fact) {
 
 void Files::stored(Time at, const EntryCommitted& fact, const LoggedBlob& blob) {
   if (!model_.blobs().contains({blob.conversation, blob.hash})) return;  // not taken: of an old level
+  if (!blob.direct_id.empty()) return;  // the replicas need no copy, and keep the ones that they have
   const std::uint32_t shard = static_cast<std::uint32_t>(fact.entry.shard.shard.value());
   stored_at_.try_emplace({blob.conversation, blob.hash}, at);
   const auto has_it = [&](std::uint32_t node) { return held_after(node, blob.hash, at - word_counts_for); };

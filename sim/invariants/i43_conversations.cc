@@ -184,6 +184,7 @@ void Restores::check_blob(const Key& key) {
   const auto captured = row_in<state::Blob>(fact_.captured, key.bytes);
   expect(restored.size_bytes() == captured.size_bytes() && restored.stored_index() == captured.stored_index(),
          key.bytes, "a file is lost, or was not in the backup");
+  expect(restored.direct_id().empty(), key.bytes, "a file names an object of the earlier cluster");
   std::uint64_t released = 0;
   for (Seq seq(1); seq.value() <= restore_point(key.conversation) && captured.names() > 0; seq = seq.next()) {
     const std::string event = keys::event(key.shard, key.conversation, seq);

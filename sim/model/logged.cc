@@ -149,7 +149,7 @@ LoggedEntry decode_entry(LoggedShard shard, RaftIndex index, std::string_view by
       const auto conversation = ConversationId::parse(stored.conversation());
       if (conversation)
         entry.commands.emplace_back(
-            LoggedBlob{*conversation, stored.hash(), stored.size_bytes(), UserId(stored.user())});
+            LoggedBlob{*conversation, stored.hash(), stored.size_bytes(), UserId(stored.user()), stored.direct_id()});
     } else if (command.has_forget_blobs()) {
       for (const log::DueBlob& due : command.forget_blobs().blobs()) {
         const auto conversation = ConversationId::parse(due.conversation());

@@ -62,6 +62,7 @@ struct LoggedBlob {  // the conversation has it from now on
   std::string hash;
   std::uint64_t size_bytes = 0;
   UserId user;
+  std::string direct_id = {};
 };
 struct LoggedDueBlob {  // of a ForgetBlobs
   ConversationId conversation;

@@ -183,6 +183,7 @@ class Model {
     UserId user;                      // who brought it
     LogTime stored = {};              // last
     std::uint64_t erased_before = 0;  // erased() at that moment: log time can decrease, so it gives no order
+    std::string direct_id = {};
   };
   using Blobs = std::map<std::pair<ConversationId, std::string>, Blob>;  // by their hash
   [[nodiscard]] const Blobs& blobs() const { return blobs_; }

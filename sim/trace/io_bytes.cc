@@ -237,7 +237,7 @@ class IoWriter {
     put(in.body.index());
     std::visit([this](const auto& body) { put(body.conversation.str()); }, in.body);
     if (const auto* upload = std::get_if<UploadCall>(&in.body)) put(upload->size_bytes);
-    if (const auto* keep = std::get_if<KeepCall>(&in.body)) put(keep->hash);
+    if (const auto* keep = std::get_if<KeepCall>(&in.body)) put(keep->hash + keep->direct_id);
     if (const auto* download = std::get_if<DownloadCall>(&in.body)) {
       put(download->seq.value());
       put(download->hash);

@@ -124,9 +124,10 @@ backup::Result Archives::perform_on(testing::MemoryDestination& target, std::uin
 
 backup::FileState Archives::put_file(testing::MemoryDestination& target, std::uint32_t process,
                                      const backup::PutFiles::File& file) const {
-  const bool is_here = std::ranges::any_of(world_.nodes.of_process(process), [&](const auto& node) {
-    return node->blobs.contains(file.ref.hash) && !node->rotten_blobs.contains(file.ref.hash);
-  });
+  const bool is_here =
+      !file.ref.direct_id.empty() || std::ranges::any_of(world_.nodes.of_process(process), [&](const auto& node) {
+        return node->blobs.contains(file.ref.hash) && !node->rotten_blobs.contains(file.ref.hash);
+      });
   if (!is_here && !file.gives_up) return backup::FileState::NotHere;
   target.put(archived_file_path(file.ref) + (is_here ? "" : ".lost"), {}).IgnoreError();
   return backup::FileState::Stored;

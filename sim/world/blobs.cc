@@ -96,7 +96,9 @@ bool Blobs::compare(VirtualNode& node, ShardId shard) const {
   rows.bytes_max = ~std::uint64_t{0};
   for (const Row& row : node.store.read(rows).rows) {
     const auto key = keys::parse(row.key);
-    if (!key || node.blobs.contains(key->hash)) continue;
+    state::Blob blob;
+    if (!key || node.blobs.contains(key->hash) || (blob.ParseFromString(row.value) && !blob.direct_id().empty()))
+      continue;
     are_here = false;
     pull_from(node, shard, key->hash);
   }

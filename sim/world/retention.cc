@@ -1,5 +1,6 @@
 #include "sim/world/retention.h"
 
+#include "core/base/direct_object.h"
 #include "core/base/keys.h"
 #include "sim/world/parts.h"
 
@@ -10,7 +11,8 @@ Retention::Objects Retention::referenced(const VirtualNode& node, ShardId shard)
   for (const Row& row :
        node.store.read({keys::blob_begin(shard), keys::blob_end(shard), UINT64_MAX, UINT64_MAX}).rows) {
     state::Blob blob;
-    if (blob.ParseFromString(row.value)) objects.emplace(keys::parse(row.key)->hash, RaftIndex(blob.stored_index()));
+    if (blob.ParseFromString(row.value) && blob.direct_id().empty())
+      objects.emplace(keys::parse(row.key)->hash, RaftIndex(blob.stored_index()));
   }
   return objects;
 }
@@ -37,6 +39,19 @@ void Retention::sweep(const VirtualNode& node) {
       see(DecisionCompared{node.index, !needed.contains(object) && object.second <= replica.applied,
                            "deletes an object that is or will be referenced"});
     }
+    sweep_direct(node, replica.shard, read);
+  }
+}
+
+// An object is safe to delete if no row names it, and if the shard would now refuse to record it.
+void Retention::sweep_direct(const VirtualNode& node, ShardId shard, const media::ReadRows& read) {
+  state::Shard numbers;
+  if (!numbers.ParseFromString(node.store.get(keys::numbers(shard)).value_or(""))) return;
+  for (const auto& object : nodes_[node.index].direct.pass(node.now(now()).mono, shard, direct_[shard], read)) {
+    const auto names_it = [&](const auto& blob) { return blob.second.direct_id == object.second; };
+    const bool is_unused = std::ranges::none_of(model().blobs(), names_it);
+    see(DecisionCompared{node.index, is_unused && numbers.log_time_ms() > direct_deadline_ms(object.second),
+                         "deletes a direct object that is or can still be referenced"});
   }
 }
 

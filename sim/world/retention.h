@@ -18,6 +18,7 @@ class Retention : public Part {
 
   void started(const VirtualNode& node) { nodes_.erase(node.index); }
   void sweep(const VirtualNode& node);
+  void put_direct(ShardId shard, media::DirectCollector::Object object) { direct_[shard].insert(std::move(object)); }
   void trim_logs(VirtualNode& node);
   void logs_trimmed(const VirtualNode& node, const LogsTrimmed& trimmed);
 
@@ -26,13 +27,16 @@ class Retention : public Part {
   struct State {
     media::FileSweep files{seconds(1)};
     media::ObjectCollector objects{seconds(1)};
+    media::DirectCollector direct{Duration{}};
     std::optional<std::vector<StoreFlushed::Shard>> trimming;  // what was applied when the running trim began
   };
 
   [[nodiscard]] static Objects referenced(const VirtualNode& node, ShardId shard);
+  void sweep_direct(const VirtualNode& node, ShardId shard, const media::ReadRows& read);
 
   std::map<std::uint32_t, State> nodes_;
   std::map<ShardId, Objects> bucket_;  // an object for each row that any sweep has seen at any node
+  std::map<ShardId, std::set<media::DirectCollector::Object>> direct_;  // all that were uploaded
 };
 
 }  // namespace chasqui::sim

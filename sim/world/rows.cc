@@ -70,7 +70,8 @@ void Findings::list_files() const {
       const auto row = node->store.get(keys::blob(shard, named.second, named.first));
       state::Blob kept;
       if (row && kept.ParseFromString(*row) && is_up_to_date(*node, shard)) {
-        see(BlobListed{node->index, named.first, node->blobs.contains(named.second), named.second, kept.names()});
+        see(BlobListed{node->index, named.first, node->blobs.contains(named.second), named.second, kept.names(),
+                       kept.direct_id()});
       } else if (!row && plan_.clusters() == 1 && is_up_to_date(*node, shard)) {
         see(BlobRowMissing{node->index, named.first});
       }

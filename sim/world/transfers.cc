@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
 #include "core/base/digest.h"
+#include "core/base/direct_object.h"
 #include "sim/payload_text.h"
 #include "sim/world/parts.h"
 
@@ -95,21 +96,31 @@ void Transfers::upload_ends(std::uint64_t token) {
     return upload_answered(token, absl::UnavailableError("the line broke"));
   }
   const std::string hash = hash_of(upload.file);
-  if (!world_.blobs.has_room(node)) {
+  upload.is_direct = chance_ppm(another(bits, 2), 300'000);
+  if (!upload.is_direct && !world_.blobs.has_room(node)) {
     return upload_answered(token, absl::ResourceExhaustedError("the server's disk is filling up"));
   }
-  // The node fetches a forwarded file from the source's replicas. If the source is erased, the user uploads the file.
+  // The node fetches a forwarded file from the source's replicas. If they have none, the user uploads the file.
   const auto* source = source_of(upload.file);
-  if (source != nullptr && model().blobs().contains(*source) && plan_.is_cluster() && !world_.blobs.read(node, hash)) {
+  const auto stored = source != nullptr && !upload.is_direct ? model().blobs().find(*source) : model().blobs().end();
+  if (stored != model().blobs().end() && stored->second.direct_id.empty() && plan_.is_cluster() &&
+      !world_.blobs.read(node, hash)) {
     world_.blobs.pull_from(node, shard_of(source->first, {plan_.shards}), hash);
     return push(now() + second, EventKind::UploadEnds, device.index, token);
   }
-  world_.blobs.write(node, hash);
+  KeepCall keep{upload.file.conversation, hash, blob_bytes};
+  if (upload.is_direct) {
+    const auto deadline_ms = static_cast<std::int64_t>(log_uniform(another(bits, 3), 20, 10'000));
+    keep.direct_id = make_direct_id(node.now(now()).wall.ms + deadline_ms, token);
+    world_.retention.put_direct(shard_of(keep.conversation, {plan_.shards}), {hash, keep.direct_id});
+  } else {
+    world_.blobs.write(node, hash);
+  }
   const CallId call(++node.last_call);
   upload.is_whole = true;
   asked_[{node.index, call.value()}] = token;
   push(now() + unanswered_after, EventKind::UploadEnds, device.index, token);
-  world_.nodes.feed(node, FileCall{call, proof_of(device), KeepCall{upload.file.conversation, hash, blob_bytes}});
+  world_.nodes.feed(node, FileCall{call, proof_of(device), std::move(keep)});
 }
 
 void Transfers::upload_answered(std::uint64_t token, const absl::Status& status) {
@@ -213,6 +224,9 @@ void Transfers::answered(const VirtualNode& node, const FileAnswer& answer) {
   if (sending == asked_.end()) return;
   const std::uint64_t token = sending->second;
   asked_.erase(sending);
+  const auto upload = uploads_.find(token);
+  if (upload != uploads_.end() && upload->second.is_direct && answer.code == client::FAILED_PRECONDITION)
+    return upload_answered(token, absl::UnavailableError("the client tries another way"));
   upload_answered(token, answer.code == 0 ? absl::OkStatus()
                                           : absl::Status(static_cast<absl::StatusCode>(answer.code), answer.message));
 }

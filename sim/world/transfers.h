@@ -40,7 +40,8 @@ class Transfers : public Part {
     std::uint32_t device = 0;
     std::uint64_t incarnation = 0;
     client::FileWanted file;
-    bool is_whole = false;  // the node was asked to keep it
+    bool is_whole = false;   // the node was asked to keep it
+    bool is_direct = false;  // in the object store
   };
   std::map<std::uint64_t, Upload> uploads_;                                 // by token
   std::map<std::pair<std::uint32_t, std::uint64_t>, std::uint64_t> asked_;  // tokens, by node and call

@@ -47,7 +47,9 @@ const [header = [], , ...lines] = (section?.match(/^\|.*\|$/gm) ?? []).map((line
     .split('|')
     .map((cell) => cell.trim()),
 );
-const rows = lines.map(([name = '', expiry = '', uses = '', ...cells]) => ({ name, expiry, uses, cells }));
+const rows = lines
+  .map(([name = '', expiry = '', uses = '', ...cells]) => ({ name, expiry, uses, cells }))
+  .filter(({ name }) => name !== 'Direct file URL'); // It needs an object store: see tests/media/objects_direct.mjs.
 const columns = header.slice(3);
 
 function issue(name: string, options: Options = {}): Promise<Grant> {

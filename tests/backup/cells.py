@@ -80,6 +80,22 @@ def cells_on_one_server(site):
 
 
 @scenario
+def node_numbers_continue(site):
+    """The server has the highest ID, so the nodes that join it get numbers of the next generation."""
+    site.extra_config = "id = 4095\n"
+    site.start_with_users()
+    site.send("ana", "team", "before")
+    site.extra_config = ""
+    site.grow(2, 3)
+    wait_for("the shards have three replicas", lambda: site.has_three_replicas(1))
+    assert sorted(node["process"] for node in site.admin(2, "cluster")["processes"]) == [4095, 262145, 262146]
+    site.send_file("kept.bin")
+    site.stop(1)
+    site.cli("ana", "send", "team", "after", node=2)
+    assert [event["text"] for event in site.objects("beto", "history", "team", node=3) if event.get("text")] == ["before", "after"]
+
+
+@scenario
 def cells_in_the_archive(site):
     """The only snapshot is older than the cell."""
     site.founders, site.nodes_per_process = 3, 2

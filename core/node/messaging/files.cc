@@ -16,6 +16,8 @@
 namespace chasqui {
 namespace {
 
+constexpr char no_direct_blobs_yet[] =
+    "direct uploads require all nodes of the cluster to run this version: upload the file through a node";
 constexpr std::uint64_t mib = 1024 * 1024;
 constexpr Duration asked_again_within = seconds(60);  // by who waits for a blob to be stored; then it is given up
 constexpr std::size_t askers_max = 16;                // the last ones: the others have given up
@@ -38,6 +40,7 @@ peer::FileQuery query_of(const FileCall& call) {
     query.set_kind(peer::FileQuery::KEEP);
     query.set_hash(keep->hash);
     query.set_size_bytes(keep->size_bytes);
+    query.set_direct_id(keep->direct_id);
   } else {
     const auto& download = std::get<DownloadCall>(call.body);
     query.set_kind(peer::FileQuery::DOWNLOAD);
@@ -45,6 +48,17 @@ peer::FileQuery query_of(const FileCall& call) {
     query.set_seq(download.seq.value());
   }
   return query;
+}
+
+log::Command store_command(const ConversationId& conversation, const std::string& hash, std::uint64_t size_bytes,
+                           UserId user) {
+  log::Command command;
+  log::StoreBlob& store = *command.mutable_store_blob();
+  store.set_conversation(conversation.str());
+  store.set_hash(hash);
+  store.set_size_bytes(size_bytes);
+  store.set_user(user.value());
+  return command;
 }
 
 // A file that can never fit is too large, like one above blob_bytes_max.
@@ -106,6 +120,9 @@ void Files::asked(Now now, FileCall& in, bool has_room, Outputs& out) {
                                upload->size_bytes),
                   out);
   }
+  const auto* keep = std::get_if<KeepCall>(&in.body);
+  if (keep != nullptr && !keep->direct_id.empty() && node_.agreed_level() < levels::direct_blobs)
+    return refuse(call, client::FAILED_PRECONDITION, no_direct_blobs_yet, out);
   ask(now, call, node_.router().of_user(proof.user).shard, proof, out);
 }
 
@@ -131,6 +148,8 @@ void Files::answered(Now now, CallId id, Outcome& what, Outputs& out) {
   const auto* granted = std::get_if<FileGranted>(&what);
   if (granted == nullptr) return refuse(id, client::INTERNAL, "another node sent an unexpected response", out);
   FileAnswer yes{id, 0, "", 0, granted->size_bytes, {}};
+  yes.direct_id = granted->direct_id;
+  yes.allows_direct = node_.agreed_level() >= levels::direct_blobs;
   if (std::holds_alternative<DownloadCall>(call->body)) {
     const router::Route route = node_.router().of_conversation(conversation_of(*call));
     yes.at = placement_.nodes_of(route.shard);
@@ -214,6 +233,7 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
 void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out) {
   // The leadership can end while a group's members are read.
   if (!shard.led()) return node_.respond(now, asker, moved_from(node_.router(), shard.id), out);
+  if (!ask.query.direct_id().empty()) return propose_direct(now, shard, asker, ask, out);
   const Key key{shard.id, ask.query.hash(), *ConversationId::parse(ask.query.conversation())};
   if (!gathered_.contains(key)) {
     forget_old(now);
@@ -229,12 +249,29 @@ void Files::gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask
   if (blob.askers.size() >= askers_max) blob.askers.erase(blob.askers.begin());
   blob.askers.push_back(asker);
   if (blob.is_proposed) return;
-  if (shard.machine.blob(std::get<ConversationId>(key), ask.query.hash()) != nullptr) {
+  const state::Blob* stored = shard.machine.blob(std::get<ConversationId>(key), ask.query.hash());
+  if (stored != nullptr && stored->direct_id().empty()) {
     return propose(now, shard, key, out);  // said again, it is kept for another day
   }
   for (const NodeId node : placement_.nodes_of(shard.id)) {
     if (!blob.holders.contains(node)) offer(key, blob, node, out);
   }
+}
+
+// The replicas need no bytes. Below its level, they would record the file as one of their own.
+void Files::propose_direct(Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out) {
+  if (shard.machine.level() < levels::direct_blobs)
+    return node_.refuse(now, asker, client::FAILED_PRECONDITION, no_direct_blobs_yet, out);
+  const peer::FileQuery& query = ask.query;
+  log::Command command =
+      store_command(*ConversationId::parse(query.conversation()), query.hash(), query.size_bytes(), ask.user);
+  command.mutable_store_blob()->set_direct_id(query.direct_id());
+  Proposer proposer = [this, asker](Now then, Fate& fate, Outputs& more) {
+    const auto* why_not = std::get_if<Outcome>(&fate);
+    node_.respond(then, asker, why_not != nullptr ? *why_not : FileGranted{}, more);
+  };
+  if (const auto refused = node_.enqueue(shard, command, std::move(proposer), now, MonoTime::never(), true))
+    node_.respond(now, asker, *refused, out);
 }
 
 // The node of who asked last has it, and so do those that have said so.
@@ -269,12 +306,8 @@ void Files::propose(Now now, Shard& shard, const Key& key, Outputs& out) {
   Gathered& blob = gathered_.at(key);
   CHASQUI_ASSERT(!blob.is_proposed, "one command says that a file is stored");
   blob.is_proposed = true;
-  log::Command command;
-  log::StoreBlob& store = *command.mutable_store_blob();
-  store.set_conversation(std::get<ConversationId>(key).str());
-  store.set_hash(std::get<std::string>(key));
-  store.set_size_bytes(blob.size_bytes);
-  store.set_user(blob.user.value());
+  const log::Command command =
+      store_command(std::get<ConversationId>(key), std::get<std::string>(key), blob.size_bytes, blob.user);
   Proposer proposer = [this, key](Now then, Fate& fate, Outputs& more) {
     const auto* why_not = std::get_if<Outcome>(&fate);
     end(then, key, why_not != nullptr ? *why_not : FileGranted{}, more);

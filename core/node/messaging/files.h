@@ -82,6 +82,7 @@ class Files {
   void refuse_stranger(Now now, CallId call, std::string message, Outputs& out);
 
   void gather(Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out);
+  void propose_direct(Now now, Shard& shard, const Asker& asker, const FileAsk& ask, Outputs& out);
   void offer(const Key& key, const Gathered& blob, NodeId at, Outputs& out);
   void forget_old(Now now);
   void propose(Now now, Shard& shard, const Key& key, Outputs& out);

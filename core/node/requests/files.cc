@@ -120,7 +120,7 @@ void find_file(Service& node, Now now, Shard& shard, const Asker& asker, const F
                            std::ranges::find(event.blobs(), ask.query.hash()) != event.blobs().end();
         const bool is_there = names || (is_group && seq == Seq() && is_picture(done, 3, ask));
         if (!blob || !is_there) return node.refuse(then, asker, client::NOT_FOUND, no_such_file, more);
-        const FileGranted file{blob->size_bytes()};
+        const FileGranted file{blob->size_bytes(), blob->direct_id()};
         if (!uses_grant) return node.respond(then, asker, file, more);
         const auto granted = [&node, asker, file](Now later, Outputs& last) { node.respond(later, asker, file, last); };
         with_authorities(node, then, asker, grant.authorities(), {client::PERMISSION_DENIED, not_a_member, {}}, granted,

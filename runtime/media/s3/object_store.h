@@ -7,11 +7,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/config/s3_address.h"
 
 namespace chasqui {
 
@@ -21,6 +23,21 @@ struct ObjectBytes {
   std::string md5;     // The raw digest, like sha256.
   // Fewer only at the end.
   std::function<absl::StatusOr<std::string>(std::uint64_t offset, std::uint64_t bytes)> read;
+};
+
+[[nodiscard]] ObjectBytes object_of(std::string bytes);
+
+// How clients reach the bucket.
+struct ClientAccess {
+  S3Address address;
+  bool is_signed_for_store = false;  // a CDN at `address` replaces the host and the bucket's path with the store's own
+};
+
+// What the holder of a signed URL may do.
+struct ObjectGrant {
+  std::string name;
+  std::optional<std::uint64_t> upload_bytes;  // PUT exactly so many; otherwise GET
+  std::int64_t lasts_s = 0;
 };
 
 struct ObjectSeen {
@@ -57,6 +74,9 @@ class ObjectStore {
   [[nodiscard]] virtual absl::StatusOr<std::string> get_all(const std::string& name, std::uint64_t bytes_max) = 0;
   // Lists the names that start with `prefix`. `token` is empty for the first page, then the previous page's next_token.
   [[nodiscard]] virtual absl::StatusOr<ObjectPage> list(const std::string& prefix, const std::string& token) = 0;
+  // Within the store. The copy has a neutral content type, whatever the source's is.
+  virtual absl::Status copy(const std::string& from, const std::string& to) = 0;
+  [[nodiscard]] virtual std::string signed_url(const ObjectGrant& grant, const ClientAccess& access) = 0;  // no request
   virtual absl::Status remove(const std::string& name) = 0;  // OK if there was none
   // Calls under way end soon, and later ones at once, as Cancelled.
   virtual void stop() = 0;

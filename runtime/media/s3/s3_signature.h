@@ -3,6 +3,7 @@
 // Done here and not by libcurl, older releases of which leave out the hash of what is uploaded.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string>
 
@@ -27,5 +28,10 @@ struct S3Request {
 
 // What the field Authorization must say.
 [[nodiscard]] std::string s3_authorization(const S3Request& request, const S3Keys& keys, const std::string& region);
+
+// The query of a URL that allows `request` for `lasts_s` after `time`, which is written like `x-amz-date`. Of the
+// fields above, it needs only `host`. The names in `request.query` must begin with small letters.
+[[nodiscard]] std::string s3_signed_query(S3Request request, const std::string& time, std::int64_t lasts_s,
+                                          const S3Keys& keys, const std::string& region);
 
 }  // namespace chasqui

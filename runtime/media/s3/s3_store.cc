@@ -69,6 +69,7 @@ struct S3Store::Call {
   std::string range = {};  // as the field says it
   std::uint64_t bytes_max = s3_answer_bytes_max;
   const ObjectBytes* body = nullptr;
+  std::string copy_source = {};
 };
 
 S3Store::S3Store(S3Address address, std::string region, std::string key_file, S3Keys keys, std::string ca_file,
@@ -132,6 +133,11 @@ absl::Status S3Store::attempt(const Call& call, Reply& reply) {
   if (!keys.session_token.empty()) request.fields["x-amz-security-token"] = keys.session_token;
   // AWS requires a checksum for uploads to a bucket with Object Lock retention.
   if (call.body != nullptr) request.fields["content-md5"] = absl::Base64Escape(call.body->md5);
+  if (!call.copy_source.empty()) {
+    request.fields.insert({{"content-type", "application/octet-stream"},
+                           {"x-amz-copy-source", call.copy_source},
+                           {"x-amz-metadata-directive", "REPLACE"}});
+  }
 
   curl::Request sent{
       .url = absl::StrCat(address_.origin, request.path, call.query.empty() ? "" : "?", call.query),
@@ -149,6 +155,8 @@ absl::Status S3Store::attempt(const Call& call, Reply& reply) {
   absl::Status source_status;
   if (call.body != nullptr) {
     sent.body = s3_source(*call.body, source_status);
+  } else if (!call.copy_source.empty()) {
+    sent.body = std::string_view();
   } else if (!patience_.is_bulk) {
     sent.timeouts.total = s3_call_timeout;
   }
@@ -259,6 +267,33 @@ absl::StatusOr<ObjectPage> S3Store::list(const std::string& prefix, const std::s
   return absl::FailedPreconditionError(
       absl::StrCat("the object store ", address_.host,
                    " returned an invalid object listing; check that media.object_store is the URL of a bucket"));
+}
+
+absl::Status S3Store::copy(const std::string& from, const std::string& to) {
+  const std::string bucket =
+      address_.path.empty() ? "/" + address_.host.substr(0, address_.host.find('.')) : address_.path;
+  Call call{"PUT", to};
+  call.copy_source = absl::StrCat(bucket, "/", from);
+  const absl::StatusOr<Reply> reply = perform(call);
+  if (!reply.ok()) return reply.status();
+  // S3 sends the status 200 before it copies, and reports a later failure in the body.
+  const auto [code, message] = parse_s3_error(reply->body);
+  return code.empty() ? absl::OkStatus() : away(absl::StrCat("failed to copy an object: ", code, ": ", message));
+}
+
+std::string S3Store::signed_url(const ObjectGrant& grant, const ClientAccess& access) {
+  const S3Address& signed_for = access.is_signed_for_store ? address_ : access.address;
+  S3Request request{grant.upload_bytes ? "PUT" : "GET",
+                    absl::StrCat(signed_for.path, "/", grant.name),
+                    "",
+                    {{"host", signed_for.host}}};
+  if (grant.upload_bytes) {
+    request.fields["content-length"] = absl::StrCat(*grant.upload_bytes);
+  } else {
+    request.query = "response-cache-control=no-store&response-content-disposition=attachment";
+  }
+  return absl::StrCat(access.address.origin, access.address.path, "/", grant.name, "?",
+                      s3_signed_query(request, s3_time(), grant.lasts_s, key_file_.current(), region_));
 }
 
 absl::Status S3Store::remove(const std::string& name) {

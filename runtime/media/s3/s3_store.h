@@ -34,6 +34,8 @@ class S3Store final : public ObjectStore {
                                                 std::uint64_t bytes) override;
   [[nodiscard]] absl::StatusOr<std::string> get_all(const std::string& name, std::uint64_t bytes_max) override;
   [[nodiscard]] absl::StatusOr<ObjectPage> list(const std::string& prefix, const std::string& token) override;
+  absl::Status copy(const std::string& from, const std::string& to) override;
+  [[nodiscard]] std::string signed_url(const ObjectGrant& grant, const ClientAccess& access) override;
   absl::Status remove(const std::string& name) override;
   void stop() override { is_stopped_ = true; }
 

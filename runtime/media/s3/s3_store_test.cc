@@ -26,6 +26,13 @@ std::string signature(S3Request request) {
   return field.substr(field.size() - 64);
 }
 
+TEST(S3Signature, of_a_url_is_what_amazon_says_of_its_own_example) {
+  const S3Keys keys{"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"};
+  const S3Request request{"GET", "/test.txt", "", {{"host", "examplebucket.s3.amazonaws.com"}}};
+  EXPECT_TRUE(s3_signed_query(request, "20130524T000000Z", 86'400, keys, "us-east-1")
+                  .ends_with("&X-Amz-Signature=aeeed9bbccd4d02ee5c0109b86d86835f995330da4c265957d157751f604d404"));
+}
+
 TEST(S3Signature, is_what_amazon_says_of_its_own_examples) {
   EXPECT_EQ(signature({"GET", "/test.txt", "", {{"range", "bytes=0-9"}}}),
             "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41");

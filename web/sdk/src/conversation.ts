@@ -287,7 +287,7 @@ export class Conversation extends ChatControls {
   }
   links(number: number): FileLinks {
     return {
-      link: (hash) => this.host.ask('link', { conversation: this.id, seq: number, hash }),
+      link: (hash, direct = false) => this.host.ask('link', { conversation: this.id, seq: number, hash, direct }),
       core: () => this.host.core,
     };
   }

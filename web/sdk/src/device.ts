@@ -605,8 +605,8 @@ export class Device implements Operations, Holder {
     const by = { handle: this.#login.handle, password, is_trial: isTrial, totp: normalizeTotp(totp) };
     await post(this.#transport.servers, '/v1/deletion', by);
   }
-  async link({ conversation, seq, hash }: Parameters<Operations['link']>[0]): Promise<string> {
-    return linkTo(this.#transport.servers.current, this.#login, conversation, BigInt(seq), hash);
+  async link({ conversation, seq, hash, direct }: Parameters<Operations['link']>[0]): Promise<string> {
+    return linkTo(this.#transport.servers.current, this.#login, conversation, BigInt(seq), hash, direct);
   }
   async bring({ conversation, file }: { conversation: string; file: Blob }): Promise<Uint8Array> {
     await this.#online();

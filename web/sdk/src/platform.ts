@@ -25,6 +25,7 @@ export interface Said {
 // Bytes that can be read again, in parts.
 export interface FileSource {
   readonly sizeBytes: number;
+  readonly blob?: Blob; // the same bytes, if they are available in this form
   read(from: number, to: number): Promise<Uint8Array>;
   close(): Promise<void>;
 }
@@ -32,6 +33,7 @@ export interface FileSource {
 export function sourceOf(file: Blob): FileSource {
   return {
     sizeBytes: file.size,
+    blob: file,
     read: async (from, to) => new Uint8Array(await file.slice(from, to).arrayBuffer()),
     close: () => Promise.resolve(),
   };

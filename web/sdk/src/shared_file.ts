@@ -2,15 +2,15 @@
 import { toHex } from './bytes.js';
 import { guard } from './checks.js';
 import type { Core } from './core.js';
-import { download } from './download.js';
+import { download, isDirect } from './download.js';
 import { ChasquiError } from './error.js';
 import type { Attachment } from './gen/proto/client_pb.js';
 import { Backoff, transferRetryMs } from './retry.js';
 import { fileMethods } from './signatures.js';
 
 export interface FileLinks {
-  // An address at which the file can be had for ten minutes.
-  link(hash: Uint8Array): Promise<string>;
+  // An address at which the file can be had for ten minutes, or with `direct` for at least one.
+  link(hash: Uint8Array, direct?: boolean): Promise<string>;
   core(): Core;
 }
 
@@ -24,6 +24,7 @@ export class SharedFile {
   readonly preview: Uint8Array; // a small picture; empty: none
   readonly #hash: Uint8Array;
   readonly #links: FileLinks;
+  #distrustsStore = false; // It has delivered other bytes, perhaps from a cache.
 
   constructor(from: Attachment, links: FileLinks) {
     this.name = from.name;
@@ -55,8 +56,14 @@ export class SharedFile {
     const hash = this.#links.core().hash();
     let at = 0;
     let digest: Uint8Array | undefined;
+    const urls = new Set<boolean>(); // whether each was direct
+    const link = async (direct: boolean): Promise<string> => {
+      const url = await this.#link(direct && !this.#distrustsStore);
+      urls.add(isDirect(url));
+      return url;
+    };
     try {
-      for await (const chunk of download(() => this.#link(), this.sizeBytes)) {
+      for await (const chunk of download(link, this.sizeBytes)) {
         hash.add(chunk);
         at += chunk.length;
         progress(at, this.sizeBytes);
@@ -66,11 +73,20 @@ export class SharedFile {
     } finally {
       if (!digest) hash.end();
     }
-    if (toHex(digest) !== toHex(this.#hash))
-      throw new ChasquiError('DATA_LOSS', 'the downloaded file does not match its checksum: try again');
+    if (toHex(digest) === toHex(this.#hash)) return;
+    this.#distrustsStore ||= urls.has(true);
+    throw new ChasquiError('DATA_LOSS', 'the downloaded file does not match its checksum: try again');
   }
 
   async bytes(progress?: (doneBytes: number, ofBytes: number) => void): Promise<Uint8Array> {
+    const wasTrusted = !this.#distrustsStore;
+    return this.#read(progress).catch((error: unknown) => {
+      if (wasTrusted && this.#distrustsStore) return this.#read(progress);
+      throw error;
+    });
+  }
+
+  async #read(progress?: (doneBytes: number, ofBytes: number) => void): Promise<Uint8Array> {
     const all = new Uint8Array(this.sizeBytes);
     let at = 0;
     for await (const part of this.stream(progress)) {
@@ -80,8 +96,8 @@ export class SharedFile {
     return all;
   }
 
-  #link(): Promise<string> {
-    if (this.#hash.length > 0) return this.#links.link(this.#hash);
+  #link(direct = false): Promise<string> {
+    if (this.#hash.length > 0) return this.#links.link(this.#hash, direct);
     const message = `${this.name} is not uploaded: await message.until("accepted"), and read message.files again`;
     return Promise.reject(new ChasquiError('FAILED_PRECONDITION', message));
   }

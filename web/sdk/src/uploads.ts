@@ -6,6 +6,7 @@
 import { base64, idBytes, toHex } from './bytes.js';
 import { chunkBytesMax, ChunkSize } from './chunk_size.js';
 import type { Core } from './core.js';
+import { putDirectly } from './direct_upload.js';
 import { ChasquiError, problemOf } from './error.js';
 import type { FileSource, Login, Store } from './platform.js';
 import { Backoff, delayMs, transferRetryMs } from './retry.js';
@@ -14,6 +15,8 @@ import { ask, jsonOf, type Servers } from './servers.js';
 const restartsMax = 6; // per file, after the server has lost its upload
 const answerMs = 60_000; // a majority of replicas may have to take it first
 const uploadsMax = 100; // remembered
+const directPauseMs = 300_000; // after the object store has failed
+const verifiedBytesPerMsMin = 5_000;
 
 export type Progress = (doneBytes: number, ofBytes: number) => void;
 
@@ -37,9 +40,20 @@ interface Attempt {
   key: string; // identifies the server, the conversation and the file
   conversation: Uint8Array;
   source: FileSource;
+  hash: Uint8Array;
   progress: Progress;
   backoff: Backoff;
-  request: (path: string, init: RequestInit & { headers?: Record<string, string> }) => Promise<Response>;
+  signal: AbortSignal;
+  request: (
+    path: string,
+    init: RequestInit & { headers?: Record<string, string> },
+    timeoutMs?: number,
+  ) => Promise<Response>;
+}
+
+interface Links {
+  url?: string;
+  direct?: { url: string };
 }
 
 function modified(): ChasquiError {
@@ -52,6 +66,7 @@ export class Uploads {
   readonly #chunkSize = new ChunkSize();
   readonly #restarts = new Map<string, number>(); // by Attempt.key, at most uploadsMax
   #begun: Map<string, string> | undefined; // where each stands, by conversation and hash
+  #directFromMs = 0; // performance.now() from which the object store is tried
 
   constructor(core: Core, store: Store) {
     this.#core = core;
@@ -83,9 +98,9 @@ export class Uploads {
     return backoff.run(async () => {
       const server = servers.current;
       const key = `${server} ${toHex(conversation)}/${toHex(hash)}`;
-      const request: Attempt['request'] = (path, init) =>
-        ask(server, path, { ...init, headers: { ...headers, ...init.headers }, signal }, answerMs);
-      const response = await this.#resume({ key, conversation, source, progress, backoff, request });
+      const request: Attempt['request'] = (path, init, timeoutMs = answerMs) =>
+        ask(server, path, { ...init, headers: { ...headers, ...init.headers }, signal }, timeoutMs);
+      const response = await this.#resume({ key, conversation, source, hash, progress, backoff, signal, request });
       this.#restarts.delete(key);
       if (response.headers.get('Chasqui-Blob') !== toHex(hash)) throw modified();
       progress(source.sizeBytes, source.sizeBytes);
@@ -96,7 +111,7 @@ export class Uploads {
   // Continues the upload, or creates one. Returns the response that carries the file's hash.
   async #resume(attempt: Attempt): Promise<Response> {
     const path = await this.#location(attempt.key);
-    if (path === undefined) return this.#sendChunks(attempt, await this.#create(attempt), 0);
+    if (path === undefined) return this.#start(attempt);
     const response = await attempt.request(path, { method: 'HEAD' });
     if (response.headers.has('Chasqui-Blob')) return response;
     if (response.ok) return this.#sendChunks(attempt, path, Number(response.headers.get('Upload-Offset') ?? 0));
@@ -105,18 +120,33 @@ export class Uploads {
     throw this.#restart(attempt.key, response.status);
   }
 
-  async #create({ key, conversation, source, request }: Attempt): Promise<string> {
+  async #start(attempt: Attempt): Promise<Response> {
+    const { key, conversation, source, request } = attempt;
+    const direct = performance.now() >= this.#directFromMs ? `,direct ${base64('1')}` : '';
     const response = await request('/v1/uploads', {
       method: 'POST',
       headers: {
         'Upload-Length': String(source.sizeBytes),
-        'Upload-Metadata': `conversation ${base64(toHex(conversation))}`,
+        'Upload-Metadata': `conversation ${base64(toHex(conversation))}${direct}`,
       },
     });
     const path = response.headers.get('Location');
     if (response.status !== 201 || path === null) throw await problemOf(response);
     await this.#remember(key, path);
-    return path;
+    const url = ((await response.json().catch(() => undefined)) as Links | undefined)?.direct?.url;
+    return (url ? await this.#sendDirectly(attempt, path, url) : undefined) ?? this.#sendChunks(attempt, path, 0);
+  }
+
+  // Returns undefined if the file must go through the node instead.
+  async #sendDirectly(attempt: Attempt, path: string, url: string): Promise<Response | undefined> {
+    const { source, hash, progress, signal, request } = attempt;
+    if (await putDirectly(url, source, (sentBytes) => progress(sentBytes, source.sizeBytes), signal)) {
+      const init = { method: 'POST', headers: { 'Upload-Metadata': `hash ${base64(toHex(hash))}` } };
+      const response = await request(path, init, answerMs + source.sizeBytes / verifiedBytesPerMsMin);
+      if (response.headers.has('Chasqui-Blob')) return response;
+    }
+    if (!signal.aborted) this.#directFromMs = performance.now() + directPauseMs;
+    return undefined;
   }
 
   async #sendChunks(
@@ -197,17 +227,19 @@ export class Uploads {
 }
 
 // An address at which the file can be had for ten minutes, also by who can send no token: a <video>, another tab.
+// With `direct`, it may instead be the object store's, which lasts one minute.
 export async function linkTo(
   server: string,
   login: Login,
   conversation: string,
   seq: bigint,
   hash: Uint8Array,
+  direct = false,
 ): Promise<string> {
   const path = `/v1/files/${toHex(idBytes(conversation))}/${String(seq)}/${toHex(hash)}`;
   const headers = { Authorization: authorization(login) };
-  const response = await ask(server, path, { method: 'POST', headers }, answerMs);
+  const response = await ask(server, direct ? `${path}?direct=1` : path, { method: 'POST', headers }, answerMs);
   if (response.status !== 201) throw await problemOf(response);
-  const { url } = (await jsonOf(server, response)) as { url: string };
-  return server + url;
+  const links = (await jsonOf(server, response)) as Links;
+  return links.direct?.url ?? server + (links.url ?? '');
 }

@@ -1,0 +1,68 @@
+// The requests for files that bypass the nodes (runtime/media/direct_objects.h).
+#include <boost/json.hpp>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "core/base/text.h"
+#include "runtime/api/file_requests.h"
+#include "runtime/api/file_syntax.h"
+#include "runtime/base/logging.h"
+
+namespace chasqui {
+
+boost::json::object FileRequests::describe_direct_url(std::string url) {
+  return {{"url", std::move(url)}, {"lasts_s", DirectObjects::url_lasts_s}};
+}
+
+DirectFile FileRequests::direct_file(const DownloadCall& file, const FileAnswer& granted) const {
+  return {shard_of(file.conversation, cluster_.shards), file.hash, granted.size_bytes, granted.direct_id};
+}
+
+void FileRequests::finish_direct(CallId call, const std::string& id, const storage::UploadAbout& about) {
+  const auto hash = file_hash_of(metadata_of(at(call).request.field("upload-metadata"))["hash"]);
+  if (!hash) return refuse(call, 400, "Upload-Metadata must contain the file's hash: 64 hexadecimal digits in base64");
+  if (!files_.direct) return refuse(call, 409, "this server has no object store: upload the file with PATCH");
+  const ShardId shard = shard_of(about.conversation, cluster_.shards);
+  adopt(call, about.conversation,
+        {files_.direct->staging_name(shard, id), true, {shard, *hash, about.size_bytes}, id + *hash});
+}
+
+// The copy costs the store and this node as much as an upload, so it counts against the same limits.
+void FileRequests::copy_direct(CallId call, const DirectFile& source, const ConversationId& to) {
+  const DirectObjects::Adoption adoption{files_.direct->name_of(source),
+                                         false,
+                                         {shard_of(to, cluster_.shards), source.hash, source.size_bytes},
+                                         to.str() + source.hash};
+  const std::uint64_t charged_bytes = files_.direct->knows(adoption.request) ? 0 : source.size_bytes;
+  ask(call, UploadCall{to, charged_bytes}, [this, call, to, adoption](const FileAnswer& granted) {
+    granted.code == 0 ? adopt(call, to, adoption) : refuse(call, granted);
+  });
+}
+
+void FileRequests::adopt(CallId call, const ConversationId& conversation, const DirectObjects::Adoption& adoption) {
+  const auto then = [this, call, conversation, adoption](const absl::StatusOr<std::string>& id) {
+    if (id.ok())
+      return keep(call, {at(call).proof.user, conversation, adoption.target.size_bytes, adoption.target.hash}, *id);
+    if (adoption.is_staged && absl::IsNotFound(id.status()))
+      return refuse(call, 409, "the object store does not have this upload: upload the file with PATCH");
+    if (adoption.is_staged && absl::IsDataLoss(id.status()))
+      return refuse(call, 460, "the uploaded bytes do not match their size and hash: upload the file with PATCH");
+    ++files_.objects->counts().failures;
+    logging::log(logging::Level::Warn, "cannot copy a file within the object store",
+                 {{"reason", std_view(id.status().message())}});
+    refuse_moved(call, id.status());
+  };
+  files_.direct->adopt(adoption, [this, call, then](const absl::StatusOr<std::string>& id) {
+    result_of(call, [id] { return id; }, then)();
+  });
+}
+
+void FileRequests::open_direct(CallId call, const DirectFile& file) {
+  const auto then = [this, call, hash = file.hash](absl::StatusOr<std::shared_ptr<const storage::BlobReader>> reader) {
+    reader.ok() ? serve(call, hash, *std::move(reader)) : refuse_moved(call, reader.status());
+  };
+  if (!files_.objects->submit(result_of(call, [this, file] { return files_.direct->reader(file); }, then)))
+    refuse_moved(call, absl::UnavailableError("too many object store requests are queued"));
+}
+
+}  // namespace chasqui
