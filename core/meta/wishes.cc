@@ -288,6 +288,7 @@ void Granting::settle(const Wish::Settle& settle) {
   place->clear_leaving();
   for (state::PlacedReplica& replica : *place->mutable_replicas()) replica.set_is_coming(false);
   place->set_changed(map_.version());
+  if (settle.stays_founding()) return;
   place->clear_is_founding();
   update_founding(ShardId(settle.shard()), shards_, now_, map_);
 }

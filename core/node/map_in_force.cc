@@ -73,7 +73,10 @@ void Node::Impl::follow_cells() {
 void Node::Impl::move_replicas(Now now, Outputs& out) {
   holdings_.move(out);
   const bool is_moving = membership_.move(now, out);
-  moves_due_ = is_moving || holdings_.is_busy() ? now.mono + move_step : MonoTime::never();
+  // A node that is alone has no beat, which would notice that it has come to lead a new cell's shard.
+  const auto is_founding = [this](const Shard* shard) { return placement_.is_founding(shard->id); };
+  const bool is_busy = holdings_.is_busy() || (is_alone() && std::ranges::any_of(shards_.held(), is_founding));
+  moves_due_ = is_moving || is_busy ? now.mono + move_step : MonoTime::never();
   if (!is_moving) return;
   leadership_.balance(now, out);
   const auto lacks_payloads = [](const Shard* shard) { return shard->replica.lacks_payloads(); };

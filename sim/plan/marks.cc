@@ -164,6 +164,7 @@ constexpr std::string_view archive_marks[] = {
 constexpr std::string_view cell_marks[] = {
     "handle_reserved",
     "reservation_cancelled",
+    "founding_shard_moved",
 };
 constexpr std::size_t of_moves = 5;
 constexpr std::size_t of_idle = 15;

@@ -136,6 +136,7 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(StuckPrefetch, "stuck_prefetch", "no prefetch of node `subject` ends for `length`")                                \
   X(Reupload, "reupload", "device `subject` uploads its `object`-th spare file, which no message references")          \
   X(AddCell, "add_cell", "an operator adds a cell of `size` shards in the region of node `subject`, as cell `object`") \
+  X(SignUp, "sign_up", "a stranger at node `subject` asks once for the username `object`, which others want too")      \
   X(CloseCell, "close_cell", "an operator says once that cell `object` is closed; size 1: that it is open")
 
 enum class ItemKind : std::uint8_t {

@@ -24,6 +24,31 @@ void draw_regions(Plan& plan, Dice& dice) {
   }
 }
 
+// Several people want each of a few usernames. The frames of the first one's node are slow, so that the others can
+// overtake either step of that sign-up.
+void draw_contested_sign_ups(Plan& plan, Time at) {
+  constexpr std::uint32_t usernames = 6;
+  Dice dice(plan.seed, Concern::Operators, 3);
+  if (plan.plan_class == PlanClass::Calm || plan.nodes > 16 || !dice.chance(500'000)) return;
+  const auto any_node = [&] { return static_cast<std::uint32_t>(dice.roll(0, plan.nodes - 1)); };
+  const std::uint32_t slow = any_node();
+  const std::uint64_t delay_ms = dice.roll(500, 3'000);
+  for (std::uint32_t node = 0; node < plan.nodes; ++node) {
+    plan.items.push_back({.at = at,
+                          .kind = ItemKind::LinkStall,
+                          .subject = slow,
+                          .object = node,
+                          .length = 14 * second,
+                          .size = delay_ms});
+  }
+  for (std::uint32_t name = 0; name < usernames; ++name) {
+    const Time first = at + 4 * second;
+    plan.items.push_back({.at = first, .kind = ItemKind::SignUp, .subject = slow, .object = name});
+    const Time later = first + static_cast<Time>(dice.roll(0, 5 * delay_ms)) * millisecond;
+    plan.items.push_back({.at = later, .kind = ItemKind::SignUp, .subject = any_node(), .object = name});
+  }
+}
+
 }  // namespace
 
 Item isolation_of_region(const Plan& plan, std::uint32_t region, Time at, Time length) {
@@ -56,6 +81,7 @@ void draw_cells(Plan& plan, bool may_aim) {
                           .object = dice.chance(600'000) ? 0 : static_cast<std::uint32_t>(dice.roll(1, cells)),
                           .size = dice.chance(200'000) ? 1U : 0U});
   }
+  draw_contested_sign_ups(plan, Time{plan.seconds} * second / 2);
   if (may_aim && plan.plan_class == PlanClass::Swarm) aim_crashes(plan, dice, marks_of_cells(), dice.roll(0, 4));
   if (plan.regions.empty() || plan.regions.size() > split_bits || plan.plan_class != PlanClass::Swarm) return;
   for (std::uint64_t left = dice.roll(0, 2); left > 0; --left) {

@@ -83,6 +83,7 @@ void Items::start(const Item& item) {
     case ItemKind::BreakAll: return world_.connections.cut_all_of(node);
     case ItemKind::Audit: return world_.auditors.ask(device.person, item.object);
     case ItemKind::Reupload: return world_.transfers.reupload(device, item);
+    case ItemKind::SignUp: return world_.logins.sign_up(item);
     case ItemKind::AccountCall: return world_.account_calls.start(item);
     case ItemKind::Push:
     case ItemKind::Chat:

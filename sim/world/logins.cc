@@ -11,6 +11,7 @@ namespace chasqui::sim {
 namespace {
 
 constexpr Time call_timeout = 8 * second;
+constexpr std::uint32_t rival_address_base = 0xB0000000U;  // addresses that no other workload uses
 
 }  // namespace
 
@@ -66,6 +67,16 @@ void Logins::call_due(Device& device, Time meant) {
   }
   set_call(device, now() + call_timeout);
   world_.nodes.feed(node, std::move(call));
+}
+
+// The response is ignored: I66 checks the resulting log entries and rows.
+void Logins::sign_up(const Item& item) {
+  VirtualNode& node = *world_.nodes[item.subject % plan_.nodes];
+  if (!node.up() || node.is_stopping) return;
+  const std::string secret_hash(view(blake2b_256(absl::StrCat("rival ", number_of(item)))));
+  const auto address = static_cast<std::uint32_t>(rival_address_base + number_of(item));
+  world_.nodes.feed(node, HttpCall{CallId(++node.last_call), address_of(address),
+                                   CreateAccountCall{absl::StrCat("contested.", item.object), "rival", secret_hash}});
 }
 
 // Somebody without an account tries one password after the other for that of a person.

@@ -27,6 +27,7 @@ class Logins : public Part {
     std::uint32_t address = 0;
     std::uint64_t left = 0;  // passwords that they will try
   };
+  void sign_up(const Item& item);
   void guess(VirtualNode& node, const Guesser& guesser);
 
   void hash(VirtualNode& node, Time at, const PasswordWork& work) const;

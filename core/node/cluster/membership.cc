@@ -84,8 +84,11 @@ void Membership::lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs&
   const auto has_log = [&](ReplicaId voter) {
     return voter == shard.replica.self() || shard.replica.can_transfer(voter);
   };
-  if (placement_.is_founding(shard.id) && (shards_.is_unfounded(shard) || !std::ranges::all_of(voters, has_log)))
-    return;
+  const bool is_founding = placement_.is_founding(shard.id);
+  if (is_founding && shards_.is_unfounded(shard)) return;
+  // A move must end even then, because a voter that is gone is replaced only by the next move.
+  const bool stays_founding = is_founding && !std::ranges::all_of(voters, has_log);
+  if (stays_founding && placement_.moves_since(shard.id) == 0) return;
   const bool is_there = shard.replica.is_at(voters) || CHASQUI_CANARY("settled_early");
   if (moves_since == 0 && is_there) shard.leading->settled_version = stores_.version();
   if (moves_since == 0 || !is_there || now.mono < shard.leading->settle_due) return;
@@ -94,6 +97,8 @@ void Membership::lead(Now now, Shard& shard, replica::Outputs& outputs, Outputs&
   peer::MapWish wish;
   wish.mutable_settle()->set_shard(static_cast<std::uint32_t>(shard.id.value()));
   wish.mutable_settle()->set_changed(moves_since);
+  wish.mutable_settle()->set_stays_founding(stays_founding);
+  if (stays_founding) CHASQUI_MARK("founding_shard_moved");
   node_.ask_shard(now, placement_.shard_of_map(), shard.leading->settle_due,
                   {std::move(wish), [](Now, Outcome&, Outputs&) {}}, out);
 }
