@@ -44,7 +44,7 @@ chasqui_manual(chasqui-sim 1 sim)
 add_custom_target(package_files)
 add_dependencies(package_files completions manual_chasquid manual_chasqui manual_chasqui-sim)
 install(FILES prometheus/alerts.yml prometheus/dashboard.json DESTINATION share/chasqui/prometheus COMPONENT server)
-install(DIRECTORY proxy/ DESTINATION share/doc/chasqui-server/examples COMPONENT server)
+install(DIRECTORY proxy/ coturn DESTINATION share/doc/chasqui-server/examples COMPONENT server)
 
 # In the Debian packages, package_docs.cmake replaces these files with ones that include third-party notices.
 install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION share/doc/chasqui-server RENAME copyright COMPONENT server)
@@ -85,7 +85,8 @@ set(CPACK_DEBIAN_CLIENT_PACKAGE_RECOMMENDS ca-certificates)
 set(CPACK_DEBIAN_CLIENT_PACKAGE_SUGGESTS "libvips-tools, ffmpeg, qrencode, xdg-utils")  # for previews, QR codes and `login --sso`
 set(CPACK_COMPONENT_SERVER_DESCRIPTION "chat server with durable, replicated message storage
 chasquid runs on one machine or as a cluster. This package includes a systemd
-unit, Prometheus alerts and example configurations for reverse proxies.")
+unit, Prometheus alerts and example configurations for reverse proxies and
+for a TURN relay.")
 set(CPACK_COMPONENT_CLIENT_DESCRIPTION "command line chat client for interactive use and scripts
 The chasqui command sends and receives messages and files, and manages
 clusters of Chasqui servers.")
