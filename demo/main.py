@@ -72,12 +72,14 @@ class Demo:
 
 def print_login(server: Server) -> None:
     program, home = os.path.relpath(server.programs / "chasqui"), os.path.relpath(server.home(samples.VISITOR))
+    has_relay = server.relay("status").returncode == 0
+    calls = "\nThe two windows can also call each other (see docs/using/demo.md#try-a-call)." if has_relay else ""
     print(f"""The demo is running at {server.url}
 
   Username: {samples.VISITOR}
   Password: {server.password_file.read_text()}
 
-Write to Demo bot, and it answers. To chat with yourself, log in as sample_ana with the same password in a private window.
+Write to Demo bot, and it answers. To chat with yourself, log in as sample_ana with the same password in a private window.{calls}
 From the command line: {shlex.join([program, "--home", home, "--server", server.url, "chats"])}
 Stop the demo with ./dev demo --stop, or restore the sample data with ./dev demo --reset.""")
 

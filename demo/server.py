@@ -1,4 +1,4 @@
-"""Runs the demo's chasquid, and calls it through the command line and the HTTP API."""
+"""Runs the demo's chasquid and TURN relay, and calls the server through the command line and the HTTP API."""
 
 import contextlib
 import json
@@ -17,6 +17,7 @@ from typing import Any, Callable
 DEFAULT_PORT = 8090
 TIMEOUT_S = 120
 ATTEMPTS_MAX = 20
+LOOPBACK_RELAY = pathlib.Path(__file__).resolve().parents[1] / "ci/loopback_relay"
 
 DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 # These variables could point the programs at the data, the backups or the login of a real deployment.
@@ -51,6 +52,7 @@ class Server:
         self.pid_file = folder / "chasquid.pid"
         self.port_file = folder / "port"
         self.log_file = folder / "chasquid.log"
+        self.relay_folder = folder / "relay"
 
     @property
     def url(self) -> str:
@@ -89,6 +91,18 @@ class Server:
             print(f"Port {port} is not available, so the demo uses another one.", flush=True)
             return probe_port(0)
 
+    def relay(self, command: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run([LOOPBACK_RELAY, command, self.relay_folder], stdin=subprocess.DEVNULL, capture_output=True, text=True,
+                              check=False)
+
+    def start_relay(self) -> dict[str, str]:
+        """Returns the server's variables for calls, or none if the relay cannot start."""
+        result = self.relay("start")
+        if result.returncode != 0:
+            print(f"The demo starts without calls ({result.stderr.strip()}).", flush=True)
+            return {}
+        return {"CHASQUID_CALLS_TURN_URLS": result.stdout.strip(), "CHASQUID_CALLS_TURN_SECRET_FILE": str(self.relay_folder / "secret")}
+
     def start(self, port: int, bot_origin: str) -> None:
         self.port_file.write_text(str(port))
         settings = {
@@ -105,8 +119,9 @@ class Server:
         }
         (self.folder / "chasquid.toml").write_text("".join(f"{key} = {json.dumps(value)}\n" for key, value in settings.items()))
         (self.folder / "listen").unlink(missing_ok=True)
+        environment = ENVIRONMENT | self.start_relay()
         with self.log_file.open("w") as log:
-            process = subprocess.Popen([self.programs / "chasquid", "--config", "chasquid.toml"], cwd=self.folder, env=ENVIRONMENT,
+            process = subprocess.Popen([self.programs / "chasquid", "--config", "chasquid.toml"], cwd=self.folder, env=environment,
                                        stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
         self.pid_file.write_text(f"{process.pid}\n")
         wait_until(f"chasquid is ready: see {self.log_file}", lambda: process.poll() is not None or self.is_ready())
@@ -126,6 +141,7 @@ class Server:
                 os.kill(pid, signal.SIGTERM)
             wait_until(f"chasquid (pid {pid}) has exited", lambda: self.pid() is None)
         self.pid_file.unlink(missing_ok=True)
+        self.relay("stop")
 
     def cli(self, *arguments: object, stdin: bytes = b"") -> str:
         words = [str(argument) for argument in arguments]
