@@ -36,9 +36,13 @@ x-settings: &settings
   CHASQUID_CLUSTER_CA: /tls/ca.pem
   CHASQUID_CLUSTER_CERTIFICATE: /tls/node.pem
   CHASQUID_CLUSTER_KEY: /tls/node.key
+  # Calls are off unless CHASQUI_RELAY_ADDRESS is set.
+  CHASQUID_CALLS_TURN_URLS: ${CHASQUI_RELAY_ADDRESS:+turn:${CHASQUI_HOST:-localhost}:3478,turn:${CHASQUI_HOST:-localhost}:3478?transport=tcp}
+  CHASQUID_CALLS_TURN_SECRET_FILE: ${CHASQUI_RELAY_ADDRESS:+/turn/secret}
 
 services:
-  # Creates the certificates once, and gives each node only its own key. It runs as root because root owns new volumes.
+  # Creates the certificates and the relay's secret once, and gives each node only its own key. It runs as root because
+  # root owns new volumes.
   certificates:
     <<: *container
     user: "0:65532"
@@ -54,20 +58,22 @@ services:
           cp /ca/node-$$node.key /tls/$$node/node.key
           chmod 640 /tls/$$node/node.key
         done
-    volumes: ["ca:/ca", "tls1:/tls/1", "tls2:/tls/2", "tls3:/tls/3"]
+        [ -s /turn/secret ] || cat /proc/sys/kernel/random/uuid >/turn/secret
+        chmod 640 /turn/secret
+    volumes: ["ca:/ca", "tls1:/tls/1", "tls2:/tls/2", "tls3:/tls/3", "turn:/turn"]
 
   node1:
     <<: *node
     environment: {<<: *settings, CHASQUID_NODE_ID: "1"}
-    volumes: ["data1:/var/lib/chasqui", "tls1:/tls:ro"]
+    volumes: ["data1:/var/lib/chasqui", "tls1:/tls:ro", "turn:/turn:ro"]
   node2:
     <<: *node
     environment: {<<: *settings, CHASQUID_NODE_ID: "2"}
-    volumes: ["data2:/var/lib/chasqui", "tls2:/tls:ro"]
+    volumes: ["data2:/var/lib/chasqui", "tls2:/tls:ro", "turn:/turn:ro"]
   node3:
     <<: *node
     environment: {<<: *settings, CHASQUID_NODE_ID: "3"}
-    volumes: ["data3:/var/lib/chasqui", "tls3:/tls:ro"]
+    volumes: ["data3:/var/lib/chasqui", "tls3:/tls:ro", "turn:/turn:ro"]
 
   proxy:
     image: caddy:2
@@ -81,6 +87,35 @@ services:
       default:
         ipv4_address: ${CHASQUI_NETWORK:-172.29.74}.2
 
+  # The TURN relay for calls. Load packaging/coturn/firewall.nft on the host first. See docs/operating/calls.md.
+  relay:
+    <<: *container
+    profiles: [calls]
+    image: coturn/coturn:4
+    user: "65532:65532"
+    cap_add: [NET_BIND_SERVICE] # The image's turnserver has this file capability, and cannot be executed without it.
+    restart: unless-stopped
+    network_mode: host # An engine would forward each of the thousands of relay ports separately.
+    depends_on:
+      certificates: {condition: service_completed_successfully}
+    environment:
+      ADDRESS: ${CHASQUI_RELAY_ADDRESS:-}
+    # The secret goes into a file, because every user of the host can read a command line.
+    entrypoint:
+      - sh
+      - -euc
+      - |
+        : "$${ADDRESS:?set CHASQUI_RELAY_ADDRESS to the public IP address of this machine}"
+        umask 077
+        {
+          cat /etc/coturn/turnserver.conf
+          echo "static-auth-secret=$$(cat /turn/secret)"
+          echo "relay-ip=$${ADDRESS#*/}"
+          case $$ADDRESS in */*) echo "external-ip=$$ADDRESS" ;; esac
+        } >/tmp/turnserver.conf
+        exec turnserver -c /tmp/turnserver.conf --pidfile=
+    volumes: ["./packaging/coturn/turnserver.conf:/etc/coturn/turnserver.conf:ro", "turn:/turn:ro"]
+
 # The nodes trust the proxy's address, so it is outside the range that other containers draw from.
 networks:
   default:
@@ -89,4 +124,4 @@ networks:
         - subnet: ${CHASQUI_NETWORK:-172.29.74}.0/24
           ip_range: ${CHASQUI_NETWORK:-172.29.74}.128/25
 
-volumes: {ca: {}, tls1: {}, tls2: {}, tls3: {}, data1: {}, data2: {}, data3: {}, proxy: {}}
+volumes: {ca: {}, tls1: {}, tls2: {}, tls3: {}, data1: {}, data2: {}, data3: {}, proxy: {}, turn: {}}

@@ -63,6 +63,13 @@ oidc:
   requiredClaim: ""
   createAccounts: true
 
+# Calls, which are off while `turnUrls` is empty. The chart does not run a TURN relay. See docs/operating/calls.md.
+calls:
+  # Up to eight URLs of your relay, such as turn:turn.example.org:3478.
+  turnUrls: []
+  # An existing Secret, and its key that contains coturn's static-auth-secret.
+  turnSecret: {name: "", key: turn-secret}
+
 # Secret with the CA for TLS between nodes, as tls.crt and tls.key. If empty, the chart creates one and keeps it.
 # Set this if you deploy the output of `helm template`, which would contain a different CA each time. Create the CA
 # with `chasqui cluster init-certs`, and pass the name of the StatefulSet as --cluster.

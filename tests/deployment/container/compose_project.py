@@ -9,12 +9,17 @@ from pyharness import REPOSITORY
 from sandbox import image_setting, run, start, succeeds, wait_for
 
 
+def render(**variables):
+    """Returns the services of the active profiles."""
+    rendered = run("env", *map("=".join, variables.items()), "docker-compose", "--env-file", "/dev/null", "--file",
+                   REPOSITORY / "compose.yaml", "config", "--format=json")
+    return json.loads(rendered.replace("$$", "$"))["services"]
+
+
 class ComposeProject:
     def __init__(self, sandbox, host):
         self.sandbox = sandbox
-        rendered = run("env", f"CHASQUI_HOST={host}", "docker-compose", "--env-file", "/dev/null", "--file", REPOSITORY / "compose.yaml",
-                       "config", "--format=json")
-        self.services = json.loads(rendered.replace("$$", "$"))["services"]
+        self.services = render(CHASQUI_HOST=host)
         self.processes, self.prefixes = {}, {}
         proxy = self.services["proxy"]
         proxy["user"], proxy["entrypoint"] = "0:0", []

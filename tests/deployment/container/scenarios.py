@@ -10,8 +10,8 @@ import tempfile
 import kubernetes_scenarios  # noqa: F401 (the import registers its scenarios)
 import public_cas
 from chart import CHART, Pod, Release, helm
-from compose_project import ComposeProject
-from pyharness import REPOSITORY
+from compose_project import ComposeProject, render
+from pyharness import REPOSITORY, turn
 from pyharness.processes import attach_logs
 from pyharness.scenarios import main, scenario, slow_scenario
 from sandbox import CLIENT_ADDRESS, Sandbox, responds, run, start, succeeds, wait_for
@@ -87,6 +87,50 @@ def compose(bin_dir):
     project.down()
     project.up()
     chat.exchange()
+
+
+@scenario
+def compose_calls(_: str) -> None:
+    """Runs the scripts of two services with local paths. Debian's coturn replaces the coturn image."""
+    plain = render()
+    assert "relay" not in plain
+    assert plain["node1"]["environment"]["CHASQUID_CALLS_TURN_URLS"] == ""
+    assert plain["node1"]["environment"]["CHASQUID_CALLS_TURN_SECRET_FILE"] == ""
+
+    def command(service: dict) -> list[str]:
+        paths = {volume["target"]: os.path.abspath(volume["source"]) for volume in service["volumes"]}
+        paths |= {"/tmp": os.getcwd(), "/tls/$node": os.path.abspath("tls$node")}
+        *shell, script = service["entrypoint"]
+        script = re.sub(f"(?<=[ >])({'|'.join(map(re.escape, paths))})", lambda match: paths[match[0]], script)
+        return ["env", *map("=".join, service.get("environment", {}).items()), *shell, script]
+
+    # An existing installation already has its certificates.
+    run("mkdir", "ca", "tls1", "tls2", "tls3", "turn")
+    run("touch", "ca/ca.pem", *(f"ca/node-{node}.{kind}" for node in (1, 2, 3) for kind in ("pem", "key")))
+    run(*command(plain["certificates"]))
+    secret = pathlib.Path("turn/secret").read_text().strip()
+    assert len(secret) >= 16
+    run(*command(plain["certificates"]))
+    assert "set CHASQUI_RELAY_ADDRESS" in run(*command(render(COMPOSE_PROFILES="calls")["relay"]), fails=True)
+
+    public, private = "203.0.113.5", "10.0.0.5"
+    run("ip", "link", "add", "lan", "up", "type", "bridge")  # coturn does not start if it finds only a loopback interface.
+    for address, local in [(f"{public}/{private}", private), (public, public)]:
+        services = render(COMPOSE_PROFILES="calls", CHASQUI_HOST="chat.local", CHASQUI_RELAY_ADDRESS=address)
+        for node in (services[f"node{number}"] for number in (1, 2, 3)):
+            assert node["environment"]["CHASQUID_CALLS_TURN_URLS"] == "turn:chat.local:3478,turn:chat.local:3478?transport=tcp"
+            assert node["environment"]["CHASQUID_CALLS_TURN_SECRET_FILE"] == "/turn/secret"
+            assert ("turn", "/turn") in [(volume["source"], volume["target"]) for volume in node["volumes"]]
+        run("ip", "address", "add", f"{local}/32", "dev", "lan")
+        relay = start("relay", *command(services["relay"]))
+        wait_for("the relay", lambda: turn.is_listening(("127.0.0.1", 3478)), seconds=30)
+        with turn.TurnClient(("127.0.0.1", 3478), turn.credential(secret)) as client:
+            assert client.allocate() == turn.OK
+            assert client.relayed_address()[0] == public
+            assert client.create_permission(public) == turn.OK
+            assert client.create_permission("10.0.0.6") == turn.FORBIDDEN
+        relay.kill()
+        relay.wait()
 
 
 def install_chart(bin_dir):
@@ -246,6 +290,25 @@ def helm_accounts(_: str) -> None:
     settings = json.loads(run("curl", "http://127.0.0.1:8080/v1/settings"))
     assert settings == {"registration": "invite", "password_login": False, "directory": True, "sso_name": oidc["name"],
                         "push": True, "link_previews": False}
+
+
+@scenario
+def helm_calls(_: str) -> None:
+    urls = ["turn:turn.example.org:3478", "turns:turn.example.org:443?transport=tcp"]
+    calls = {"turnUrls": urls, "turnSecret": {"name": "relay"}}
+    for values, error in [({"turnUrls": urls}, "turnSecret.name is empty"), ({**calls, "turnUrls": urls * 5}, "turnUrls"),
+                          ({**calls, "turnUrls": ["turn://turn.example.org"]}, "turnUrls")]:
+        assert error in helm("template", fails=True, calls=values), values
+    without_calls = Release()
+    assert not any("CALLS" in name for name in without_calls.environment())
+    assert Release(calls=None).spec == Release(calls={**calls, "turnUrls": []}).spec == without_calls.spec
+
+    release = Release(calls=calls)
+    pod, environment = release.spec["template"]["spec"], release.environment()
+    assert json.loads(environment["CHASQUID_CALLS_TURN_URLS"]) == urls
+    assert environment["CHASQUID_CALLS_TURN_SECRET_FILE"] == "/turn/turn-secret"
+    assert {"name": "turn", "secret": {"secretName": "relay", "defaultMode": 0o440}} in pod["volumes"]
+    assert {"name": "turn", "mountPath": "/turn", "readOnly": True} in pod["containers"][0]["volumeMounts"]
 
 
 @contextlib.contextmanager

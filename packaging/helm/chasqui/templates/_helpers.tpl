@@ -73,6 +73,13 @@ CHASQUID_OIDC_CLIENT_SECRET_FILE: {{ print "/oidc/" .clientSecret.key | toJson }
 {{- end }}
 {{- end -}}
 
+{{/* The name of the Secret that the relay shares, or nothing without calls. Values from an older chart have no `calls`. */}}
+{{- define "chasqui.turnSecret" -}}
+{{- if (.Values.calls).turnUrls -}}
+{{- required "calls.turnSecret.name is empty: set it to a Secret that contains the relay's shared secret" (.Values.calls.turnSecret).name -}}
+{{- end -}}
+{{- end -}}
+
 {{/* The fields that the spread constraints share. */}}
 {{- define "chasqui.spread" -}}
 maxSkew: 1

@@ -1,4 +1,5 @@
 {{- $name := include "chasqui.name" . -}}
+{{- $turnSecret := include "chasqui.turnSecret" . -}}
 {{- $isRolling := ne (toString .Values.updateStrategy) "OnDelete" -}}
 {{- if and .Release.IsUpgrade $isRolling (not .Values.allowUnreadyUpgrade) }}{{ include "chasqui.checkUpgrade" . }}{{ end -}}
 apiVersion: apps/v1
@@ -122,6 +123,10 @@ spec:
             {{- $env := dict "CHASQUID_INSECURE" "true" "CHASQUID_METRICS_LISTEN" "0.0.0.0:9464" }}
             {{- with .Values.host }}{{ $_ := set $env "CHASQUID_HTTP_PUBLIC" (print "https://" .) }}{{ end }}
             {{- with .Values.trustedProxies }}{{ $_ := set $env "CHASQUID_HTTP_TRUSTED_PROXIES" . }}{{ end }}
+            {{- if $turnSecret }}
+            {{- $_ := set $env "CHASQUID_CALLS_TURN_URLS" .Values.calls.turnUrls }}
+            {{- $_ := set $env "CHASQUID_CALLS_TURN_SECRET_FILE" (print "/turn/" (.Values.calls.turnSecret.key | default "turn-secret")) }}
+            {{- end }}
             {{- range $key, $value := mergeOverwrite $env (include "chasqui.accountEnv" . | fromYaml) .Values.env }}
             {{- /* Without toJson, Helm prints a large number with an exponent. */}}
             - {name: {{ $key | quote }}, value: {{ ternary $value (toJson $value) (kindIs "string" $value) | quote }}}
@@ -159,6 +164,9 @@ spec:
             {{- if .Values.oidc.clientSecret.name }}
             - {name: oidc, mountPath: /oidc, readOnly: true}
             {{- end }}
+            {{- if $turnSecret }}
+            - {name: turn, mountPath: /turn, readOnly: true}
+            {{- end }}
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
@@ -171,6 +179,9 @@ spec:
         - {name: tmp, emptyDir: {}}
         {{- with .Values.oidc.clientSecret.name }}
         - {name: oidc, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+        {{- end }}
+        {{- with $turnSecret }}
+        - {name: turn, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
         {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
