@@ -18,7 +18,9 @@ class Retention : public Part {
 
   void started(const VirtualNode& node) { nodes_.erase(node.index); }
   void sweep(const VirtualNode& node);
-  void put_direct(ShardId shard, media::DirectCollector::Object object) { direct_[shard].insert(std::move(object)); }
+  void put_direct(const VirtualNode& node, ShardId shard, media::DirectCollector::Object object) {
+    direct_of(node, shard).insert(std::move(object));
+  }
   void trim_logs(VirtualNode& node);
   void logs_trimmed(const VirtualNode& node, const LogsTrimmed& trimmed);
 
@@ -32,11 +34,15 @@ class Retention : public Part {
   };
 
   [[nodiscard]] static Objects referenced(const VirtualNode& node, ShardId shard);
+  std::set<media::DirectCollector::Object>& direct_of(const VirtualNode& node, ShardId shard) {
+    return direct_[{node.index % plan_.clusters(), shard}];
+  }
   void sweep_direct(const VirtualNode& node, ShardId shard, const media::ReadRows& read);
 
   std::map<std::uint32_t, State> nodes_;
   std::map<ShardId, Objects> bucket_;  // an object for each row that any sweep has seen at any node
-  std::map<ShardId, std::set<media::DirectCollector::Object>> direct_;  // all that were uploaded
+  // All that were uploaded, by cluster and shard.
+  std::map<std::pair<std::uint32_t, ShardId>, std::set<media::DirectCollector::Object>> direct_;
 };
 
 }  // namespace chasqui::sim
