@@ -8,8 +8,10 @@ namespace chasqui::sim {
 
 Time settle_bound_of(const Plan& plan) {
   // Shards go on moving: a machine that has vanished is waited for, then each may have to move twice.
+  // Above 100 nodes, each step of a move also waits for the pause between two maps (core/node/cluster/node_stores.cc).
+  const Time pauses = plan.nodes > 100 ? Time{plan.nodes} * 60 * millisecond : 0;
   const Time moves =
-      static_cast<Time>(plan.limits.gone_after_ms) * millisecond * 5 / 4 + Time{plan.shards} * 4 * second;
+      static_cast<Time>(plan.limits.gone_after_ms) * millisecond * 5 / 4 + Time{plan.shards} * 4 * second + pauses;
   return 35 * second + (plan.changes() ? moves : 0) + static_cast<Time>(plan.knobs.retry_cap_ms) * millisecond +
          (plan.knobs.thin_ppm > 0 ? 60 * second : 0);
 }
