@@ -36,12 +36,12 @@ void add_counts(const Reapplied& counts, Summary& summary) {
   summary.set_devices(summary.devices() + counts.devices);
   summary.set_passwords(summary.passwords() + counts.passwords);
   summary.set_blocks(summary.blocks() + counts.blocks);
-  summary.set_group_changes(summary.group_changes() + counts.group_changes);
+  summary.set_group_restrictions(summary.group_restrictions() + counts.group_changes);
   summary.set_deletions(summary.deletions() + counts.deletions);
 }
 
 Reapplied counts_in(const Summary& summary) {
-  return {summary.devices(), summary.passwords(), summary.blocks(), summary.group_changes(), summary.deletions()};
+  return {summary.devices(), summary.passwords(), summary.blocks(), summary.group_restrictions(), summary.deletions()};
 }
 
 class ParallelRestore {
