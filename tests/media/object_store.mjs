@@ -9,6 +9,8 @@ import { end, hasExited, outputPath, start } from '../harness/node/processes.mjs
 import { until } from '../harness/node/until.mjs';
 
 export class ObjectStore {
+  bucket = ''; // its URL
+
   id = 'chasqui';
   secret = 'secret-of-the-object-store';
 

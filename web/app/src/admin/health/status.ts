@@ -22,6 +22,7 @@ export interface Cell {
   cell: number;
   state: 'founding' | 'open' | 'closed';
   region: string;
+  nodes: number[];
   first_shard: number;
   shards: number;
   sessions: number;

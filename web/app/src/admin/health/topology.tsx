@@ -80,7 +80,8 @@ export function Cells({ cells }: { cells: Cell[] }): JSX.Element {
           Sessions: ({ sessions }) => number(sessions),
           Load: ({ load_percent, messages_per_minute }) => (
             <>
-              {load_percent === 0 && messages_per_minute > 0 ? '<1' : number(load_percent)}%<small>{count(messages_per_minute, 'message')} a minute</small>
+              {load_percent === 0 && messages_per_minute > 0 ? '<1' : number(load_percent)}%
+              <small>{count(messages_per_minute, 'message')} a minute</small>
             </>
           ),
         }}
