@@ -200,6 +200,12 @@ struct OutputLine {
   }
 };
 
+// The data contains addresses, which must not reach a log.
+std::string describe_signal(const client::CallSignal& signal) {
+  return absl::StrCat("call_signal ", short_id(signal.conversation()), " call=", signal.call_seq(),
+                      " device=", signal.device(), " bytes=", signal.data().size(), signal.is_gone() ? " gone" : "");
+}
+
 }  // namespace
 
 std::string describe(const Input& input) {
@@ -264,6 +270,7 @@ std::string describe(const client::ClientFrame& frame) {
       return absl::StrCat(id, "add_device", link_lifetime(frame.add_device().link_s()));
     case client::ClientFrame::kChangeChat:
       return absl::StrCat(id, "change_chat ", short_id(frame.change_chat().conversation()));
+    case client::ClientFrame::kCallSignal: return id + describe_signal(frame.call_signal());
     case client::ClientFrame::kAttention:
       return absl::StrCat(id, frame.attention().is_active() ? "active" : "inactive");
     case client::ClientFrame::kAskDevices: return absl::StrCat(id, "ask_devices");
@@ -327,6 +334,8 @@ std::string describe(const client::ServerFrame& frame) {
     case client::ServerFrame::kTyping:
       return absl::StrCat(id, "typing ", short_id(frame.typing().conversation()), " user=", frame.typing().user(),
                           frame.typing().is_over() ? " over" : "");
+    case client::ServerFrame::kCallSignal: return id + describe_signal(frame.call_signal());
+    case client::ServerFrame::kSignalSent: return id + "signal_sent";
     case client::ServerFrame::kPartialText:
       return absl::StrCat(id, "partial_text ", short_id(frame.partial_text().conversation()),
                           " user=", frame.partial_text().user(), " bytes=", frame.partial_text().text().size());

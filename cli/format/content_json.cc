@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdlib>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -138,6 +139,18 @@ json::object link_preview_object(const client::LinkPreview& preview) {
   return object;
 }
 
+std::string outcome_name(const client::CallInfo& call) {
+  return absl::AsciiStrToLower(client::CallInfo::Outcome_Name(call.outcome()));
+}
+
+std::string call_words(const Payload& payload) {
+  const client::CallInfo& call = payload.call();
+  if (!payload.has_about()) return call.has_video() ? "[video call]" : "[voice call]";
+  if (call.duration_s() == 0) return absl::StrCat("[", outcome_name(call), "]");
+  return absl::StrCat("[", outcome_name(call), " after ", call.duration_s() / 60, ":",
+                      absl::Dec(call.duration_s() % 60, absl::kZeroPad2), "]");
+}
+
 }  // namespace
 
 absl::StatusOr<Payload> payload_of(const json::object& object) {
@@ -216,6 +229,12 @@ void add_content(const Payload& payload, json::object& object) {
     object["files"] = std::move(files);
     object["caption"] = payload.files().caption();
   }
+  if (payload.has_call()) {
+    const client::CallInfo& call = payload.call();
+    object["call"] = payload.has_about()
+                         ? json::object{{"outcome", outcome_name(call)}, {"duration_s", call.duration_s()}}
+                         : json::object{{"has_video", call.has_video()}};
+  }
   if (payload.has_timer()) object["timer_s"] = payload.timer().seconds();
   if (payload.about().kind() == client::About::VOTE) {
     json::array votes;
@@ -242,6 +261,7 @@ std::string_view content_kind(const Payload& payload) {
   if (payload.has_contact()) return "contact";
   if (payload.has_poll()) return "poll";
   if (payload.has_files()) return "files";
+  if (payload.has_call()) return "call";
   return payload.has_timer() ? "timer" : "";
 }
 
@@ -266,6 +286,8 @@ std::string content_words(const Payload& payload) {
       absl::StrAppend(&words, words.empty() ? "" : " ", file_words(file));
     }
     absl::StrAppend(&words, payload.files().caption().empty() ? "" : " ", payload.files().caption());
+  } else if (payload.has_call()) {
+    words = call_words(payload);
   } else if (payload.has_timer()) {
     words = payload.timer().seconds() == 0
                 ? "[messages stay]"

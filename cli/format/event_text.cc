@@ -22,7 +22,8 @@ struct AboutName {
 constexpr AboutName about_names[] = {{client::About::REPLY, "reply"},       {client::About::EDIT, "edit"},
                                      {client::About::DELETION, "deletion"}, {client::About::REACTION, "reaction"},
                                      {client::About::PIN, "pin"},           {client::About::UNPIN, "unpin"},
-                                     {client::About::VOTE, "vote"}};
+                                     {client::About::VOTE, "vote"},         {client::About::CALL_ANSWER, "call_answer"},
+                                     {client::About::CALL_END, "call_end"}};
 
 // What is put before the text.
 std::string about_words(std::string_view about, std::uint64_t seq, bool is_taken_back) {
@@ -31,6 +32,8 @@ std::string about_words(std::string_view about, std::uint64_t seq, bool is_taken
   if (about == "deletion") return absl::StrCat("(deletes ", seq, ")");
   if (about == "pin") return absl::StrCat("(pins ", seq, ")");
   if (about == "unpin") return absl::StrCat("(unpins ", seq, ")");
+  if (about == "call_answer") return absl::StrCat("(answers call ", seq, ")");
+  if (about == "call_end") return absl::StrCat("(ends call ", seq, ") ");
   if (about == "vote")
     return absl::StrCat(is_taken_back ? "(takes back the vote on " : "(votes on ", seq, is_taken_back ? ")" : ") ");
   if (about == "reaction")

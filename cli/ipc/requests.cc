@@ -319,7 +319,7 @@ void Requests::send_on(std::uint64_t id, const ConversationId& to, const client:
   client::Payload payload;
   const bool is_there = payload.ParseFromString(event.payload()) &&
                         payload.content_case() != client::Payload::CONTENT_NOT_SET && !payload.has_timer() &&
-                        !payload.has_change();
+                        !payload.has_call() && !payload.has_change();
   if (!is_there) {
     const char* why = event.erased_by() != 0 ? "that message was deleted"
                       : event.expired()      ? "that message has disappeared"

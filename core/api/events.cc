@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -58,6 +59,13 @@ void describe_content(const ConversationId& conversation, const client::Event& e
   if (payload.has_timer()) {
     out.set_type(Event::TIMER);
     out.set_timer_s(payload.timer().seconds());
+  }
+  if (payload.has_call() && event.has_about()) {
+    out.set_outcome(absl::AsciiStrToLower(client::CallInfo::Outcome_Name(payload.call().outcome())));
+    out.set_duration_s(payload.call().duration_s());
+  } else if (payload.has_call()) {
+    out.set_type(Event::CALL);
+    out.set_has_video(payload.call().has_video());
   }
   if (payload.has_link_preview() && absl::StrContains(payload.text(), payload.link_preview().url())) {
     const client::LinkPreview& stored = payload.link_preview();

@@ -79,6 +79,7 @@ Task<> get_settings(Call& call, const Empty&, ServerSettings& response) {
   if (policy.trust == AccountPolicy::Trust::Organization) response.set_trust("organization");
   response.set_push(policy.push);
   response.set_link_previews(policy.link_previews);
+  if (!policy.turn_urls.empty() && call.context.level >= levels::calls) response.set_calls(true);
   if (policy.require_totp != AccountPolicy::RequireTotp::Nobody)
     response.set_require_totp(policy.require_totp == AccountPolicy::RequireTotp::Everyone ? "everyone"
                                                                                           : "administrators");

@@ -161,11 +161,12 @@ Task<> edit_message(Call& call, const TextRequest& request, Accepted& response) 
   const ConversationId conversation = co_await resolve_conversation(call, request.conversation(), call.caller.id);
   const EditedEvent target = co_await fetch_event(call, conversation, Seq(request.seq()));
   const auto current = decode<client::Payload>((target.edit.seq() != 0 ? target.edit : target.event).payload());
-  if (current.has_poll() || current.has_location() || current.has_contact() || current.has_timer()) {
+  if (current.has_poll() || current.has_location() || current.has_contact() || current.has_timer() ||
+      current.has_call()) {
     co_await call.fail(
         client::FAILED_PRECONDITION,
         absl::StrCat("message ", request.seq(),
-                     " is a poll, location, contact or timer, which a text cannot replace: send a new one"));
+                     " is a poll, location, contact, timer or call, which a text cannot replace: send a new one"));
   }
   client::Payload payload = payload_about(client::About::EDIT, request.seq());
   if (current.has_files()) *payload.mutable_files() = current.files();  // the edit changes only the caption

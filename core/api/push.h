@@ -22,6 +22,9 @@ struct PushNews {
   client::Event event = {};  // of an invitation, only the seq and the time
   std::string group_title = {};
   bool is_join_request = false;  // `event` then has only the seq, the time and the sender
+  bool is_postponed = false;     // It is set by the caller. Only a ringing call then notifies.
+  bool is_call = false;
+  std::uint32_t rings_s = 0;  // of a call; 0: it was missed
 };
 
 [[nodiscard]] inline ConversationId conversation_of(const PushNews& news) {

@@ -122,7 +122,12 @@ Task<PushMessage> compose_push(Call& call, const std::vector<PushNews>& all, boo
     chat.set_seq(news->event.seq());
     chat.set_time_ms(news->event.time_ms());
     chat.set_unread(counts_of(news->entry).unread());
-    if (shard::gate_of(news->entry, conversation_of(*news)) == client::REQUEST) chat.set_kind(PushMessage::REQUEST);
+    if (shard::gate_of(news->entry, conversation_of(*news)) == client::REQUEST) {
+      chat.set_kind(PushMessage::REQUEST);
+    } else if (news->is_call) {
+      chat.set_kind(news->rings_s > 0 ? PushMessage::CALL : PushMessage::MISSED_CALL);
+      if (news->rings_s > 0) chat.set_rings_s(news->rings_s);
+    }
     if (news->is_join_request) chat.set_kind(PushMessage::JOIN_REQUEST);
     if (shard::is_invitation(news->entry)) {
       chat.set_kind(PushMessage::INVITATION);

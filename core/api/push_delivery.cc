@@ -51,7 +51,8 @@ struct DueItems {
 };
 
 // Adds the items that need no notification to `finish`.
-DueItems select_due_items(const Call& call, DeviceId device, const records::PushQueue& queue, log::FinishPush& finish) {
+DueItems select_due_items(const Call& call, DeviceId device, const records::PushQueue& queue,
+                          std::uint64_t seen_version, log::FinishPush& finish) {
   const Now now = call.now();
   const ActiveDevices& attention = call.context.attention;
   const bool is_permitted =
@@ -62,6 +63,10 @@ DueItems select_due_items(const Call& call, DeviceId device, const records::Push
     const bool is_wanted = is_permitted && call.context.erasure_time.ms - item.queued_ms() < push_lifetime_ms;
     if (is_wanted && wait_ms > 0 && attention.contains_any(now.mono, call.caller.id)) {
       if (due.postponed_ms == 0) due.postponed_ms = wait_ms;
+      // A call rings on all devices at once. It is looked for only until the job has seen this version of the item.
+      const bool may_be_call = item.version() > seen_version && !conversation_of({item}).is_group();
+      if (may_be_call && !attention.contains(now.mono, call.caller.id, device))
+        due.news.push_back({.item = item, .is_postponed = true});
     } else if (is_wanted && !attention.contains(now.mono, call.caller.id, device)) {
       due.news.push_back({item});
     } else {  // an active device has reported again since the message, so it has displayed it
@@ -101,9 +106,10 @@ Task<bool> notify_of(Call& call, const client::Quiet& quiet, std::vector<PushNew
                  "exactly a failed push schedules a retry");
   bool needs_retry = false;
   for (const PushNews& news : all) {
-    if (news.verdict == Unavailable || (news.verdict == Notifies && finish.outcome() == log::FinishPush::FAILED)) {
+    if ((news.verdict == Unavailable && !news.is_postponed) ||
+        (news.verdict == Notifies && finish.outcome() == log::FinishPush::FAILED)) {
       needs_retry = true;
-    } else {
+    } else if (!news.is_postponed || news.verdict == Notifies) {
       add_done(news.item, news.event.seq(), finish);
     }
   }
@@ -173,7 +179,7 @@ Task<> deliver_pushes(Call& call, UserId user, DeviceId device) {
   const std::string queue_key = shard::push_queue_key(home, user, device);
   const std::string device_key = keys::device(home, user, device);
   const std::vector<std::string> wanted{queue_key, device_key, account_key(call, user)};
-  for (;;) {
+  for (std::uint64_t seen_version = 0;;) {
     co_await wait_for_push_turn(call);
     co_await call.throttle(LimitId::push_device_burst, queue_key, push_rate(call));
     RowMap rows = co_await get_rows(call, wanted);
@@ -189,7 +195,8 @@ Task<> deliver_pushes(Call& call, UserId user, DeviceId device) {
         call.context.erasure_time.ms - call.token.push().renewed_ms() > subscription_lifetime_ms) {
       finish.set_outcome(log::FinishPush::GONE);
     } else if (call.token.has_push() && !needs_retry) {
-      due = select_due_items(call, device, queue, finish);
+      due = select_due_items(call, device, queue, seen_version, finish);
+      for (const records::PushQueue::Item& item : queue.items()) seen_version = std::max(seen_version, item.version());
       const client::Quiet quiet = quiet_of(call.caller.row);
       const bool is_incomplete = co_await notify_of(call, quiet, due.news, queue.failures(), finish);
       needs_retry = is_incomplete;

@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/shard/gates.h"
 #include "core/shard/group.h"
+#include "core/wire/calls.h"
 #include "core/wire/chat_settings.h"
 
 namespace chasqui::api {
@@ -30,8 +31,21 @@ bool is_notifying_kind(const client::Event& event) {
   return is_readable_message(event) && !decode<client::Payload>(event.payload()).has_timer();
 }
 
+bool is_missed_call(const client::Event& event) {
+  return event.about().kind() == client::About::CALL_END &&
+         decode<client::Payload>(event.payload()).call().outcome() == client::CallInfo::MISSED;
+}
+
+void note_call(WallTime now, PushNews& news) {
+  const auto payload = decode<client::Payload>(news.event.payload());
+  news.is_call = payload.has_call();
+  const std::int64_t until_ms = wire::rings_until_ms(news.event, payload.call());
+  if (news.is_call && !news.event.has_about() && until_ms > now.ms)
+    news.rings_s = static_cast<std::uint32_t>((std::min(until_ms - now.ms, bounds::call_ring_ms) + 999) / 1'000);
+}
+
 bool is_news(const NewsSearch& search, const client::Event& event, UserId self) {
-  if (!is_notifying_kind(event)) return false;
+  if (!is_notifying_kind(event) && !is_missed_call(event)) return false;
   if (UserId(event.sender()) == self) return false;
   if (search.hidden.contains(Seq(event.seq()))) return false;
   if (event.seq() > search.after) return true;
@@ -98,9 +112,12 @@ Query events_below(const Call& call, const NewsSearch& search, std::uint64_t bel
 // Reads backwards from `page`, through at most 4,096 further events.
 Task<> search_history(Call& call, const NewsSearch& search, Result page) {
   std::set<std::uint64_t> blocked;
+  std::set<std::uint64_t> settled_calls;  // They were answered, or their end has been considered.
   for (int pages = 0; page.ok(); ++pages) {
     const auto& events = page.frame.history().events();
     for (int i = events.size() - 1; i >= 0; --i) {
+      if (wire::is_call_step(events[i].about().kind())) settled_calls.insert(events[i].about().seq());
+      if (settled_calls.contains(events[i].seq()) && decode<client::Payload>(events[i].payload()).has_call()) continue;
       if (blocked.contains(events[i].sender()) || !is_news(search, events[i], call.caller.id)) continue;
       if (search.conversation.is_group()) {
         const bool is_sender_blocked = co_await is_blocked(call, UserId(events[i].sender()));
@@ -110,6 +127,8 @@ Task<> search_history(Call& call, const NewsSearch& search, Result page) {
         }
       }
       search.news->event = events[i];
+      note_call(call.now().wall, *search.news);
+      if (search.news->is_postponed && search.news->rings_s == 0) co_return;
       search.news->verdict = Verdict::Notifies;
       if (search.conversation.is_group()) co_await check_membership(call, search.conversation, *search.news);
       co_await check_first_message(call, search.conversation, *search.news);

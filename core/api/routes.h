@@ -93,6 +93,8 @@ enum class Access : std::uint8_t {
     Empty, 204, "Remove your star from a message")                                                                     \
   X(preview_link, "POST", "/v1/link-previews", MessagesWrite, LinkPreviewRequest, LinkPreview, 200,                    \
     "Fetch the title, description and image of a web page")                                                            \
+  X(get_relay, "POST", "/v1/calls/relay", Person, Empty, RelayCredentials, 200,                                        \
+    "Get credentials for the TURN relay of calls")                                                                     \
   X(post_hook, "POST", "/v1/hooks/{token}", Hook, HookRequest, Accepted, 200,                                          \
     "Post to an incoming webhook in Slack's format")                                                                   \
   X(create_group, "POST", "/v1/groups", Groups, CreateGroupRequest, Accepted, 201, "Create a group")                   \

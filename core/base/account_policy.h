@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "core/base/now.h"
 
@@ -27,6 +28,8 @@ struct AccountPolicy {
   RequireTotp require_totp = RequireTotp::Nobody;
   std::string sso_subject_claim = "sub";
   bool sso_has_groups_claim = false;
+  std::vector<std::string> turn_urls = {};  // empty: no calls
+  std::string turn_secret = {};
 
   // Logins from before this time have expired. 0: none has.
   [[nodiscard]] std::int64_t expired_before_ms(WallTime now) const {

@@ -190,6 +190,10 @@
     "Burst of Typing and Watch requests per session (not per device, despite the name). Above it, Typing is dropped "  \
     "and Watch fails with RESOURCE_EXHAUSTED.")                                                                        \
   X(ephemeral_device_refill_ms, 1000, 1, "ms per request", "Refill interval of `ephemeral_device_burst`.")             \
+  X(signal_device_burst, 256, 1000000, "KiB",                                                                          \
+    "Burst of call signals per session. A signal counts once, and once more for each KiB. Excess requests fail with "  \
+    "RESOURCE_EXHAUSTED, and the client repeats them.")                                                                \
+  X(signal_device_refill_ms, 20, 1, "ms per KiB", "Refill interval of `signal_device_burst`.")                         \
   X(partial_token_burst, 400, 1000000, "updates",                                                                      \
     "Burst of updates of a streamed answer per bot token and node. They do not count against `api_token_burst`. "      \
     "Excess requests get 429.")                                                                                        \
@@ -380,6 +384,10 @@ constexpr std::uint64_t typing_again_ms = 3'000;         // that a client says i
 constexpr std::uint64_t poll_wait_s_max = 60;         // of GET /v1/events; with http_answer_ms, below the proxies' 90 s
 constexpr std::uint64_t poll_conversations_max = 16;  // in one response of that route, and so in its cursor
 constexpr std::uint64_t partial_text_ms = 10'000;     // after the last update
+constexpr std::int64_t call_ring_ms = 45'000;
+constexpr std::int64_t call_silence_ms = 30'000;  // without media, after which a call has failed
+constexpr std::uint64_t call_signal_bytes_max = 16'384;
+constexpr std::int64_t relay_credential_s = 3'600;
 constexpr std::uint64_t partial_text_repeat_ms = 3'000;  // between two whole texts
 constexpr std::uint64_t chain_checkpoint_events = 64;    // each such event carries the chain
 constexpr std::uint64_t secret_bytes = 32;

@@ -33,6 +33,7 @@
 //  14  a direct message from a device advances its sender's delivered watermark
 //  15  the cluster map has cells and regions; an ID can select a cell; a username can be reserved for an account;
 //      session renewals are relayed; process numbers can exceed 4,095; a blob can be only in the object store
+//  16  an event can answer or end a call; nodes relay call signals
 #pragma once
 
 #include <cstdint>
@@ -68,6 +69,7 @@ constexpr std::uint32_t sender_watermarks = 14;
 constexpr std::uint32_t cells = 15;
 constexpr std::uint32_t renewal_relay = 15;
 constexpr std::uint32_t direct_blobs = 15;
-constexpr std::uint32_t newest = cells;  // that this program applies
+constexpr std::uint32_t calls = 16;
+constexpr std::uint32_t newest = calls;  // that this program applies
 
 }  // namespace chasqui::levels

@@ -109,6 +109,7 @@ MonoTime ClientImpl::next_deadline() const {
     const MonoTime at = std::max(now_ + milliseconds(expiry->ms - wall_.ms), clock_.certain_at());
     if (at > now_) next = earlier(next, at);
   }
+  next = earlier(next, phone_.next_deadline(is_connected()));
   if (link_.is_up()) next = earlier(next, requests_.next_deadline());
   if (!is_connected()) return next;
   next = earlier(next, earlier(naming_.next(), outbox_.next_file_deadline()));
@@ -135,6 +136,7 @@ void ClientImpl::take_what_is_safe(MonoTime now, Outputs& out) {
     }
     progress(conversation);
     count(conversation, received.event, false, out);
+    if (config_.takes_calls) phone_.on_event(call_context(now), conversation, received.event);
     out.happenings.emplace_back(std::move(received));
   }
   if (auto credentials = identity_.on_persisted(); credentials) {
@@ -273,6 +275,7 @@ void ClientImpl::pump(Now now, Outputs& out) {
     if (sync_.complete(!inbox_.is_verifying() && !hidden_.is_lacking() && requests_.count(Asked::Probe) == 0))
       out.happenings.emplace_back(Synced{});
   }
+  if (config_.takes_calls) advance_calls(now.mono, out);
   flush(now.mono, out);
 }
 

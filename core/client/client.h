@@ -58,6 +58,7 @@ struct Config {
   Duration request_timeout = seconds(10);  // without an answer: the connection is given up
   bool asks_names = false;                 // NamesAsked for what names people; else nobody is meant
   bool fetch_events = true;                // false: only heads are followed (a load generator that just sends)
+  bool takes_calls = false;                // Client::call() works, and invitations ring
 };
 
 // ---------------------------------------------------------------------------------------- what the application hears
@@ -245,7 +246,8 @@ struct Outputs {
   // The server's retention cutoff has changed. If it is not 0, an owner that keeps copies of messages erases those that
   // are older. The journal is covered by JournalOutdated.
   std::optional<LogTime> erase_before = {};
-  std::optional<Quiet> quiet = {};  // Client::quiet() has changed
+  std::optional<Quiet> quiet = {};            // Client::quiet() has changed
+  std::vector<CallUpdate> call_updates = {};  // in order
 };
 
 class Client {
@@ -309,6 +311,10 @@ class Client {
   [[nodiscard]] virtual Quiet quiet() const { return {}; }
   // An estimate that also works offline, by the last known difference between the clocks.
   [[nodiscard]] virtual WallTime server_time(Now now) const { return now.wall; }
+  // Starts, answers or ends a voice or video call (calls.h). It needs Config::takes_calls.
+  virtual absl::Status call(Now /*now*/, const CallCommand& /*command*/, Outputs& /*out*/) {
+    return absl::UnimplementedError("this subclass of Client does not override call()");
+  }
   // Whom to tell of: PresenceHeard and TypingHeard; none: nobody any more.
   virtual void watch(Now now, std::vector<UserId> users, Outputs& out) = 0;
   // The person writes there, or has stopped: said at most each bounds::typing_again_ms, to those who watch.

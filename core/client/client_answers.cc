@@ -83,6 +83,11 @@ bool ClientImpl::on_frame(MonoTime now, const ServerFrame& frame, Outputs& out) 
       (frame.body_case() == ServerFrame::kPresences && frame.request_id() == 0)) {
     return !is_connected() || on_unasked(now, frame, out);  // before Hello is answered: it comes again by sync
   }
+  if (frame.body_case() == ServerFrame::kCallSignal) {
+    const std::optional<ConversationId> conversation = ConversationId::parse(frame.call_signal().conversation());
+    if (conversation && config_.takes_calls) phone_.on_signal(call_context(now), *conversation, frame.call_signal());
+    return conversation.has_value();
+  }
   if (frame.body_case() == ServerFrame::kQuiet) {
     if (is_connected() && frame.quiet().version() > quiet_.version()) on_quiet(frame.quiet(), out);
     return true;
@@ -155,6 +160,9 @@ bool ClientImpl::on_answer(MonoTime now, const Request& request, const ServerFra
     }
     case Asked::Probe:
       if (frame.has_history()) inbox_.on_probe(request.conversation, frame.history());
+      return frame.has_history();
+    case Asked::CallCheck:
+      phone_.on_page(call_context(now), request.conversation, frame.history());
       return frame.has_history();
     case Asked::Search: return frame.has_history() && on_search_page(request, frame.history(), out);
     case Asked::Marks: {
@@ -283,6 +291,7 @@ bool ClientImpl::on_hello(MonoTime now, const HelloAnswer& hello, Outputs& out) 
   }
   watching_.on_connected(now);
   gates_.on_connected();
+  phone_.on_connected(now);
   follow(started->known, out);
   probe_history(now, started->known, hello.is_rolled_back());
   inbox_.on_connected();
@@ -439,6 +448,7 @@ bool ClientImpl::on_error(MonoTime now, const Request& request, const Error& err
                        retry_time(now, error), to_status(error));
       hidden_.take_changes(out.chat_changes);
       return true;
+    case Asked::CallCheck: return true;  // it is repeated anyway
     case Asked::Watch: watching_.on_error(retry_time(now, error)); return true;
     case Asked::Lookup:
     case Asked::Privacy:

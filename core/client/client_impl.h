@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/client/acks.h"
+#include "core/client/calls.h"
 #include "core/client/client.h"
 #include "core/client/gates.h"
 #include "core/client/hidden.h"
@@ -75,6 +76,7 @@ class ClientImpl final : public Client {
   }
   [[nodiscard]] Quiet quiet() const override { return quiet_; }
   [[nodiscard]] WallTime server_time(Now now) const override { return clock_.at(now); }
+  absl::Status call(Now now, const CallCommand& command, Outputs& out) override;
   void watch(Now now, std::vector<UserId> users, Outputs& out) override;
   void type(Now now, const ConversationId& conversation, bool is_over, Outputs& out) override;
   std::uint64_t set_privacy(Now now, const SetPrivacy& settings, Outputs& out) override;
@@ -195,6 +197,10 @@ class ClientImpl final : public Client {
   void accepted(const ConversationId& conversation, OutboxSeq ticket, Seq seq, LogTime time, Outputs& out,
                 bool recipient_is_suspended = false);
 
+  // client_calls.cc
+  [[nodiscard]] Calls::Context call_context(MonoTime now) const;
+  void advance_calls(MonoTime now, Outputs& out);
+
   // client_restore.cc
   void probe_history(MonoTime now, const std::vector<Known>& announced, bool is_suspect);
   void resync(MonoTime now, Outputs& out);
@@ -224,6 +230,7 @@ class ClientImpl final : public Client {
   Gates gates_{journal_};
   Watching watching_;
   PartialTextJoiner partial_texts_;
+  Calls phone_{random_};
 
   HistoryEpoch epoch_;                    // the session's
   std::vector<ClientFrame> frames_;       // said, not yet in an Outputs

@@ -44,6 +44,7 @@ void ClientImpl::rewind(const ConversationId& conversation, Seq last) {
   receipts_.rewind(conversation, last);
   hidden_.rewind(conversation, last);
   outbox_.rewind(conversation, last);
+  phone_.rewind(conversation, last);
 }
 
 }  // namespace chasqui::client

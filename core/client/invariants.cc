@@ -45,6 +45,7 @@ void ClientImpl::check_invariants() const {
   unread_.check_invariants();
   gates_.check_invariants();
   watching_.check_invariants();
+  phone_.check_invariants();
   partial_texts_.check_invariants();
 }
 

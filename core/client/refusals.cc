@@ -22,7 +22,9 @@ constexpr Kind kinds[] = {{About::REPLY, "replied to", "a reply"},
                           {About::REACTION, "reacted to", "a reaction"},
                           {About::PIN, "pinned", "a pin"},
                           {About::UNPIN, "unpinned", "an unpin event"},
-                          {About::VOTE, "voted on", "a vote"}};
+                          {About::VOTE, "voted on", "a vote"},
+                          {About::CALL_ANSWER, "answered", "the answer to a call"},
+                          {About::CALL_END, "ended", "the end of a call"}};
 
 const Kind& words_of(About::Kind kind) {
   const auto* known =

@@ -61,6 +61,7 @@ absl::Status check_payload(std::string_view bytes, const Limits& limits, log::Se
     case client::Payload::kLocation:
     case client::Payload::kContact:
     case client::Payload::kPoll:
+    case client::Payload::kCall:
     case client::Payload::kTimer: break;
     case client::Payload::kChange:  // core/gateway/group_content.h checks the change itself
       if (const auto id = ConversationId::parse(facts.conversation()); id && !id->is_group()) {

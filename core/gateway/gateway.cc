@@ -283,6 +283,11 @@ bool Gateway::admit(Now now, Session& session, const client::ClientFrame& frame,
     case client::ClientFrame::kTyping: return session.ephemerals.take(now.mono, ephemerals);
     case client::ClientFrame::kWatch:
       return passes(take_tokens(now.mono, session.ephemerals, LimitId::ephemeral_device_burst, ephemerals, "watches"));
+    case client::ClientFrame::kCallSignal: {
+      const Rate rate = Rate::per_token_ms(limits_.signal_device_burst, limits_.signal_device_refill_ms);
+      const std::uint64_t tokens = std::min(rate.burst, 1 + (frame.call_signal().data().size() / 1'024));
+      return passes(take_tokens(now.mono, session.signals, LimitId::signal_device_burst, rate, "call signals", tokens));
+    }
     case client::ClientFrame::kLookup:
       // Handles can be guessed; who knows an id has met its user, and asks now and then what they are called today.
       return passes(frame.lookup().handle().empty() ? take_page() : rates_.take_lookup(now.mono, requester));
@@ -596,14 +601,16 @@ void Gateway::ephemeral(Now now, const std::vector<SessionId>& sessions, const c
   }
 }
 
-void Gateway::partial_text(Now now, std::span<const UserId> to, const client::ServerFrame& frame, Outputs& out) {
-  CHASQUI_ASSERT(frame.has_partial_text(), "no other frame may be dropped like this");
+void Gateway::relay(Now now, std::span<const UserId> to, DeviceId only, const client::ServerFrame& frame,
+                    Outputs& out) {
+  CHASQUI_ASSERT(frame.has_partial_text() || frame.has_call_signal(), "no other frame may be dropped like this");
   const std::string bytes = encode(frame);
   for (const UserId user : to) {
     const std::vector<SessionId>* of_user = by_user_.find(user);
     if (of_user == nullptr) continue;
     for (const SessionId id : *of_user) {
       Session& session = *find(id);
+      if (only && session.device != only) continue;
       const bool has_room = session.bytes_out + bytes.size() <= limits_.push_budget_bytes_max / 4;
       if (session.state == Session::State::Live && !session.behind && has_room) send(now, session, bytes, out);
     }

@@ -106,8 +106,9 @@ class Gateway {
   [[nodiscard]] bool reads_private(SessionId session) const;
   // Presence and typing: for those of these sessions that can take it now.
   void ephemeral(Now now, const std::vector<SessionId>& sessions, const client::ServerFrame& frame, Outputs& out);
-  // Skips the sessions that have much left to read, so that partial text never delays a message.
-  void partial_text(Now now, std::span<const UserId> to, const client::ServerFrame& frame, Outputs& out);
+  // Skips the sessions that have much left to read, so that a relayed frame never delays a message. If `only` is set,
+  // it also skips all other devices.
+  void relay(Now now, std::span<const UserId> to, DeviceId only, const client::ServerFrame& frame, Outputs& out);
   // Whom that session asks to watch, ascending: those it watched it still watches, nobody else; others from may_watch
   // on.
   void wants_to_watch(SessionId session, const std::vector<UserId>& users);

@@ -156,6 +156,7 @@ struct Session {
   Bucket acks;
   Bucket pages;
   Bucket ephemerals;
+  Bucket signals;
   std::vector<UserId> watched;   // ascending: presence and typing of others are not for it
   std::vector<UserId> to_watch;  // ascending: asked for, and not known yet whether the user has blocked them
 };

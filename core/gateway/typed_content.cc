@@ -7,6 +7,7 @@
 #include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/gateway/name_text.h"
+#include "core/wire/calls.h"
 #include "google/protobuf/io/coded_stream.h"
 #include "google/protobuf/wire_format_lite.h"
 
@@ -29,7 +30,7 @@ absl::Status check_about(const Payload& payload) {
   if (about.kind() <= About::NOTHING || about.seq() == 0) {
     return refused("the about field requires a kind and the seq of an earlier message");
   }
-  if (about.kind() > About::VOTE) return refused("this server does not support this value of about.kind");
+  if (about.kind() > About::CALL_END) return refused("this server does not support this value of about.kind");
   if (about.kind() == About::REPLY || about.kind() == About::EDIT) {
     return is_empty(payload) ? refused("a reply or an edit must have content") : absl::OkStatus();
   }
@@ -42,7 +43,10 @@ absl::Status check_about(const Payload& payload) {
                 : refused(
                       absl::StrCat("a reaction can have at most ", bounds::reaction_bytes_max, " bytes: shorten it"));
   }
-  return is_empty(payload) ? absl::OkStatus() : refused("a deletion, a pin or a vote must not have content");
+  if (about.kind() == About::CALL_END)
+    return payload.has_call() ? absl::OkStatus() : refused("the end of a call must have the content `call`");
+  return is_empty(payload) ? absl::OkStatus()
+                           : refused("a deletion, a pin, a vote or the answer to a call must not have content");
 }
 
 absl::Status check_votes(const Payload& payload) {
@@ -161,6 +165,15 @@ absl::Status check_sealed_blobs(const Payload& payload) {
                             : refused("a sealed message can reference at most 10 files, each by its 32-byte hash");
 }
 
+absl::Status check_call(const Payload& payload, const log::Send& facts) {
+  const auto conversation = ConversationId::parse(facts.conversation());
+  if (conversation && (conversation->is_group() || conversation->is_with_oneself()))
+    return refused("a call needs a direct conversation with another user");
+  if (payload.has_about() && !wire::is_call_step(payload.about().kind()))
+    return refused("an invitation to a call must not refer to another message");
+  return payload.forwards() == 0 ? absl::OkStatus() : refused("a call cannot be forwarded");
+}
+
 absl::Status check_content(const Payload& payload) {
   if (payload.has_files()) return check_files(payload);
   if (payload.has_location()) return check_location(payload.location());
@@ -180,6 +193,9 @@ absl::Status check_typed(const Payload& payload, log::Send& facts) {
     if (absl::Status status = check_about(payload); !status.ok()) return status;
   }
   if (absl::Status status = check_content(payload); !status.ok()) return status;
+  if (payload.has_call() || wire::is_call_step(payload.about().kind())) {
+    if (absl::Status status = check_call(payload, facts); !status.ok()) return status;
+  }
   if (payload.votes_size() > 0) {
     if (absl::Status status = check_votes(payload); !status.ok()) return status;
   }

@@ -54,6 +54,7 @@
 #include "core/node/messaging/partial_texts.h"
 #include "core/node/messaging/receipts.h"
 #include "core/node/messaging/sends.h"
+#include "core/node/messaging/session_relay.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/replication/archive_gate.h"
 #include "core/node/replication/fresh_reads.h"
@@ -218,6 +219,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void set_attention(Now now, UserId user, DeviceId device, bool is_active) override {
     jobs_.set_attention(now, user, device, is_active);
   }
+  [[nodiscard]] SessionRelay& session_relay() override { return session_relay_; }
   [[nodiscard]] const AccountPolicy& policy() const override { return config_.accounts; }
   [[nodiscard]] const router::Router& router() const override { return router_; }
   [[nodiscard]] const wire::Cells& cells() const override { return placement_.cells(); }
@@ -275,7 +277,8 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Sessions sessions_;
   Receipts receipts_;
   Ephemeral ephemeral_;
-  PartialTexts partial_texts_{config_, shards_, gateway_, peers_, *this};
+  SessionRelay session_relay_{config_.node, shards_, gateway_, peers_, *this};
+  PartialTexts partial_texts_{config_, *this};
   Gates gates_;
   Sends sends_;
   EventPolls polls_{*this};

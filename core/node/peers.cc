@@ -91,7 +91,7 @@ void Node::Impl::input(Now now, PeerFrame& in, Outputs& out) {
     case peer::PeerFrame::kSnapshotRefusal: return state_transfer_.frame(now, in.from, frame, out);
     case peer::PeerFrame::kShardHash: return state_check_.told(in.from, frame.shard_hash(), out);
     case peer::PeerFrame::kEphemerals: return ephemeral_.take(now, frame.ephemerals(), out);
-    case peer::PeerFrame::kPartialText: return partial_texts_.take(now, frame.partial_text(), out);
+    case peer::PeerFrame::kRelayed: return session_relay_.take(now, frame.relayed(), out);
     case peer::PeerFrame::kShardFiles: {
       Shard* shard = shards_.find(ShardId(frame.shard_files().shard()));
       if (shard != nullptr && !frame.shard_files().are_here()) rows_.write(*shard);  // where its owner looks

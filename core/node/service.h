@@ -22,6 +22,7 @@
 namespace chasqui {
 
 class Prefetcher;
+class SessionRelay;
 
 class Service {
  public:
@@ -74,6 +75,7 @@ class Service {
   virtual void set_attention(Now now, UserId user, DeviceId device, bool is_active) = 0;
 
   [[nodiscard]] virtual Prefetcher& prefetcher() = 0;
+  [[nodiscard]] virtual SessionRelay& session_relay() = 0;
   [[nodiscard]] virtual const Limits& limits() const = 0;
   [[nodiscard]] virtual const AccountPolicy& policy() const = 0;
   [[nodiscard]] virtual const router::Router& router() const = 0;

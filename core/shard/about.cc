@@ -10,6 +10,7 @@
 #include "core/base/points.h"
 #include "core/shard/blobs.h"
 #include "core/shard/gates.h"
+#include "core/wire/calls.h"
 
 namespace chasqui::shard {
 namespace {
@@ -83,7 +84,8 @@ std::optional<std::uint32_t> refuse_about(const ShardView& view, const Conversat
                                           const state::Header& header, const log::Send& command,
                                           std::optional<client::Event>& target, bool is_admin) {
   if (command.about_kind() == 0) return std::nullopt;
-  if (command.about_kind() > About::VOTE) return client::UNIMPLEMENTED;
+  const bool is_call_step = wire::is_call_step(command.about_kind()) && view.level() >= levels::calls;
+  if (command.about_kind() > About::VOTE && !is_call_step) return client::UNIMPLEMENTED;
   const auto kind = static_cast<About::Kind>(command.about_kind());
   if (command.about_seq() != 0) target = view.event(conversation, Seq(command.about_seq()));
   const bool is_shown = target && (!target->withheld() || target->sender() == command.sender());
@@ -91,6 +93,7 @@ std::optional<std::uint32_t> refuse_about(const ShardView& view, const Conversat
     CHASQUI_MARK("about_nothing_there");
     return client::NOT_FOUND;
   }
+  if (is_call_step) return std::nullopt;  // a call goes on after its invitation has been erased
   if (kind == About::REPLY) return std::nullopt;
   const bool is_own = target->sender() == command.sender() || (is_admin && kind == About::DELETION);
   if ((kind == About::EDIT || kind == About::DELETION) && !is_own) return client::PERMISSION_DENIED;
@@ -143,7 +146,8 @@ void carry_out_about(const ShardView& view, const ConversationId& conversation, 
                      client::Event target, state::Header& header, Effects& effects) {
   CHASQUI_ASSERT(is_message_event(target), "only a message is the target of an event");
   const bool is_erased = target.erased_by() != 0 || target.expired();
-  CHASQUI_ASSERT(!is_erased || event.about().kind() == About::REPLY, "an erased message can only be replied to");
+  CHASQUI_ASSERT(!is_erased || event.about().kind() == About::REPLY || wire::is_call_step(event.about().kind()),
+                 "an erased message is not changed");
   const Seq seq(event.seq());
   if (event.about().kind() == About::EDIT) {
     put_edit(target, event);

@@ -50,8 +50,13 @@ std::string hmac_pad(std::string_view key, char pad) {
 
 }  // namespace
 
+std::string hmac_sha1(std::string_view key, std::string_view message) {
+  const std::string block = key.size() > sha1_block_bytes ? sha1(std::string(key)) : std::string(key);
+  return sha1(hmac_pad(block, 0x5C) + sha1(hmac_pad(block, 0x36).append(message)));
+}
+
 std::string totp_code(std::string_view secret, std::uint64_t step) {
-  const std::string mac = sha1(hmac_pad(secret, 0x5C) + sha1(hmac_pad(secret, 0x36) + big_endian_64(step)));
+  const std::string mac = hmac_sha1(secret, big_endian_64(step));
   const std::uint32_t number = wire::read_u32(mac.substr(static_cast<std::uint8_t>(mac.back()) & 0xFU)) & 0x7FFF'FFFF;
   return absl::StrCat(absl::Dec(number % 1'000'000, absl::kZeroPad6));
 }

@@ -10,6 +10,9 @@ namespace chasqui::shard {
 inline constexpr std::int64_t totp_step_ms = 30'000;
 inline constexpr std::size_t totp_secret_bytes = 20;
 
+// RFC 2104. The credentials of a TURN relay need it too.
+[[nodiscard]] std::string hmac_sha1(std::string_view key, std::string_view message);
+
 // `secret` has totp_secret_bytes bytes.
 [[nodiscard]] std::string totp_code(std::string_view secret, std::uint64_t step);
 

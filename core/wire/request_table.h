@@ -34,6 +34,7 @@ namespace chasqui::wire {
   X(kEndDevice, end_device, Stores, Session, nullptr)                                            \
   X(kAddDevice, add_device, Stores, Session, nullptr)                                            \
   X(kChangeChat, change_chat, Stores, SessionOrApi, nullptr)                                     \
+  X(kCallSignal, relay_signal, Reads, Session, &frame.call_signal().conversation())              \
   X(kAttention, attention, Reads, SessionOrApi, nullptr)
 
 enum class RequestEffect : std::uint8_t { Reads, Stores };

@@ -199,7 +199,7 @@ int run(Options& options) {
     return 0;
   }
   const auto environment = ConfigEnvironment::read(environ);
-  const absl::StatusOr<Config> config = environment.ok() ? load(options, *environment) : environment.status();
+  absl::StatusOr<Config> config = environment.ok() ? load(options, *environment) : environment.status();
   if (!config.ok()) {
     return refuse(2, config.status());
   }
@@ -218,6 +218,7 @@ int run(Options& options) {
   if (absl::Status status = check_exposure(*config); !status.ok()) {
     return refuse(2, status);
   }
+  if (absl::Status status = load_relay(*config); !status.ok()) return refuse(2, status);
   auto integrations = Integrations::open(*config);
   if (!integrations.ok()) return refuse(2, integrations.status());
   const auto member = read_member(config->data_dir);

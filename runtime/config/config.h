@@ -111,6 +111,10 @@ struct Config {
   // Some sites serve Open Graph tags only to a "bot", and others send a challenge to every "Mozilla".
   std::string link_previews_user_agent = "ChasquiBot";
 
+  std::vector<std::string> calls_turn_urls;
+  std::string calls_turn_secret_file;
+  std::string calls_turn_secret;  // It is not a key: the server reads it from that file when it starts.
+
   std::vector<std::string> outbound_allow;
   std::string outbound_ca;
   std::string outbound_proxy;

@@ -135,10 +135,11 @@ absl::Status ConfigEnvironment::normalize(Config& config) const {
   for (std::vector<std::string>* origins : {&config.http_origins, &config.http_public}) {
     for (std::string& origin : *origins) origin = normalized_origin(origin);
   }
-  for (std::string* path : {&config.data_dir, &config.tls_certificate, &config.tls_key, &config.peer_certificate,
-                            &config.peer_key, &config.peer_ca, &config.object_store_keys, &config.object_store_ca,
-                            &config.backup_destination, &config.backup_key_file, &config.backup_s3_keys,
-                            &config.backup_s3_ca, &config.oidc_client_secret_file, &config.outbound_ca}) {
+  for (std::string* path :
+       {&config.data_dir, &config.tls_certificate, &config.tls_key, &config.peer_certificate, &config.peer_key,
+        &config.peer_ca, &config.object_store_keys, &config.object_store_ca, &config.backup_destination,
+        &config.backup_key_file, &config.backup_s3_keys, &config.backup_s3_ca, &config.oidc_client_secret_file,
+        &config.calls_turn_secret_file, &config.outbound_ca}) {
     // Earlier versions created a directory that is literally named ~, and its data must still be found.
     if (!path->starts_with('~') || ::access(path->c_str(), F_OK) == 0) continue;
     if (home_.empty() || !(*path == "~" || path->starts_with("~/"))) {

@@ -399,6 +399,14 @@ const std::vector<KeyRow>& config_key_rows() {
                  "User-Agent header with which link previews are fetched. Some sites serve a preview only to crawlers "
                  "that they know.",
                  &Config::link_previews_user_agent),
+      list_row("calls.turn_urls",
+               "URLs of the TURN relay for voice and video calls, such as \"turn:turn.example.org:3478\" or "
+               "\"turns:turn.example.org:443?transport=tcp\". At most 8. Without one, calls are off.",
+               &Config::calls_turn_urls)
+          .same_presence(),
+      string_row("calls.turn_secret_file", "File that contains the relay's static-auth-secret, of at least 16 bytes.",
+                 &Config::calls_turn_secret_file)
+          .same_presence(),
       list_row("outbound.allow",
                "Origins that webhooks, push notifications and single sign-on may reach besides public HTTPS servers on "
                "port 443, such as \"http://bot.internal:9000\". Every user can direct push notifications to them. They "

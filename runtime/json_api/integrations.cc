@@ -7,6 +7,7 @@
 #include "absl/strings/strip.h"
 #include "core/api/bot_events.h"
 #include "net/clock.h"
+#include "net/turn_url.h"
 #include "proto/api.pb.h"
 #include "runtime/base/logging.h"
 #include "runtime/config/config_text.h"
@@ -24,14 +25,17 @@ std::string with_status(const absl::Status& status, api::ExternalResponse respon
   return response.SerializePartialAsString();
 }
 
-absl::StatusOr<std::string> read_client_secret(const std::string& path) {
+absl::StatusOr<std::string> read_secret(const char* key, const std::string& path) {
   if (path.empty()) return std::string();
   const absl::StatusOr<std::string> file = read_config_file(path);
-  if (!file.ok()) return absl::InvalidArgumentError(absl::StrCat("oidc.client_secret_file: ", file.status().message()));
+  if (!file.ok()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(key, ": cannot read ", path, ": name a small file that the server's user can read"));
+  }
   std::string secret(absl::StripAsciiWhitespace(absl::StripPrefix(*file, "\xEF\xBB\xBF")));
   if (!secret.empty() && std::ranges::all_of(secret, absl::ascii_isprint)) return secret;
-  return absl::InvalidArgumentError(absl::StrCat("oidc.client_secret_file: ", path,
-                                                 " must contain the secret on one line: save it as ASCII or UTF-8"));
+  return absl::InvalidArgumentError(
+      absl::StrCat(key, ": ", path, " must contain the secret on one line: save it as ASCII or UTF-8"));
 }
 
 std::string configured_push_contact(const Config& config) {
@@ -88,7 +92,33 @@ AccountPolicy account_policy(const Config& config) {
           .link_previews = config.link_previews_enabled,
           .require_totp = require_totp,
           .sso_subject_claim = config.oidc_subject_claim,
-          .sso_has_groups_claim = !config.oidc_groups_claim.empty()};
+          .sso_has_groups_claim = !config.oidc_groups_claim.empty(),
+          .turn_urls = config.calls_turn_urls,
+          .turn_secret = config.calls_turn_secret};
+}
+
+absl::Status load_relay(Config& config) {
+  if (config.calls_turn_urls.empty() != config.calls_turn_secret_file.empty())
+    return absl::InvalidArgumentError(
+        "calls need both calls.turn_urls and calls.turn_secret_file: set both or neither");
+  if (config.calls_turn_urls.empty()) return absl::OkStatus();
+  if (config.calls_turn_urls.size() > 8) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("calls.turn_urls has ", config.calls_turn_urls.size(), " entries: list at most 8"));
+  }
+  for (std::string& url : config.calls_turn_urls) {
+    const absl::StatusOr<net::TurnUrl> parsed = net::TurnUrl::parse(url);
+    if (!parsed.ok()) return absl::InvalidArgumentError(absl::StrCat("calls.turn_urls: ", parsed.status().message()));
+    url = parsed->text();
+  }
+  const absl::StatusOr<std::string> secret = read_secret("calls.turn_secret_file", config.calls_turn_secret_file);
+  if (!secret.ok()) return secret.status();
+  if (secret->size() < 16) {
+    return absl::InvalidArgumentError(absl::StrCat("calls.turn_secret_file: the secret has ", secret->size(),
+                                                   " bytes: create a longer one with `openssl rand -hex 32`"));
+  }
+  config.calls_turn_secret = *secret;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& config) {
@@ -96,7 +126,7 @@ absl::StatusOr<std::unique_ptr<Integrations>> Integrations::open(const Config& c
     return absl::InvalidArgumentError(
         "oidc.issuer is set, but http.public is empty: list the URL to which the identity provider redirects");
   }
-  const absl::StatusOr<std::string> secret = read_client_secret(config.oidc_client_secret_file);
+  const absl::StatusOr<std::string> secret = read_secret("oidc.client_secret_file", config.oidc_client_secret_file);
   if (!secret.ok()) return secret.status();
   outbound::SenderConfig sender{config.outbound_allow, config.outbound_ca, config.outbound_proxy};
   outbound::OidcConfig oidc{config.oidc_issuer,        config.oidc_client_id,          *secret,

@@ -19,6 +19,8 @@
 namespace chasqui {
 
 [[nodiscard]] AccountPolicy account_policy(const Config& config);
+// Checks and normalizes the keys of [calls], and reads the secret into `config`.
+[[nodiscard]] absl::Status load_relay(Config& config);
 
 class Integrations {
  public:

@@ -18,6 +18,12 @@ absl::Status push_overload() {
       absl::StrCat(kPushJobsMax, " push notifications are already pending: try again later"));
 }
 
+// A push about a ringing call expires with it, unless it has other news too.
+std::uint32_t lifetime_s(const api::PushMessage& message) {
+  const bool is_only_call = message.chats_size() == 1 && message.more() == 0 && message.chats(0).has_rings_s();
+  return is_only_call ? message.chats(0).rings_s() : 86'400;
+}
+
 }  // namespace
 
 // Its steps run one after another, on the threads of the worker and of the HTTP sender.
@@ -108,7 +114,7 @@ absl::StatusOr<outbound::Request> PushSender::build_request(Attempt& attempt) {
   request.headers = {{"Authorization", std::move(authorization)},
                      {"Content-Encoding", "aes128gcm"},
                      {"Content-Type", "application/octet-stream"},
-                     {"TTL", "86400"},
+                     {"TTL", std::to_string(lifetime_s(push.message()))},
                      {"Urgency", "high"}};
   request.body = std::move(body);
   request.lane = outbound::Lane::Push;

@@ -2,10 +2,13 @@
 // Over 400 lines because its table has a row for each operation.
 import assert from 'node:assert/strict';
 import { createECDH, randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'node:test';
 
 import { URI } from 'otpauth';
 
+import { temporaryFolder } from '../harness/node/processes.mjs';
 import { bodyOf, Client, fails, type Input, Operator, type Schemas } from './harness/client.ts';
 import { Endpoint } from './harness/endpoint.ts';
 import { appendToUpload, createUpload, headerOf, sendFile, tusHeaders } from './harness/files.ts';
@@ -30,8 +33,12 @@ import {
 
 const endpoint = await Endpoint.start();
 const site = await Site.start();
+const relaySecret = join(temporaryFolder(), 'secret');
+writeFileSync(relaySecret, 'a secret for the relay');
 const server = await Server.start({
   ...site.settings,
+  'calls.turn_urls': ['turn:relay.example.org'],
+  'calls.turn_secret_file': relaySecret,
   'accounts.directory': true,
   'outbound.allow': [endpoint.origin],
 });
@@ -284,6 +291,7 @@ const rules: { [Id in OperationId]?: Rule<Id> } = {
       return { id: `push_subscription.${caller.token?.split('.', 2).join('.')}` };
     },
   },
+  get_relay: unscoped(people, 200),
   get_do_not_disturb: unscoped(people, 200),
   set_do_not_disturb: unscoped(people, 200),
   end_do_not_disturb: unscoped(people, 200),

@@ -208,7 +208,7 @@ void CommandMaker::say_something(const ConversationId& conversation, const Numbe
   } else if (what > 10) {
     body.set_timer_s(draw[2] % 4 * 40);
   } else {
-    body.set_about_kind(what);  // 8: of a kind that is not known
+    body.set_about_kind(what == 8 ? what + draw[2] % 3 : what);  // 10: of a kind that is not known
     body.set_about_seq(any_target(conversation, draw[3]).value());
     body.set_votes(draw[4] % 4);
     body.set_vote_highest(draw[5] % 4);

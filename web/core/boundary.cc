@@ -12,8 +12,10 @@
 #include "core/base/now.h"
 #include "core/base/random.h"
 #include "core/base/seq_ranges.h"
+#include "core/client/call_record.h"
 #include "core/client/mentions.h"
 #include "core/client/refusals.h"
+#include "core/wire/calls.h"
 
 namespace chasqui::web {
 namespace {
@@ -69,6 +71,7 @@ class Run {
       case Call::kName: return in(call_.name().message().conversation(), &Run::name);
       case Call::kHide: return in(call_.hide().conversation(), &Run::hide);
       case Call::kChangeChat: return client_.change_chat(now_, call_.change_chat(), out_);
+      case Call::kCall: return client_.call(now_, call_.call(), out_);
       case Call::kWatch: return watch();
       case Call::kType: return in(call_.type().conversation(), &Run::type);
       case Call::kSetPrivacy: return number(client_.set_privacy(now_, call_.set_privacy(), out_));
@@ -217,6 +220,16 @@ class Run {
   const Now now_;
 };
 
+std::string summary_of_call(const client::HistoryPage& page) {
+  std::optional<client::CallRecord> record;
+  for (const client::Event& event : page.events()) {
+    if (!record) record = client::CallRecord::of_invitation(event);
+    if (record && wire::is_call_step(event.about().kind()) && Seq(event.about().seq()) == record->seq)
+      record->apply(event);
+  }
+  return record ? absl::StrCat(record->outcome, " ", record->is_answered(), " ", record->duration_s) : "0 0 0";
+}
+
 }  // namespace
 
 std::uint32_t Boundary::open(std::string_view bytes, std::string& answer) {
@@ -229,6 +242,7 @@ std::uint32_t Boundary::open(std::string_view bytes, std::string& answer) {
     client::Config config;
     config.asks_names = true;
     config.is_quiet = true;
+    config.takes_calls = true;
     if (!open.program().empty()) config.program = open.program();
     if (open.retry_cap_ms() > 0) config.retry_cap = milliseconds(open.retry_cap_ms());
     const std::vector<std::string> journal(open.journal().begin(), open.journal().end());
@@ -274,6 +288,7 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
   if (out.erase_before) outputs.add_happenings()->set_erase_before_ms(out.erase_before->ms);
   if (out.quiet) *outputs.add_happenings()->mutable_quiet() = *out.quiet;
   for (const client::Happening& happening : out.happenings) tell(happening, *outputs.add_happenings());
+  for (client::CallUpdate& update : out.call_updates) *outputs.add_happenings()->mutable_call() = std::move(update);
   for (client::ChatChanged& change : out.chat_changes) {
     Happening& happening = *outputs.add_happenings();
     if (!change.status.ok()) tell(change.status, *happening.mutable_status());
@@ -303,6 +318,7 @@ void Boundary::call(std::uint32_t client, std::string_view bytes, std::string& a
 std::string Boundary::ask(std::string_view bytes) {
   Question question;
   if (!question.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return {};
+  if (question.has_call()) return summary_of_call(question.call());
   if (question.has_refusal()) {
     const Refusal& refusal = question.refusal();
     const bool is_understood = refusal.about().seq() == 0 || !client::is_for_programs(refusal.message());

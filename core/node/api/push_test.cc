@@ -94,6 +94,57 @@ TEST_F(PushDelivery, a_conversation_whose_shard_is_down_waits_without_blocking_t
   EXPECT_EQ(pushes[1].chats(0).kind(), api::PushMessage::REQUEST);
 }
 
+TEST_F(PushDelivery, a_call_is_pushed_while_another_device_is_active_and_later_as_missed) {
+  const Client caller = world.connect(1, ana);
+  const Client laptop = world.connect(2, beto);
+  world.run_for(seconds(1));
+  std::uint64_t outbox_seq = 0;
+  const auto send = [&](client::Payload payload) {
+    payload.set_nonce(std::string(16, 'n'));
+    client::ClientFrame frame;
+    frame.set_request_id(10 + outbox_seq);
+    frame.mutable_send()->set_conversation(ConversationId::direct(ana.user, beto.user).str());
+    frame.mutable_send()->set_outbox_seq(++outbox_seq);
+    frame.mutable_send()->set_payload(payload.SerializeAsString());
+    world.send_frame(caller, frame);
+    world.run_for(seconds(2));
+  };
+  client::ClientFrame add;
+  add.set_request_id(5);
+  const std::string secret(32, 's');
+  add.mutable_add_device()->set_secret_hash(std::string(view(blake2b_256(secret))));
+  world.send_frame(laptop, add);
+  world.run_for(seconds(1));
+  Login other = beto;
+  other.device = DeviceId(world.received(laptop, client::ServerFrame::kDeviceAdded).at(0).device_added().device());
+  other.secret = secret;
+  const Client active = world.connect(3, other);
+  world.run_for(seconds(1));
+  set_active(active, true, seconds(1));
+  write(ana, "a message waits", seconds(2));
+  EXPECT_EQ(pushes.size(), 0U);
+
+  client::Payload invitation;
+  invitation.mutable_call()->set_dialed_ms(world.now().wall.ms);
+  send(invitation);
+  ASSERT_EQ(pushes.size(), 1U);
+  EXPECT_EQ(pushes[0].chats(0).kind(), api::PushMessage::CALL);
+  EXPECT_NEAR(pushes[0].chats(0).rings_s(), 44, 1);
+
+  set_active(active, false, seconds(1));
+  client::Payload end;
+  end.mutable_about()->set_kind(client::About::CALL_END);
+  end.mutable_about()->set_seq(pushes[0].chats(0).seq());
+  end.mutable_call()->set_outcome(client::CallInfo::MISSED);
+  send(end);
+  ASSERT_EQ(pushes.size(), 2U);
+  EXPECT_EQ(pushes[1].chats(0).kind(), api::PushMessage::MISSED_CALL);
+
+  end.mutable_call()->set_outcome(client::CallInfo::COMPLETED);
+  send(end);
+  EXPECT_EQ(pushes.size(), 2U);
+}
+
 TEST_F(PushOnOneNode, retries_back_off_and_end_after_a_day) {
   outcome = api::PushResult::RETRY;
   write(ana, "anyone?", seconds(std::int64_t{23} * 3'600));

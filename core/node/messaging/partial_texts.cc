@@ -1,7 +1,6 @@
 #include "core/node/messaging/partial_texts.h"
 
 #include <algorithm>
-#include <map>
 #include <string_view>
 
 #include "core/base/bounds.h"
@@ -11,7 +10,7 @@
 #include "core/gateway/content.h"
 #include "core/node.h"
 #include "core/node/answers.h"
-#include "core/node/peer_outbox.h"
+#include "core/node/messaging/session_relay.h"
 #include "core/node/replication/prefetcher.h"
 #include "core/node/replication/proposals.h"
 #include "core/node/service.h"
@@ -63,12 +62,8 @@ absl::StatusOr<PartialTextAudience> audience_of_partial_text(Now now, Shard& sha
 
 }  // namespace
 
-PartialTexts::PartialTexts(const NodeConfig& config, Shards& shards, gateway::Gateway& gateway, PeerOutbox& peers,
-                           Service& node)
+PartialTexts::PartialTexts(const NodeConfig& config, Service& node)
     : config_(config),
-      shards_(shards),
-      gateway_(gateway),
-      peers_(peers),
       node_(node),
       budgets_(config.limits.rate_entries_max),
       last_texts_(config.limits.rate_entries_max) {}
@@ -111,7 +106,7 @@ void PartialTexts::relay(Now now, Shard& shard, const Asker& asker, const peer::
     out.emplace_back(limit_reached(refusal->limit));
     return node_.refuse(now, asker, client::RESOURCE_EXHAUSTED, refusal->message, out, refusal->retry_after_ms);
   }
-  to_leaders(now, audience->readers, frame, out);
+  node_.session_relay().send(now, audience->readers, DeviceId(), frame, out);
   node_.respond(now, asker, CommandTaken{}, out);
 }
 
@@ -147,55 +142,6 @@ std::optional<gateway::RateRefusal> PartialTexts::encode(Now now, const Conversa
   last.digest = digest_of_partial_text(text);
   partial.set_digest(last.digest);
   return std::nullopt;
-}
-
-void PartialTexts::to_leaders(Now now, const std::vector<UserId>& users, const client::ServerFrame& frame,
-                              Outputs& out) {
-  std::map<NodeId, std::vector<UserId>> elsewhere;
-  for (const UserId user : users) {
-    const router::Route route = node_.router().of_user(user);
-    if (route.leader && route.leader != config_.node) elsewhere[route.leader].push_back(user);
-  }
-  for (const auto& [node, some] : elsewhere) send(node, some, frame);
-  to_sessions(now, users, frame, out);
-}
-
-// Skips the users whose shards are not led here.
-void PartialTexts::to_sessions(Now now, const std::vector<UserId>& users, const client::ServerFrame& frame,
-                               Outputs& out) {
-  std::map<NodeId, std::vector<UserId>> online;
-  for (const UserId user : users) {
-    const Shard* home = shards_.led(node_.router().of_user(user).shard);
-    if (home == nullptr) continue;
-    for (const NodeId node : home->leading->registry.nodes_of(user)) online[node].push_back(user);
-  }
-  for (const auto& [node, some] : online) {
-    if (node == config_.node) {
-      gateway_.partial_text(now, some, frame, out);
-    } else {
-      send(node, some, frame).set_is_for_sessions(true);
-    }
-  }
-}
-
-peer::PartialTextRelay& PartialTexts::send(NodeId node, const std::vector<UserId>& users,
-                                           const client::ServerFrame& frame) {
-  CHASQUI_ASSERT(node != config_.node && !users.empty(), "a relay goes to another node that has readers");
-  peer::PartialTextRelay& message = *peers_.to(node).others.emplace_back().mutable_partial_text();
-  for (const UserId user : users) message.add_users(user.value());
-  message.set_frame(frame.SerializeAsString());
-  return message;
-}
-
-void PartialTexts::take(Now now, const peer::PartialTextRelay& relay, Outputs& out) {
-  client::ServerFrame frame;
-  if (!frame.ParseFromString(relay.frame()) || !frame.has_partial_text()) return;
-  std::vector<UserId> users;
-  for (const std::uint64_t user : relay.users()) {
-    if (is_valid(UserId(user))) users.emplace_back(user);
-  }
-  if (relay.is_for_sessions()) return gateway_.partial_text(now, users, frame, out);
-  to_sessions(now, users, frame, out);
 }
 
 void PartialTexts::check_invariants() const {

@@ -1,10 +1,9 @@
 // Relays the text that a bot has written so far to the members who are online
 // (docs/decisions/0047-partial-text-is-ephemeral.md).
 //
-//   conversation's leader  ->  leaders of the members' shards  ->  nodes with their sessions
-//
-// Nothing is proposed or queued, and any step may lose an update. The conversation's leader applies the guards of a
-// send. It remembers only the length and a digest of the last text, so that it can relay just the added part.
+// Nothing is proposed or queued, and an update may be lost (session_relay.h). The conversation's leader applies the
+// guards of a send. It remembers only the length and a digest of the last text, so that it can relay just the added
+// part.
 #pragma once
 
 #include <cstdint>
@@ -23,18 +22,15 @@ namespace chasqui {
 
 struct NodeConfig;
 struct Shard;
-class PeerOutbox;
 class Service;
-class Shards;
 
 class PartialTexts {
  public:
   // All arguments must outlive this object.
-  PartialTexts(const NodeConfig& config, Shards& shards, gateway::Gateway& gateway, PeerOutbox& peers, Service& node);
+  PartialTexts(const NodeConfig& config, Service& node);
 
   // Serves `query.partial_text()` at the conversation's leader. The asker gets CommandTaken or a refusal.
   void serve(Now now, Shard& shard, const Asker& asker, const peer::ApiQuery& query, Outputs& out);
-  void take(Now now, const peer::PartialTextRelay& relay, Outputs& out);
 
   void check_invariants() const;
 
@@ -55,14 +51,8 @@ class PartialTexts {
   [[nodiscard]] std::optional<gateway::RateRefusal> encode(Now now, const ConversationId& conversation,
                                                            std::uint64_t members, const std::string& text,
                                                            client::PartialText& partial);
-  void to_leaders(Now now, const std::vector<UserId>& users, const client::ServerFrame& frame, Outputs& out);
-  void to_sessions(Now now, const std::vector<UserId>& users, const client::ServerFrame& frame, Outputs& out);
-  peer::PartialTextRelay& send(NodeId node, const std::vector<UserId>& users, const client::ServerFrame& frame);
 
   const NodeConfig& config_;
-  Shards& shards_;
-  gateway::Gateway& gateway_;
-  PeerOutbox& peers_;
   Service& node_;
   gateway::BucketTable<ConversationId, Budget> budgets_;
   gateway::BucketTable<std::pair<ConversationId, UserId>, LastText> last_texts_;

@@ -4,6 +4,7 @@ export const untestedLimits = [
   // Only the WebSocket can exceed these. The descriptions of the rate limits name what bounds HTTP instead.
   `websocket_message_bytes_max frames_per_message_max session_unanswered_max push_budget_bytes_max
   session_behind_ms_max hello_timeout_ms hello_per_second hello_burst ack_device_burst ack_device_refill_ms
+  signal_device_burst signal_device_refill_ms call_ring_ms call_silence_ms call_signal_bytes_max relay_credential_s
   page_device_burst page_device_refill_ms ephemeral_device_burst ephemeral_device_refill_ms watchers_user_max
   watchers_shard_max ping_interval_ms idle_timeout_ms message_complete_ms control_frame_burst
   control_frame_refill_ms outbox_window sealed_reaction_bytes_max mentions_max forwards_viral

@@ -103,7 +103,10 @@ export interface components {
         | 'poll'
         | 'request'
         | 'invitation'
-        | 'join_request';
+        | 'join_request'
+        | 'call'
+        | 'missed_call';
+      rings_s?: number;
       sender?: string;
       seq: number;
       text?: string;
@@ -245,7 +248,9 @@ export interface components {
       change?: string;
       choices_max?: number;
       conversation: string;
+      duration_s?: number;
       expires_ms?: number;
+      has_video?: boolean;
       invited?: components['schemas']['User'][];
       is_admitted?: boolean;
       is_ban?: boolean;
@@ -258,6 +263,7 @@ export interface components {
       mentions_everyone?: boolean;
       new_owner?: components['schemas']['User'];
       options: string[];
+      outcome?: string;
       permissions?: components['schemas']['GroupPermissions'];
       replied_user?: string;
       reply_to?: number;
@@ -270,7 +276,19 @@ export interface components {
       time_ms: number;
       timer_s?: number;
       /** @enum {string} */
-      type: 'message' | 'edit' | 'deletion' | 'reaction' | 'pin' | 'unpin' | 'vote' | 'timer' | 'group_change';
+      type:
+        | 'message'
+        | 'edit'
+        | 'deletion'
+        | 'reaction'
+        | 'pin'
+        | 'unpin'
+        | 'vote'
+        | 'timer'
+        | 'group_change'
+        | 'call'
+        | 'call_answer'
+        | 'call_end';
       users: components['schemas']['User'][];
       votes: number[];
       withdraws_invitation?: boolean;
@@ -577,6 +595,12 @@ export interface components {
     Redirect: {
       url: string;
     };
+    RelayCredentials: {
+      credential: string;
+      expires_ms: number;
+      urls: string[];
+      username: string;
+    };
     Report: {
       created_ms: number;
       id: string;
@@ -660,6 +684,7 @@ export interface components {
       totalResults: number;
     };
     ServerSettings: {
+      calls?: boolean;
       directory: boolean;
       link_previews: boolean;
       password_login: boolean;
@@ -799,6 +824,7 @@ export type Receipt = components['schemas']['Receipt'];
 export type Receipts = components['schemas']['Receipts'];
 export type RecoveryCodes = components['schemas']['RecoveryCodes'];
 export type Redirect = components['schemas']['Redirect'];
+export type RelayCredentials = components['schemas']['RelayCredentials'];
 export type Report = components['schemas']['Report'];
 export type ReportPage = components['schemas']['ReportPage'];
 export type Retention = components['schemas']['Retention'];
