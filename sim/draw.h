@@ -74,6 +74,7 @@ enum class Concern : std::uint32_t {
   PushService = 152,
   ScimActions = 159,
   IdlePlan = 160,
+  Calls = 170,
   ArchivePlan = 180,
   Archives = 181,
 };

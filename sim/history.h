@@ -703,6 +703,14 @@ struct CellListed {
 };
 
 // A node's answer to a load balancer. It is probed only in plans with the knob local_ms.
+struct CallObserved {
+  std::uint32_t device = 0;
+  std::uint64_t incarnation = 0;
+  UserId user;
+  DeviceId id;
+  const client::CallUpdate* update = nullptr;
+  bool sees_all_steps = false;  // of a final state: no step of any call in this run is withheld or erased
+};
 struct ReadinessProbed {
   std::uint32_t node = 0;
   bool is_ready = false;
@@ -745,7 +753,7 @@ using FactKinds = std::variant<
     ReadinessProbed, GroupChanged, ReplicaErased, ReplicaMade, DecisionCompared, BackupRestored, LoneClockJumped,
     AccountCallMade, AccountCallAnswered, AccountRowFound, InvalidPayloadSent, BlobRowMissing, ApiSent, ApiRequested,
     ApiResponded, WebhookCalled, ShardRowsFound, PushServiceCalled, ChatObserved, HeartbeatLeft, ApiQueryLeft,
-    RecoveryChecked, RunContinued, SessionObserved, GrantsRetried>;
+    RecoveryChecked, RunContinued, SessionObserved, GrantsRetried, CallObserved>;
 
 template <class Known, class Variant>
 constexpr bool is_kind_of = false;
@@ -778,9 +786,9 @@ constexpr bool is_tap =
     std::is_same_v<Known, ConnectTried> || std::is_same_v<Known, TrafficCounted> ||
     std::is_same_v<Known, PathChanged> || std::is_same_v<Known, PeersLinked> || std::is_same_v<Known, PathSlowed> ||
     std::is_same_v<Known, ShardSilenced> || std::is_same_v<Known, ShardPlaced> || std::is_same_v<Known, CellListed> ||
-    std::is_same_v<Known, ReadinessProbed> || std::is_same_v<Known, GroupChanged> ||
-    std::is_same_v<Known, BackupRestored> || std::is_same_v<Known, RecoveryChecked> ||
-    std::is_same_v<Known, RunContinued>;
+    std::is_same_v<Known, CallObserved> || std::is_same_v<Known, ReadinessProbed> ||
+    std::is_same_v<Known, GroupChanged> || std::is_same_v<Known, BackupRestored> ||
+    std::is_same_v<Known, RecoveryChecked> || std::is_same_v<Known, RunContinued>;
 [[nodiscard]] bool is_tapped(const Fact& fact);
 
 }  // namespace chasqui::sim

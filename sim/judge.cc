@@ -68,6 +68,7 @@
 #include "sim/invariants/i65_joins.h"
 #include "sim/invariants/i66_cells.h"
 #include "sim/invariants/i67_locality.h"
+#include "sim/invariants/i68_calls.h"
 
 namespace chasqui::sim {
 
@@ -174,6 +175,7 @@ Judge::Judge(Time settle_bound, const std::vector<int>& only, Sight sight, const
   invariants_.push_back(std::make_unique<LeaverFlags>(model_));
   invariants_.push_back(std::make_unique<CellsHold>(model_, shape));
   invariants_.push_back(std::make_unique<Locality>(shape));
+  invariants_.push_back(std::make_unique<CallAgreement>());
   for (const auto& invariant : invariants_) {
     if (judges(*invariant)) invariant->count_in(violations_);
   }

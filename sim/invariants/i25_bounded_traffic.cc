@@ -86,6 +86,8 @@ void BoundedTraffic::see(Time at, const Fact& fact) {
   if (fact.is<MessageSent>() || fact.is<EventSeen>() || fact.is<ReadByPerson>() || fact.is<AcceptedHeard>() ||
       fact.is<RefusalHeard>()) {
     ++happened_;
+  } else if (fact.is<CallObserved>()) {
+    happened_ += 3;  // a signal is repeated for up to 30 s
   } else if (const auto* sent = std::get_if<FrameLeft>(&fact)) {
     if (sent->frame->has_partial_text()) ++happened_;  // I63 checks that a request has caused it.
     if (sent->frame->has_quiet()) ++happened_;         // I64 checks that it is a change.

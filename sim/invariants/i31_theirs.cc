@@ -35,6 +35,7 @@ std::string conversation_of(const ClientFrame& frame) {
     case ClientFrame::kAskHidden: return frame.ask_hidden().conversation();
     case ClientFrame::kChangeChat: return frame.change_chat().conversation();
     case ClientFrame::kTyping: return frame.typing().conversation();
+    case ClientFrame::kCallSignal: return frame.call_signal().conversation();
     case ClientFrame::kAskReceipts: return frame.ask_receipts().conversation();
     case ClientFrame::kHello:
     case ClientFrame::kSync:
@@ -185,6 +186,7 @@ std::string Theirs::fault(const Reader& reader, const ServerFrame& frame) {
     case ServerFrame::kGroupReceipts: return fault(reader, frame.group_receipts());
     case ServerFrame::kPresences: return fault(reader, frame.presences());
     case ServerFrame::kTyping: return fault(reader, frame.typing());
+    case ServerFrame::kCallSignal:              // I68 checks it.
     case ServerFrame::kQuiet:                   // I64 checks it.
     case ServerFrame::kGroupPreview:            // I65 checks it.
     case ServerFrame::kPartialText: return {};  // I63 checks it.
@@ -211,6 +213,7 @@ std::string Theirs::fault(const Reader& reader, const ServerFrame& frame) {
     // Of the user's own, or of nobody.
     case ServerFrame::kAcked:
     case ServerFrame::kPong:
+    case ServerFrame::kSignalSent:
     case ServerFrame::kDeviceRenewed:
     case ServerFrame::kLoggedOut:
     case ServerFrame::kPrivacySet:

@@ -195,13 +195,13 @@ std::uint32_t Model::refused(const Conversation& conversation, const LoggedEntry
                              bool is_admin) const {
   if (send.refused != 0) return send.refused;
   if (send.about_kind == client::About::NOTHING) return 0;
-  if (send.about_kind > client::About::VOTE) return client::UNIMPLEMENTED;
+  if (send.about_kind > (level_ >= 16 ? client::About::CALL_END : client::About::VOTE)) return client::UNIMPLEMENTED;
   if (!send.about || send.about.value() > conversation.events.size()) return client::NOT_FOUND;
   const Event& message = conversation.events[send.about.value() - 1];
   const bool is_message = message.about_kind == client::About::NOTHING || message.about_kind == client::About::REPLY;
   if (!is_message || message.is_change) return client::NOT_FOUND;
   if (message.withheld && message.sender != send.sender) return client::NOT_FOUND;
-  if (send.about_kind == client::About::REPLY) return 0;
+  if (send.about_kind == client::About::REPLY || send.about_kind >= client::About::CALL_ANSWER) return 0;
   const bool of_own = send.about_kind == client::About::EDIT || send.about_kind == client::About::DELETION;
   const bool is_his = message.sender == send.sender || (is_admin && send.about_kind == client::About::DELETION);
   if (of_own && !is_his) return client::PERMISSION_DENIED;

@@ -51,7 +51,7 @@ void Model::erase_content(Conversation& conversation, Seq seq, LogTime now) {
   const Event& next = conversation.events[seq.value() - 1];
   const std::uint32_t kind = next.about_kind;
   const bool is_content =
-      kind == About::NOTHING || kind == About::REPLY || kind == About::REACTION || kind == About::VOTE;
+      kind == About::NOTHING || kind == About::REPLY || kind == About::REACTION || kind >= About::VOTE;
   if (is_content && !next.is_change) erase(conversation, seq, now);
 }
 

@@ -66,7 +66,7 @@ bool Model::is_withheld(Conversation& conversation, const LoggedSend& send) {
   if (send.key && send.key->by_moderator()) return conversation.events[send.about.value() - 1].withheld;
   if (conversation.gates[other].is_blocked()) return true;
   const bool goes_along = send.about_kind == client::About::EDIT || send.about_kind == client::About::REACTION ||
-                          send.about_kind == client::About::VOTE || send.about_kind == client::About::PIN ||
+                          send.about_kind >= client::About::VOTE || send.about_kind == client::About::PIN ||
                           send.about_kind == client::About::UNPIN;
   return goes_along && conversation.events[send.about.value() - 1].withheld;
 }

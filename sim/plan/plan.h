@@ -54,6 +54,7 @@ enum class PlanClass : std::uint8_t { Calm, Single, Swarm, Hostile, Beyond };
   X(GroupGrant, "group_grant", "the next step of issuing, ending and trying a group's invitation and link")            \
   X(Gate, "gate",                                                                                                      \
     "device `subject` of somebody, drawn by `object`: size 0 accepts, 1 blocks, 2 neither; 3 to 5: who may add it")    \
+  X(Call, "call", "the person of device `subject` starts, answers, signals in or ends a call, drawn by `object`")      \
   X(Ask, "ask", "device `subject` asks its server for something, drawn by `object`: old messages, message info, ...")  \
   X(File, "file", "device `subject` sends a file to somebody, or into a group; drawn by `object`")                     \
   X(Push, "push", "device `subject` subscribes to push, unsubscribes, tests it or reports attention; by `object`")     \

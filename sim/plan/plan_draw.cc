@@ -9,6 +9,7 @@
 #include "sim/plan/plan_api.h"
 #include "sim/plan/plan_archive.h"
 #include "sim/plan/plan_asks.h"
+#include "sim/plan/plan_calls.h"
 #include "sim/plan/plan_cluster.h"
 #include "sim/plan/plan_disks.h"
 #include "sim/plan/plan_files.h"
@@ -386,6 +387,7 @@ Plan draw_plan(std::uint64_t seed, const PlanOverrides& overrides) {
   draw_integrity(plan);
   draw_api(plan);
   draw_push(plan, !overrides.points_off);
+  draw_calls(plan);
   draw_idle_periods(plan, !overrides.points_off);
   draw_archive(plan, !overrides.points_off);
   if (!overrides.points_off) draw_prefetch_faults(plan);

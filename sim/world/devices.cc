@@ -69,6 +69,7 @@ void Devices::rises(Device& device) {
   client::Config config;
   config.retry_cap = milliseconds(static_cast<std::int64_t>(plan_.knobs.retry_cap_ms));
   config.asks_names = plan_.knobs.names != 0;
+  config.takes_calls = true;
   config.is_quiet = (seed[0] & 1) != 0;
   auto client = client::Client::open(device.credentials, config, seed, device.journal);
   if (client.ok() && dice.chance(200'000)) {
@@ -152,10 +153,13 @@ void Devices::carry_out(Device& device, client::Outputs& outputs) {
     if (fresh.empty() || fresh.back() != received->conversation) fresh.push_back(received->conversation);
   }
   for (const ConversationId& conversation : fresh) shown(device, conversation, more);
-  if (!more.persist.empty() || !more.send.empty() || !more.happenings.empty() || more.connect || more.disconnect) {
+  if (!more.persist.empty() || !more.send.empty() || !more.happenings.empty() || more.connect || more.disconnect ||
+      !more.call_updates.empty()) {
+    more.call_updates.insert(more.call_updates.begin(), outputs.call_updates.begin(), outputs.call_updates.end());
     carry_out(device, more);
   } else {
     set_wake(device);
+    world_.calls.take(device, outputs.call_updates);
   }
 }
 
@@ -328,6 +332,7 @@ void Devices::heal() {
       start(*device);
     }
   }
+  world_.calls.heal();
 }
 
 }  // namespace chasqui::sim

@@ -60,6 +60,7 @@ void Items::start(const Item& item) {
     case ItemKind::GroupRole: return world_.groups.try_roles(device, item);
     case ItemKind::GroupGrant: return world_.groups.try_ended_grants(device, item);
     case ItemKind::Gate: return world_.gates.set(device, item);
+    case ItemKind::Call: return world_.calls.act(device, item);
     case ItemKind::Ask: return world_.asks.ask(device, item);
     case ItemKind::File: return world_.transfers.send(device, item);
     case ItemKind::Fetch: return world_.transfers.fetch(device, item);

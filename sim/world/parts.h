@@ -11,6 +11,7 @@
 #include "sim/world/auditors.h"
 #include "sim/world/backups.h"
 #include "sim/world/blobs.h"
+#include "sim/world/calls.h"
 #include "sim/world/cluster_tap.h"
 #include "sim/world/connections.h"
 #include "sim/world/continuation.h"
@@ -83,6 +84,7 @@ struct Parts {
   Talk talk{course, *this};
   Groups groups{course, *this};
   Gates gates{course, *this};
+  Calls calls{course, *this};
   Asks asks{course, *this};
   Transfers transfers{course, *this};
   Partings partings{course, *this};
