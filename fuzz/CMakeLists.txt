@@ -43,6 +43,8 @@ endif()
 
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS json)
 find_package(OpenSSL REQUIRED)
+chasqui_fuzz(turn SOURCES turn_fuzz.cc ${CMAKE_SOURCE_DIR}/net/turn_url.cc ${CMAKE_SOURCE_DIR}/cli/admin/stun.cc
+  DEPS core_base absl::status absl::statusor absl::strings OpenSSL::Crypto)
 find_library(CJOSE_LIBRARY cjose REQUIRED)
 find_package(ZLIB REQUIRED)
 set(hook_parsers emoji_codes.cc gzip.cc hook_body.cc json_syntax.cc slack_markup.cc slack_message.cc)

@@ -1,4 +1,5 @@
-// `chasqui doctor URL` checks a deployment as a client sees it. It needs no account and sends no credentials.
+// `chasqui doctor URL` checks a deployment as a client sees it. Only the check of the TURN relay needs a login,
+// which is used only if it belongs to that URL.
 #include <algorithm>
 #include <boost/json.hpp>
 #include <cstdio>
@@ -8,7 +9,10 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "cli/admin/http_probe.h"
+#include "cli/admin/turn_probe.h"
+#include "cli/commands/api_client.h"
 #include "cli/commands/commands.h"
 #include "cli/format/json_members.h"
 #include "cli/format/outcome.h"
@@ -27,6 +31,7 @@ namespace {
 struct Diagnosis {
   std::string detail;
   std::string fix = {};  // empty if the check passed
+  bool is_skipped = false;
 };
 
 boost::json::object probe_json(const ProbeResult& result) {
@@ -56,6 +61,18 @@ std::string ca_file_for(Options options, const net::Endpoint& server) {
   return servers.ok() ? servers->current().ca_file : options.ca_file;
 }
 
+bool is_logged_in_at(const Options& options, const net::Endpoint& server) {
+  if (!has_stored_login(options.home)) return false;
+  const absl::StatusOr<Home> home = Home::open(options.home);
+  const absl::StatusOr<Login> login = home.ok() ? read_login(*home) : home.status();
+  if (!login.ok()) return false;
+  const std::vector<std::string> urls = absl::StrSplit(login->server, ',');
+  return std::ranges::any_of(urls, [&server](const std::string& url) {
+    const absl::StatusOr<net::Endpoint> stored = net::parse_endpoint(url);
+    return stored.ok() && stored->url() == server.url();
+  });
+}
+
 class Doctor {
  public:
   Doctor(const Options& options, net::Endpoint server) : options_(options), server_(std::move(server)) {}
@@ -69,6 +86,7 @@ class Doctor {
       record("readiness", readiness(ready));
       if (record("websocket", websocket())) record("origin", origin());
       diagnose();
+      check_relays();
     }
     // The values are not shown, because they can contain a password.
     if (const std::vector<std::string> names = curl::proxy_variables_set(); !names.empty()) {
@@ -90,8 +108,13 @@ class Doctor {
     const bool passed = diagnosis.fix.empty();
     passed_ = passed_ && passed;
     checks_.push_back({{"name", name}, {"ok", passed}, {"detail", diagnosis.detail}, {"fix", diagnosis.fix}});
+    if (diagnosis.is_skipped) checks_.back().as_object()["skipped"] = true;
     if (options_.json) return passed;
-    std::printf("%-4s  %-17s  %s\n", passed ? "ok" : "FAIL", name, printable(diagnosis.detail).c_str());
+    std::printf("%-4s  %-17s  %s\n",
+                diagnosis.is_skipped ? "skip"
+                : passed             ? "ok"
+                                     : "FAIL",
+                name, printable(diagnosis.detail).c_str());
     if (!passed) std::printf("      Fix: %s\n", printable(diagnosis.fix).c_str());
     std::fflush(stdout);
     return passed;
@@ -212,6 +235,44 @@ class Doctor {
               "http.trusted_proxies."};
     }
     return {absl::StrCat("The server sees this client as ", address, ".")};
+  }
+
+  void check_relays() {
+    if (!flag_at(probe_json(probe({"/v1/settings"})), "calls")) return;
+    if (!is_logged_in_at(options_, server_)) {
+      record("relay", {"Not checked: log in at this URL with `chasqui login`, and run this command again.", "", true});
+      return;
+    }
+    const absl::StatusOr<ApiClient> client = ApiClient::logged_in(options_);
+    const absl::StatusOr<boost::json::object> relay =
+        client.ok() ? client->call("POST", "/v1/calls/relay") : client.status();
+    const boost::json::value* urls = relay.ok() ? relay->if_contains("urls") : nullptr;
+    if (urls == nullptr || !urls->is_array()) {
+      record("relay", {absl::StrCat("The server gave no credentials: ", relay.status().message(), "."),
+                       "Log in again, and check that all nodes have the same [calls] section."});
+      return;
+    }
+    for (const boost::json::value& url : urls->get_array()) {
+      record("relay", allocation(url.is_string() ? url.get_string().c_str() : "",
+                                 {string_at(*relay, "username"), string_at(*relay, "credential")}));
+    }
+  }
+
+  [[nodiscard]] Diagnosis allocation(const std::string& text, const stun::Credentials& credentials) const {
+    const absl::StatusOr<net::TurnUrl> url = net::TurnUrl::parse(text);
+    const absl::StatusOr<TurnAllocation> relay =
+        url.ok() ? probe_turn(*url, credentials, server_.ca_file, seconds(options_.timeout_s)) : url.status();
+    if (!relay.ok()) {
+      return {absl::StrCat(text, ": ", relay.status().message(), "."),
+              absl::IsUnauthenticated(relay.status())
+                  ? "Give coturn the secret of calls.turn_secret_file as static-auth-secret, and synchronize its clock."
+              : absl::IsUnavailable(relay.status())
+                  ? "Start coturn, open this port in the firewall, and check the certificate of a turns: URL."
+                  : "Check use-auth-secret, the quotas and the range of relay ports in coturn's configuration."};
+    }
+    const bool is_reachable = !is_private_address(relay->relayed_address) || is_private_address(relay->server_address);
+    return {absl::StrCat(text, " allocates a relay at ", relay->relayed_address, "."),
+            is_reachable ? "" : "That address is private. Set external-ip in coturn's configuration."};
   }
 
   const Options& options_;
