@@ -15,6 +15,8 @@ import {
   type ServerSettings,
 } from './anonymous_api.js';
 import { directId, idBytes, isGroup, otherOf } from './bytes.js';
+import type { Call } from './call.js';
+import { CallTracker } from './call_tracker.js';
 import { ChatTracker } from './chat_tracker.js';
 import { guard } from './checks.js';
 import { Conversation } from './conversation.js';
@@ -62,6 +64,7 @@ import { accountMethods, accountStatics, deviceLinkSecondsMax } from './signatur
 import { logInBySso, startSso, type SsoAttempt, type SsoLoginOptions, type StartSsoOptions } from './sso.js';
 import { loadStarred } from './starred.js';
 import { Streams } from './streams.js';
+import { within } from './within.js';
 
 declare module './parents.js' {
   interface Parents {
@@ -125,6 +128,11 @@ export class Account extends Emitter<AccountEvents> {
     (event) => void this.emit('stream', event),
   );
   readonly #chats: ChatTracker = new ChatTracker(this, (conversation) => void this.emit('chatSettings', conversation));
+  readonly #calls: CallTracker = new CallTracker(this, {
+    conversation: (id) => this.#conversation(id),
+    onRinging: (call) => void this.#onRinging(call),
+  });
+  readonly deviceNumber: number; // internal: as of open()
   readonly restores = new RestoreLog(); // internal
   readonly #rewinder: Rewinder = new Rewinder(this, {
     chats: this.#chats,
@@ -149,6 +157,7 @@ export class Account extends Emitter<AccountEvents> {
     this.core = core;
     this.#holder = holder;
     this.userId = BigInt(overview.user);
+    this.deviceNumber = overview.device;
     this.facts.replaceAll(facts);
     this.me = Object.assign(this.person(this.userId), { handle: overview.handle, name: overview.name ?? '' });
     this.#connection = connectionOf(overview);
@@ -511,6 +520,7 @@ export class Account extends Emitter<AccountEvents> {
   }
   async #close(timeoutMs: number): Promise<void> {
     this.#inbox.stop();
+    await within(timeoutMs, this.#calls.hangUp());
     await new Promise((resolve) => setTimeout(resolve)); // The listener that led to this call may still be returning.
     await this.#outbox.flush(timeoutMs, () => this.#chats.hasUnconfirmed);
     await this.#inbox.acknowledge();
@@ -528,6 +538,7 @@ export class Account extends Emitter<AccountEvents> {
   }
   // This device is out for good, and its store is deleted.
   async logOut(): Promise<void> {
+    await this.#calls.hangUp();
     await this.#outbox.flush(flushMs, () => this.#chats.hasUnconfirmed);
     this.#isEndObserved = true;
     await this.ask('logOut');
@@ -551,6 +562,7 @@ export class Account extends Emitter<AccountEvents> {
   protected override onListenerAdded(name: keyof AccountEvents): void {
     queueMicrotask(() => this.#rewinder.emitUnhandled()); // before the messages that reuse lost numbers
     this.#inbox.onListenerAdded();
+    if (name === 'call') this.#calls.recall(this.conversations).catch(() => undefined); // An older tab has no calls.
     if (name === 'ended') queueMicrotask(() => this.#emitEnded());
     if (name === 'erased') this.#inBackground(this.ask('pendingErasures').then((all) => this.#onErased(all)));
   }
@@ -579,6 +591,9 @@ export class Account extends Emitter<AccountEvents> {
   }
   write(message: Message, draft: Draft): void {
     this.#outbox.write(message, draft);
+  }
+  startCall(conversation: Conversation, hasVideo: boolean): Promise<Call> {
+    return this.#calls.start(conversation, hasVideo);
   }
   report(error: ChasquiError): void {
     if (this.hasListener('error')) void this.emit('error', error);
@@ -702,6 +717,8 @@ export class Account extends Emitter<AccountEvents> {
         void this.#named(other).then(() => this.emit('request', conversation));
         return;
       }
+      case 'call':
+        return this.#calls.update(news.update);
       case 'quiet':
         return this.#quiet.update(news.quiet);
       case 'clock':
@@ -749,6 +766,11 @@ export class Account extends Emitter<AccountEvents> {
     for (const { messages } of this.#conversations.values())
       for (const message of messages.values()) if (message.disappears) message.changed();
   }
+  // The core applies do-not-disturb. Only this side knows the time zone of the quiet hours.
+  async #onRinging(call: Call): Promise<void> {
+    await this.#named(otherOf(call.conversation.id, this.userId));
+    if (call.state === 'ringing' && !this.isQuiet) await this.emit('call', call);
+  }
   #onFact(key: string, fact: Fact): void {
     const [kind, id = ''] = key.split('/');
     if (kind === 'profile' && this.#people.update(BigInt(id))) void this.emit('status', this.person(BigInt(id)));
@@ -783,6 +805,7 @@ export class Account extends Emitter<AccountEvents> {
   }
   // Another tab now holds the device, so its in-memory state has to be rebuilt.
   async #onMoved(): Promise<void> {
+    this.#calls.onMoved(this.conversations).catch(() => this.#calls.stop()); // An older tab has no calls.
     const [backlog, overview] = [this.ask('notShown'), this.ask('overview')];
     this.#inBackground(backlog.then((all) => all.forEach((one) => this.#hear({ kind: 'event', ...one }))));
     this.ask('facts').then(
@@ -838,6 +861,7 @@ export class Account extends Emitter<AccountEvents> {
     this.#connection = { isOnline: false, isSynced: false, trouble: why.message };
     this.#inbox.stop();
     this.#streams.stop();
+    this.#calls.stop();
     this.facts.checkSoon(); // stops its timer, because the account is now offline
     this.lifetime.end(why);
   }

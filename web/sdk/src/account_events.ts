@@ -1,5 +1,6 @@
 // The events that an Account emits.
 import type { PendingAction, Refusal } from './actions.js';
+import type { Call } from './call.js';
 import type { Conversation } from './conversation.js';
 import type { ChasquiError } from './error.js';
 import type { Fact } from './facts.js';
@@ -31,6 +32,7 @@ export interface AccountEvents {
   refusals: Refusal[]; // An action was refused, or a refusal was dismissed, in any tab.
   typing: { conversation: Conversation; person: Person; isOver: boolean };
   stream: StreamEvent; // A bot is typing, its answer has grown, or its stream is over.
+  call: Call; // It has begun to ring. Its `change` event reports the rest.
   connection: { isOnline: boolean; isSynced: boolean; trouble: string; isWebSocketBlocked?: boolean };
   // In a browser, a stored message was deleted, hidden or expired. `fileIds` are the IDs of its attachments.
   erased: { conversation: Conversation; number: number; fileIds: string[] };
@@ -59,6 +61,7 @@ export const accountEvents = [
   'refusals',
   'typing',
   'stream',
+  'call',
   'connection',
   'erased',
   'restored',

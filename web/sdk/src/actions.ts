@@ -5,8 +5,8 @@ import { intentOf, type GroupIntent } from './group_intent.js';
 import type { Parents } from './parents.js';
 
 export interface Action {
-  // "send", "reply", "timer", "edit", "deletion", "reaction", "vote", "pin", "unpin", "group add" and so on, or one of
-  // `directActions`.
+  // "send", "reply", "timer", "call", "edit", "deletion", "reaction", "vote", "pin", "unpin", "group add" and so on,
+  // or one of `directActions`.
   action: string;
   conversation: Parents['conversation'] | undefined;
   number: number | undefined; // of the message that the action refers to
@@ -44,6 +44,7 @@ export function isRefused(action: string, code: ErrorCode): boolean {
 export function actOf({ about, content }: Payload): string {
   if (content.case === 'change') return `group ${content.value.what.case ?? 'change'}`;
   if (content.case === 'timer') return 'timer';
+  if (content.case === 'call' || about?.kind === About_Kind.CALL_ANSWER) return 'call';
   return about && about.kind !== About_Kind.NOTHING ? About_Kind[about.kind].toLowerCase() : 'send';
 }
 

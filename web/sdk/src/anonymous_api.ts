@@ -18,9 +18,10 @@ export interface ServerSettings {
   ssoName: string | undefined; // the name of the identity provider, if there is one
   push: boolean;
   linkPreviews: boolean;
+  calls?: true; // Present if the server has a TURN relay.
 }
 
-type SettingsJson = Partial<Pick<ServerSettings, 'registration' | 'directory' | 'push'>> & {
+type SettingsJson = Partial<Pick<ServerSettings, 'registration' | 'directory' | 'push' | 'calls'>> & {
   password_login?: boolean;
   link_previews?: boolean;
   sso_name?: string;
@@ -36,7 +37,7 @@ export async function serverSettings({ server }: ServerOptions): Promise<ServerS
   );
   const { registration = 'open', password_login: passwordLogin = true, directory = false, sso_name: ssoName } = json;
   const { push = false, link_previews: linkPreviews = false } = json;
-  return { registration, passwordLogin, directory, ssoName, push, linkPreviews };
+  return { registration, passwordLogin, directory, ssoName, push, linkPreviews, ...(json.calls && { calls: true }) };
 }
 
 export async function resetPassword({ server, link, password }: ResetPasswordOptions): Promise<{ handle: string }> {

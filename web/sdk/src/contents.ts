@@ -2,6 +2,7 @@
 import { create } from '@bufbuild/protobuf';
 
 import { toHex } from './bytes.js';
+import type { CallOutcome } from './call_outcome.js';
 import { SharedFile, type FileLinks } from './shared_file.js';
 import {
   ContactSchema,
@@ -48,6 +49,8 @@ export type Content =
       withdrawsInvitation?: true;
     } & ChangeDetails)
   | { kind: 'timer'; seconds: number } // what is sent after it disappears after so long; 0: it stays
+  // `outcome` is absent while it lasts, and if the caller has vanished without ending it.
+  | { kind: 'call'; hasVideo: boolean; isAnswered: boolean; outcome?: CallOutcome; durationSeconds?: number }
   | { kind: 'sealed'; bytes: Uint8Array } // encrypted end to end
   | { kind: 'deleted'; byModerator?: true } // A server administrator removed it.
   | { kind: 'expired' }
@@ -131,6 +134,8 @@ export function contentOf(payload: Payload, links: FileLinks, person: (user: big
     }
     case 'timer':
       return { kind: 'timer', seconds: content.value.seconds };
+    case 'call':
+      return { kind: 'call', hasVideo: content.value.hasVideo, isAnswered: false };
     case 'sealed':
       return { kind: 'sealed', bytes: content.value };
     default:

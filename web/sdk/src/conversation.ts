@@ -5,6 +5,7 @@ import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { attach } from './attach.js';
 import { isGroup, otherOf } from './bytes.js';
 import { ChatControls } from './chat_controls.js';
+import type { Call } from './call.js';
 import { guard } from './checks.js';
 import { contactContent, placeContent, pollContent, timerContent } from './contents.js';
 import type { Contact, PayloadContent, Place, Poll } from './contents.js';
@@ -19,7 +20,7 @@ import type { ConversationState, Sent } from './news.js';
 import type { Parents } from './parents.js';
 import type { Person } from './person.js';
 import { ReceiptTracker } from './receipt_tracker.js';
-import { Remarks } from './remarks.js';
+import { isCallStep, Remarks } from './remarks.js';
 import type { FileLinks } from './shared_file.js';
 import { conversationMethods } from './signatures.js';
 import { stripFiles } from './strip_files.js';
@@ -179,6 +180,10 @@ export class Conversation extends ChatControls {
     return this.#send(payload).until('accepted');
   }
 
+  // Rings the other user's devices. Unlike a message, it needs a connection. docs/reference/sdk.md shows the rest.
+  call({ video = false }: { video?: boolean } = {}): Promise<Call> {
+    return this.host.startCall(this, video);
+  }
   typing(isOver = false): Promise<void> {
     return this.host.ask('type', { conversation: this.id, isOver });
   }
@@ -318,6 +323,7 @@ export class Conversation extends ChatControls {
     // The archive copies this flag from the deletion to the deleted message.
     if (event.byModerator)
       this.#remarksOf(kind === About_Kind.DELETION ? Number(event.about?.seq) : seq).byModerator = true;
+    if (isCallStep(kind)) this.#remarksOf(Number(event.about?.seq)).callEvents.set(seq, event);
     if (event.body.case !== 'change' && kind !== About_Kind.NOTHING && kind !== About_Kind.REPLY) {
       const payload = event.body.case === 'payload' ? fromBinary(PayloadSchema, event.body.value) : undefined;
       this.#remarksOf(Number(event.about?.seq ?? 0n)).take(seq, event.sender, payload, kind, Number(event.timeMs));
@@ -327,9 +333,11 @@ export class Conversation extends ChatControls {
     if (this.messages.get(seq)?.isReplacedBy(event)) this.#dropLost([seq]);
     const known = this.messages.get(seq);
     known?.complete(event);
+    if (known?.payload.content.case === 'call') this.#remarksOf(seq).callEvents.set(seq, event);
     if (known) return known;
     const isMine = event.sender === this.host.userId;
     const message = Message.of(this, this.person(event.sender), isMine, event, this.#remarksOf(seq));
+    if (message.payload.content.case === 'call') this.#remarksOf(seq).callEvents.set(seq, event);
     if (event.editedBy !== 0n) this.#editedBy.set(message, Number(event.editedBy));
     this.#keep(seq, message);
     return message;
@@ -372,6 +380,15 @@ export class Conversation extends ChatControls {
 
   accepted(message: Message, seq: number, timeMs: number): void {
     const { about, content } = message.payload;
+    if (content.case === 'call' || isCallStep(about?.kind)) {
+      const by = { sender: this.host.userId, device: this.host.deviceNumber };
+      this.#remarksOf(Number(about?.seq ?? seq)).takeOwnCallEvent(
+        seq,
+        timeMs || this.host.serverTimeMs,
+        by,
+        message.payload,
+      );
+    }
     if (message.isRemark && content.case !== 'change') {
       if (about) this.#remarksOf(Number(about.seq)).take(seq, this.host.userId, message.payload, about.kind, timeMs);
       message.reach('accepted');

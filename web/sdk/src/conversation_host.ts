@@ -1,9 +1,11 @@
 // The services that a conversation needs from its account. Account implements them.
+import type { Call } from './call.js';
 import type { Core } from './core.js';
 import type { ChasquiError } from './error.js';
 import type { Lifetime } from './lifetime.js';
 import type { Message } from './message.js';
 import type { Attached, Operations } from './news.js';
+import type { Parents } from './parents.js';
 import type { Person } from './person.js';
 import type { RestoreLog } from './restore_log.js';
 
@@ -14,6 +16,7 @@ export interface Draft extends Omit<Parameters<Operations['send']>[0], 'conversa
 export interface ConversationHost {
   readonly me: Person;
   readonly userId: bigint;
+  readonly deviceNumber: number;
   readonly core: Core;
   readonly isOnline: boolean;
   readonly serverTimeMs: number;
@@ -24,6 +27,7 @@ export interface ConversationHost {
   ask<Name extends keyof Operations>(name: Name, ...args: Parameters<Operations[Name]>): ReturnType<Operations[Name]>;
   // Queues `message` for sending. A failure is reported through the message's state.
   write(message: Message, draft: Draft): void;
+  startCall(conversation: Parents['conversation'], hasVideo: boolean): Promise<Call>;
   // Emits the `receipt` event for `message`.
   ticked(message: Message): void;
   // Emits the `error` event, or logs the error if that event has no listener.

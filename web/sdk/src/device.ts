@@ -3,6 +3,7 @@
 // An account's device at work, for whoever holds its store: client core, transport, names and files in one place.
 import { serverSettings } from './anonymous_api.js';
 import { idBytes, isGroup, otherOf, toHex } from './bytes.js';
+import { CallSteps } from './call_steps.js';
 import { applyToChatFacts, chatFactsOf, rewindChatFacts } from './chat_facts.js';
 import { ChatWriter } from './chat_writer.js';
 import { pictureId } from './contents.js';
@@ -57,6 +58,7 @@ export class Device implements Operations, Holder {
   readonly #refusals: RefusalStore;
   readonly #names: Names;
   readonly #outgoing: Outgoing;
+  readonly #callSteps: CallSteps;
   #login: Login;
   #savingLogin = Promise.resolve();
   #isOnline = false;
@@ -120,6 +122,7 @@ export class Device implements Operations, Holder {
       history: (page) => this.history(page),
       refuse: (refusal) => this.#refuse(refusal),
     });
+    this.#callSteps = new CallSteps(this.#outgoing, this.#transport);
   }
 
   static async open(core: Core, platform: Platform, store: Store, login: Login): Promise<Device> {
@@ -251,7 +254,17 @@ export class Device implements Operations, Holder {
         if (body.value.recipientIsDeleted)
           this.#names.update(this.#otherIn(body.value.conversation), { pictureId: '', status: 'deleted' });
         this.#outgoing.refused(body.value, happening.status);
+        this.#callSteps.onRefused({
+          conversation: toHex(body.value.conversation),
+          outboxSeq: Number(body.value.outboxSeq),
+        });
         return;
+      case 'call': {
+        const { what } = body.value;
+        if (what.case === 'send') this.#callSteps.send(body.value, what.value, toHex(this.#platform.random(16)));
+        else this.#tell({ kind: 'call', update: body.value });
+        return;
+      }
       case 'ended':
         this.#end(...endOf(body.value));
         return;
@@ -416,6 +429,13 @@ export class Device implements Operations, Holder {
   type({ conversation, isOver }: { conversation: string; isOver: boolean }): Promise<void> {
     this.#transport.call({ case: 'type', value: { conversation: idBytes(conversation), isOver } });
     return Promise.resolve();
+  }
+  call(value: Parameters<Operations['call']>[0]): Promise<bigint> {
+    if (this.#ended) return Promise.reject(this.#ended);
+    const updates = this.#transport
+      .call({ case: 'call', value })
+      .happenings.flatMap(({ body }) => (body.case === 'call' ? [body.value] : []));
+    return Promise.resolve(updates.find(({ what }) => what.case === 'state' && what.value.isOutgoing)?.id ?? 0n);
   }
   watch(users: bigint[]): Promise<void> {
     this.#transport.call({ case: 'watch', value: { users } });

@@ -35,6 +35,11 @@ export interface DirectoryPage {
   people: Person[];
   next: string | undefined; // the `cursor` of the next page; undefined after the last one
 }
+export interface RelayServer {
+  urls: string[];
+  username: string;
+  credential: string;
+}
 export interface TotpSetup {
   secret: string; // Base32
   uri: string; // for a QR code
@@ -84,6 +89,13 @@ export class HttpApi {
     if (method === 'GET' && options.body)
       throw new ChasquiError('INVALID_ARGUMENT', `GET ${path} cannot have a body: pass "query" instead`);
     return (await this.#device.http({ ...options, method, path })) as Result;
+  }
+
+  // Returns an RTCIceServer for the server's TURN relay. Its credentials expire, so fetch them for every call and every
+  // ICE restart. Fails with PERMISSION_DENIED if calls are off.
+  async relay(): Promise<RelayServer> {
+    const { urls, username, credential } = await this.call<RelayServer>('POST', '/v1/calls/relay');
+    return { urls, username, credential };
   }
 
   async me(): Promise<AccountDetails> {

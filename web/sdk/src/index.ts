@@ -5,6 +5,8 @@ export type { Action, PendingAction, Refusal } from './actions.js';
 export type { GroupIntent } from './group_intent.js';
 export type { ResetPasswordOptions, ServerSettings } from './anonymous_api.js';
 export type { FileDetails, FileToSend } from './attach.js';
+export { Call, type CallState } from './call.js';
+export type { CallOutcome } from './call_outcome.js';
 export type { ChatSettings, MuteOptions } from './chat_controls.js';
 export type { Contact, Content, Place, Poll } from './contents.js';
 export { Conversation } from './conversation.js';
@@ -29,7 +31,7 @@ export type {
 } from './group_info.js';
 export { parseGroupLink } from './group_link.js';
 export type { HistoryOptions } from './history.js';
-export type { AccountDetails, DirectoryPage, HttpApi, TotpSetup } from './http_api.js';
+export type { AccountDetails, DirectoryPage, HttpApi, RelayServer, TotpSetup } from './http_api.js';
 export type { CallOptions } from './http_request.js';
 export type { LinkPreview } from './link_preview.js';
 export type { DeviceLink, DeviceOptions, LoginOptions, RegisterOptions } from './login.js';

@@ -4,6 +4,7 @@ import { create, fromBinary } from '@bufbuild/protobuf';
 
 import { actOf } from './actions.js';
 import type { FileToSend } from './attach.js';
+import { outcomeOf } from './call_outcome.js';
 import { guard } from './checks.js';
 import { contentOf, searchTextOf, type Content } from './contents.js';
 import { Emitter } from './emitter.js';
@@ -278,7 +279,15 @@ export class Message extends Emitter<{ change: Message; progress: { doneBytes: n
     const isDue = this.#expires && this.#expires.getTime() <= this.conversation.account.serverTimeMs;
     if (this.#hasExpired || isDue) return { kind: 'expired' };
     const content = contentOf(this.payloadNow, this.#host.links(this.#number ?? 0), (user) => this.#host.person(user));
+    if (content.kind === 'call') return { ...content, ...this.#callSummary() };
     return content.kind === 'change' ? { ...content, ...this.#changeFacts } : content;
+  }
+  #callSummary(): Partial<Extract<Content, { kind: 'call' }>> {
+    const events = [...this.#remarks.callEvents].sort(([a], [b]) => a - b).map(([, event]) => event);
+    const summary = this.conversation.account.core.ask({ case: 'call', value: { events } });
+    const [code = 0, isAnswered, durationSeconds = 0] = summary.split(' ').map(Number);
+    const outcome = outcomeOf(code);
+    return { isAnswered: isAnswered === 1, ...(outcome && { outcome, durationSeconds }) };
   }
   // Of a text, an edit, or the caption of files; else "".
   get text(): string {

@@ -1,7 +1,11 @@
 // What the holder of an account (device.ts) and those who use it (account.ts) say to each other: plain data, since they
 // may live in different tabs. Conversations go by 32 hexadecimal digits.
+import type { MessageInitShape } from '@bufbuild/protobuf';
+
 import type { ErrorCode, PlainError } from './error.js';
 import type {
+  CallCommandSchema,
+  CallUpdate,
   ChangeChat,
   Event,
   Gate,
@@ -127,6 +131,7 @@ export type News =
   | { kind: 'typing'; conversation: string; user: bigint; isOver: boolean }
   | { kind: 'stream'; conversation: string; user: bigint; text: string; afterSeq: number; isOver: boolean }
   | { kind: 'gate'; conversation: string; gate: Gate; isInvitation: boolean }
+  | { kind: 'call'; update: CallUpdate }
   | { kind: 'hidden'; conversation: string }
   | { kind: 'quiet'; quiet: QuietSettings }
   | { kind: 'clock'; serverAheadMs: number } // the server's time minus this device's
@@ -296,6 +301,7 @@ export interface Operations {
   // Covers all events that the core has, and at least those up to `seq`.
   clearChat(request: Position & { deletes: boolean }): Promise<void>;
   type(where: { conversation: string; isOver: boolean }): Promise<void>;
+  call(command: MessageInitShape<typeof CallCommandSchema>): Promise<bigint>; // returns the ID of a call that it starts
   watch(users: bigint[]): Promise<void>;
   history(page: { conversation: string; afterSeq: number; limit: number; newest: boolean }): Promise<HistoryPage>;
   // undefined: the server knows more, or nothing is kept.

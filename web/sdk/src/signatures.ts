@@ -199,6 +199,8 @@ export const httpApiMethods = {
   },
 };
 
+export const callMethods = { async: { sendSignal: { data: bytes } } };
+
 export const conversationMethods = {
   sync: {
     send,
@@ -209,6 +211,7 @@ export const conversationMethods = {
     setTimer: { seconds: uint32 },
   },
   async: {
+    call: { options: optional(object({}, { video: boolean })) },
     typing: { isOver: optional(boolean) },
     cancel: { message },
     history: { options: options({ before: nullable(position), after: position, limit, changes: boolean }) },

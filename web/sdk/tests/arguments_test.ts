@@ -96,7 +96,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         useCore: ['x'],
         stripMetadata: [new Blob(['x'])],
       },
-      others: 'Account ChasquiError Conversation Group Message SharedFile',
+      others: 'Account Call ChasquiError Conversation Group Message SharedFile',
     },
     {
       target: sdk.Account,
@@ -145,7 +145,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         close: [{ timeoutMs: 1 }],
       },
       others: `${emitter} untilSynced devices logOut endDoNotDisturb
-        onListenerAdded ask random person learn user users write report ticked refresh`,
+        onListenerAdded ask random person learn user users write report ticked refresh startCall`,
     },
     {
       target: account.facts,
@@ -169,7 +169,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         confirmTotp: ['1'],
         disableTotp: [password, '1'],
       },
-      others: 'me grants',
+      others: 'me grants relay',
     },
     {
       target: group,
@@ -181,6 +181,7 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
         sendPoll: [{ question: 'x', options: ['a', 'b'], choicesMax: 1 }],
         forward: [message],
         setTimer: [60],
+        call: [{ video: true }],
         typing: [true],
         cancel: [message],
         history: [{ before: 1, after: message, limit: 1, changes: true }],
@@ -221,6 +222,11 @@ function api(): { target: object; calls: Record<string, unknown[]>; others: stri
       others: `${emitter} delete pin unpin star unstar hide markRead receipts cancel
         adopt complete place expireAt isReplacedBy markLost reach fail changed progress
         eraseIfBefore markRecipientSuspended`,
+    },
+    {
+      target: sdk.Call.prototype,
+      calls: { sendSignal: [file.data] },
+      others: `${emitter} on once off answer hangUp keepAlive own update endLocally takeSignal`,
     },
     {
       target: message.files[0] ?? {},
