@@ -1,6 +1,7 @@
 // What a message says, in one line: for the list, quotes, notifications and screen readers.
 import type { Content, Message } from '@chasqui/client';
 
+import { callLine } from './calls/texts.js';
 import { withMentionNames } from './formatting/mention_names.js';
 import { stripFormatting } from './formatting/strip.js';
 import { changeLine } from './groups/change_line.js';
@@ -36,6 +37,8 @@ export function plainText(message: Message, t: Texts, { keepsUsernames = false }
     case 'timer':
       if (message.state === 'sending') return resultTexts().timerPending;
       return message.state === 'failed' ? resultTexts().timerFailed : t.timerSet(content.seconds);
+    case 'call':
+      return callLine(content, message.isMine);
     case 'change':
       return changeLine(message);
     case 'deleted':

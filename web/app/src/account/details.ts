@@ -44,6 +44,7 @@ export function followDetails(account: Account): () => void {
         directory: server.directory,
         push: server.push,
         link_previews: server.linkPreviews,
+        calls: server.calls ?? false,
         ...(server.ssoName !== undefined && { sso_name: server.ssoName }),
       };
     }),

@@ -8,6 +8,7 @@ export interface Settings {
   sso_name?: string;
   push?: boolean;
   link_previews?: boolean;
+  calls?: boolean;
 }
 
 const defaults: Settings = { registration: 'open', password_login: true, directory: false };

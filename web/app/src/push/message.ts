@@ -8,6 +8,8 @@ export type PushKind =
   | 'location'
   | 'contact'
   | 'poll'
+  | 'call'
+  | 'missed_call'
   | 'request'
   | 'invitation'
   | 'join_request';

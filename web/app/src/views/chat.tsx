@@ -4,6 +4,7 @@ import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 
 import { BackButton } from '../alerts/back_button.js';
+import { CallButtons } from '../calls/chat_parts.js';
 import { confirm } from '../confirm.js';
 import { refreshFace } from '../faces.js';
 import { useGroupInfo } from '../groups/stored.js';
@@ -107,6 +108,7 @@ function Head({ conversation }: { conversation: Conversation }): JSX.Element {
           <small>{state}</small>
         </span>
       </button>
+      <CallButtons conversation={conversation} />
       <IconButton icon="search" class="open-search" label={t.search} onClick={openSearch} />
       <ChatMenuButton
         conversation={conversation}

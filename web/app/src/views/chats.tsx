@@ -4,6 +4,8 @@ import { useEffect, useLayoutEffect } from 'preact/hooks';
 
 import { AccountNotices } from '../account/notices.js';
 import { PageBanner } from '../alerts/banner.js';
+import { followCalls } from '../calls/begin.js';
+import { shownCall } from '../calls/state.js';
 import { question } from '../confirm.js';
 import { texts } from '../i18n.js';
 import { followFocus } from '../keys/focus.js';
@@ -24,6 +26,7 @@ import { Notice } from './notice.js';
 import { Sidebar } from './sidebar.js';
 
 const sheets = later(async () => (await import('./sheets.js')).SheetOf);
+const callScreen = later(async () => (await import('../calls/screen.js')).CallScreen);
 const sharing = later(async () => (await import('../share/dialog.js')).ShareDialog);
 
 export function Chats(): JSX.Element {
@@ -32,12 +35,14 @@ export function Chats(): JSX.Element {
   useLayoutEffect(() => () => question.peek()?.answer(false), []);
   useLayoutEffect(followFocus, []);
   useLayoutEffect(() => followPresence(account()), []);
+  useLayoutEffect(() => followCalls(account()), []);
   useEffect(sheets.load, []);
   useChatSettings();
   const { value } = open;
   return (
     <div class={value ? 'chats has-open' : 'chats'}>
       <div class="banners">
+        {shownCall.value && <callScreen.View />}
         {connection.value.isWebSocketBlocked && (
           <p class="connection-banner" role="alert">
             {t.webSocketBlocked}

@@ -3,6 +3,7 @@ import type { Content, Message } from '@chasqui/client';
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
+import { CallCard } from '../calls/chat_parts.js';
 import { texts } from '../i18n.js';
 import { MessagePreview } from '../link_preview/card.js';
 import { AudioPlayer } from '../media/audio_player.js';
@@ -36,6 +37,8 @@ export function ContentOf({ message }: { message: Message }): JSX.Element {
       return <Files message={message} content={content} />;
     case 'poll':
       return <Poll message={message} poll={content} />;
+    case 'call':
+      return <CallCard message={message} call={content} />;
     case 'place':
       return <LocationCard place={content} />;
     case 'contact': {

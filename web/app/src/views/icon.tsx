@@ -1,12 +1,15 @@
 // Icons: lines on a field of 24 by 24, in the colour of the text around them.
 import type { JSX, TargetedMouseEvent } from 'preact';
 
+const phone = 'M5 4h4l2 5-2.5 1.5a11 11 0 0 0 5 5L15 13l5 2v4l-1 1C11 20 4 13 4 5z';
 const paths = {
   archive: 'M3 5h18v4H3zM5 9v10h14V9M10 13h4',
   back: 'M15 5l-7 7 7 7',
   bell: 'M6 16V11a6 6 0 0 1 12 0v5l2 2H4zM10 21h4',
   block: 'M12 3a9 9 0 1 0 0 18a9 9 0 1 0 0-18M6 6l12 12',
   calendar: 'M4 6h16v14H4zM4 10h16M8 3v4M16 3v4',
+  camera: 'M3 6h12v12H3zM15 10l6-3v10l-6-3',
+  cameraOff: 'M3 6h12v12H3zM15 10l6-3v10l-6-3M3 3l17 18',
   chat: 'M4 5h16v11H9l-5 4z',
   check: 'M5 13l4 4L19 7',
   checks: 'M2 13l4 4L15 7M11 16l1 1L22 7',
@@ -29,6 +32,7 @@ const paths = {
     ' 14.4 18.6 14 21.5 10 21.5 9.6 18.6 7.5 17.4 4.8 18.5 2.8 15 5.1 13.2 5.1 10.8 2.8 9 4.8 5.5 7.5 6.6' +
     'zM12 9a3 3 0 1 0 0 6a3 3 0 1 0 0-6',
   group: 'M9 5a3 3 0 1 0 0 6a3 3 0 1 0 0-6M3 19c0-3 3-5 6-5s6 2 6 5M16 5.5a3 3 0 0 1 0 5.5M18 14.5c2 .7 3 2.3 3 4.5',
+  hangUp: phone,
   image: 'M4 5h16v14H4zM4 16l5-5 8 8M15.5 9.5h.01',
   info: 'M12 3a9 9 0 1 0 0 18a9 9 0 1 0 0-18M12 11v6M12 7.500v.5',
   key: 'M8 11a4.5 4.5 0 1 0 0 9a4.5 4.5 0 1 0 0-9M11.2 12.3L20 4M16.5 7.3l3 3',
@@ -36,17 +40,20 @@ const paths = {
   lock: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
   logout: 'M14 4H5v16h9M10 12h11M17 8l4 4-4 4',
   microphone: 'M12 3a3 3 0 0 0-3 3v5a3 3 0 0 0 6 0V6a3 3 0 0 0-3-3M5 11a7 7 0 0 0 14 0M12 18v3',
+  microphoneOff: 'M12 3a3 3 0 0 0-3 3v5a3 3 0 0 0 6 0V6a3 3 0 0 0-3-3M5 11a7 7 0 0 0 14 0M12 18v3M4 3l16 18',
   moon: 'M20 14.5A8.5 8.5 0 1 1 9.5 4a7 7 0 0 0 10.5 10.5',
   more: 'M5 12h.01M12 12h.01M19 12h.01',
   muted: 'M6 16V11a6 6 0 0 1 12 0v5l2 2H4zM10 21h4M3 3l18 18',
   newChat: 'M4 4h16v13H9l-5 4zM12 7.5v6M9 10.5h6',
   pause: 'M8 5v14M16 5v14',
+  phone,
   pin: 'M9 4h6l-1 6 3 4H7l3-4zM12 14v6',
   place: 'M12 21c5-6 7-9 7-12a7 7 0 0 0-14 0c0 3 2 6 7 12M12 7a2 2 0 1 0 0 4a2 2 0 1 0 0-4',
   play: 'M7 4l12 8-12 8z',
   plus: 'M12 5v14M5 12h14',
   poll: 'M5 20V10M12 20V4M19 20v-7',
   reply: 'M10 6l-6 5 6 5v-3c5 0 8 1 10 5 0-6-3-9-10-9z',
+  screen: 'M3 4h18v13H3zM8 21h8M12 14V8M9 10.5l3-3 3 3',
   search: 'M11 4a7 7 0 1 0 0 14a7 7 0 1 0 0-14M16 16l5 5',
   select: 'M12 3a9 9 0 1 0 0 18a9 9 0 1 0 0-18M8 12l3 3 5-6',
   send: 'M4 12L20 4l-5 16-3-7z',

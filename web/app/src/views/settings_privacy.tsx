@@ -2,6 +2,9 @@
 import type { Conversation, Privacy } from '@chasqui/client';
 import type { JSX } from 'preact';
 
+import { relaysCalls } from '../calls/state.js';
+import { callTexts } from '../calls/texts.js';
+import { serverSettings } from '../login/server_settings.js';
 import { useFact } from '../facts.js';
 import { texts } from '../i18n.js';
 import { show } from '../place.js';
@@ -27,6 +30,16 @@ export function PrivacyChoices(): JSX.Element {
         <Audience key={subject} subject={subject} stored={stored?.[subject]} />
       ))}
       <ReadReceipts stored={stored?.readReceipts} />
+      {serverSettings.value?.calls && (
+        <label class="setting">
+          <span>{callTexts().relay}</span>
+          <input
+            type="checkbox"
+            defaultChecked={relaysCalls.get()}
+            onChange={({ currentTarget }) => relaysCalls.set(currentTarget.checked)}
+          />
+        </label>
+      )}
     </Section>
   );
 }
