@@ -1,25 +1,15 @@
 // The web client's main flows in Firefox, with and without fingerprinting protection. Playwright needs its own build of
 // Firefox, so this test drives Debian's build with Puppeteer over WebDriver BiDi.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-
-import { launch } from 'puppeteer-core';
 
 import { end } from '../../tests/harness/node/processes.mjs';
 import { cameraPhoto, cornerColours, location, video } from '../app/tests/media_files.js';
 import { until } from '../app/tests/people.js';
 import { password, Server } from '../sdk/tests/server.js';
-
-// Firefox cannot play audio without an output device, so the test provides a silent one.
-function startSpeaker(folder, socket) {
-  const modules = ['module-null-sink', `module-native-protocol-unix socket=${socket} auth-anonymous=1`];
-  const options = ['-n', '--exit-idle-time=-1', '--realtime=no', '--high-priority=no'];
-  const env = { PATH: process.env.PATH, HOME: folder, XDG_RUNTIME_DIR: folder };
-  return spawn('pulseaudio', [...options, ...modules.map((name) => `--load=${name}`)], { env, stdio: 'ignore' });
-}
+import { launchFirefox, startSpeaker } from './firefox.js';
 
 for (const resistsFingerprinting of [false, true]) {
   const mode = resistsFingerprinting ? 'resist_fingerprinting' : 'default';
@@ -53,19 +43,7 @@ for (const resistsFingerprinting of [false, true]) {
       const socket = join(server.folder, 'speaker');
       speaker = startSpeaker(server.folder, socket);
       await until(() => existsSync(socket));
-      browser = await launch({
-        env: { ...process.env, PULSE_SERVER: `unix:${socket}` },
-        browser: 'firefox',
-        executablePath: process.env.CHASQUI_FIREFOX,
-        defaultViewport: { width: 1200, height: 900 },
-        timeout: 120_000,
-        extraPrefsFirefox: {
-          'privacy.resistFingerprinting': resistsFingerprinting,
-          'media.navigator.streams.fake': true,
-          'media.navigator.permission.disabled': true,
-          'network.dns.disabled': true, // The test needs only 127.0.0.1.
-        },
-      });
+      browser = await launchFirefox(socket, { 'privacy.resistFingerprinting': resistsFingerprinting });
       page = await browser.newPage();
       page.on('pageerror', (error) => errors.push(String(error)));
     });

@@ -4,6 +4,7 @@
 //   scroll   frames a second in a conversation of 100,000 messages, and in a list of 5,000 conversations
 //   read     searching, jumping to a date, the gallery and clearing in that conversation
 //   return   until a device that was away shows what is new in 10 of its 5,000 conversations
+//   call     from answering a call to the first audio, against a bare pair of peer connections
 //
 // Prints what it found beside what must hold, and ends with 1 if something does not.
 import { cpus, loadavg } from 'node:os';
@@ -14,6 +15,7 @@ import type { Browser, BrowserContext, CDPSession, Page } from 'playwright-core'
 import { directId } from '../../sdk/src/bytes.js';
 import { password, Server } from '../../sdk/tests/server.js';
 import { firstVisit, laptop, openBrowser, Visitor, type FirstVisit } from '../tests/people.js';
+import { measureCall } from './call.js';
 import { Writer } from './writer.js';
 
 const messages = 100_000;
@@ -333,6 +335,12 @@ async function main(): Promise<void> {
     await browser.close();
     await server.stop();
   }
+  if (!isWanted('call')) return;
+  const { chasquiMs, bareMs } = await measureCall();
+  const [chasqui, bare] = [median(chasquiMs, Number), median(bareMs, Number)];
+  say('call: from answering to the first audio', `${chasqui.toFixed(0)} ms`);
+  say('call: the same for a bare pair of peer connections', `${bare.toFixed(0)} ms`);
+  say('call: ratio', (chasqui / bare).toFixed(2), 'at most 2', chasqui <= 2 * bare);
 }
 await main();
 process.exitCode = hasFailed ? 1 : 0;
