@@ -217,6 +217,9 @@ std::optional<client::ClientFrame> request_about(const std::string& kind, const 
     frame.mutable_ask_receipts()->set_seq(2);
   } else if (kind == "typing") {
     frame.mutable_typing()->set_conversation(id.str());
+  } else if (kind == "call_signal") {
+    frame.mutable_call_signal()->set_conversation(id.str());
+    frame.mutable_call_signal()->set_device(1);
   } else {
     static const std::set<std::string> about_none = {
         "hello",       "lookup",   "ping",        "renew_device", "logout",     "watch",      "set_privacy",

@@ -1,12 +1,13 @@
 // Calls between pages on three nodes with default limits, through coturn.
 import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
 import { after, afterEach, test } from 'node:test';
 
 import { Server } from '../../sdk/tests/server.js';
 import { screenTexts } from '../src/calls/screen_texts.js';
 import { callTexts } from '../src/calls/texts.js';
 import { joinWithProbe, openCallBrowser, readMedia, receives, Relay, type Media } from './call_tools.js';
-import { laptop, until, type Visitor } from './people.js';
+import { laptop, phone, until, type Visitor } from './people.js';
 import { checkScreens } from './screens.js';
 
 const nodes = await Server.createCluster();
@@ -165,6 +166,42 @@ test('all_tabs_ring_and_the_call_outlives_the_tab_that_holds_the_device', async 
   await second.getByRole('button', { name: 'Hang up' }).click();
   await shows(beto, 'Call ended');
   await second.context().close();
+});
+
+test('the_caller_learns_that_the_line_is_busy_or_that_the_relay_refuses_the_call', async () => {
+  const carla = await joinWithProbe(browser, `${nodes[2].url}/#@beto`, 'carla');
+  await carla.page.setViewportSize(phone.viewport ?? assert.fail());
+  await carla.write('hello');
+  await beto.click('1 message request');
+  await beto.page.locator('nav').getByRole('button', { name: /^carla/ }).click();
+  await beto.click('Accept');
+  await beto.write('hello');
+  const { secret } = relay;
+  const restartRelay = (withSecret: string): void => {
+    relay.stop();
+    writeFileSync(relay.settings['calls.turn_secret_file'], withSecret);
+    relay.start();
+  };
+  restartRelay('0'.repeat(secret.length));
+  await carla.click('Voice call');
+  await beto.click('Answer');
+  for (const who of [carla, beto]) await shows(who, 'relay for calls can’t be used');
+  await carla.picture('call_connecting_phone');
+  await beto.picture('call_connecting_laptop');
+
+  await ana.click('Voice call');
+  await shows(ana, 'Busy in another call');
+  await ana.picture('call_busy_laptop');
+
+  for (const who of [carla, beto]) await who.page.getByText('The connection failed').waitFor({ timeout: 60_000 });
+  await carla.picture('call_failed_phone');
+  await beto.picture('call_failed_laptop');
+  await shows(beto, 'relay for calls can’t be used');
+  await beto.page.locator('.call').getByRole('button', { name: 'Close' }).click();
+  await carla.page.context().close();
+  restartRelay(secret);
+  await beto.page.locator('nav').getByRole('button', { name: /^ana/ }).click();
+  await lastCall(beto, /^Missed voice call/);
 });
 
 test('doctor_allocates_a_relay_and_reports_one_that_is_down', () => {

@@ -6,6 +6,7 @@ import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Account, type Call, type CallState } from '../src/index.js';
+import { options } from './bot_fixture.js';
 import { password, Server } from './server.js';
 
 const secret = 'a secret that is longer than one block of SHA-1, which has sixty-four bytes';
@@ -53,7 +54,7 @@ async function ringsDuring(run: () => Promise<Call>): Promise<Call[]> {
   return rung;
 }
 
-test('the_first_answer_wins_and_signals_reach_only_that_device', async () => {
+test('the_first_answer_wins_and_signals_reach_only_that_device', options, async () => {
   const ringing = Promise.all([beto.once('call'), betosPhone.once('call')]);
   const outgoing = await withBeto.call({ video: true });
   await outgoing.sendSignal(Buffer.from('replaced'));
@@ -81,7 +82,7 @@ test('the_first_answer_wins_and_signals_reach_only_that_device', async () => {
   assert.deepEqual(items.filter(({ type }) => type === 'call').length, 1);
 });
 
-test('simultaneous_calls_become_one', async () => {
+test('simultaneous_calls_become_one', options, async () => {
   const calls = await Promise.all([withBeto.call(), withAna.call()]);
   await Promise.all(calls.map((call) => reaches(call, 'active')));
   assert.equal(calls[0].number, calls[1].number);
@@ -90,7 +91,7 @@ test('simultaneous_calls_become_one', async () => {
   await reaches(calls[1], 'ended');
 });
 
-test('a_stranger_never_rings_and_a_contact_hears_that_the_line_is_busy', async () => {
+test('a_stranger_never_rings_and_a_contact_hears_that_the_line_is_busy', options, async () => {
   const fromCarla = await carla.conversation('beto');
   assert.deepEqual(await ringsDuring(() => fromCarla.call()), []);
   await (await beto.conversation('carla')).accept();
@@ -102,7 +103,7 @@ test('a_stranger_never_rings_and_a_contact_hears_that_the_line_is_busy', async (
   await reaches(incoming, 'ended');
 });
 
-test('do_not_disturb_and_a_block_silence_calls_and_a_block_ends_one', async () => {
+test('do_not_disturb_and_a_block_silence_calls_and_a_block_ends_one', options, async () => {
   await beto.setDoNotDisturb();
   assert.deepEqual(await ringsDuring(() => withBeto.call()), []);
   await beto.endDoNotDisturb();
@@ -115,7 +116,7 @@ test('do_not_disturb_and_a_block_silence_calls_and_a_block_ends_one', async () =
   assert.equal((await ringsDuring(() => withBeto.call())).length, 1);
 });
 
-test('a_call_that_ended_while_the_device_was_away_does_not_ring', async () => {
+test('a_call_that_ended_while_the_device_was_away_does_not_ring', options, async () => {
   await betosPhone.close();
   const ringing = beto.once('call');
   const outgoing = await withBeto.call();
@@ -125,15 +126,30 @@ test('a_call_that_ended_while_the_device_was_away_does_not_ring', async () => {
   const rung: Call[] = [];
   phone.on('call', (call) => rung.push(call));
   await phone.untilSynced();
-  const next = phone.once('call');
+  const next = Promise.all([phone.once('call'), beto.once('call')]);
   const later = await withBeto.call();
-  await next;
+  const incoming = await next;
   assert.equal(rung.length, 1);
   assert.equal(rung[0]?.state, 'ringing');
   await later.hangUp();
+  await Promise.all(incoming.map((call) => reaches(call, 'ended')));
 });
 
-test('a_call_ends_after_its_message_was_deleted_and_needs_two_people', async () => {
+test('a_call_that_is_cancelled_and_dialled_again_at_once_connects', options, async () => {
+  for (const pauseMs of [0, 1, 2, 4, 8, 16]) {
+    const stop = beto.on('call', (call) => call.hasVideo && call.answer());
+    const cancelled = await withBeto.call();
+    await sleep(pauseMs);
+    await cancelled.hangUp();
+    const ringing = beto.once('call', ({ hasVideo }) => hasVideo);
+    const outgoing = await reaches(await withBeto.call({ video: true }), 'active');
+    stop();
+    await outgoing.hangUp();
+    assert.equal((await reaches(await ringing, 'ended')).outcome, 'completed');
+  }
+});
+
+test('a_call_ends_after_its_message_was_deleted_and_needs_two_people', options, async () => {
   const [outgoing, incoming] = await connect();
   await (await withBeto.history({ limit: 1 }))[0]?.delete();
   await outgoing.hangUp();
@@ -142,7 +158,7 @@ test('a_call_ends_after_its_message_was_deleted_and_needs_two_people', async () 
   await assert.rejects((await ana.createGroup({ title: 'Team' })).call(), { code: 'INVALID_ARGUMENT' });
 });
 
-test('logging_out_hangs_up', async () => {
+test('logging_out_hangs_up', options, async () => {
   const laptop = await Account.login({ server: server.url, handle: 'ana', password, store: server.store('laptop') });
   const ringing = beto.once('call');
   await (await laptop.conversation('beto')).call();
@@ -152,7 +168,7 @@ test('logging_out_hangs_up', async () => {
   assert.equal((await reaches(await ringing, 'ended')).outcome, 'completed');
 });
 
-test('the_command_line_shows_calls', async () => {
+test('the_command_line_shows_calls', options, async () => {
   server.chasqui('dora', 'register', 'dora');
   server.chasqui('dora', 'send', 'ana', 'call me');
   const withDora = await ana.conversation('dora');
@@ -164,7 +180,7 @@ test('the_command_line_shows_calls', async () => {
   assert.match(server.chasqui('dora', 'history', 'ana'), /\[video call\]\n.*\(ends call 3\) \[missed\]/);
 });
 
-test('relay_credentials_are_signed_with_the_secret_and_hide_the_user', async () => {
+test('relay_credentials_are_signed_with_the_secret_and_hide_the_user', options, async () => {
   const { urls, username, credential } = await ana.api.relay();
   assert.deepEqual(urls, ['turn:relay.example.org:3478?transport=udp']);
   assert.equal(credential, createHmac('sha1', secret).update(username).digest('base64'));
