@@ -52,7 +52,7 @@ test('firefox_and_chromium_see_and_hear_each_other', { timeout: 300_000 }, async
   await beto.click('Hang up');
   await page.waitForSelector('.call', { hidden: true });
   await beto.click('Video call');
-  await page.locator('.call .is-go').click();
+  await page.locator('.call-controls:not(.is-new) .is-go').click();
   await flows();
   assert.deepEqual(beto.faults, []);
 });
