@@ -14,6 +14,16 @@ std::optional<CallRecord> CallRecord::of_invitation(const Event& event) {
                     DeviceId(event.device()), payload.call().has_video(), wire::rings_until_ms(event, payload.call())};
 }
 
+std::optional<CallRecord> CallRecord::of_page(const HistoryPage& page) {
+  std::optional<CallRecord> record;
+  for (const Event& event : page.events()) {
+    if (!record) record = of_invitation(event);
+    if (record && wire::is_call_step(event.about().kind()) && Seq(event.about().seq()) == record->seq)
+      record->apply(event);
+  }
+  return record;
+}
+
 void CallRecord::apply(const Event& step) {
   CHASQUI_ASSERT(Seq(step.about().seq()) == seq, "a step is applied to its own call");
   if (is_over()) return;

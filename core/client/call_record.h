@@ -15,6 +15,8 @@ namespace chasqui::client {
 struct CallRecord {
   // Returns nullopt unless `event` is an invitation.
   [[nodiscard]] static std::optional<CallRecord> of_invitation(const Event& event);
+  // The first call that begins in `page`, with those of its steps that the page contains.
+  [[nodiscard]] static std::optional<CallRecord> of_page(const HistoryPage& page);
   // `step` refers to this call's invitation.
   void apply(const Event& step);
 

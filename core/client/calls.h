@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "core/base/bounds.h"
 #include "core/base/ids.h"
 #include "core/base/now.h"
 #include "core/base/random.h"
@@ -60,6 +61,10 @@ class Calls {
   void check_invariants() const;
 
  private:
+  static constexpr Duration call_ring_time = milliseconds(bounds::call_ring_ms);
+  static constexpr Duration call_silence_max = milliseconds(bounds::call_silence_ms);
+  static constexpr std::uint64_t outgoing_id_bit = std::uint64_t{1} << 63;  // an incoming call's ID is its seq
+
   struct Call {
     [[nodiscard]] bool is_engaged() const {
       return state.phase() == CallState::CALLING || state.phase() == CallState::ANSWERING || is_active();

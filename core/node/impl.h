@@ -219,7 +219,10 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   void set_attention(Now now, UserId user, DeviceId device, bool is_active) override {
     jobs_.set_attention(now, user, device, is_active);
   }
-  [[nodiscard]] SessionRelay& session_relay() override { return session_relay_; }
+  void relay_to_sessions(Now now, const std::vector<UserId>& users, DeviceId only, const client::ServerFrame& frame,
+                         Outputs& out) override {
+    session_relay_.send(now, users, only, frame, out);
+  }
   [[nodiscard]] const AccountPolicy& policy() const override { return config_.accounts; }
   [[nodiscard]] const router::Router& router() const override { return router_; }
   [[nodiscard]] const wire::Cells& cells() const override { return placement_.cells(); }

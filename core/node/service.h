@@ -22,7 +22,6 @@
 namespace chasqui {
 
 class Prefetcher;
-class SessionRelay;
 
 class Service {
  public:
@@ -73,9 +72,11 @@ class Service {
   virtual void add_access_entry(Now now, log::Command& command, ShardId shard, records::Audit entry) = 0;
   // Records whether the user is looking at that device, which postpones push notifications.
   virtual void set_attention(Now now, UserId user, DeviceId device, bool is_active) = 0;
+  // Sends a frame that is never stored, and may be lost, to the sessions of `users`, or just to their device `only`.
+  virtual void relay_to_sessions(Now now, const std::vector<UserId>& users, DeviceId only,
+                                 const client::ServerFrame& frame, Outputs& out) = 0;
 
   [[nodiscard]] virtual Prefetcher& prefetcher() = 0;
-  [[nodiscard]] virtual SessionRelay& session_relay() = 0;
   [[nodiscard]] virtual const Limits& limits() const = 0;
   [[nodiscard]] virtual const AccountPolicy& policy() const = 0;
   [[nodiscard]] virtual const router::Router& router() const = 0;

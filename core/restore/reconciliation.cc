@@ -13,18 +13,19 @@ using enum keys::Kind;
 
 constexpr std::uint32_t skipped_device_ids = 100;  // lost logins have used some, and IDs are never reused
 
-const State& with_founded_shards(const State& state, const Plan& plan) {
+// Returns `state`, so that it can run before the editor is constructed.
+const State* with_founded_shards(const State& state, const Plan& plan) {
   for (const ShardId shard : state.own_shards()) {
     complete_founding(state, shard);
     if (plan.latest != nullptr && plan.latest->store.get(keys::numbers(shard))) complete_founding(*plan.latest, shard);
   }
-  return state;
+  return &state;
 }
 
 }  // namespace
 
 Reconciliation::Reconciliation(const State& state, const Plan& plan, Send send)
-    : plan_(plan), send_(std::move(send)), editor_(with_founded_shards(state, plan), plan.epoch, plan.highest_index) {}
+    : plan_(plan), send_(std::move(send)), editor_(*with_founded_shards(state, plan), plan.epoch, plan.highest_index) {}
 
 void Reconciliation::run_round() {
   CHASQUI_ASSERT(rounds_run_ < rounds, "each round runs once");

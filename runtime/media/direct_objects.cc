@@ -63,7 +63,7 @@ absl::StatusOr<std::shared_ptr<const storage::BlobReader>> DirectObjects::reader
 }
 
 absl::StatusOr<storage::BlobSums> DirectObjects::verify(const DirectFile& file) {
-  const absl::Status differs = absl::DataLossError("the uploaded bytes do not match their size and hash");
+  absl::Status differs = absl::DataLossError("the uploaded bytes do not match their size and hash");
   const std::string name = name_of(file);
   CHASQUI_ASSIGN(seen, objects_.store().look(name));
   if (seen.size_bytes != file.size_bytes) return differs;
@@ -87,7 +87,7 @@ absl::StatusOr<std::string> DirectObjects::copy_and_verify(const Adoption& adopt
   ObjectStore& store = objects_.store();
   CHASQUI_TRY(store.copy(adoption.source, name));
   const absl::StatusOr<storage::BlobSums> sums = verify(file);
-  const absl::Status status = sums.ok() ? store.put(name + ".sums", object_of(sums->text())) : sums.status();
+  absl::Status status = sums.ok() ? store.put(name + ".sums", object_of(sums->text())) : sums.status();
   // The collector removes what these leave behind.
   if (!status.ok()) store.remove(name).IgnoreError();
   if (adoption.is_staged && !absl::IsUnavailable(status)) store.remove(adoption.source).IgnoreError();

@@ -15,7 +15,6 @@
 #include "core/client/call_record.h"
 #include "core/client/mentions.h"
 #include "core/client/refusals.h"
-#include "core/wire/calls.h"
 
 namespace chasqui::web {
 namespace {
@@ -221,12 +220,7 @@ class Run {
 };
 
 std::string summary_of_call(const client::HistoryPage& page) {
-  std::optional<client::CallRecord> record;
-  for (const client::Event& event : page.events()) {
-    if (!record) record = client::CallRecord::of_invitation(event);
-    if (record && wire::is_call_step(event.about().kind()) && Seq(event.about().seq()) == record->seq)
-      record->apply(event);
-  }
+  const auto record = client::CallRecord::of_page(page);
   return record ? absl::StrCat(record->outcome, " ", record->is_answered(), " ", record->duration_s) : "0 0 0";
 }
 

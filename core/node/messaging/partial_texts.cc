@@ -10,7 +10,6 @@
 #include "core/gateway/content.h"
 #include "core/node.h"
 #include "core/node/answers.h"
-#include "core/node/messaging/session_relay.h"
 #include "core/node/replication/prefetcher.h"
 #include "core/node/replication/proposals.h"
 #include "core/node/service.h"
@@ -106,7 +105,7 @@ void PartialTexts::relay(Now now, Shard& shard, const Asker& asker, const peer::
     out.emplace_back(limit_reached(refusal->limit));
     return node_.refuse(now, asker, client::RESOURCE_EXHAUSTED, refusal->message, out, refusal->retry_after_ms);
   }
-  node_.session_relay().send(now, audience->readers, DeviceId(), frame, out);
+  node_.relay_to_sessions(now, audience->readers, DeviceId(), frame, out);
   node_.respond(now, asker, CommandTaken{}, out);
 }
 

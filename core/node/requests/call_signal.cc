@@ -4,8 +4,6 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/bounds.h"
 #include "core/base/levels.h"
-#include "core/node/answers.h"
-#include "core/node/messaging/session_relay.h"
 #include "core/node/requests/requests.h"
 #include "core/shard/direct.h"
 #include "core/shard/gates.h"
@@ -29,7 +27,7 @@ void relay_cached_signal(Service& node, Now now, Shard& shard, const RequestPtr&
     *frame.mutable_call_signal() = signal;
     frame.mutable_call_signal()->set_device(static_cast<std::uint32_t>(request->device.value()));
     frame.DiscardUnknownFields();
-    node.session_relay().send(now, {recipient}, DeviceId(signal.device()), frame, out);
+    node.relay_to_sessions(now, {recipient}, DeviceId(signal.device()), frame, out);
   }
   client::ServerFrame response;
   response.mutable_signal_sent();

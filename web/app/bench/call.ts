@@ -1,5 +1,5 @@
-// Measures the time from answering a call until the callee hears the first audio packet, and the same for a bare pair of
-// peer connections in one page. Both go through the same relay, and both callers have gathered their candidates.
+// Measures the time from answering a call until the callee hears the first audio packet, and the same for a bare pair
+// of peer connections in one page. Both go through the same relay, and both callers have gathered their candidates.
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Server } from '../../sdk/tests/server.js';

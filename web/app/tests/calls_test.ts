@@ -173,7 +173,10 @@ test('the_caller_learns_that_the_line_is_busy_or_that_the_relay_refuses_the_call
   await carla.page.setViewportSize(phone.viewport ?? assert.fail());
   await carla.write('hello');
   await beto.click('1 message request');
-  await beto.page.locator('nav').getByRole('button', { name: /^carla/ }).click();
+  await beto.page
+    .locator('nav')
+    .getByRole('button', { name: /^carla/ })
+    .click();
   await beto.click('Accept');
   await beto.write('hello');
   const { secret } = relay;

@@ -93,7 +93,8 @@ export class Peer {
     this.#turn = this.#turn
       .then(() => (isOpen() ? run() : undefined))
       .catch((error: unknown) => {
-        if (isOpen()) console.warn('cannot negotiate the call:', (error as Error).name); // The message may quote addresses.
+        // The error's message may quote addresses.
+        if (isOpen()) console.warn('cannot negotiate the call:', (error as Error).name);
       });
   }
   async #attachTracks(): Promise<void> {
