@@ -47,7 +47,7 @@ TEST(Plan, calm_has_no_faults_and_single_only_one_family) {
              item.kind == ItemKind::GroupGrant || item.kind == ItemKind::Gate || item.kind == ItemKind::Ask ||
              item.kind == ItemKind::File || item.kind == ItemKind::Fetch || item.kind == ItemKind::Api ||
              item.kind == ItemKind::Retention || item.kind == ItemKind::Push || item.kind == ItemKind::Chat ||
-             item.kind == ItemKind::Grants;
+             item.kind == ItemKind::Grants || item.kind == ItemKind::Call;
     }));
   }
   EXPECT_NEAR(seen[PlanClass::Calm], 30, 20);
@@ -62,6 +62,7 @@ TEST(Plan, every_kind_of_item_is_drawn_sooner_or_later) {
     for (const Item& item : draw_plan(seed, {.plan_class = PlanClass::Beyond}).items) ++seen[item.kind];
     for (const Item& item : draw_plan(seed, {.nodes = 3}).items) ++seen[item.kind];
     for (const Item& item : draw_plan(seed, {.nodes = 5, .changing = true}).items) ++seen[item.kind];
+    for (const Item& item : draw_plan(seed, {.nodes = 6, .changing = true, .cells = true}).items) ++seen[item.kind];
   }
 #define CHASQUI_SIM_ITEM(name, word, meaning) EXPECT_GT(seen[ItemKind::name], 0) << word;
   CHASQUI_SIM_ITEMS(CHASQUI_SIM_ITEM)
