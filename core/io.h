@@ -333,11 +333,12 @@ struct FileAnswer {
   std::uint32_t code = 0;  // a client.Code; 0: yes, or done
   std::string message;     // of a refusal
   std::uint32_t retry_after_ms = 0;
-  std::uint64_t size_bytes = 0;  // of a download
-  std::vector<NodeId> at;        // likewise: nodes that have it
-  bool is_to_stranger = false;   // as in ApiAnswer
-  std::string direct_id = {};    // of a download: only this object has the file
-  bool allows_direct = false;    // of an upload: all nodes accept a KeepCall::direct_id
+  std::uint64_t size_bytes = 0;        // of a download
+  std::vector<NodeId> at;              // likewise: nodes that have it
+  bool is_to_stranger = false;         // as in ApiAnswer
+  std::string direct_id = {};          // of a download: only this object has the file
+  bool allows_direct = false;          // of an upload: all nodes accept a KeepCall::direct_id
+  std::int64_t time_corrected_ms = 0;  // likewise: what to add to the deadline in that ID
 };
 // A blob should be here: if it is not, its bytes are taken from one of these nodes. Answered once it is here, however
 // long that takes, or not at all. Said again, it is answered again.

@@ -92,7 +92,7 @@ std::vector<DirectCollector::Object> DirectCollector::pass(MonoTime now, ShardId
   const auto keep = [&candidates](const Reference& row) { candidates.erase({row.hash, row.direct_id}); };
   const auto numbers = candidates.empty() ? std::nullopt : scan_references(shard, read, keep);
   std::erase_if(candidates, [&](const Object& object) {
-    return !numbers || (numbers->log_time_ms() <= direct_deadline_ms(object.second) &&
+    return !numbers || (!is_past_direct_deadline(object.second, numbers->log_time_ms(), numbers->time_corrected_ms()) &&
                         !CHASQUI_CANARY("direct_object_collected_early"));
   });
   return overdue(now, kept_, candidates, unreferenced_since_[shard]);

@@ -81,7 +81,7 @@ class DirectCollector {
 
   explicit DirectCollector(Duration kept) : kept_(kept) {}
 
-  // Returns the candidates that may be deleted: this replica's log time has passed the object's deadline, and no row
+  // Returns the candidates that may be deleted: this replica has passed the object's deadline, and no row
   // has named the object for long enough.
   [[nodiscard]] std::vector<Object> pass(MonoTime now, ShardId shard, std::set<Object> candidates,
                                          const ReadRows& read);

@@ -87,6 +87,11 @@ TEST_F(Retention, a_direct_object_is_deleted_only_when_no_row_names_it_and_none_
   store.set_rows({{key, blob.SerializeAsString()}, {keys::numbers(ShardId()), numbers.SerializeAsString()}});
   EXPECT_TRUE(DirectCollector({}).pass({}, ShardId(), {named, replaced, recordable}, read) == std::vector{replaced});
   EXPECT_EQ(two_passes().size(), 2U) << "the row needs no local file";
+
+  numbers.set_log_time_ms(2);
+  numbers.set_time_corrected_ms(9);
+  store.set_rows({{keys::numbers(ShardId()), numbers.SerializeAsString()}});
+  EXPECT_TRUE(DirectCollector({}).pass({}, ShardId(), {replaced, recordable}, read) == std::vector{replaced});
 }
 
 }  // namespace

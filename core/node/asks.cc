@@ -84,6 +84,7 @@ void put(Outcome what, peer::Answer& answer) {
   } else if (const auto* granted = std::get_if<FileGranted>(&what)) {
     answer.set_file_bytes(granted->size_bytes);
     answer.set_direct_id(granted->direct_id);
+    answer.set_time_corrected_ms(granted->time_corrected_ms);
   }
 }
 
@@ -107,7 +108,8 @@ std::optional<Outcome> outcome_of(const peer::Answer& answer) {
     case peer::Answer::kGates: return answer.gates();
     case peer::Answer::kDone: return CommandTaken{};
     case peer::Answer::kIsDevice: return DeviceProven{};
-    case peer::Answer::kFileBytes: return FileGranted{answer.file_bytes(), answer.direct_id()};
+    case peer::Answer::kFileBytes:
+      return FileGranted{answer.file_bytes(), answer.direct_id(), answer.time_corrected_ms()};
     case peer::Answer::kAcked:
     case peer::Answer::OUTCOME_NOT_SET: return std::nullopt;
   }

@@ -61,8 +61,9 @@ struct HandleOwner {
 struct CommandTaken {};  // of a log.Command that has nothing to say in return
 struct DeviceProven {};
 struct FileGranted {
-  std::uint64_t size_bytes = 0;  // of a download
-  std::string direct_id = {};    // likewise
+  std::uint64_t size_bytes = 0;        // of a download
+  std::string direct_id = {};          // likewise
+  std::int64_t time_corrected_ms = 0;  // of an upload: see state.Shard
 };
 using Outcome =
     std::variant<client::ServerFrame, gateway::Refusal, Moved, SessionRegistered, HandleOwner, Credential,

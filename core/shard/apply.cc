@@ -11,6 +11,7 @@
 #include "core/base/bounds.h"
 #include "core/base/check.h"
 #include "core/base/digest.h"
+#include "core/base/direct_object.h"
 #include "core/base/keys.h"
 #include "core/base/points.h"
 #include "core/shard/access_entry.h"
@@ -176,7 +177,13 @@ Applied Machine::apply(RaftIndex index, RaftTerm term, bool is_command, std::str
   numbers_.set_applied_index(index.value());
   numbers_.set_applied_term(term.value());
   const bool is_first_command = numbers_.log_time_ms() == 0 && entry.log_time_ms() > 0;
-  if (is_command && !applied.malformed) numbers_.set_log_time_ms(time_of(entry).ms);
+  if (is_command && !applied.malformed) {
+    const std::int64_t time_ms = time_of(entry).ms;
+    if (time_ms < numbers_.log_time_ms() && level() >= levels::direct_blobs)
+      numbers_.set_time_corrected_ms(
+          add_time_correction(numbers_.time_corrected_ms(), numbers_.log_time_ms() - time_ms));
+    numbers_.set_log_time_ms(time_ms);
+  }
   const Place place{shard_, shards_, index, log_time(), level(), level_max_, &feed_rows_};
   const ShardView view(overlay, place, numbers_);
   OwedMarks owed;

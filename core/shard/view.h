@@ -41,6 +41,7 @@ class ShardView {
   [[nodiscard]] ShardCount shards() const { return place_.shards; }
   [[nodiscard]] RaftIndex index() const { return place_.index; }
   [[nodiscard]] LogTime time() const { return place_.time; }
+  [[nodiscard]] std::int64_t time_corrected_ms() const { return numbers_.time_corrected_ms(); }
   [[nodiscard]] std::uint32_t level() const { return place_.level; }
   [[nodiscard]] std::uint32_t level_max() const { return place_.level_max; }
   [[nodiscard]] HistoryEpoch history_epoch() const { return HistoryEpoch(numbers_.history_epoch()); }

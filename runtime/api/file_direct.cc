@@ -23,8 +23,8 @@ void FileRequests::finish_direct(CallId call, const std::string& id, const stora
   if (!hash) return refuse(call, 400, "Upload-Metadata must contain the file's hash: 64 hexadecimal digits in base64");
   if (!files_.direct) return refuse(call, 409, "this server has no object store: upload the file with PATCH");
   const ShardId shard = shard_of(about.conversation, cluster_.shards);
-  adopt(call, about.conversation,
-        {files_.direct->staging_name(shard, id), true, {shard, *hash, about.size_bytes}, id + *hash});
+  ask_and_adopt(call, {about.conversation, 0},
+                {files_.direct->staging_name(shard, id), true, {shard, *hash, about.size_bytes}, id + *hash});
 }
 
 // The copy costs the store and this node as much as an upload, so it counts against the same limits.
@@ -34,8 +34,15 @@ void FileRequests::copy_direct(CallId call, const DirectFile& source, const Conv
                                          {shard_of(to, cluster_.shards), source.hash, source.size_bytes},
                                          to.str() + source.hash};
   const std::uint64_t charged_bytes = files_.direct->knows(adoption.request) ? 0 : source.size_bytes;
-  ask(call, UploadCall{to, charged_bytes}, [this, call, to, adoption](const FileAnswer& granted) {
-    granted.code == 0 ? adopt(call, to, adoption) : refuse(call, granted);
+  ask_and_adopt(call, {to, charged_bytes}, adoption);
+}
+
+void FileRequests::ask_and_adopt(CallId call, const UploadCall& upload, const DirectObjects::Adoption& adoption) {
+  ask(call, upload, [this, call, to = upload.conversation, adoption](const FileAnswer& granted) {
+    if (granted.code != 0) return refuse(call, granted);
+    DirectObjects::Adoption dated = adoption;
+    dated.time_corrected_ms = granted.time_corrected_ms;
+    adopt(call, to, dated);
   });
 }
 

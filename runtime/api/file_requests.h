@@ -120,6 +120,7 @@ class FileRequests {
   [[nodiscard]] DirectFile direct_file(const DownloadCall& file, const FileAnswer& granted) const;
   void finish_direct(CallId call, const std::string& id, const storage::UploadAbout& about);
   void copy_direct(CallId call, const DirectFile& source, const ConversationId& to);
+  void ask_and_adopt(CallId call, const UploadCall& upload, const DirectObjects::Adoption& adoption);
   void adopt(CallId call, const ConversationId& conversation, const DirectObjects::Adoption& adoption);
   void open_direct(CallId call, const DirectFile& file);
 

@@ -82,7 +82,7 @@ absl::StatusOr<std::string> DirectObjects::copy_and_verify(const Adoption& adopt
   std::uint64_t random = 0;
   randombytes_buf(&random, sizeof random);
   DirectFile file = adoption.target;
-  file.id = make_direct_id(now().wall.ms + recorded_within_ms, random);
+  file.id = make_direct_id(add_time_correction(now().wall.ms + recorded_within_ms, adoption.time_corrected_ms), random);
   const std::string name = name_of(file);
   ObjectStore& store = objects_.store();
   CHASQUI_TRY(store.copy(adoption.source, name));

@@ -55,10 +55,11 @@ class DirectObjects {
   [[nodiscard]] absl::StatusOr<std::shared_ptr<const storage::BlobReader>> reader(const DirectFile& file);
 
   struct Adoption {
-    std::string source;      // the name of an object
-    bool is_staged = false;  // then it is removed
-    DirectFile target;       // without an ID
-    std::string request;     // identifies repetitions
+    std::string source;                  // the name of an object
+    bool is_staged = false;              // then it is removed
+    DirectFile target;                   // without an ID
+    std::string request;                 // identifies repetitions
+    std::int64_t time_corrected_ms = 0;  // of the target's shard
   };
   using Adopted = std::function<void(const absl::StatusOr<std::string>& id)>;
   // Copies the source to a new object, and verifies the copy's size and hash. `done` is called on any thread, unless

@@ -22,6 +22,11 @@ bool Model::apply(const LoggedEntry& entry) {
   const bool in_order = !applied || entry.index == applied.next();  // how a log begins is its own matter
   applied = entry.index;
   level_ = level(entry.shard);
+  if (entry.time.ms > 0) {
+    Times& times = times_[entry.shard];
+    if (level_ >= 15) times.corrected_ms += std::max<std::int64_t>(times.last.ms - entry.time.ms, 0);
+    times.last = entry.time;
+  }
   go_on(entry);
   return in_order;
 }

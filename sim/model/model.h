@@ -133,6 +133,11 @@ class Model {
   void go_on(const LoggedEntry& entry);
 
   [[nodiscard]] bool fed() const { return !applied_.empty(); }
+  // The sum of all decreases of the shard's log time.
+  [[nodiscard]] std::int64_t time_corrected_ms(LoggedShard shard) const {
+    const auto times = times_.find(shard);
+    return times == times_.end() ? 0 : times->second.corrected_ms;
+  }
   [[nodiscard]] RaftIndex applied(const LoggedShard& shard) const {
     const auto index = applied_.find(shard);
     return index == applied_.end() ? RaftIndex() : index->second;
@@ -286,6 +291,11 @@ class Model {
   };
   std::uint64_t few_;
   std::map<LoggedShard, RaftIndex> applied_;
+  struct Times {
+    LogTime last;
+    std::int64_t corrected_ms = 0;
+  };
+  std::map<LoggedShard, Times> times_;
   std::map<LoggedShard, std::uint32_t> levels_;  // core/base/levels.h; from the next entry on
   std::uint32_t level_ = 0;                      // of the entry that is being applied
   std::map<ConversationId, Conversation> conversations_;

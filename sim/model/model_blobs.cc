@@ -15,7 +15,8 @@ constexpr std::uint64_t day_s = std::uint64_t{24} * 3'600;
 void Model::apply(const LoggedEntry& entry, const LoggedBlob& blob) {
   if (level_ < 3 || blob.size_bytes == 0 || blob.hash.size() != 32) return;
   const std::string direct_id = level_ < 15 ? "" : blob.direct_id;
-  if (!direct_id.empty() && (direct_id.size() != 16 || entry.time.ms > direct_deadline_ms(direct_id))) return;
+  const std::int64_t time_ms = entry.time.ms + time_corrected_ms(entry.shard);
+  if (!direct_id.empty() && (direct_id.size() != 16 || time_ms > direct_deadline_ms(direct_id))) return;
   const auto [known, is_new] = blobs_.try_emplace({blob.conversation, blob.hash}, blob.size_bytes, blob.user);
   if (is_new || !known->second.direct_id.empty()) known->second.direct_id = direct_id;
   known->second.stored = entry.time;

@@ -47,10 +47,11 @@ void Retention::sweep(const VirtualNode& node) {
 void Retention::sweep_direct(const VirtualNode& node, ShardId shard, const media::ReadRows& read) {
   state::Shard numbers;
   if (!numbers.ParseFromString(node.store.get(keys::numbers(shard)).value_or(""))) return;
+  const std::int64_t time_ms = numbers.log_time_ms() + numbers.time_corrected_ms();
   for (const auto& object : nodes_[node.index].direct.pass(node.now(now()).mono, shard, direct_of(node, shard), read)) {
     const auto names_it = [&](const auto& blob) { return blob.second.direct_id == object.second; };
     const bool is_unused = std::ranges::none_of(model().blobs(), names_it);
-    see(DecisionCompared{node.index, is_unused && numbers.log_time_ms() > direct_deadline_ms(object.second),
+    see(DecisionCompared{node.index, is_unused && time_ms > direct_deadline_ms(object.second),
                          "deletes a direct object that is or can still be referenced"});
   }
 }

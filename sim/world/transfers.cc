@@ -111,8 +111,10 @@ void Transfers::upload_ends(std::uint64_t token) {
   KeepCall keep{upload.file.conversation, hash, blob_bytes};
   if (upload.is_direct) {
     const auto deadline_ms = static_cast<std::int64_t>(log_uniform(another(bits, 3), 20, 10'000));
-    keep.direct_id = make_direct_id(node.now(now()).wall.ms + deadline_ms, token);
-    world_.retention.put_direct(node, shard_of(keep.conversation, {plan_.shards}), {hash, keep.direct_id});
+    const ShardId shard = shard_of(keep.conversation, {plan_.shards});
+    const std::int64_t corrected_ms = model().time_corrected_ms({node.index % plan_.clusters(), shard});
+    keep.direct_id = make_direct_id(node.now(now()).wall.ms + corrected_ms + deadline_ms, token);
+    world_.retention.put_direct(node, shard, {hash, keep.direct_id});
   } else {
     world_.blobs.write(node, hash);
   }

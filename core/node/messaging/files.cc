@@ -146,6 +146,7 @@ void Files::answered(Now now, CallId id, Outcome& what, Outputs& out) {
   if (granted == nullptr) return refuse(id, client::INTERNAL, "another node sent an unexpected response", out);
   FileAnswer yes{id, 0, "", 0, granted->size_bytes, {}};
   yes.direct_id = granted->direct_id;
+  yes.time_corrected_ms = granted->time_corrected_ms;
   yes.allows_direct = node_.agreed_level() >= levels::direct_blobs;
   if (std::holds_alternative<DownloadCall>(call->body)) {
     const router::Route route = node_.router().of_conversation(conversation_of(*call));
@@ -216,13 +217,14 @@ void Files::serve(Now now, Shard& shard, const Asker& asker, const FileAsk& ask,
                                                            config_.limits.upload_conversation_refill_ms);
     const std::uint64_t tokens = ask.query.size_bytes() / mib + 1;
     gateway::Bucket& bucket = conversations_.at(*ConversationId::parse(ask.query.conversation()));
-    if (ask.query.size_bytes() == 0) return node_.respond(later, asker, FileGranted{}, more);
+    const FileGranted granted{.time_corrected_ms = shard.machine.numbers().time_corrected_ms()};
+    if (ask.query.size_bytes() == 0) return node_.respond(later, asker, granted, more);
     if (const auto refusal = gateway::take_tokens(later.mono, bucket, LimitId::upload_conversation_burst_mib, rate,
                                                   "MiB uploaded to this conversation", tokens)) {
       more.push_back(limit_reached(refusal->limit));
       return node_.refuse(later, asker, upload_code(*refusal), refusal->message, more, refusal->retry_after_ms);
     }
-    node_.respond(later, asker, FileGranted{}, more);
+    node_.respond(later, asker, granted, more);
   };
   requests::with_member(node_, now, shard, asker, ask.user, *conversation, then, out);
 }

@@ -23,7 +23,8 @@ Effects store_blob(const ShardView& view, const log::StoreBlob& command) {
     return Effects::refused(client::FAILED_PRECONDITION, no_files_yet);
   }
   const std::string direct_id = view.level() >= levels::direct_blobs ? command.direct_id() : std::string();
-  if (!direct_id.empty() && (direct_id.size() != direct_id_bytes || view.time().ms > direct_deadline_ms(direct_id))) {
+  if (!direct_id.empty() && (direct_id.size() != direct_id_bytes ||
+                             is_past_direct_deadline(direct_id, view.time().ms, view.time_corrected_ms()))) {
     return Effects::refused(client::FAILED_PRECONDITION,
                             "the direct upload was verified too long ago: upload the file again");
   }
