@@ -68,7 +68,9 @@ void Tap::send_out(const SessionSend& out, bool leaves, std::vector<Fact>& facts
     if (leaves) watch_groups(out.session, frame, facts);
     if (hostile) continue;
     ++frames_down_;
-    if (idle_) facts.push_back(IdleFrame{node_, out.session, frame.has_pong(), chasqui::describe(frame)});
+    // The response to an earlier acknowledgement may have waited for the next pong.
+    if (idle_ && !frame.has_acked())
+      facts.push_back(IdleFrame{node_, out.session, frame.has_pong(), chasqui::describe(frame)});
     if (frame.request_id() == 0) {
       if (!leaves) continue;
       const auto conversation = ConversationId::parse(frame.receipt().conversation());

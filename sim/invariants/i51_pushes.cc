@@ -82,6 +82,11 @@ void Pushes::observed(const Fact& fact) {
   if (const auto* taken = std::get_if<FrameTaken>(&fact)) return follow_attention(*taken);
   if (const auto* call = std::get_if<PushServiceCalled>(&fact)) return check_push(call->node, *call->attempt);
   if (const auto* step = std::get_if<OperatorStep>(&fact)) has_clock_frozen_ |= step->step == "frozen_clock";
+  if (const auto* changed = std::get_if<LeadChanged>(&fact)) {  // Attention is only in the leader's memory.
+    for (auto& [user, subscriber] : subscribers_) {
+      for (auto& [id, target] : subscriber.targets) target.is_active &= subscriber.shard != changed->shard;
+    }
+  }
   if (const auto* started = std::get_if<NodeStarted>(&fact)) {
     for (auto& [user, subscriber] : subscribers_) {
       for (auto& [id, target] : subscriber.targets) target.senders.erase(started->node);
