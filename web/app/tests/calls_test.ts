@@ -100,8 +100,8 @@ test('simultaneous_calls_become_one_and_a_voice_call_can_add_a_camera_and_a_scre
   await ana.click('Share screen');
   await ana.click('Devices');
   await ana.page.getByRole('combobox', { name: 'Microphone' }).selectOption({ index: 1 });
+  await until(async () => (await media(ana)).liveTracks.join() === 'audio'); // The old track stops first.
   await hears(beto);
-  assert.deepEqual((await media(ana)).liveTracks, ['audio']);
   await ana.click('Hang up');
 });
 
