@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/digest.h"
 #include "core/base/levels.h"
 #include "core/shard/state_verifier.h"
 #include "core/wire/row_checksums.h"
@@ -33,7 +34,17 @@ bool may_be_intact(const VoterScans& scans, const peer::ReplicaScan& scan) {
   });
 }
 
+std::uint64_t fingerprint_of(const peer::ReplicaScan& scan) {
+  return scan.is_unreadable() ? 0 : xxh3_64(scan.found().SerializeAsString());
+}
+
 }  // namespace
+
+bool is_damaged_by(const log::ScrubResult& result, NodeId node, const peer::ReplicaScan& scan) {
+  if (std::ranges::count(result.damaged(), node.value()) == 0) return false;
+  return result.damaged_scans().empty() || !matches_checksums(scan) ||
+         std::ranges::count(result.damaged_scans(), fingerprint_of(scan)) > 0;
+}
 
 log::ScrubResult scrub_verdict(const VoterScans& scans) {
   std::vector<const peer::ReplicaScan*> candidates;
@@ -54,6 +65,7 @@ log::ScrubResult scrub_verdict(const VoterScans& scans) {
       result.add_verified(node.value());
     } else {
       result.add_damaged(node.value());
+      result.add_damaged_scans(fingerprint_of(*scan));
     }
   }
   CHASQUI_ASSERT(result.verified_size() + result.damaged_size() + result.unverified_size() == std::ssize(scans),

@@ -20,6 +20,10 @@ using VoterScans = std::map<NodeId, std::optional<peer::ReplicaScan>>;
 // - If three or more voters all have the same rows but not the expected ones, that is a shared gap, not damage.
 [[nodiscard]] log::ScrubResult scrub_verdict(const VoterScans& scans);
 
+// Whether the verdict calls `node` damaged because of this scan. A restarted replica scans again while it replays its
+// log. If it now reads other rows, the verdict is about a disk or a store that the node no longer has.
+[[nodiscard]] bool is_damaged_by(const log::ScrubResult& result, NodeId node, const peer::ReplicaScan& scan);
+
 [[nodiscard]] inline bool is_majority_of(const log::ScrubResult& result, std::int64_t replicas) {
   return 2 * replicas > result.verified_size() + result.damaged_size() + result.unverified_size();
 }

@@ -157,6 +157,26 @@ TEST_F(Integrity, a_majority_that_has_lost_a_message_waits_for_the_absent_replic
   EXPECT_EQ(notes(NoteKind::ReplicaDamaged), 2U);
 }
 
+TEST(ReplayedVerdict, counts_only_if_the_disk_still_returns_wrong_rows) {
+  for (const bool is_mended : {false, true}) {
+    testing::Nodes world(1, {1});
+    world.run_for(seconds(15));
+    world.provision("ana");
+    world.run_for(seconds(2));
+    world.flush(1);
+    world.on_stream_read = [](std::size_t, StreamRowsRead& read) { read.is_unreadable = true; };
+    world.input(1, VerifyCall{});
+    world.run_for(seconds(2));
+    ASSERT_EQ(world.count_notes(1, NoteKind::ReplicaDamaged), 1U);
+
+    world.kill(1);
+    if (is_mended) world.on_stream_read = nullptr;
+    world.restart(1);
+    world.run_for(seconds(2));
+    EXPECT_EQ(world.node(1).watch(world.now()).is_store_damaged, !is_mended);
+  }
+}
+
 TEST_F(Integrity, a_replica_with_a_stray_row_does_not_outvote_the_intact_ones) {
   WriteBatch batch;
   batch.put(keys::event(shard, both, Seq(99)), std::string(rows(3).at(third)));

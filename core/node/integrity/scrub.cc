@@ -80,6 +80,7 @@ void Scrub::ended(Shard& shard, const log::ScrubResult& result, Now now, Outputs
   // A verdict that is replayed from the log may be about an earlier store of this node.
   const ShardScans::Scan* own = scans_.find(shard.id);
   const bool took_part = own != nullptr && own->result && own->index.value() == result.index();
+  const bool is_damaged = took_part && shard::is_damaged_by(result, config_.node, *own->result);
   scans_.forget(shard.id, out);
   State& state = state_of(now, shard.id);
   state.voters.clear();
@@ -98,9 +99,7 @@ void Scrub::ended(Shard& shard, const log::ScrubResult& result, Now now, Outputs
                      static_cast<std::uint64_t>(result.verified_size()),
                      static_cast<std::uint64_t>(result.unverified_size())});
   if (result.gaps() > 0) out.push_back(Note{NoteKind::SharedGap, shard.id, {}, result.gaps(), 0});
-  if (std::ranges::count(result.damaged(), config_.node.value()) > 0) {
-    damaged_(shard, shard::is_majority_of(result, result.verified_size()), out);
-  }
+  if (is_damaged) damaged_(shard, shard::is_majority_of(result, result.verified_size()), out);
 }
 
 void Scrub::forget(ShardId shard, Outputs& out) {
