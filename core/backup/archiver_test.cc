@@ -301,5 +301,18 @@ TEST(Archiver, pruning_bounds_the_destination_and_keeps_the_period_restorable) {
   EXPECT_TRUE(cluster.has_whole_logs());
 }
 
+TEST(Archiver, a_new_cell_is_archived_from_its_first_entry_even_if_a_snapshot_comes_first) {
+  TestCluster cluster(3, 2);
+  cluster.settings.snapshot_interval = cluster.settings.archive_interval;
+  for (const std::uint64_t node : {1U, 2U, 3U}) cluster.start(node);
+  cluster.rounds(6);
+  cluster.add_cell();
+  cluster.rounds(2);
+  ASSERT_FALSE(cluster.inventory().shards.back().snapshots.back().is_empty);
+  cluster.leaders.back() = 3;
+  cluster.rounds(2);
+  EXPECT_TRUE(cluster.has_whole_logs());
+}
+
 }  // namespace
 }  // namespace chasqui::backup::archiver_test

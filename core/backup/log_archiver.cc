@@ -106,8 +106,12 @@ LogArchiver::Work LogArchiver::plan(const ShardInventory& shard, const ReplicaPo
   const bool takes_over = !replica.confirmation && retention_.overdue(replica.shard).value() > work.tail;
   if (is_urgent || takes_over) last = replica.applied.value();
 
+  // A backup that is older than a cell needs that cell's logs from the first entry, even if a newer snapshot exists.
+  const bool begins_cell = cell_of(replica.shard, settings_.shards) && shard.archived == 0 &&
+                           shard.archive_end() == 0 && (replica.confirmation || is_urgent || takes_over);
+  const std::uint64_t first = begins_cell ? 1 : work.tail + 1;
   const std::uint64_t below_snapshot = std::min(shard.base(), last);
-  if (work.tail < below_snapshot) work.ranges.push_back({work.tail + 1, below_snapshot});
+  if (first <= below_snapshot) work.ranges.push_back({first, below_snapshot});
   for (const IndexRange& range : shard.missing_up_to(last)) {
     if (!work.ranges.empty() && work.ranges.back().last + 1 == range.first) {
       work.ranges.back().last = range.last;

@@ -28,7 +28,8 @@ class TestCluster {
   };
   static constexpr std::int64_t start_ms = 1'800'000'000'000;
 
-  TestCluster(std::uint64_t process_count, std::uint32_t shard_count) : logs(shard_count) {
+  TestCluster(std::uint64_t process_count, std::uint32_t shard_count)
+      : logs(shard_count), cells_(ShardCount{shard_count}) {
     settings.cluster = "test";
     settings.shards = {shard_count};
     for (std::uint32_t shard = 0; shard < shard_count; ++shard) leaders.push_back(shard % process_count + 1);
@@ -50,7 +51,17 @@ class TestCluster {
     logs[shard].push_back({RaftTerm(1), EntryType::Command, std::make_shared<std::string>(entry.SerializeAsString())});
   }
   void append_to_all() {
-    for (std::uint32_t shard = 0; shard < logs.size(); ++shard) append(shard);
+    for (const ShardId shard : cells_.shards()) append(static_cast<std::uint32_t>(shard.value()));
+  }
+  // Adds cell 1. Its only shard is the last one in `logs`, and has no leader yet.
+  void add_cell() {
+    state::Cell cell;
+    cell.set_number(1);
+    cell.set_shards(1);
+    cell.set_founded_ms(now.wall.ms);
+    cells_.merge(std::vector{cell});
+    logs.resize(cells_.shard_end());
+    leaders.resize(logs.size());
   }
 
   // One interval passes, and each process has a round. The logs then drop all that they may.
@@ -70,7 +81,8 @@ class TestCluster {
   // Whether the first snapshot and the archive give each shard's whole log.
   [[nodiscard]] bool has_whole_logs() {
     const Inventory found = inventory();
-    for (std::size_t shard = 0; shard < logs.size(); ++shard) {
+    for (const ShardId id : cells_.shards()) {
+      const std::size_t shard = id.value();
       const std::uint64_t base = found.shards[shard].snapshots.front().watermark.index;
       if (base + destination.entries_after(found.shards[shard], base).size() != logs[shard].size()) return false;
     }
@@ -95,11 +107,12 @@ class TestCluster {
  private:
   [[nodiscard]] std::vector<ReplicaPosition> positions(std::uint64_t node) const {
     std::vector<ReplicaPosition> replicas;
-    for (std::size_t shard = 0; shard < logs.size(); ++shard) {
+    for (const ShardId id : cells_.shards()) {
+      const std::size_t shard = id.value();
       const RaftIndex last(logs[shard].size());
       const bool leads = leaders[shard] == node;
       replicas.push_back({NodeId(node),
-                          ShardId(shard),
+                          id,
                           last,
                           last,
                           100 * last.value(),
@@ -135,6 +148,7 @@ class TestCluster {
       process.expected_history = history_name(HistoryEpoch(1), settings.cluster);
     } else if (std::holds_alternative<ConfirmReplicas>(operation)) {
       result.replicas = positions(node);
+      result.cells = cells_.all();
     } else if (const auto* read = std::get_if<ReadLog>(&operation)) {
       result.log_first = std::clamp(process.log_first[read->shard], read->range.first, read->range.last + 1);
       for (std::uint64_t index = result.log_first; index <= read->range.last; ++index)
@@ -159,6 +173,8 @@ class TestCluster {
     }
     return result;
   }
+
+  wire::Cells cells_;
 };
 
 }  // namespace chasqui::backup
