@@ -38,11 +38,8 @@ void CellsHold::committed(Time at, const LoggedEntry& entry) {
   for (const LoggedCommand& command : entry.commands) {
     if (const auto* reservation = std::get_if<LoggedReservation>(&command)) {
       const UserId owner = model_.accounts().owner_of(reservation->handle);
-      UserId& holder = reserved_[reservation->handle];
-      if (holder != reservation->replaces || (owner && !holder)) continue;
-      check(!owner || holder == reservation->user, at,
+      check(!owner || holds_handle(owner, reservation->handle), at,
             [&] { return absl::StrCat("the username ", reservation->handle, " is taken from its account"); });
-      holder = reservation->user;
     } else if (const auto* account = std::get_if<LoggedAccount>(&command)) {
       if (account->what == LoggedAccount::What::Create) created(at, shard, account->user, account->handle);
     } else if (const auto* logged = std::get_if<LoggedTransaction>(&command)) {
@@ -55,11 +52,15 @@ void CellsHold::committed(Time at, const LoggedEntry& entry) {
   }
 }
 
+bool CellsHold::holds_handle(UserId user, const std::string& handle) const {
+  return is_in_first_cell(user, first_) || model_.reserved_for(shard_of_handle(handle, first_), handle) == user;
+}
+
 void CellsHold::created(Time at, ShardId shard, UserId user, const std::string& handle) {
   if (model_.accounts().owner_of(handle) != user || !created_at_.emplace(user, at).second) return;
   check(shard_of(user, first_) == shard, at,
         [&] { return absl::StrCat("the account ", handle, " is created in the wrong shard ", shard.value()); });
-  check(is_in_first_cell(user, first_) || reserved_[handle] == user, at,
+  check(holds_handle(user, handle), at,
         [&] { return absl::StrCat("the account ", handle, " is created without its reservation"); });
 }
 

@@ -35,6 +35,7 @@ class CellsHold : public Invariant {
   };
 
   void committed(Time at, const LoggedEntry& entry);
+  [[nodiscard]] bool holds_handle(UserId user, const std::string& handle) const;
   void created(Time at, ShardId shard, UserId user, const std::string& handle);
   void check_region_of_account(Time at, const DeviceJoined& joined);
   void check_rows(Time at, const ShardRowsFound& found);
@@ -44,7 +45,6 @@ class CellsHold : public Invariant {
   ClusterShape shape_;
   ShardCount first_;
   std::map<CellId, Cell> cells_{{CellId(), {0, true, 0}}};
-  std::map<std::string, UserId> reserved_;  // by username
   std::map<UserId, Time> created_at_;
   std::set<UserId> joined_;
 };

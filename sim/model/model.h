@@ -205,6 +205,8 @@ class Model {
   [[nodiscard]] const std::map<std::string, std::string>& records() const { return records_; }
   // The access entries of commands with a TOTP code. The model does not know codes, so these may or may not be stored.
   [[nodiscard]] const std::map<std::string, std::string>& possible_records() const { return possible_records_; }
+  // The user outside cell 0 for whom this shard has reserved the username, or 0.
+  [[nodiscard]] UserId reserved_for(ShardId shard, const std::string& handle) const;
   // For each device that a login has added from level 11 on, the access entry that it stored. Empty: it stored none.
   using Logins = std::map<std::pair<UserId, DeviceId>, std::string>;
   [[nodiscard]] const Logins& logins() const { return logins_; }
@@ -272,9 +274,9 @@ class Model {
   void apply(const LoggedEntry& entry, const LoggedNotice& notice);
   void apply(const LoggedEntry& entry, const LoggedCursor& cursor);
   void apply(const LoggedEntry& entry, const LoggedLevel& raised);
-  void apply(const LoggedEntry& /*entry*/, const LoggedReservation& /*reservation*/) {}  // I66 follows these
+  void apply(const LoggedEntry& entry, const LoggedReservation& reservation);
   void found_shard(ShardId shard);
-  [[nodiscard]] bool is_cancelled(const LoggedEntry& entry, UserId user) const;
+  [[nodiscard]] bool has_lost_handle(const LoggedEntry& entry, UserId user, const std::string& handle) const;
   void apply(const LoggedEntry&, const LoggedCheck&) {}
   void apply(const LoggedEntry&, const LoggedStores&) {}
   void apply(const LoggedEntry& entry, const LoggedAccount& command);
@@ -308,6 +310,7 @@ class Model {
   AccountsModel accounts_;
   std::map<std::string, std::string> records_;
   std::map<std::string, std::string> possible_records_;
+  std::map<std::pair<ShardId, std::string>, UserId> reservations_;  // by a username's shard and the username
   Logins logins_;
   Answer last_result_;
   std::map<std::pair<UserId, ConversationId>, Ranges> hidden_;

@@ -23,7 +23,7 @@ std::size_t devices_ever_added(const AccountsModel::Account* account) {
 
 void Model::apply(const LoggedEntry& entry, const LoggedAccount& command) {
   using enum LoggedAccount::What;
-  if (command.what == Create && is_cancelled(entry, command.user)) return;
+  if (command.what == Create && has_lost_handle(entry, command.user, command.handle)) return;
   const std::string state_before = access_state(accounts_.find(command.user));
   const std::size_t devices_before = devices_ever_added(accounts_.find(command.user));
   accounts_.apply(command, entry.time, level_, at_most(AccountsModel::devices_max));

@@ -14,8 +14,20 @@ void Model::found_shard(ShardId shard) {
   records_[shard::group_rules_marker_key(shard)] = marker.SerializeAsString();
 }
 
-bool Model::is_cancelled(const LoggedEntry& entry, UserId user) const {
-  return records_.contains(shard::cancelled_key(entry.shard.shard, user));
+UserId Model::reserved_for(ShardId shard, const std::string& handle) const {
+  const auto found = reservations_.find({shard, handle});
+  return found == reservations_.end() ? UserId() : found->second;
+}
+
+void Model::apply(const LoggedEntry& entry, const LoggedReservation& reservation) {
+  UserId& holder = reservations_[{entry.shard.shard, reservation.handle}];
+  const bool is_owned_in_first_cell = !holder && accounts_.owner_of(reservation.handle);
+  if (holder == reservation.replaces && !is_owned_in_first_cell) holder = reservation.user;
+}
+
+// A concurrent sign-up stops an account in cell 0 with its reservation, and one in another cell by cancelling its ID.
+bool Model::has_lost_handle(const LoggedEntry& entry, UserId user, const std::string& handle) const {
+  return reserved_for(entry.shard.shard, handle) || records_.contains(shard::cancelled_key(entry.shard.shard, user));
 }
 
 // An accepted send is remembered for 25 hours, and a refusal is not remembered.
@@ -62,10 +74,10 @@ client::Code Model::transact(const LoggedEntry& entry, const log::Transaction& t
   }
   if (is_retry) return client::OK;
   if (conflicts) return client::ABORTED;
-  if (transaction.account().has_create() && is_cancelled(entry, UserId(transaction.account().user())))
+  const log::AccountChange& change = transaction.account();
+  if (change.has_create() && has_lost_handle(entry, UserId(change.user()), change.create().handle()))
     return client::ALREADY_EXISTS;
-  const client::Code code =
-      transaction.has_account() ? accounts_.apply(transaction.account(), entry, level_) : client::OK;
+  const client::Code code = transaction.has_account() ? accounts_.apply(change, entry, level_) : client::OK;
   if (code != client::OK) return code;
   for (const log::RecordWrite& write : transaction.writes()) {
     records_[write.key()] = write.value();
