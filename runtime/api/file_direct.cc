@@ -18,13 +18,14 @@ DirectFile FileRequests::direct_file(const DownloadCall& file, const FileAnswer&
   return {shard_of(file.conversation, cluster_.shards), file.hash, granted.size_bytes, granted.direct_id};
 }
 
-void FileRequests::finish_direct(CallId call, const std::string& id, const storage::UploadAbout& about) {
+void FileRequests::finish_direct(CallId call, const std::string& id, const storage::UploadAbout& about,
+                                 const FileAnswer& granted) {
   const auto hash = file_hash_of(metadata_of(at(call).request.field("upload-metadata"))["hash"]);
   if (!hash) return refuse(call, 400, "Upload-Metadata must contain the file's hash: 64 hexadecimal digits in base64");
   if (!files_.direct) return refuse(call, 409, "this server has no object store: upload the file with PATCH");
   const ShardId shard = shard_of(about.conversation, cluster_.shards);
-  ask_and_adopt(call, {about.conversation, 0},
-                {files_.direct->staging_name(shard, id), true, {shard, *hash, about.size_bytes}, id + *hash});
+  adopt(call, about.conversation,
+        {files_.direct->staging_name(shard, id), true, {shard, *hash, about.size_bytes}, id + *hash}, granted);
 }
 
 // The copy costs the store and this node as much as an upload, so it counts against the same limits.
@@ -34,19 +35,14 @@ void FileRequests::copy_direct(CallId call, const DirectFile& source, const Conv
                                          {shard_of(to, cluster_.shards), source.hash, source.size_bytes},
                                          to.str() + source.hash};
   const std::uint64_t charged_bytes = files_.direct->knows(adoption.request) ? 0 : source.size_bytes;
-  ask_and_adopt(call, {to, charged_bytes}, adoption);
-}
-
-void FileRequests::ask_and_adopt(CallId call, const UploadCall& upload, const DirectObjects::Adoption& adoption) {
-  ask(call, upload, [this, call, to = upload.conversation, adoption](const FileAnswer& granted) {
-    if (granted.code != 0) return refuse(call, granted);
-    DirectObjects::Adoption dated = adoption;
-    dated.time_corrected_ms = granted.time_corrected_ms;
-    adopt(call, to, dated);
+  ask(call, UploadCall{to, charged_bytes}, [this, call, to, adoption](const FileAnswer& granted) {
+    granted.code == 0 ? adopt(call, to, adoption, granted) : refuse(call, granted);
   });
 }
 
-void FileRequests::adopt(CallId call, const ConversationId& conversation, const DirectObjects::Adoption& adoption) {
+void FileRequests::adopt(CallId call, const ConversationId& conversation, DirectObjects::Adoption adoption,
+                         const FileAnswer& granted) {
+  adoption.time_corrected_ms = granted.time_corrected_ms;
   const auto then = [this, call, conversation, adoption](const absl::StatusOr<std::string>& id) {
     if (id.ok())
       return keep(call, {at(call).proof.user, conversation, adoption.target.size_bytes, adoption.target.hash}, *id);

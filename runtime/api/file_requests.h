@@ -106,7 +106,7 @@ class FileRequests {
   void create(CallId call);
   void copy(CallId call, const DownloadCall& from, const ConversationId& to);
   void copy_here(CallId call, const DownloadCall& from, const ConversationId& to, const FileAnswer& granted);
-  using OnUpload = std::function<void(const storage::UploadAbout&)>;
+  using OnUpload = std::function<void(const storage::UploadAbout&, const FileAnswer& granted)>;
   void with_upload(CallId call, const std::string& id, OnUpload then);
   void say_offset(CallId call, const std::string& id, const storage::UploadAbout& about);
   void patch(CallId call, const std::string& id, const storage::UploadAbout& about);
@@ -118,10 +118,10 @@ class FileRequests {
   // file_direct.cc
   [[nodiscard]] static boost::json::object describe_direct_url(std::string url);
   [[nodiscard]] DirectFile direct_file(const DownloadCall& file, const FileAnswer& granted) const;
-  void finish_direct(CallId call, const std::string& id, const storage::UploadAbout& about);
+  void finish_direct(CallId call, const std::string& id, const storage::UploadAbout& about, const FileAnswer& granted);
   void copy_direct(CallId call, const DirectFile& source, const ConversationId& to);
-  void ask_and_adopt(CallId call, const UploadCall& upload, const DirectObjects::Adoption& adoption);
-  void adopt(CallId call, const ConversationId& conversation, const DirectObjects::Adoption& adoption);
+  void adopt(CallId call, const ConversationId& conversation, DirectObjects::Adoption adoption,
+             const FileAnswer& granted);
   void open_direct(CallId call, const DirectFile& file);
 
   // What the path names, if who asks may have it.

@@ -48,16 +48,20 @@ void FileRequests::begin_upload_request(CallId call, std::string_view id) {
     return method == "POST" ? create(call) : refuse(call, 405, "method not allowed: create an upload with POST");
   const std::string upload(id);
   if (method == "HEAD") {
-    return with_upload(call, upload, [this, call, upload](const auto& about) { say_offset(call, upload, about); });
+    return with_upload(call, upload,
+                       [this, call, upload](const auto& about, const FileAnswer&) { say_offset(call, upload, about); });
   }
   if (method == "PATCH") {
-    return with_upload(call, upload, [this, call, upload](const auto& about) { patch(call, upload, about); });
+    return with_upload(call, upload,
+                       [this, call, upload](const auto& about, const FileAnswer&) { patch(call, upload, about); });
   }
   if (method == "POST" && !at(call).request.field("upload-metadata").empty()) {
-    return with_upload(call, upload, [this, call, upload](const auto& about) { finish_direct(call, upload, about); });
+    return with_upload(call, upload, [this, call, upload](const auto& about, const FileAnswer& granted) {
+      finish_direct(call, upload, about, granted);
+    });
   }
   if (method != "DELETE") return refuse(call, 405, "method not allowed: an upload supports HEAD, PATCH and DELETE");
-  with_upload(call, upload, [this, call, upload](const storage::UploadAbout&) {
+  with_upload(call, upload, [this, call, upload](const storage::UploadAbout&, const FileAnswer&) {
     on_disk(
         call,
         [this, upload] {
@@ -143,7 +147,7 @@ void FileRequests::with_upload(CallId call, const std::string& id, OnUpload then
           return refuse(call, 404, "the upload does not exist or has expired: start a new upload");
         }
         ask(call, UploadCall{about->conversation, 0}, [this, call, then, about = *about](const FileAnswer& granted) {
-          granted.code == 0 ? then(about) : refuse(call, granted);
+          granted.code == 0 ? then(about, granted) : refuse(call, granted);
         });
       });
 }
