@@ -63,6 +63,13 @@ TEST(StatusWarnings, the_details_of_a_feature_are_compared_only_where_it_is_enab
   EXPECT_THAT(compare({"backup.keep_days = 1", ""}), IsEmpty());
 }
 
+TEST(StatusWarnings, direct_transfers_must_agree_but_each_region_may_have_its_own_address) {
+  const std::string store = "[media]\nobject_store = 'http://localhost/chat'\nobject_store_keys = '/keys'\n";
+  const std::string direct = store + "direct_transfers = true\n";
+  EXPECT_THAT(subjects(compare({direct, store})), ElementsAre("media.direct_transfers"));
+  EXPECT_THAT(compare({direct, direct + "direct_url = 'http://west.localhost/chat'"}), IsEmpty());
+}
+
 TEST(StatusWarnings, a_report_has_no_path_and_only_the_hash_of_a_long_value) {
   Config config;
   config.backup_destination = config.backup_key_file = config.oidc_client_secret_file = "/private";

@@ -262,7 +262,8 @@ const std::vector<KeyRow>& config_key_rows() {
       bool_row("media.direct_transfers",
                "Let clients upload files to the object store and download them from there, with signed URLs that last "
                "60 s. Files that were uploaded in this way stay readable if you turn it off.",
-               &Config::direct_transfers),
+               &Config::direct_transfers)
+          .same_value("media.object_store"),
       string_row("media.direct_url",
                  "URL at which clients reach the bucket for direct transfers, such as that of a CDN. If empty, they "
                  "use media.object_store.",
