@@ -202,6 +202,7 @@ FileTransfer::Reply FileTransfer::perform(const Call& call) {
 absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
   if (is_stopped()) return absl::CancelledError("stopped");
   std::string why;
+  absl::StatusCode final_code = absl::StatusCode::kUnavailable;
   bool is_answer = reply.is_complete();
   if (is_answer) {
     boost::system::error_code error;
@@ -218,6 +219,9 @@ absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
     const bool may_pass =
         is_recoverable || reply.status == request_timeout || reply.status == 429 || reply.status >= 500;
     if (!may_pass) return {code.empty() ? absl::StatusCode::kUnimplemented : code_from_name(code), why};
+    // Any other failure is reported as temporary, so that a queued upload stays queued.
+    if (reply.status == 429 || code == "RESOURCE_EXHAUSTED") final_code = absl::StatusCode::kResourceExhausted;
+    if (code == "DATA_LOSS") final_code = absl::StatusCode::kDataLoss;
   }
   const auto retry_after = std::chrono::seconds(reply.number("retry-after"));
   const auto pause = std::max<std::chrono::milliseconds>(
@@ -228,7 +232,7 @@ absl::Status FileTransfer::wait_after(const Reply& reply, bool is_recoverable) {
   if (then - moved_at_ > patience_) {
     if (!reply.is_complete())
       why = std::string(net::explain_failure(servers_.current(), reply, explanation_timeout).message());
-    return {is_answer ? absl::StatusCode::kResourceExhausted : absl::StatusCode::kUnavailable, why};
+    return {final_code, why};
   }
   for (auto waited = std::chrono::milliseconds(0); waited < pause; waited += stop_looked_at) {
     if (is_stopped()) return absl::CancelledError("stopped");

@@ -72,6 +72,7 @@ async function saved(who, from, seq) {
   await chasqui(who, 'save', from, String(seq), '-o', to);
   return readFileSync(join(to, 'film.bin'));
 }
+const saveBriefly = (seq) => chasqui('beto', 'save', 'ana', String(seq), '-o', world.folder, '--timeout', '3');
 function request(who, node, method, path, headers = {}) {
   const me = JSON.parse(readFileSync(join(world.folder, who, 'credentials.json'), 'utf8'));
   return fetch(node.url + path, {
@@ -175,7 +176,7 @@ test('a damaged object is refused, and sending the file again repairs the messag
     finalObjects().find((name) => name.includes(hash)),
     Buffer.alloc(small.length),
   );
-  await assert.rejects(chasqui('beto', 'save', 'ana', String(seq), '-o', world.folder, '--timeout', '3'), /damaged/);
+  await assert.rejects(saveBriefly(seq), { code: 1, stderr: /DATA_LOSS: this file is damaged/ });
   await send(small);
   assert.deepEqual(await saved('beto', 'ana', seq), small);
 });
@@ -185,6 +186,7 @@ test('while the object store is down, files go through the nodes', async () => {
   const other = randomBytes(300_000);
   assert.deepEqual(await saved('beto', 'ana', (await send(other)).seq), other);
   assert.equal((await world.part(sent.path, 5_000_000, 9, nodes[1])).status, 503);
+  await assert.rejects(saveBriefly(sent.seq), { code: 3, stderr: /UNAVAILABLE: .*cannot reach the object store/ });
   await store.start();
   await until(
     'the earlier file is readable again',
