@@ -1,6 +1,7 @@
 // The objects in the folder:
 //
-//   entered/NODE-REQUEST-NONCE         one for each process; a new start replaces it
+//   entered/NODE-REQUEST-POINT-SUM-NONCE
+//                                      one for each process, with its Coverage; a new start replaces it
 //   RUN/STEP/NODE, RUN/plan/NODE       summaries, and the first process's outcome
 //   RUN/ROUND/TO/FROM-PART[-last]      updates
 //   result/NODE                        the outcome of the run that has succeeded
@@ -13,8 +14,10 @@
 #include <utility>
 
 #include "absl/strings/escaping.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "core/base/digest.h"
 #include "runtime/backup/object_operations.h"
 #include "runtime/base/parallel.h"
@@ -57,18 +60,21 @@ Exchange::Exchange(Job& job, backup::Repository folder, ProcessId self, std::set
       all_(std::move(all)),
       request_(absl::StrCat(absl::Hex(xxh3_64(request), absl::kZeroPad16))) {}
 
-absl::Status Exchange::enter(bool resumes) {
+absl::Status Exchange::enter(bool resumes, const Coverage& coverage) {
   CHASQUI_ASSIGN(finished, listed("finished/"));
   if (finished.contains(self_) && !resumes) {
     return absl::FailedPreconditionError(
         absl::StrCat("node ", self_.value(),
                      " has already finished a restore through this --parallel location. To restore all nodes again, "
                      "use an empty one. If only this node has lost its data directory, start chasquid on an empty "
-                     "directory after the other nodes, and it copies the data from them"));
+                     "directory after the other nodes. If it has run before, also run `chasqui cluster replace ",
+                     self_.value(), "` on one of them"));
   }
   CHASQUI_ASSIGN(earlier, folder_.list("entered/"));
   const std::string nonce = absl::BytesToHexString(storage::random_store_id());
-  CHASQUI_TRY(folder_.put(absl::StrCat("entered/", self_.value(), "-", request_, "-", nonce), ""));
+  CHASQUI_TRY(folder_.put(absl::StrCat("entered/", self_.value(), "-", request_, "-", coverage.point_ms, "-",
+                                       coverage.index_sum, "-", nonce),
+                          ""));
   for (const std::string& name : earlier) {
     if (backup::leading_number(name) == self_.value()) CHASQUI_TRY(folder_.remove("entered/" + name));
   }
@@ -89,6 +95,19 @@ absl::StatusOr<std::set<ProcessId>> Exchange::entered(std::uint64_t& run) const 
   }
   run = xxh3_64(absl::StrJoin(names, " ")) >> 16;
   return present;
+}
+
+absl::StatusOr<std::map<ProcessId, Coverage>> Exchange::coverages() const {
+  CHASQUI_ASSIGN(names, folder_.list("entered/"));
+  std::map<ProcessId, Coverage> found;
+  for (const std::string& name : names) {
+    const std::vector<std::string> parts = absl::StrSplit(name, '-');
+    Coverage coverage;
+    if (parts.size() == 5 && parts[1] == request_ && absl::SimpleAtoi(parts[2], &coverage.point_ms) &&
+        absl::SimpleAtoi(parts[3], &coverage.index_sum))
+      found[ProcessId(backup::leading_number(name))] = coverage;
+  }
+  return found;
 }
 
 absl::StatusOr<std::set<ProcessId>> Exchange::listed(const std::string& folder) const {
@@ -143,7 +162,8 @@ absl::Status Exchange::begin_run() {
   for (const ProcessId process : all_) {
     if (process != self_) outboxes_[process] = {};
   }
-  return wait_for("start this restore with the same --parallel location", all_, [this] { return entered(run_); });
+  return wait_for("start this restore with the same --parallel location and cluster.id", all_,
+                  [this] { return entered(run_); });
 }
 
 absl::StatusOr<Summary> Exchange::gather(const char* step, const std::string& outcome_folder, const Summary& own,

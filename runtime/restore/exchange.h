@@ -14,6 +14,7 @@
 #include "core/base/process_numbers.h"
 #include "proto/restore.pb.h"
 #include "runtime/restore/job.h"
+#include "runtime/restore/source.h"
 
 namespace chasqui::restore {
 
@@ -27,9 +28,11 @@ class Exchange {
   [[nodiscard]] std::uint64_t run() const { return run_; }
 
   // Announces this start. Unless it `resumes`, it refuses a folder in which this node has already finished a restore.
-  [[nodiscard]] absl::Status enter(bool resumes);
+  [[nodiscard]] absl::Status enter(bool resumes, const Coverage& coverage);
   [[nodiscard]] absl::StatusOr<std::optional<exchange::Summary>> result() const;
   [[nodiscard]] absl::Status begin_run();  // waits until all processes have entered
+  // What each process found in the backup when it was started.
+  [[nodiscard]] absl::StatusOr<std::map<ProcessId, Coverage>> coverages() const;
 
   // Each process contributes a summary. The first one combines them, and all return the outcome.
   using Combine = std::function<absl::StatusOr<exchange::Summary>(const std::vector<exchange::Summary>&)>;

@@ -74,14 +74,36 @@ class ParallelRestore {
                          [this](const backup::FileRef& file) { return request_.source.copy_file(file, directory_); });
   }
 
-  // Nothing has been changed yet, so another run can use the loaded shards.
+  // The restore must contain all that any node has found in the backup, which may have grown since this node read it.
+  // Returns true if it had to read the backup again.
+  absl::StatusOr<bool> begin_run() {
+    CHASQUI_TRY(exchange_.begin_run());
+    CHASQUI_ASSIGN(coverages, exchange_.coverages());
+    point_ms_ = 0;
+    for (const auto& [process, coverage] : coverages) point_ms_ = std::max(point_ms_, coverage.point_ms);
+    const auto find_newer = [&] {
+      const Coverage own = request_.source.coverage();
+      return std::ranges::find_if(coverages, [&own](const auto& other) { return !own.includes(other.second); });
+    };
+    if (find_newer() == coverages.end()) return false;
+    CHASQUI_TRY(request_.source.refresh());
+    const auto newer = find_newer();
+    if (newer == coverages.end()) return true;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "--from ", job_.args.location.url, " lacks changes that node ", newer->first.value(),
+        " has found in its backup: use the same backup on all nodes, and not an older copy. If the backup has lost "
+        "files since that node started, run the command again there too"));
+  }
+
+  // Nothing has been changed yet, so another run can use the loaded shards, unless the backup has grown.
   absl::StatusOr<Summary> agree(const Summary& loaded) {
     for (;;) {
-      CHASQUI_TRY(exchange_.begin_run());
       absl::StatusOr<Summary> agreed = exchange_.agree(loaded, std::bind_front(plan_history, std::cref(request_)));
       if (!absl::IsAborted(agreed.status())) return agreed;
       CHASQUI_ASSIGN(result, exchange_.result());
       if (result) return agreed;
+      CHASQUI_ASSIGN(has_grown, begin_run());
+      if (has_grown) return agreed;
     }
   }
 
@@ -98,11 +120,13 @@ class ParallelRestore {
   }
 
   absl::Status restore_own_shards() {
+    CHASQUI_TRY(begin_run().status());
     WorkStores work(request_, [this](ShardId shard) { return owners_.at(shard.value()) == plan_.process; });
     CHASQUI_ASSIGN(loaded, work.load(job_));
     const State& state = work.restored->state();
     CHASQUI_ASSIGN(lost_files, copy_files(state));
     CHASQUI_ASSIGN(agreed, agree(loaded));
+    agreed.set_recovery_point_ms(point_ms_);
     const Plan plan = work.plan(job_, agreed, lost_files);
     CHASQUI_ASSIGN(counts, reconcile(state, plan));
     if (cells().has_added() && !state.is_elsewhere(ShardId(0)))
@@ -139,6 +163,9 @@ class ParallelRestore {
 
   absl::Status write_stores(const Summary& result) {
     const HistoryEpoch epoch(result.epoch());
+    backup::RecoveryPoint point{std::nullopt, request_.source.recovery_point().holdbacks};
+    if (result.recovery_point_ms() != 0) point.time_ms = result.recovery_point_ms();
+    job_.report_point(point, "", job_.result);
     report_loaded(job_, request_, result);
     CHASQUI_TRY(write_memories(request_, restored_map(request_, epoch, &job_)));
     report_reapplied(job_, epoch, counts_in(result));
@@ -153,6 +180,7 @@ class ParallelRestore {
   const ClusterPlan& plan_;
   const meta::Placement placement_;
   std::vector<ProcessId> owners_;  // by shard
+  std::int64_t point_ms_ = 0;      // the recovery point of the current run
 };
 
 }  // namespace
@@ -166,7 +194,7 @@ absl::Status restore_in_parallel(Job& job, const Request& request, bool resumes)
   for (const Member& member : request.target.members) all.emplace(member.domain);
   Exchange exchange(job, root.folder(folder), request.target.plans.begin()->second.process, std::move(all),
                     describe_request(job, request));
-  CHASQUI_TRY(exchange.enter(resumes));
+  CHASQUI_TRY(exchange.enter(resumes, request.source.coverage()));
   CHASQUI_TRY(ParallelRestore(job, request, exchange).run());
   const std::string path = absl::StrCat(location.url, location.url.ends_with('/') ? "" : "/", folder);
   job.result["exchange"] = path;

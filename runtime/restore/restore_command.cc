@@ -159,7 +159,7 @@ absl::Status run_restore(Job& job) {
   if (!resumes || !is_parallel) CHASQUI_TRY(check_new_cluster(target, histories));
   job.result["shards"] = source.cells().shard_count();
   job.result["dry_run"] = job.args.is_dry_run;
-  job.report_point(source.recovery_point(), "", job.result);
+  if (!is_parallel || job.args.is_dry_run) job.report_point(source.recovery_point(), "", job.result);
   if (!target.certificates_note.empty()) job.warn(target.certificates_note);
   if (is_parallel) CHASQUI_TRY(check_exchange(job));
   if (job.args.is_dry_run) {

@@ -23,7 +23,7 @@ struct Target {
 
 struct Request {
   const backup::Repository& root;
-  const Source& source;
+  Source& source;
   RestorePoint point;
   Target target;
   std::string history;

@@ -52,6 +52,21 @@ absl::StatusOr<Source> Source::open(Job& job, const backup::Repository& history,
   return source;
 }
 
+Coverage Source::coverage() const {
+  Coverage coverage{recovery_point_.time_ms.value_or(0), 0};
+  for (const backup::ShardInventory& shard : inventory_.shards) coverage.index_sum += shard.end();
+  return coverage;
+}
+
+absl::Status Source::refresh() {
+  CHASQUI_ASSIGN(newer, open(*job_, history_, point_));
+  if (newer.cells().shards() != cells().shards())
+    return absl::FailedPreconditionError("a cell has been added to the backup: run this command again on all nodes");
+  newer.inventory_.cells = cells();  // the nodes of a parallel restore have agreed on which are open
+  *this = std::move(newer);
+  return absl::OkStatus();
+}
+
 absl::Status Source::check_known_damage() const {
   using Reason = backup::Holdback::Reason;
   for (const backup::Holdback& holdback : recovery_point_.holdbacks) {

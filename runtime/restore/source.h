@@ -17,12 +17,26 @@ struct RestorePoint {
   std::uint64_t backup = 0;  // if not 0: this snapshot, without the archive
 };
 
+// How much of one history a survey has found.
+struct Coverage {
+  std::int64_t point_ms = 0;  // the recovery point; 0 if there is none
+  std::uint64_t index_sum =
+      0;  // of the shards' last entries, modulo 2^64; it grows even if one shard holds the point back
+
+  [[nodiscard]] bool includes(const Coverage& other) const {
+    return point_ms >= other.point_ms && static_cast<std::int64_t>(index_sum - other.index_sum) >= 0;
+  }
+};
+
 class Source {
  public:
   static absl::StatusOr<Source> open(Job& job, const backup::Repository& history, const RestorePoint& point);
 
   [[nodiscard]] const wire::Cells& cells() const { return inventory_.cells; }
   [[nodiscard]] const backup::RecoveryPoint& recovery_point() const { return recovery_point_; }
+  [[nodiscard]] Coverage coverage() const;
+  // Surveys the backup again. No other call may be running. Fails if a cell has been added meanwhile.
+  [[nodiscard]] absl::Status refresh();
   // For a dry run: fails if a restore would need a file that is known to be missing or damaged.
   [[nodiscard]] absl::Status check_known_damage() const;
   // The snapshot of the shard for the restore point, with an ID below `below`. It may belong to an incomplete backup.

@@ -4,10 +4,13 @@
 import base64
 import contextlib
 import functools
+import json
 import os
 import pathlib
 import random
+import shutil
 import signal
+import subprocess
 
 from bucket import bucket
 from cells import add_cell_with_dora, check_dora
@@ -27,9 +30,9 @@ def exist(pattern):
     return lambda: list(pathlib.Path("exchange").glob("restore-*/" + pattern))
 
 
-def start_restore(site, stack, node):
+def start_restore(site, stack, node, **options):
     program, *words = site.restore_command(node)
-    return stack.enter_context(running([site.programs / program, *words], site.root / f"restore-{node}.log"))
+    return stack.enter_context(running([site.programs / program, *words], site.root / f"restore-{node}.log", **options))
 
 
 @scenario
@@ -130,6 +133,42 @@ def parallel_after_the_others_have_started(site):
     site.wait_until_ready(1, 2, 3)
     site.cluster(1, "verify")
     assert site.read("beto") == ["kept"]
+
+
+@scenario
+def parallel_from_different_states_of_the_backup(site):
+    """The backup grows after node 1 has read it, and node 2 is first given an older copy."""
+    site.archive_continuously()
+    site.start_with_users()
+    site.wait_for_archive()
+    site.stop(1)
+    for copy in ("growing", "older"):
+        shutil.copytree("backups", copy)
+    site.start_all()
+    groups = [f"g{number}" for number in range(16)]
+    for group in groups:
+        site.cli("ana", "group", "create", group, "beto")
+        site.send("ana", group, "late")
+    site.wait_for_archive()
+    site.extra_config = ""
+    site.replace_cluster(3)
+    point = site.listed()["recovery_point"]
+    os.mkdir("exchange")
+
+    with contextlib.ExitStack() as stack:
+        def start(node, source):
+            site.source = ("--from", source)
+            return start_restore(site, stack, node, stdout=subprocess.PIPE)
+
+        first = start(1, "growing")
+        wait_for("node 1 has read the backup", exist("entered/1-*"))
+        shutil.copytree("backups", "growing", dirs_exist_ok=True)
+        second, third = start(2, "older"), start(3, "backups")
+        assert second.wait(60) == 1 and "lacks changes that node 3" in pathlib.Path("restore-2.log").read_text()
+        for process in (start(2, "backups"), first, third):
+            assert process.wait(60) == 0 and json.load(process.stdout)["recovery_point"] == point
+    site.start_all()
+    assert all(site.read("beto", group) == ["late"] for group in groups)
 
 
 @scenario
