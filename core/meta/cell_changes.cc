@@ -44,6 +44,20 @@ absl::Status check_new_cell(const peer::MapWish::AddCell& request, const wire::C
   return absl::OkStatus();
 }
 
+// Until three processes run, a new cell goes to those that hold cell 0, so that no other one has the only copy of data.
+std::vector<Move> place_beside_first_cell(const Placement& placement, const std::vector<ShardId>& shards,
+                                          const LifeOf& life_of) {
+  const std::vector<Member>& members = placement.described();
+  std::set<std::uint64_t> holders;
+  for (const Member& member : members) {
+    if (placement.holds(member.node, ShardId(0))) holders.insert(member.domain);
+  }
+  const auto life_if_holder = [&](NodeId node) {
+    return holders.contains(std::ranges::find(members, node, &Member::node)->domain) ? life_of(node) : Life::Away;
+  };
+  return place_new_shards(placement, 0, shards, placement.replicas_of(ShardId(0)).size(), life_if_holder);
+}
+
 void put_first_replicas(const Move& founding, const state::Cell& cell, state::ClusterMap& map) {
   state::ShardPlace place;
   place.set_shard(static_cast<std::uint32_t>(founding.shard.value()));
@@ -93,11 +107,10 @@ absl::Status add_cell(const peer::MapWish::AddCell& request, ShardCount first, c
   cell.set_is_founding(true);
   cell.set_founded(map.version());
   cell.set_history_epoch(request.history_epoch());
-  // In a cluster of one or two processes, a new cell is as safe as cell 0, and gets its three replicas together with
-  // it.
+  const std::vector<ShardId> shards = placement.cells().shards_of(cell);
+  std::vector<Move> places = place_new_shards(placement, *region, shards, replicas_wanted, life_of);
   const std::size_t replicas = *region == 0 ? placement.replicas_of(ShardId(0)).size() : replicas_wanted;
-  const std::vector<Move> places =
-      place_new_shards(placement, *region, placement.cells().shards_of(cell), replicas, life_of);
+  if (places.empty() && replicas < replicas_wanted) places = place_beside_first_cell(placement, shards, life_of);
   if (places.empty()) {
     return absl::OutOfRangeError(
         absl::StrCat("a cell's replicas need ", replicas, replicas == 1 ? " healthy node" : " healthy nodes",

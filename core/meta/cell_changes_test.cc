@@ -40,6 +40,17 @@ TEST(CellChanges, a_cell_opens_only_after_all_of_its_shards_are_founded) {
   EXPECT_TRUE(absl::IsNotFound(close(cluster, 2)));
 }
 
+TEST(CellChanges, a_second_node_never_gets_the_only_replica_of_a_new_cell) {
+  TestMap cluster(1, 4);
+  join(cluster, 1, "");
+  ASSERT_TRUE(add(cluster, 1, 2).ok());
+  for (const ShardId shard : cluster.placement().cells().shards())
+    EXPECT_EQ(cluster.placement().replicas_of(shard), std::vector{NodeId(1)});
+  join(cluster, 1, "");
+  ASSERT_TRUE(add(cluster, 2, 1).ok());
+  EXPECT_EQ(cluster.placement().replicas_of(first_shard_of(CellId(2), cluster.shards)).size(), 3U);
+}
+
 // The largest plan of docs/operating/capacity.md: 900 processes of 64 core nodes, and 625 cells.
 TEST(CellChanges, the_map_has_room_for_two_billion_users_but_never_outgrows_a_frame) {
   TestMap cluster(3, 64);
