@@ -270,7 +270,7 @@ class Node::Impl final : private Service, private ShardAsks::Leader {
   Leadership leadership_;
   LeaderNews news_;
   Membership membership_;
-  ArchiveGate archive_{config_, clock_, leadership_, shards_, proposals_};
+  ArchiveGate archive_{config_, placement_, clock_, leadership_, shards_, proposals_};
   StateTransfer state_transfer_;
   Holdings holdings_;
   MapChanges map_changes_;

@@ -22,9 +22,14 @@ bool has_majority_without(const Shard& shard, NodeId node) {
 
 }  // namespace
 
-ArchiveGate::ArchiveGate(const NodeConfig& config, const ClockGuard& clock, const Leadership& leadership,
-                         Shards& shards, Proposals& proposals)
-    : config_(config), clock_(clock), leadership_(leadership), shards_(shards), proposals_(proposals) {
+ArchiveGate::ArchiveGate(const NodeConfig& config, const meta::Placement& placement, const ClockGuard& clock,
+                         const Leadership& leadership, Shards& shards, Proposals& proposals)
+    : config_(config),
+      placement_(placement),
+      clock_(clock),
+      leadership_(leadership),
+      shards_(shards),
+      proposals_(proposals) {
   progress_.is_working = config.is_archived;
 }
 
@@ -89,6 +94,11 @@ void ArchiveGate::set_progress(ArchiveProgress progress) {
 
 bool ArchiveGate::delays(Now now, const Shard& shard, NodeId puller, RaftIndex index, Outputs& out) {
   if (!progress_.is_working || shards_.is_of_map(shard.id) || is_archived(shard.id, index)) return false;
+  // The archive begins only after a cell's founding, which waits for this replica. The other replicas keep their logs.
+  if (const state::Cell* cell = placement_.cells().find(shard.id); cell != nullptr && cell->is_founding()) {
+    CHASQUI_MARK("snapshot_passes_archive");
+    return false;
+  }
   out.emplace_back(ArchiveWanted{shard.id});
   const Wait& wait = waits_.try_emplace(shard.id, Wait{index, now.mono + wait_max}).first->second;
   if (wait.until <= now.mono || (shard.led() && !has_majority_without(shard, puller))) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/io.h"
+#include "core/meta/placement.h"
 #include "core/node_watch.h"
 
 namespace chasqui {
@@ -25,8 +26,8 @@ class ArchiveGate {
  public:
   static constexpr Duration wait_max = seconds(10);
 
-  ArchiveGate(const NodeConfig& config, const ClockGuard& clock, const Leadership& leadership, Shards& shards,
-              Proposals& proposals);
+  ArchiveGate(const NodeConfig& config, const meta::Placement& placement, const ClockGuard& clock,
+              const Leadership& leadership, Shards& shards, Proposals& proposals);
 
   void leads(const Shard& shard, Outputs& out) const;  // from now on
   void request_confirmations(Now now, Outputs& out);
@@ -47,6 +48,7 @@ class ArchiveGate {
   [[nodiscard]] bool is_archived(ShardId shard, RaftIndex index) const;
 
   const NodeConfig& config_;
+  const meta::Placement& placement_;
   const ClockGuard& clock_;
   const Leadership& leadership_;
   Shards& shards_;
