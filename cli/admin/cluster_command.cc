@@ -170,13 +170,18 @@ void print_status(const json::object& status) {
                   number_at(status, "incomplete"), number_at(status, "held_here"))));  // it counts the cluster map too
   const std::uint64_t moving = status.contains("moving") ? number_at(status, "moving") : 0;
   if (moving > 0) std::printf("%llu on their way to other nodes\n", static_cast<unsigned long long>(moving));
-  if (!with_map.empty() && 2 * up_with_map <= with_map.size()) {
+  // Nodes that refuse this one are running, so a rescue or a recovery would be the wrong advice.
+  const bool is_refused = std::ranges::any_of(objects_at(status, "warnings"), [](const json::object& warning) {
+    return string_at(warning, "code") == "refused_by_peer";
+  });
+  if (is_refused) std::puts("other nodes refuse this one, so run this command on them to see the cluster's state");
+  if (!is_refused && !with_map.empty() && 2 * up_with_map <= with_map.size()) {
     std::printf(
         "the cluster map on nodes %s has lost its majority. If the missing nodes are permanently lost and every shard "
         "still has a majority, see chasqui cluster rescue --dry-run\n",
         absl::StrJoin(with_map, ", ").c_str());
   }
-  if (const std::uint64_t count = number_at(status, "without_majority"); count > 0) {
+  if (const std::uint64_t count = number_at(status, "without_majority"); count > 0 && !is_refused) {
     std::puts(absl::StrCat(count,
                            " shards have no majority. Start the missing nodes if you can; if they are permanently "
                            "lost, see chasqui cluster recover --help")

@@ -111,6 +111,14 @@ void PeerLinks::stop() {
   }
 }
 
+std::map<ProcessId, std::string> PeerLinks::refusals() const {
+  std::map<ProcessId, std::string> reasons;
+  for (const auto& [process, peer] : peers_) {
+    if (!peer->refusal.empty() && !peer->process.is_removed) reasons[process] = peer->refusal;
+  }
+  return reasons;
+}
+
 PeerLinks::Stats PeerLinks::stats() const {
   Stats stats{0, 0, 0, refused_, dials_};
   for (const auto& [process, peer] : peers_) {
@@ -231,7 +239,8 @@ void PeerLinks::drop_candidate(Peer& peer) {
 }
 
 // A try that came to nothing, or a link that ended: what waited is gone, and the next try waits its turn.
-void PeerLinks::failed(Peer& peer, const absl::Status& why) {
+void PeerLinks::failed(Peer& peer, const absl::Status& why, const peer::PeerClosing& closing) {
+  peer.refusal = closing.reason() == peer::PeerClosing::REFUSED ? closing.why() : "";
   const bool was_linked = peer.told == Peer::Told::Reachable;
   peer.outbox->clear();
   if (was_linked || peer.told == Peer::Told::Nothing) {
@@ -300,6 +309,7 @@ void PeerLinks::stand(Peer& peer, std::shared_ptr<PeerLink> link) {
   peer.probes = false;
   peer.link = std::move(link);
   peer.stood_since = mono_now();
+  peer.refusal.clear();
   peer.report.reset();  // The process may have been restarted with a version that sends none.
   if (!report_frame_.empty()) peer.link->say(report_frame_);
   if (peer.told != Peer::Told::Reachable) {
@@ -339,7 +349,7 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
         log_refusal("refused by", address_of(link),
                     absl::StrCat("node ", process.value(), " refused this node: ", closing.why()));
       }
-      return failed(peer, why);
+      return failed(peer, why, closing);
     }
     if (peer.link.get() == &link) {
       close_link(peer);
@@ -351,7 +361,7 @@ void PeerLinks::on_link_end(PeerLink& link, const absl::Status& why, const peer:
       if (now - peer.stood_since >= config_.times.retry_cap) {
         peer.failures = 0;  // it was no flapping one
       }
-      return failed(peer, why);
+      return failed(peer, why, closing);
     }
   }
 }

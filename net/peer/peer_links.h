@@ -126,6 +126,8 @@ class PeerLinks final : private PeerLinkOwner {
   // Returns the last report on the latest link to `process`, even if that link has closed. Returns null if there was
   // none, as with older versions, or if the process is removed. The pointer is valid until the next handler runs.
   [[nodiscard]] const peer::NodeReport* report_of(ProcessId process) const;
+  // Returns the processes that have refused the last attempt to connect to them, with their reasons.
+  [[nodiscard]] std::map<ProcessId, std::string> refusals() const;
 
   // Takes a frame for a node of another process; it leaves at flush(), or later. To a process that is none: dropped.
   // Any of PeerLinksConfig::threads may call these two with its own number, and must flush what it has sent.
@@ -167,6 +169,7 @@ class PeerLinks final : private PeerLinkOwner {
     std::unique_ptr<LaneSetup> setup;     // of `outgoing` or `candidate`, which never exist together
     PeerIdentity identity;                // as it said last
     std::optional<peer::NodeReport> report;
+    std::string refusal;           // see refusals()
     std::unique_ptr<Timer> timer;  // until the next try
     bool waits = false;            // for the timer
     unsigned failures = 0;         // in a row
@@ -191,7 +194,7 @@ class PeerLinks final : private PeerLinkOwner {
     return peer.process.key.empty() ? PeerTls::Known::ByAuthority : PeerTls::Known::ByKey;
   }
   void stand(Peer& peer, std::shared_ptr<PeerLink> link);
-  void failed(Peer& peer, const absl::Status& why);
+  void failed(Peer& peer, const absl::Status& why, const peer::PeerClosing& closing = {});
   [[nodiscard]] static bool is_free(const Peer& peer) {
     return !peer.link && !peer.dial && !peer.outgoing && !peer.candidate && !peer.waits && !peer.process.is_removed;
   }

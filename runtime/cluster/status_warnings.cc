@@ -31,7 +31,6 @@ constexpr auto certificate_kinds = std::to_array<CertificateKind>({
      "Nodes cannot reconnect to each other under an expired CA. Replace it"},
 });
 
-// Returns "node 1", "nodes 1 and 2", "nodes 1, 2 and 3", and so on.
 }  // namespace
 
 void add_certificate_warnings(const NodeReports& reports, WallTime now, StatusWarnings& warnings) {
@@ -77,6 +76,15 @@ void add_setting_warnings(const NodeReports& reports, ProcessId self, StatusWarn
          absl::StrCat("The setting ", own.key(), " is ", own.value(), " on ",
                       number_list("node", nodes_by_value.at(own.value())), ", but ", absl::StrJoin(others, ", and "),
                       ". It must agree on all nodes: correct it, and restart each changed node.")});
+  }
+}
+
+void add_refusal_warnings(const std::map<ProcessId, std::string>& reasons, StatusWarnings& warnings) {
+  std::map<std::string, std::vector<std::uint64_t>> nodes_by_reason;
+  for (const auto& [process, reason] : reasons) nodes_by_reason[reason].push_back(process.value());
+  for (const auto& [reason, nodes] : nodes_by_reason) {
+    warnings.push_back({"refused_by_peer", "", nodes,
+                        absl::StrCat("This node is refused by ", number_list("node", nodes), ": ", reason)});
   }
 }
 

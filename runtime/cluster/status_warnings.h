@@ -33,6 +33,9 @@ inline constexpr std::string_view setting_differs_code = "setting_differs";
 // Appends a warning for each certificate that has expired or soon will. Nodes with the same date share one warning.
 void add_certificate_warnings(const NodeReports& reports, WallTime now, StatusWarnings& warnings);
 
+// Appends a warning for each reason with which other nodes refuse this node's connections.
+void add_refusal_warnings(const std::map<ProcessId, std::string>& reasons, StatusWarnings& warnings);
+
 // Appends a warning for each setting of `self` for which another node reports a different value. `nodes` lists those
 // other nodes. `reports` must contain `self`.
 void add_setting_warnings(const NodeReports& reports, ProcessId self, StatusWarnings& warnings);

@@ -49,6 +49,7 @@ void ClusterAdmin::summarize_shards(const Respond<api::ClusterStatus>& respond) 
     if (!other.is_removed && owner_.exchange()->links().is_linked(other.process)) linked.insert(other.process);
   }
   const auto visit = [placement = nodes_.placement(), seen, linked](Reactor& reactor) {
+    const bool can_replicate = placement->domains() >= meta::replicas_wanted;
     for (const ShardId id : placement->raft_groups()) {
       const bool has_data = placement->cells().contains(id);
       const ShardStanding standing = reactor.standing(id);
@@ -67,7 +68,9 @@ void ClusterAdmin::summarize_shards(const Respond<api::ClusterStatus>& respond) 
         // Only the leader knows whether a reachable replica keeps up.
         return standing.leader == reactor.node_id() ? replica.keeps_up : linked.contains(process_of(replica.node));
       });
-      const std::size_t wanted = placement->replicas_of(id).size();
+      // While a standalone server grows, the map names one replica for each shard whose move has not begun.
+      const std::size_t wanted =
+          std::max<std::size_t>(placement->replicas_of(id).size(), can_replicate ? meta::replicas_wanted : 0);
       if (static_cast<std::size_t>(whole) < wanted) {
         seen->incomplete++;
       }
@@ -110,6 +113,7 @@ api::ClusterStatus ClusterAdmin::status_of(const ShardSummary& summary) const {
 
   StatusWarnings warnings = owner_.warnings();
   add_cells(status, warnings);
+  if (owner_.exchange() != nullptr) add_refusal_warnings(owner_.exchange()->links().refusals(), warnings);
   if (const std::optional<boost::json::object> backup_status = backup_.status()) {
     status.mutable_backup()->set_text(boost::json::serialize(*backup_status));
     add_backup_warnings(*backup_status, warnings);
