@@ -174,6 +174,8 @@ class Call {
   bool is_counted = false;      // against the sender's address
   bool is_stranger = false;     // see ApiAnswer::is_to_stranger
   Recovery recovery = nullptr;  // if set, it replaces the handler once when the call fails
+  // If the call lists the rows of all cells: how many added cells it has taken into account.
+  std::optional<std::uint32_t> listed_cells;
 
   // Between the handler and the scheduler.
   std::uint64_t task_id = 0;

@@ -27,12 +27,23 @@ Query range_query(const std::string& begin, const std::string& end, std::uint32_
   return query;
 }
 
+wire::Cells cells_to_list(Call& call) {
+  call.listed_cells = call.cells().added_and_founded();
+  return call.cells().founded();
+}
+
+// A node that has been cut off can reach the shards again before it has the newest cluster map.
+bool omits_cell(const Call& call, const Result& scanned) {
+  return call.listed_cells && scanned.rows.added_cells() > *call.listed_cells;
+}
+constexpr const char* cell_omitted = "this list would omit a cell that has just been added: try again";
+
 // Usernames and the tables that are placed by hash are stored only in cell 0.
-wire::Cells cells_with_prefix(const Call& call, const std::string& prefix) {
+wire::Cells cells_with_prefix(Call& call, const std::string& prefix) {
   const auto is_of = [&](Table table) { return prefix.starts_with(shard::record_key(ShardId(), table, "")); };
   const bool is_in_first_cell = prefix.starts_with(keys::handle(ShardId(), "")) || is_of(Table::Invitations) ||
                                 is_of(Table::Reports) || is_of(Table::ResolvedReports);
-  return is_in_first_cell ? wire::Cells(call.shards()) : call.cells().founded();
+  return is_in_first_cell ? wire::Cells(call.shards()) : cells_to_list(call);
 }
 
 // It sorts after every name. Only the ID of a record from before 1970 could begin like this.
@@ -129,13 +140,14 @@ void Scan::skip_to(const std::string& key) {
 Task<peer::ApiRows> Scan::next(Call& call) {
   CHASQUI_ASSERT(!is_done_ && from_ < end_, "a finished scan is not continued");
   Result result = co_await call.ask(range_query(from_, end_, page_rows_));
+  if (omits_cell(call, result)) co_await call.fail(client::UNAVAILABLE, cell_omitted);
   is_done_ = !result.rows.more() || result.rows.rows().empty();
   if (!is_done_) skip_to(result.rows.rows().rbegin()->key() + '\0');
   co_return std::move(result.rows);
 }
 
-std::vector<ShardId> shards_from(const Call& call, const std::string& position) {
-  std::vector<ShardId> shards = call.cells().founded().shards();
+std::vector<ShardId> shards_from(Call& call, const std::string& position) {
+  std::vector<ShardId> shards = cells_to_list(call).shards();
   shards.erase(shards.begin(), std::ranges::lower_bound(shards, shard_of_key(position)));
   return shards;
 }
@@ -176,6 +188,7 @@ Task<Listing> list_range(Call& call, const std::string& prefix, const std::strin
     const std::vector<Result> results = co_await call.ask_all(std::move(queries));
     CHASQUI_ASSERT(results.size() == shards.size(), "each queried shard has one result");
     for (std::size_t i = 0; i < results.size(); ++i) {
+      if (omits_cell(call, results[i])) co_await call.fail(client::UNAVAILABLE, cell_omitted);
       for (const peer::StateRow& row : results[i].rows.rows()) {
         const std::string name = row.key().substr(std::min(prefix.size(), row.key().size()));
         if (!next || name < *next) listing.rows[name] = row.value();

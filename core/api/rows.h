@@ -52,7 +52,8 @@ class Scan {
 };
 
 // The shards of all cells that a scan has yet to read when it has reached the key `position`, which may be empty.
-[[nodiscard]] std::vector<ShardId> shards_from(const Call& call, const std::string& position);
+// From then on, a Scan fails the call with UNAVAILABLE if its shard's leader knows more cells.
+[[nodiscard]] std::vector<ShardId> shards_from(Call& call, const std::string& position);
 
 // A page reads the shards of one section, which is a range of this many cell numbers. A list is sorted within each
 // section, and the sections follow each other.

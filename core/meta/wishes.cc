@@ -201,7 +201,8 @@ absl::Status Granting::check_leaving(const state::Process& process, bool is_for_
   if (others < static_cast<std::ptrdiff_t>(replicas_wanted)) {
     const char* whole = list_of_regions(map_).empty() ? " the cluster" : " its region";
     return absl::OutOfRangeError(absl::StrCat("without node ", number, whole, " would have only ", others,
-                                              " nodes for its shards, which need three: add another node first"));
+                                              others == 1 ? " node" : " nodes",
+                                              " for its shards, which need three: add another node first"));
   }
   if (zones_without(0, region).size() >= replicas_wanted && zones_without(number, region).size() < replicas_wanted) {
     return absl::OutOfRangeError(
@@ -252,7 +253,8 @@ absl::Status Granting::move(const Wish::Move& move) {
   const ShardId shard(move.shard());
   const Placement placement(map_, {}, shards_);
   if (!placement.cells().contains(shard)) {
-    if (placement.cells().has_added()) return absl::NotFoundError("no such shard: see `chasqui cluster cell list`");
+    if (placement.cells().has_added())
+      return absl::NotFoundError("no such shard: see `chasqui cluster cell list --json`");
     return absl::NotFoundError(absl::StrCat("no such shard: the shards of this cluster are 0 to ", shards_.value - 1));
   }
   const auto refuse = [&](const auto&... why) {
@@ -357,6 +359,7 @@ absl::Status grant(const peer::MapWish& wish, ShardCount shards, WallTime now, s
     case Wish::kOpenCell: return set_cell_closed(CellId(wish.open_cell()), false, shards, map);
 
     case Wish::kSettle: granting.settle(wish.settle()); return absl::OkStatus();
+    case Wish::kFindShard:
     case Wish::kLook: return absl::OkStatus();  // nothing of the map
     case Wish::kRescue:                         // of no leader
     case Wish::WHAT_NOT_SET: break;

@@ -6,7 +6,9 @@
 #include "core/base/check.h"
 #include "core/base/points.h"
 #include "core/node.h"
+#include "core/node/absent_shards.h"
 #include "core/node/accounts/sessions.h"
+#include "core/node/ask_frames.h"
 #include "core/node/peer_outbox.h"
 #include "core/node/requests/requests.h"
 #include "core/node/shards.h"
@@ -16,104 +18,6 @@ namespace {
 
 std::uint32_t left_ms(Now now, MonoTime deadline) {
   return deadline <= now.mono ? 1 : static_cast<std::uint32_t>((deadline - now.mono).ns / 1'000'000 + 1);
-}
-
-void put(const ShardRequest& request, peer::Ask& ask) {
-  ask.set_user(request.user.value());
-  ask.set_device(static_cast<std::uint32_t>(request.device.value()));
-  ask.set_session(request.session.value());
-  if (!request.network.empty()) ask.set_network(request.network);
-  ask.set_frame(request.frame.SerializeAsString());
-}
-
-// As Node::Impl::take() (serving.cc) reads it.
-void put(const AskedOfShard& wants, peer::Ask& ask) {
-  if (const auto* query = std::get_if<peer::GateQuery>(&wants)) {
-    *ask.mutable_gates() = *query;
-  } else if (const auto* owner = std::get_if<OwnerOf>(&wants)) {
-    ask.set_handle(owner->handle);
-  } else if (const auto* credential = std::get_if<CredentialOf>(&wants)) {
-    ask.set_account(credential->user.value());
-  } else if (const auto* proof = std::get_if<DeviceProof>(&wants)) {
-    ask.set_user(proof->user.value());
-    ask.set_device(static_cast<std::uint32_t>(proof->device.value()));
-    ask.set_secret_hash(proof->secret_hash);
-    ask.set_signed_text(proof->signed_text);
-  } else if (const auto* file = std::get_if<FileAsk>(&wants)) {
-    ask.set_user(file->user.value());
-    *ask.mutable_file() = file->query;
-  } else if (const auto* wish = std::get_if<peer::MapWish>(&wants)) {
-    *ask.mutable_map_wish() = *wish;
-  } else if (const auto* api = std::get_if<peer::ApiQuery>(&wants)) {
-    *ask.mutable_api() = *api;
-  } else {
-    ask.set_command(std::get<log::Command>(wants).SerializeAsString());
-  }
-}
-
-void put(Outcome what, peer::Answer& answer) {
-  if (auto* frame = std::get_if<client::ServerFrame>(&what)) {
-    answer.set_frame(frame->SerializeAsString());
-  } else if (const auto* refusal = std::get_if<gateway::Refusal>(&what)) {
-    client::ServerFrame error;
-    *error.mutable_error() = gateway::error_of(*refusal);
-    answer.set_frame(error.SerializeAsString());
-  } else if (const auto* moved = std::get_if<Moved>(&what)) {
-    answer.mutable_moved()->set_leader(moved->leader.value());
-    answer.mutable_moved()->set_term(moved->term.value());
-    answer.mutable_moved()->set_unknown(moved->may_be_proposed);
-  } else if (std::holds_alternative<SessionRegistered>(what)) {
-    answer.set_registered(true);
-  } else if (const auto* owner = std::get_if<HandleOwner>(&what)) {
-    answer.set_user(owner->user.value());
-  } else if (auto* credential = std::get_if<Credential>(&what)) {
-    answer.set_credential(std::move(credential->credential));
-    answer.set_has_totp(credential->has_totp);
-    answer.set_is_suspended(credential->is_suspended);
-  } else if (auto* rows = std::get_if<peer::ApiRows>(&what)) {
-    answer.mutable_rows()->Swap(rows);
-  } else if (const auto* created = std::get_if<shard::AccountCreated>(&what)) {
-    answer.mutable_created()->set_user(created->user.value());
-    answer.mutable_created()->set_device(static_cast<std::uint32_t>(created->device.value()));
-  } else if (auto* gates = std::get_if<peer::GateAnswers>(&what)) {
-    answer.mutable_gates()->Swap(gates);
-  } else if (std::holds_alternative<CommandTaken>(what)) {
-    answer.set_done(true);
-  } else if (std::holds_alternative<DeviceProven>(what)) {
-    answer.set_is_device(true);
-  } else if (const auto* granted = std::get_if<FileGranted>(&what)) {
-    answer.set_file_bytes(granted->size_bytes);
-    answer.set_direct_id(granted->direct_id);
-    answer.set_time_corrected_ms(granted->time_corrected_ms);
-  }
-}
-
-// nullopt: it is none.
-std::optional<Outcome> outcome_of(const peer::Answer& answer) {
-  switch (answer.outcome_case()) {
-    case peer::Answer::kFrame: {
-      client::ServerFrame frame;
-      if (!frame.ParseFromString(answer.frame())) return std::nullopt;
-      if (frame.has_error()) return gateway::refusal_of(frame.error());
-      return frame;
-    }
-    case peer::Answer::kMoved:
-      return Moved{NodeId(answer.moved().leader()), RaftTerm(answer.moved().term()), answer.moved().unknown()};
-    case peer::Answer::kRegistered: return SessionRegistered{};
-    case peer::Answer::kUser: return HandleOwner{UserId(answer.user())};
-    case peer::Answer::kCredential: return Credential{answer.credential(), answer.has_totp(), answer.is_suspended()};
-    case peer::Answer::kRows: return answer.rows();
-    case peer::Answer::kCreated:
-      return shard::AccountCreated{UserId(answer.created().user()), DeviceId(answer.created().device())};
-    case peer::Answer::kGates: return answer.gates();
-    case peer::Answer::kDone: return CommandTaken{};
-    case peer::Answer::kIsDevice: return DeviceProven{};
-    case peer::Answer::kFileBytes:
-      return FileGranted{answer.file_bytes(), answer.direct_id(), answer.time_corrected_ms()};
-    case peer::Answer::kAcked:
-    case peer::Answer::OUTCOME_NOT_SET: return std::nullopt;
-  }
-  return std::nullopt;
 }
 
 }  // namespace
@@ -160,8 +64,30 @@ void ShardAsks::add(Now now, ShardId shard, MonoTime deadline, Body body, Output
     session->request->asker = {config_.node, id};
     must_wait = must_wait && !is_in_doubt(*session->request);
   }
-  if (must_wait) return asks_.wait(id);
-  dispatch(now, id, out);
+  must_wait ? asks_.wait(id) : dispatch(now, id, out);
+  if (!router_.of(shard).leader && cell_of(shard, config_.shards) && !placement_.cells().contains(shard))
+    answer_if_absent(now, id, out);
+}
+
+// This node's map may be outdated, so only the leader of the map can say that a shard does not exist.
+void ShardAsks::answer_if_absent(Now now, std::uint64_t id, Outputs& out) {
+  const auto* asked = asks_.find(id);
+  if (asked == nullptr) return;
+  CHASQUI_ASSERT(asked->shard != placement_.shard_of_map(), "the shard of the map always exists");
+  peer::MapWish wish;
+  wish.set_find_shard(static_cast<std::uint32_t>(asked->shard.value()));
+  const auto then = [this, id](Now later, Outcome& found, Outputs& more) {
+    const auto* refusal = std::get_if<gateway::Refusal>(&found);
+    if (refusal == nullptr || refusal->code != client::NOT_FOUND) return;
+    const auto* waiting = asks_.find(id);
+    if (waiting == nullptr || waiting->at || waiting->may_be_proposed) return;  // the cell has been added since
+    const auto* session = std::get_if<SessionAsk>(&waiting->body);
+    outcome(later, id,
+            session != nullptr ? outcome_without_shard(session->request->frame)
+                               : outcome_without_shard(std::get<ShardAsk>(waiting->body).wants),
+            more);
+  };
+  ask(now, placement_.shard_of_map(), asked->deadline, {std::move(wish), then}, out);
 }
 
 bool ShardAsks::is_in_doubt(const ShardRequest& request) const {
@@ -195,8 +121,8 @@ void ShardAsks::dispatch(Now now, std::uint64_t id, Outputs& out) {
   ask.set_id(id);
   ask.set_shard(static_cast<std::uint32_t>(asked->shard.value()));
   ask.set_deadline_ms(left_ms(now, asked->deadline));
-  if (session != nullptr) return put(*session->request, ask);
-  put(std::get<ShardAsk>(asked->body).wants, ask);
+  if (session != nullptr) return encode_ask(*session->request, ask);
+  encode_ask(std::get<ShardAsk>(asked->body).wants, ask);
 }
 
 void ShardAsks::flush_waiting(Now now, ShardId shard, Outputs& out) {
@@ -255,13 +181,13 @@ void ShardAsks::respond(Now now, const Asker& asker, Outcome what, Outputs& out)
   if (asker.ask == 0) return;
   peer::Answer& answer = *peers_.to(asker.node).answers.add_answers();
   answer.set_id(asker.ask);
-  put(std::move(what), answer);
+  encode_outcome(std::move(what), answer);
 }
 
 void ShardAsks::take(Now now, NodeId from, const peer::Answer& answer, Outputs& out) {
   const auto* asked = asks_.find(answer.id());
   if (asked == nullptr || asked->at != from) return;  // its time was up, or it was asked again elsewhere
-  if (auto what = outcome_of(answer)) outcome(now, answer.id(), *std::move(what), out);
+  if (auto what = decode_outcome(answer)) outcome(now, answer.id(), *std::move(what), out);
 }
 
 void ShardAsks::outcome(Now now, std::uint64_t id, Outcome what, Outputs& out) {

@@ -16,6 +16,7 @@
 #include "core/base/hash_index.h"
 #include "core/gateway/gateway.h"
 #include "core/io.h"
+#include "core/meta/placement.h"
 #include "core/node/outcome.h"
 #include "core/node_watch.h"
 #include "core/router/asks.h"
@@ -46,9 +47,10 @@ class ShardAsks {
   };
 
   // `first`: a random number, so that answers to another life's asks name none of ours.
-  ShardAsks(const NodeConfig& config, Shards& shards, router::Router& router, gateway::Gateway& gateway,
-            Sessions& sessions, PeerOutbox& peers, Leader& leader, std::uint64_t first)
+  ShardAsks(const NodeConfig& config, const meta::Placement& placement, Shards& shards, router::Router& router,
+            gateway::Gateway& gateway, Sessions& sessions, PeerOutbox& peers, Leader& leader, std::uint64_t first)
       : config_(config),
+        placement_(placement),
         shards_(shards),
         router_(router),
         gateway_(gateway),
@@ -101,6 +103,7 @@ class ShardAsks {
 
   void add(Now now, ShardId shard, MonoTime deadline, Body body, Outputs& out);
   void dispatch(Now now, std::uint64_t id, Outputs& out);  // to the shard's leader, or it waits
+  void answer_if_absent(Now now, std::uint64_t id, Outputs& out);
   void flush_waiting(Now now, ShardId shard, Outputs& out);
   [[nodiscard]] bool is_in_doubt(const ShardRequest& request) const;
   void outcome(Now now, std::uint64_t id, Outcome outcome, Outputs& out);
@@ -111,6 +114,7 @@ class ShardAsks {
   void part_outcome(Now now, const WholeId& id, Outcome& outcome, Outputs& out);
 
   const NodeConfig& config_;
+  const meta::Placement& placement_;
   Shards& shards_;
   router::Router& router_;
   gateway::Gateway& gateway_;

@@ -110,7 +110,7 @@ Node::Impl::Impl(const NodeConfig& config, Store& store, std::vector<ReplicaImag
                      replica_is_damaged(shard, false, out);
                    }),
       fresh_reads_(shards_, proposals_, *this),
-      asks_(config_, shards_, router_, gateway_, sessions_, peers_, *this, random_.next_64() >> 1),
+      asks_(config_, placement_, shards_, router_, gateway_, sessions_, peers_, *this, random_.next_64() >> 1),
       sessions_(config.node, config_, shards_, router_, gateway_, placement_, peers_, *this, random_.next_64() >> 16),
       receipts_(config_, shards_, router_, gateway_, asks_, sessions_, peers_, *this),
       ephemeral_(config_, shards_, router_, gateway_, asks_, peers_, *this),

@@ -84,6 +84,10 @@ std::size_t Cells::shard_end() const {
   return first_shard_of(CellId(cells_.back().number()), first_count()).value() + cells_.back().shards();
 }
 
+std::uint32_t Cells::added_and_founded() const {
+  return static_cast<std::uint32_t>(std::ranges::count(cells_, false, &state::Cell::is_founding) - 1);
+}
+
 Cells Cells::founded() const {
   Cells cells = *this;
   std::erase_if(cells.cells_, [](const state::Cell& cell) { return cell.is_founding(); });

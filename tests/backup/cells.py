@@ -2,6 +2,7 @@
 """Tests of adding cells, and of backing up, restoring and recovering a cluster that has several."""
 
 import json
+import shutil
 import signal
 
 from clusters import recover
@@ -77,6 +78,53 @@ def cells_on_one_server(site):
     site.restore("--backup", 1)  # from before the cell
     site.send("ana", "team", "again")
     assert register(site, "fede") == 1
+
+
+@scenario
+def backup_older_than_a_cell(site):
+    """Ana and Beto have conversations in the lost cell, which must not keep their devices from sending."""
+    site.start_with_users()
+    site.backup("create")
+    add_cell_with_dora(site)
+    site.send("beto", "dora", "lost")
+    for user in ("ana", "beto"):
+        site.cli(user, "inbox")
+    site.restore(nodes=3)
+    for user in ("ana", "beto"):
+        site.send(user, "team", f"from {user}")
+        site.cli(user, "inbox")
+    assert site.read("beto") == ["from ana", "from beto"]
+    site.cli("beto", "send", "dora", "refused", code=1)
+    site.cli("ana", "group", "add", "team", "dora", code=1)
+    assert "UNAUTHENTICATED" in site.cli("dora", "inbox", code=1).stderr
+    site.cli("another", "register", "dora", *PASSWORD)
+
+
+@scenario
+def status_while_nodes_come_and_go(site):
+    site.shards = 32
+    site.start_with_users()
+    site.grow(2, 3)
+
+    def is_replicated():
+        status = site.admin(1, "cluster")
+        assert status["incomplete"] >= sum(len(nodes) < 3 for nodes in status["places"]) or len(status["processes"]) < 3
+        return status["incomplete"] == status["moving"] == 0
+
+    wait_for("every shard has three replicas", is_replicated)
+    site.grow(4)
+    site.stop(3)
+    shutil.copytree(site.data(3), "before-the-removal", ignore=shutil.ignore_patterns("*.sock"))
+    site.start(3)
+    wait_for("node 3 drains", lambda: site.cluster(1, "drain", 3, code=None).returncode == 0)
+    wait_for("node 3 is removed", lambda: site.cluster(1, "remove", 3, code=None).returncode == 0)
+    wait_for("its peers know that", lambda: all(len(site.admin(node, "cluster")["processes"]) == 3 for node in (1, 2, 4)))
+    site.stop(3)
+    shutil.rmtree(site.data(3))
+    shutil.move("before-the-removal", site.data(3))
+    site.start(3)
+    wait_for("node 3 reports its removal", lambda: "was removed from this cluster" in site.cluster(3, "status", code=None).stderr)
+    assert "cluster recover" not in site.cluster(3, "status").stdout
 
 
 @scenario

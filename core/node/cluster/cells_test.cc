@@ -2,9 +2,11 @@
 #include <gtest/gtest.h>
 
 #include "core/api/rows.h"
+#include "core/node/replication/archive_gate.h"
 #include "core/restore/restore.h"
 #include "core/testing/api_calls.h"
 #include "core/testing/restored_nodes.h"
+#include "core/testing/short_logs_town.h"
 #include "core/testing/town.h"
 
 namespace chasqui::testing::cells_test {
@@ -217,8 +219,86 @@ TEST_F(Cells, a_message_to_a_cell_that_does_not_exist_is_not_accepted) {
   talk(world, anas, ConversationId::direct(ana.user, user_in_cell(CellId(9), 4, 1 << 20)), 1);
   world.run_for(seconds(20));
   EXPECT_TRUE(world.received(anas, Frame::kAccepted).empty());
-  EXPECT_EQ(world.received(anas, Frame::kError).at(0).error().code(), client::UNAVAILABLE);
+  EXPECT_EQ(world.received(anas, Frame::kError).at(0).error().code(), client::PERMISSION_DENIED);
   EXPECT_TRUE(world.node(1).ready());
+}
+
+TEST_F(Cells, an_account_in_a_shard_that_does_not_exist_is_unknown_on_every_route) {
+  const UserId in_larger_cell = [] {  // as if cell 1 had had more shards before a restore
+    for (std::uint64_t random = 1 << 20;; random += 1 << 20) {
+      if (const UserId user = user_in_cell(CellId(1), 4, random); shard_of(user, first) != shard_of_cell_1) return user;
+    }
+  }();
+  std::uint64_t generation = 0;
+  for (const UserId user : {user_in_cell(CellId(9), 4, 1 << 20), in_larger_cell}) {
+    Login lost = ana;
+    lost.user = user;
+    const ConversationId both = ConversationId::direct(ana.user, user);
+    EXPECT_EQ(world.received(world.connect(2, lost)).at(0).error().code(), client::UNAUTHENTICATED);
+    EXPECT_EQ(api_test::call(world, &lost, api::Operation::get_me, "").code, client::UNAUTHENTICATED);
+    EXPECT_EQ(world.call(2, lost, UploadCall{both, 1}).code, client::UNAUTHENTICATED);
+    EXPECT_EQ(world.call(2, ana, UploadCall{both, 1}).code, client::PERMISSION_DENIED);
+    const std::string reference = "user: 'id:" + std::to_string(user.value()) + "'";
+    EXPECT_EQ(api_test::call(world, nullptr, api::Operation::get_user, reference).code, client::NOT_FOUND);
+
+    const Client anas = world.connect(1, ana, {}, ++generation);
+    client::ClientFrame frame;
+    const auto response = [&] {
+      frame.set_request_id(frame.request_id() + 50);
+      world.send_frame(anas, frame);
+      world.run_for(milliseconds(200));
+      return world.received(anas).back();
+    };
+    frame.mutable_history()->set_conversation(both.str());
+    EXPECT_EQ(response().error().code(), client::PERMISSION_DENIED);
+    frame.mutable_lookup()->set_user(user.value());
+    EXPECT_EQ(response().error().code(), client::NOT_FOUND);
+    frame.mutable_marks()->add_conversations(both.str());
+    EXPECT_TRUE(response().has_marks());
+    frame.mutable_watch()->add_users(user.value());
+    EXPECT_EQ(response().presences().presences_size(), 1);
+  }
+}
+
+// Node 3 is cut off while cell 1 and its first account are added.
+class MissedCell : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    world.run_for(seconds(8));  // until the feature level has risen
+    for (const std::size_t other : {1U, 2U, 4U}) world.cut(3, other);
+    world.run_for(seconds(10));
+    ASSERT_EQ(add_cell(world).code, 0U);
+    set_closed(world, 0, true);
+    beto = world.provision("beto");
+    ASSERT_FALSE(world.placement(3).cells().has_added());
+  }
+  void reconnect() {
+    world.run_for(seconds(1));
+    for (const std::size_t other : {1U, 2U, 4U}) world.mend(3, other);
+    world.run_for(seconds(4));
+  }
+
+  Nodes world{4, first};
+  Login beto;
+};
+
+TEST_F(MissedCell, the_node_does_not_reject_a_device_of_that_cell) {
+  const Client betos = world.connect(3, beto);
+  reconnect();
+  EXPECT_TRUE(world.received(betos).at(0).has_hello());
+}
+
+TEST_F(MissedCell, the_node_does_not_return_a_list_without_that_cell) {
+  ApiCall list;
+  list.call = CallId(1'000);
+  list.operation = static_cast<std::uint8_t>(api::Operation::list_audit);
+  list.request = std::make_shared<api::ListAuditRequest>();
+  list.is_operator = true;
+  world.input(3, list);
+  reconnect();
+  const ApiAnswer& answer = world.api_answers.at(list.call);
+  EXPECT_EQ(answer.code, client::UNAVAILABLE);
+  EXPECT_NE(answer.message.find("would omit a cell"), std::string::npos) << answer.message;
 }
 
 TEST_F(Cells, a_restore_makes_usernames_agree_with_accounts_that_were_captured_at_another_time) {
@@ -245,6 +325,29 @@ TEST_F(Cells, a_restore_makes_usernames_agree_with_accounts_that_were_captured_a
   EXPECT_EQ(sign_up(copy, "beto", beto.secret).user, beto.user);
   EXPECT_EQ(sign_up(copy, "beto", "two").code, client::ALREADY_EXISTS);
   EXPECT_EQ(cell_of_user(sign_up(copy, lost, "two").user), 1U);
+}
+
+TEST(FoundingCell, a_replica_that_needs_a_snapshot_does_not_wait_for_the_archive) {
+  Nodes world(3, first, short_logs());
+  world.run_for(seconds(8));  // until the feature level has risen
+  world.hold_syncs(3, true);
+  ASSERT_EQ(add_cell(world).code, 0U);
+  world.kill(3);
+  world.run_for(seconds(15));
+  ArchiveProgress progress;
+  progress.is_working = true;
+  progress.archived.assign(first.value, RaftIndex(UINT32_MAX));
+  for (const std::size_t node : {1U, 2U}) {
+    world.input(node, progress);
+    world.flush(node);
+  }
+  world.run_for(seconds(1));
+  ASSERT_EQ(world.placement(1).cells().added_and_founded(), 0U);
+  world.restart(3);
+  world.hold_syncs(3, false);
+  world.run_for(Duration{ArchiveGate::wait_max.ns * 3 / 4});
+  EXPECT_TRUE(world.store(3).get(keys::ingested(shard_of_cell_1)));
+  EXPECT_EQ(world.placement(1).cells().added_and_founded(), 1U);
 }
 
 TEST(FirstCell, it_is_refused_until_every_node_is_upgraded) {

@@ -1,7 +1,8 @@
-// The part of MapChanges that prepares the first new cell of a cluster.
+// The part of MapChanges that says whether a cell exists, and prepares the first new cell of a cluster.
 //
 // Below feature level 15, a shard parks updates as if all users were in cell 0. So no cell is added until every shard
 // has that level. The same read finds the history epoch, with which the new shards must begin.
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -19,6 +20,18 @@ struct MapChanges::FirstCellSurvey {
   std::uint32_t unanswered = 0;
   std::optional<ShardId> unready;
 };
+
+// The stored map is newer than the one in force, except in a shard that has not stored any yet.
+void MapChanges::find_shard(Now now, Shard& shard, const Asker& asker, const peer::MapWish& wish, Outputs& out) {
+  const auto again = [this, &shard, asker, wish](Now then, Outputs& more) { serve(then, shard, asker, wish, more); };
+  if (!node_.fresh(now, shard, asker, again, out)) return;
+  const ShardId wanted(wish.find_shard());
+  const state::ClusterMap* stored = shard.machine.cluster_map();
+  const bool is_stored =
+      stored != nullptr && std::ranges::binary_search(stored->places(), wanted.value(), {}, &state::ShardPlace::shard);
+  if (is_stored || placement_.cells().contains(wanted)) return node_.respond(now, asker, CommandTaken{}, out);
+  node_.refuse(now, asker, client::NOT_FOUND, absl::StrCat("no cell has shard ", wanted.value()), out);
+}
 
 void MapChanges::prepare_cell(Now now, Wished request, Outputs& out) {
   if (placement_.cells().has_added()) {

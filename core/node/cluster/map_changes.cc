@@ -91,6 +91,7 @@ void MapChanges::tell_missed(Now now, Outputs& out) {
 
 void MapChanges::serve(Now now, Shard& shard, const Asker& asker, const peer::MapWish& wish, Outputs& out) {
   if (!keeps_map(shard)) return node_.refuse(now, asker, client::UNAVAILABLE, kept_elsewhere, out);
+  if (wish.has_find_shard()) return find_shard(now, shard, asker, wish, out);
   if (wish.has_look()) {
     for (const std::uint64_t node : wish.look().nodes()) {
       if (placement_.is_member(NodeId(node)) && NodeId(node) != config_.node) peers_.knock(NodeId(node));

@@ -58,6 +58,7 @@ class MapChanges {
   struct FirstCellSurvey;
 
   // map_cells.cc
+  void find_shard(Now now, Shard& shard, const Asker& asker, const peer::MapWish& wish, Outputs& out);
   void prepare_cell(Now now, Wished request, Outputs& out);
   void take_survey_result(Now now, FirstCellSurvey& survey, ShardId shard, const Outcome& outcome, Outputs& out);
 

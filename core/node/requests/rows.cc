@@ -9,9 +9,10 @@ namespace chasqui::requests {
 
 namespace {
 
-Service::Continuation respond_with_rows(Service& node, const Asker& asker) {
-  return [&node, asker](Now then, ReadDone& done, Outputs& more) {
+Service::Continuation respond_with_rows(Service& node, const Asker& asker, bool is_scan = false) {
+  return [&node, asker, is_scan](Now then, ReadDone& done, Outputs& more) {
     peer::ApiRows rows;
+    if (is_scan) rows.set_added_cells(node.cells().added_and_founded());
     for (RangeResult& result : done.results) {
       rows.set_more(result.more);
       for (Row& found : result.rows) {
@@ -66,7 +67,7 @@ void scan_rows(Service& node, Now now, Shard& shard, const Asker& asker, const p
   }
   const RangeRead range{query.begin(), query.end(), std::clamp(query.rows_max(), 1U, 256U),
                         node.limits().page_bytes_max};
-  node.read_fresh(now, shard, asker, {range}, respond_with_rows(node, asker), out);
+  node.read_fresh(now, shard, asker, {range}, respond_with_rows(node, asker, true), out);
 }
 
 }  // namespace chasqui::requests
