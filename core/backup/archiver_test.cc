@@ -301,6 +301,19 @@ TEST(Archiver, pruning_bounds_the_destination_and_keeps_the_period_restorable) {
   EXPECT_TRUE(cluster.has_whole_logs());
 }
 
+TEST(Archiver, a_node_that_has_missed_the_end_of_another_nodes_run_sees_no_gap) {
+  TestCluster cluster(2, 2);
+  cluster.rounds(4);
+  std::unique_ptr<Archiver> paused = std::move(cluster.processes[1].archiver);
+  cluster.rounds(2);
+  cluster.start(2);
+  cluster.rounds(2);
+  cluster.processes[1].archiver = std::move(paused);
+  cluster.processes[1].log_first[ShardId(1)] = cluster.logs[1].size();  // so that it cannot fill a gap itself
+  cluster.rounds(1);
+  EXPECT_TRUE(std::ranges::none_of(cluster.report(1).point.holdbacks, &Holdback::needs_snapshot));
+}
+
 TEST(Archiver, a_new_cell_is_archived_from_its_first_entry_even_if_a_snapshot_comes_first) {
   TestCluster cluster(3, 2);
   cluster.settings.snapshot_interval = cluster.settings.archive_interval;

@@ -66,6 +66,8 @@ Job BundleSurvey::read_heads(Lane& lane, const std::vector<std::string>& catalog
     std::optional<format::StreamHead> head(std::in_place);
     if (!got.contents[i].ok() || !head->ParseFromString(*got.contents[i]) || !is_valid(*head)) head.reset();
     if (head && stream.head && head->next_bundle() < stream.head->next_bundle()) has_regressed_ = true;
+    // An open page is final once its stream is superseded, so it must not be older than this head.
+    std::erase_if(stream.pages, [](const auto& page) { return !page.second.is_closed; });
     stream.head = std::move(head);
     stream.has_head_object = true;
     stream.is_superseded = next_run(names[i].node) > names[i].run + 1;
