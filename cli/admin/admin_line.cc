@@ -18,11 +18,13 @@ absl::StatusOr<boost::json::object> ask_admin(const std::string& data_directory,
 }
 
 absl::StatusOr<boost::json::object> ask_until_done(const std::string& data_directory, const std::string& line) {
-  constexpr int tries_max = 60;  // a second apart
-  for (int tries = 0;; ++tries) {
+  // One attempt takes several seconds while the cluster map has no leader.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  for (;;) {
     absl::StatusOr<boost::json::object> answer = ask_admin(data_directory, line);
     if (!answer.ok() || !answer->contains("why")) return answer;
-    if (tries == tries_max) return absl::UnavailableError(answer->at("why").as_string().c_str());
+    if (std::chrono::steady_clock::now() >= deadline)
+      return absl::UnavailableError(answer->at("why").as_string().c_str());
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
 }
