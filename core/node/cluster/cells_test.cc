@@ -2,37 +2,17 @@
 #include <gtest/gtest.h>
 
 #include "core/api/rows.h"
-#include "core/node/replication/archive_gate.h"
+#include "core/node/cluster/test_cells.h"
 #include "core/restore/restore.h"
 #include "core/testing/api_calls.h"
 #include "core/testing/restored_nodes.h"
-#include "core/testing/short_logs_town.h"
 #include "core/testing/town.h"
+#include "proto/api.pb.h"
 
 namespace chasqui::testing::cells_test {
 namespace {
 
 using Frame = client::ServerFrame;
-constexpr ShardCount first{4};
-constexpr ShardId shard_of_cell_1(5);
-
-MapAnswer add_cell(Nodes& world, const std::string& region = "") {
-  peer::MapWish wish;
-  wish.mutable_add_cell()->set_number(1);
-  wish.mutable_add_cell()->set_shards(1);
-  wish.mutable_add_cell()->set_region_name(region);
-  const MapAnswer answer = world.wish(1, wish);
-  world.run_for(seconds(5));
-  return answer;
-}
-
-void set_closed(Nodes& world, std::uint32_t cell, bool is_closed) {
-  peer::MapWish wish;
-  is_closed ? wish.set_close_cell(cell) : wish.set_open_cell(cell);
-  const MapAnswer answer = world.wish(1, wish);
-  EXPECT_EQ(answer.code, 0U) << answer.message;
-  world.run_for(milliseconds(200));
-}
 
 std::uint64_t cell_of_user(UserId user) {
   return cell_of(shard_of(user, first), first).value();
@@ -260,47 +240,6 @@ TEST_F(Cells, an_account_in_a_shard_that_does_not_exist_is_unknown_on_every_rout
   }
 }
 
-// Node 3 is cut off while cell 1 and its first account are added.
-class MissedCell : public ::testing::Test {
- protected:
-  void SetUp() override {
-    world.run_for(seconds(8));  // until the feature level has risen
-    for (const std::size_t other : {1U, 2U, 4U}) world.cut(3, other);
-    world.run_for(seconds(10));
-    ASSERT_EQ(add_cell(world).code, 0U);
-    set_closed(world, 0, true);
-    beto = world.provision("beto");
-    ASSERT_FALSE(world.placement(3).cells().has_added());
-  }
-  void reconnect() {
-    world.run_for(seconds(1));
-    for (const std::size_t other : {1U, 2U, 4U}) world.mend(3, other);
-    world.run_for(seconds(4));
-  }
-
-  Nodes world{4, first};
-  Login beto;
-};
-
-TEST_F(MissedCell, the_node_does_not_reject_a_device_of_that_cell) {
-  const Client betos = world.connect(3, beto);
-  reconnect();
-  EXPECT_TRUE(world.received(betos).at(0).has_hello());
-}
-
-TEST_F(MissedCell, the_node_does_not_return_a_list_without_that_cell) {
-  ApiCall list;
-  list.call = CallId(1'000);
-  list.operation = static_cast<std::uint8_t>(api::Operation::list_audit);
-  list.request = std::make_shared<api::ListAuditRequest>();
-  list.is_operator = true;
-  world.input(3, list);
-  reconnect();
-  const ApiAnswer& answer = world.api_answers.at(list.call);
-  EXPECT_EQ(answer.code, client::UNAVAILABLE);
-  EXPECT_NE(answer.message.find("would omit a cell"), std::string::npos) << answer.message;
-}
-
 TEST_F(Cells, a_restore_makes_usernames_agree_with_accounts_that_were_captured_at_another_time) {
   MemStore::Rows rows;
   const ShardId betos_handle = shard_of_handle("beto", first);
@@ -325,40 +264,6 @@ TEST_F(Cells, a_restore_makes_usernames_agree_with_accounts_that_were_captured_a
   EXPECT_EQ(sign_up(copy, "beto", beto.secret).user, beto.user);
   EXPECT_EQ(sign_up(copy, "beto", "two").code, client::ALREADY_EXISTS);
   EXPECT_EQ(cell_of_user(sign_up(copy, lost, "two").user), 1U);
-}
-
-TEST(FoundingCell, a_replica_that_needs_a_snapshot_does_not_wait_for_the_archive) {
-  Nodes world(3, first, short_logs());
-  world.run_for(seconds(8));  // until the feature level has risen
-  world.hold_syncs(3, true);
-  ASSERT_EQ(add_cell(world).code, 0U);
-  world.kill(3);
-  world.run_for(seconds(15));
-  ArchiveProgress progress;
-  progress.is_working = true;
-  progress.archived.assign(first.value, RaftIndex(UINT32_MAX));
-  for (const std::size_t node : {1U, 2U}) {
-    world.input(node, progress);
-    world.flush(node);
-  }
-  world.run_for(seconds(1));
-  ASSERT_EQ(world.placement(1).cells().added_and_founded(), 0U);
-  world.restart(3);
-  world.hold_syncs(3, false);
-  world.run_for(Duration{ArchiveGate::wait_max.ns * 3 / 4});
-  EXPECT_TRUE(world.store(3).get(keys::ingested(shard_of_cell_1)));
-  EXPECT_EQ(world.placement(1).cells().added_and_founded(), 1U);
-}
-
-TEST(FirstCell, it_is_refused_until_every_node_is_upgraded) {
-  Nodes world(3, first, Limits{}, {levels::cells, levels::cells, levels::cells - 1});
-  world.run_for(seconds(8));  // until the feature level has risen
-  EXPECT_EQ(add_cell(world).code, client::FAILED_PRECONDITION);
-  world.kill(3);
-  ASSERT_TRUE(world.restart_as(3, levels::cells));
-  world.run_for(seconds(15));
-  const MapAnswer added = add_cell(world);
-  EXPECT_EQ(added.code, 0U) << added.message;
 }
 
 TEST(Regions, each_side_of_a_partition_serves_its_own_and_the_rest_arrives_afterwards) {
