@@ -70,8 +70,10 @@ class Chat {
   absl::Status run() {
     device_.subscribe([this](const client::Happening& happening) { hear(happening); });
     device_.follow_uploads([this](const UploadProgress& progress) { on_upload(progress); });
-    device_.set_rewind_listener(
-        [this](const client::Rewind& rewind, const std::string& notice) { on_rewind(rewind, notice); });
+    device_.set_notice_listener([this, alive = std::weak_ptr<int>(alive_)](const std::string& notice) {
+      alive.expired() ? print_notice(notice) : screen_.show_status(notice);
+    });
+    device_.set_rewind_listener([this](const client::Rewind& rewind) { on_rewind(rewind); });
     device_.set_chat_listener([this, alive = std::weak_ptr<int>(alive_)](const client::ChatChanged& changed) {
       if (!alive.expired()) joins_.on_chat_changed(changed);
     });
@@ -374,8 +376,7 @@ class Chat {
     }
   }
 
-  void on_rewind(const client::Rewind& rewind, const std::string& notice) {
-    screen_.show_status(notice);
+  void on_rewind(const client::Rewind& rewind) {
     if (rewind.conversation != conversation_) return;
     for (Seq* mark : {&shown_, &delivered_, &read_}) *mark = std::min(*mark, rewind.last);
     const auto is_lost = [&](const client::Event& event) { return Seq(event.seq()) > rewind.last; };
@@ -577,6 +578,7 @@ class Chat {
     if (is_given_up) {
       screen_.show_status(absl::StrCat("not sent: ", message == nullptr ? "an earlier message" : message->text));
     } else if (message != nullptr) {
+      device_.mark_refusal_reported();
       screen_.show_status(absl::StrCat("refused: ", message->text.substr(0, 40), ": ", refused.status.message()));
     }
     if (!is_given_up) worst_ = refused.status;

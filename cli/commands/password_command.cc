@@ -77,6 +77,7 @@ absl::Status leave_groups(Session& session) {
     if (const auto* accepted = std::get_if<client::SendAccepted>(&happening)) {
       answered(accepted->conversation, accepted->outbox_seq);
     } else if (const auto* refused = std::get_if<client::SendRefused>(&happening)) {
+      if (unanswered.contains({refused->conversation, refused->outbox_seq})) device.mark_refusal_reported();
       answered(refused->conversation, refused->outbox_seq);
     } else if (std::holds_alternative<client::Ended>(happening)) {
       session.finish(device.end());

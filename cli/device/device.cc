@@ -111,6 +111,7 @@ void Device::forget_hearers() {
   hearers_.clear();
   upload_hearers_.clear();
   rewind_listener_ = nullptr;
+  notice_listener_ = nullptr;
   chat_listener_ = nullptr;
   offline_.clear();
   asked_.clear();
@@ -182,7 +183,8 @@ void Device::compact_when_quiet() {
 }
 
 void Device::hear(client::Happening&& happening) {
-  if (std::holds_alternative<client::Connected>(happening)) {
+  if (const auto* connected = std::get_if<client::Connected>(&happening)) {
+    names_.set_epoch(connected->epoch);
     set_unknown(false);
     go_online();
   } else if (std::holds_alternative<client::Disconnected>(happening)) {
@@ -224,14 +226,26 @@ void Device::hear(client::Happening&& happening) {
     const Hear hearer = it->second;
     hearer(happening);
   }
+  if (const auto* refused = std::get_if<client::SendRefused>(&happening)) warn_unless_reported(*refused);
+}
+
+// The command that queued the message may have exited long ago.
+void Device::warn_unless_reported(const client::SendRefused& refused) {
+  if (std::exchange(is_refusal_reported_, false) || absl::IsCancelled(refused.status)) return;
+  warn(absl::StrCat("a queued message to conversation ", refused.conversation.hex(),
+                    " was not sent: ", refused.status.message()));
+}
+
+void Device::warn(const std::string& notice) const {
+  notice_listener_ ? notice_listener_(notice) : print_notice("chasqui: warning: " + notice);
 }
 
 void Device::on_rewind(const client::Rewind& rewind) {
   const std::string notice =
       absl::StrCat("the server was restored from a backup: conversation ", rewind.conversation.hex(), " has lost the ",
                    rewind.lost, rewind.lost == 1 ? " message" : " messages", " after #", rewind.last.value());
-  if (rewind_listener_) return rewind_listener_(rewind, notice);
-  std::fprintf(stderr, "chasqui: warning: %s\n", notice.c_str());
+  warn(notice);
+  if (rewind_listener_) rewind_listener_(rewind);
 }
 
 void Device::set_unknown(bool is_unknown) {

@@ -45,8 +45,12 @@ class Device {
   // Why this device cannot go on at all (logged out elsewhere, journal cannot be written); Ok: it can.
   [[nodiscard]] const absl::Status& end() const { return end_; }
   [[nodiscard]] bool is_revoked() const { return is_revoked_; }
-  // Replaces the warning on stderr about a restored server.
-  using RewindListener = std::function<void(const client::Rewind&, const std::string& notice)>;
+  // Replaces the warnings on stderr about a restored server and about refused messages.
+  using NoticeListener = std::function<void(const std::string& notice)>;
+  void set_notice_listener(NoticeListener listener) { notice_listener_ = std::move(listener); }
+  // A subscriber calls this while it handles a SendRefused that it reports. Otherwise the device warns of it.
+  void mark_refusal_reported() { is_refusal_reported_ = true; }
+  using RewindListener = std::function<void(const client::Rewind&)>;
   void set_rewind_listener(RewindListener listener) { rewind_listener_ = std::move(listener); }
   using ChatListener = std::function<void(const client::ChatChanged&)>;
   void set_chat_listener(ChatListener listener) { chat_listener_ = std::move(listener); }
@@ -109,6 +113,8 @@ class Device {
   void on_file(const client::FileWanted& file, const absl::StatusOr<client::Attachment>& brought);
   void go_online();
   void set_unknown(bool is_unknown);
+  void warn(const std::string& notice) const;
+  void warn_unless_reported(const client::SendRefused& refused);
   void on_rewind(const client::Rewind& rewind);
   void give_up(const absl::Status& why);
   void look_up_handle(const std::string& handle);
@@ -132,6 +138,8 @@ class Device {
   bool compaction_posted_ = false;
   bool is_outdated_ = false;  // the journal holds what was erased
   bool is_revoked_ = false;
+  NoticeListener notice_listener_;
+  bool is_refusal_reported_ = false;
   RewindListener rewind_listener_;
   ChatListener chat_listener_;
   bool synced_ = false;

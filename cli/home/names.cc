@@ -14,7 +14,8 @@ namespace json = boost::json;
 
 // names.json: {"ana": "USER", "eva": "-SECONDS": nobody was called so then, "#GROUP": "#SEQ TITLE", or "#SEQ- TITLE" if
 // the group was left}. What has no number alone behind it is passed over by a program that does not know it.
-// "@ana": "person" records that ana is not a bot.
+// "@ana": "person" records that ana is not a bot. "!epoch": "#NUMBER" is the server's history epoch, unless that is 1.
+constexpr char epoch_key[] = "!epoch";
 constexpr char group_mark = '#';
 constexpr char person_mark = '@';
 
@@ -45,6 +46,8 @@ void Names::read(std::string_view key, std::string_view value) {
     if (absl::SimpleAtoi(text(seq), &number)) {
       titles_[*group] = {Seq(number), std::string(value.substr(space + 1)), is_left};
     }
+  } else if (key == epoch_key) {
+    if (!value.empty() && absl::SimpleAtoi(text(value.substr(1)), &number)) epoch_ = HistoryEpoch(number);
   } else if (key.starts_with(person_mark)) {
     people_.emplace(key.substr(1));
   } else if (value.starts_with('-')) {
@@ -90,6 +93,16 @@ bool Names::may_be_bot(UserId user) const {
   return known == handles_.end() || !people_.contains(known->second);
 }
 
+void Names::set_epoch(HistoryEpoch epoch) {
+  if (epoch == epoch_) return;
+  epoch_ = epoch;
+  handles_.clear();
+  users_.clear();
+  people_.clear();
+  nobodies_.clear();
+  save();
+}
+
 void Names::remember_nobody(std::string_view folded_handle, std::int64_t now_s) {
   if (nobodies_.size() >= nobodies_max) nobodies_.clear();
   nobodies_[std::string(folded_handle)] = now_s;
@@ -132,6 +145,7 @@ std::optional<std::string> Names::title(const ConversationId& group) const {
 
 void Names::save() const {
   json::object object;
+  if (epoch_ != HistoryEpoch(1)) object[epoch_key] = absl::StrCat("#", epoch_.value());
   for (const auto& [handle, user] : users_) object[handle] = absl::StrCat(user.value());
   for (const auto& [handle, since_s] : nobodies_) object[handle] = absl::StrCat("-", since_s);
   for (const std::string& handle : people_) object[person_mark + handle] = "person";

@@ -34,6 +34,9 @@ class Names {
   void remember_person(UserId user, std::string_view handle);
   [[nodiscard]] bool may_be_bot(UserId user) const;
 
+  // Forgets all usernames if the server has been restored, because a lost account's username is free again.
+  void set_epoch(HistoryEpoch epoch);
+
   // Nobody had that handle when it was asked; whether that was less than `age_s` ago.
   void remember_nobody(std::string_view folded_handle, std::int64_t now_s);
   [[nodiscard]] bool is_nobody(std::string_view folded_handle, std::int64_t now_s, std::int64_t age_s) const;
@@ -55,6 +58,7 @@ class Names {
   void save() const;
 
   std::string path_;
+  HistoryEpoch epoch_{1};
   std::map<UserId, std::string> handles_;
   std::map<std::string, UserId, std::less<>> users_;
   std::map<std::string, std::int64_t, std::less<>> nobodies_;  // since when, in seconds

@@ -31,6 +31,16 @@ class NamesTest : public ::testing::Test {
   std::optional<Home> home;
 };
 
+TEST_F(NamesTest, usernames_are_forgotten_once_after_each_restore) {
+  for (const HistoryEpoch epoch : {HistoryEpoch(1), HistoryEpoch(7)}) {
+    Names(*home).set_epoch(epoch);
+    EXPECT_EQ(Names(*home).user("ana"), std::nullopt);
+    Names(*home).remember(UserId(5), "ana");
+    Names(*home).set_epoch(epoch);
+    EXPECT_EQ(Names(*home).user("ana"), UserId(5));
+  }
+}
+
 TEST_F(NamesTest, what_was_heard_is_known_in_the_next_run) {
   Names names(*home);
   names.remember(UserId(7), "ana");

@@ -83,6 +83,7 @@ void Requests::hear(const client::Happening& happening) {
     }
   } else if (const auto* refused = std::get_if<client::SendRefused>(&happening)) {
     if (auto node = unanswered_.extract({refused->conversation, refused->outbox_seq})) {
+      device_.mark_refusal_reported();
       explain_refusal(node.mapped(), *refused);
     }
   } else if (const auto* page = std::get_if<client::HistoryDone>(&happening)) {

@@ -89,7 +89,10 @@ def backup_older_than_a_cell(site):
     site.send("beto", "dora", "lost")
     for user in ("ana", "beto"):
         site.cli(user, "inbox")
+    site.stop(1)
+    site.cli("beto", "chat", "dora", "--timeout", 1, text="queued\n", code=None)
     site.restore(nodes=3)
+    wait_for("Beto learns of the refusal", lambda: "was not sent" in site.cli("beto", "inbox").stderr, seconds=20)
     for user in ("ana", "beto"):
         site.send(user, "team", f"from {user}")
         site.cli(user, "inbox")
@@ -98,6 +101,8 @@ def backup_older_than_a_cell(site):
     site.cli("ana", "group", "add", "team", "dora", code=1)
     assert "UNAUTHENTICATED" in site.cli("dora", "inbox", code=1).stderr
     site.cli("another", "register", "dora", *PASSWORD)
+    site.send("beto", "dora", "to the new account")
+    assert site.read("another", "beto") == ["to the new account"]
 
 
 @scenario
