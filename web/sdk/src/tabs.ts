@@ -67,7 +67,11 @@ export class Tab implements Holder {
   ): Promise<Tab> {
     const tab = new Tab(name, open, hold);
     try {
-      if (await tab.#take({ ifAvailable: true })) return tab;
+      if (await tab.#take({ ifAvailable: true })) {
+        // Requests that arrived while this tab was opening the store were dropped, so their tabs must repeat them.
+        if (tab.#isFollowed) tab.#post({ kind: 'held' });
+        return tab;
+      }
       if (isFree)
         throw new ChasquiError(
           'ALREADY_EXISTS',

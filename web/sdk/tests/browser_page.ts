@@ -146,6 +146,8 @@ async function run(log: (line: string) => void): Promise<void> {
   holds(isFree, 'a closed account has released its store');
   log('a tab that is closed during a takeover does not keep the account');
 
+  holds(await answersEarlyRequest(), 'a request is answered that arrived while the first tab was opening');
+
   const { StoreBrowser } = await import('../src/store_browser.js');
   const displaced = await StoreBrowser.open('two');
   const holder = await StoreBrowser.open('two');
@@ -171,3 +173,22 @@ await run((line) => lines.push(line)).then(
     lines.push(error instanceof Error ? `failed: ${error.message}\n${error.stack ?? ''}` : String(error)),
 );
 await fetch('/done', { method: 'POST', body: lines.join('\n') });
+
+// The first tab's news shows that it is alive, so the second one does not take over.
+async function answersEarlyRequest(): Promise<boolean> {
+  const [{ Tab }, { StoreBrowser }] = await Promise.all([import('../src/tabs.js'), import('../src/store_browser.js')]);
+  const pause = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
+  const open = () => StoreBrowser.open('early');
+  const holder = {
+    ask: () => Promise.resolve(true),
+    listen: (hear: (news: unknown) => void) => hear({ kind: 'synced', conversations: [] }),
+    close: () => Promise.resolve(),
+  };
+  const join = () => Tab.join('early', open, () => pause(500).then(() => holder), false);
+  const first = join();
+  const second = await join();
+  const answer = await Promise.race([second.ask('overview', {}), pause(10_000)]);
+  await second.close();
+  await (await first).close();
+  return answer === true;
+}
