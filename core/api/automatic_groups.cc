@@ -68,6 +68,9 @@ Task<> edit_group_rule(Call& call, const std::string& name, const GroupRuleEdit&
   const ManagedGroupRow group = co_await resolve_managed_group(call, name);
   const bool admits = edit.is_default.value_or(false) || !edit.claim_value.value_or("").empty();
   if (admits) co_await mark_shards_for_group_rules(call);
+  // A round that timed out may have been stored. The shard ignores a later round that has the same audit entry.
+  Query audited(shard_of_key(shard::group_rules_key()));
+  add_audit(call, audited, edit.action, group.id.hex(), edit.detail);
   for (int round = 0; round < rounds_max; ++round) {
     const std::string stored = co_await get_row(call, shard::group_rules_key());
     auto record = decode<records::Record>(stored);
@@ -80,8 +83,8 @@ Task<> edit_group_rule(Call& call, const std::string& name, const GroupRuleEdit&
                          absl::StrCat(bounds::automatic_groups_max,
                                       " groups are default groups or follow a claim, which is the limit: unset one"));
     }
-    Query query = write_record(shard::group_rules_key(), record.SerializeAsString(), &stored);
-    add_audit(call, query, edit.action, group.id.hex(), edit.detail);
+    Query query = audited;
+    add_write(query, shard::group_rules_key(), record.SerializeAsString(), &stored);
     const bool is_written = co_await try_commit(call, std::move(query));
     if (is_written) co_return;
   }

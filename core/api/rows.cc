@@ -15,10 +15,6 @@ namespace {
 
 constexpr int listings_max = 4;
 
-ShardId shard_of_key(const std::string& key) {
-  return keys::shard_of(key).value_or(ShardId());
-}
-
 Query range_query(const std::string& begin, const std::string& end, std::uint32_t rows_max) {
   Query query(shard_of_key(begin));
   query.body.mutable_scan()->set_begin(begin);
@@ -96,6 +92,10 @@ Task<> wait_for_listing_slot(Call& call) {
 }
 
 }  // namespace
+
+ShardId shard_of_key(const std::string& key) {
+  return keys::shard_of(key).value_or(ShardId());
+}
 
 Task<std::string> get_row(Call& call, const std::string& key) {
   Query query(shard_of_key(key));

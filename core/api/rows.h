@@ -14,6 +14,8 @@
 
 namespace chasqui::api {
 
+[[nodiscard]] ShardId shard_of_key(const std::string& key);
+
 using shard::Table;
 
 // Returns an empty message if the bytes do not parse.

@@ -107,6 +107,22 @@ TEST(GroupAdministration, a_person_inherits_even_if_the_first_heir_leaves_at_the
   }
 }
 
+TEST(GroupAdministration, a_rule_whose_write_times_out_is_audited_once) {
+  Nodes world(1, {1});
+  const Login ana = world.provision("ana");
+  world.run_for(seconds(5));
+  const ConversationId team = found_group(world, ana);
+  ASSERT_EQ(call(world, nullptr, Operation::set_default_group, named(team)).code, 0U);
+  world.hold_syncs(1, true);
+  const CallId unset = api_test::start(world, nullptr, Operation::unset_default_group, named(team));
+  world.run_for(limit_ms(Limits{}.deadline_ms_max + 100));
+  world.hold_syncs(1, false);
+  world.run_for(seconds(3));
+  EXPECT_EQ(world.api_answers.at(unset).code, 0U);
+  const auto log = body<api::AuditPage>(call(world, nullptr, Operation::list_audit, "action: 'group.default'"));
+  EXPECT_EQ(log.items_size(), 2);
+}
+
 TEST(GroupAdministration, a_full_default_group_is_reported) {
   Nodes world(1, {1}, Limits::bench());
   const Login ana = world.provision("ana");
