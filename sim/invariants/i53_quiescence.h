@@ -1,11 +1,8 @@
 // I53. Once a cluster has healed and settled, a shard whose log does not grow stops sending Raft heartbeats.
 // A read needs a lease, so a shard is not idle while background jobs such as the retention sweep query it.
-// A node that starts while a peer is down never learns that the link is down, and keeps sending it heartbeats. It is
-// exempt until that peer is back.
 // I22 checks that quiesced shards still fail over in time, and I16 that they serve no stale reads.
 #pragma once
 
-#include <algorithm>
 #include <map>
 #include "absl/strings/str_cat.h"
 #include "sim/invariants/invariant.h"
@@ -16,7 +13,6 @@ class Quiescence : public Invariant {
  public:
   static constexpr Time heartbeats_max = 8 * second;    // without a pause; links may still be reconnecting
   static constexpr Time pause_min = 300 * millisecond;  // longer than any heartbeat interval
-  static constexpr Time linking_max = second;           // from a node's start until it has heard from its peers
 
   Quiescence() : Invariant(53, "quiescence") {}
   [[nodiscard]] bool tapped() const override { return true; }
@@ -24,17 +20,9 @@ class Quiescence : public Invariant {
 
   void see(Time at, const Fact& fact) override {
     if (fact.is<Settled>()) is_settled_ = true;
-    if (const auto* crashed = std::get_if<NodeCrashed>(&fact)) down_since_[crashed->node] = at;
-    if (const auto* started = std::get_if<NodeStarted>(&fact)) {
-      down_since_.erase(started->node);
-      started_at_[started->node] = at;
-    }
     if (const auto* query = std::get_if<ApiQueryLeft>(&fact)) series_.erase(query->shard);
     const auto* heartbeat = std::get_if<HeartbeatLeft>(&fact);
     if (heartbeat == nullptr || !is_settled_) return;
-    const Time linked_at = started_at_[heartbeat->node] + linking_max;
-    const auto was_never_linked = [&](const auto& peer) { return peer.second <= linked_at; };
-    if (std::ranges::any_of(down_since_, was_never_linked)) return;
     Series& series = series_[heartbeat->shard];
     if (heartbeat->last > series.last || at - series.latest >= pause_min) series = {heartbeat->last, at, at};
     series.latest = at;
@@ -53,8 +41,6 @@ class Quiescence : public Invariant {
 
   bool is_settled_ = false;
   std::map<ShardId, Series> series_;
-  std::map<std::uint32_t, Time> started_at_;  // by node
-  std::map<std::uint32_t, Time> down_since_;
 };
 
 }  // namespace chasqui::sim

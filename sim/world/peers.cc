@@ -138,8 +138,14 @@ void Peers::dialed(PeerLink& link, std::uint64_t dial) {
       std::min<std::uint64_t>(2'000, std::uint64_t{50} << std::min<std::uint64_t>(link.failures, 10));
   ++link.failures;
   dial_soon(link, static_cast<Time>(1 + below(bits, cap)) * millisecond);
-  if (!is_on_demand_) return;
-  for (std::size_t side = 0; side < 2; ++side) dial_failed(link, side);
+  for (std::size_t side = 0; side < 2; ++side) {
+    if (is_on_demand_) {
+      dial_failed(link, side);
+    } else if (healed() && link.sides[side].wants && link.sides[side].told == Told::Nothing) {
+      // As in net/peer, a process also learns about a peer that it has never reached. Faults can delay that.
+      tell(link, side, Told::Unreachable);
+    }
+  }
 }
 
 void Peers::connect(PeerLink& link) {
