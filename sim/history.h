@@ -556,6 +556,7 @@ struct PasswordRefused {  // a guess from that address, at whose account
   std::string handle;
   std::uint32_t address = 0;
   client::Code code{};
+  std::uint64_t verifications = 0;  // of anyone's password by this node so far
 };
 
 struct LoginAsked {  // by a person

@@ -177,7 +177,7 @@
     "Burst of new connections per IP address, except loopback. Excess connections are closed.")                        \
   X(connection_address_refill_ms, 10, 1, "ms per socket", "Refill interval of `connection_address_burst`.")            \
   X(rate_entries_max, 100000, 100000, "entries",                                                                       \
-    "Rate-limit buckets kept in memory. The fullest buckets are evicted first.")                                       \
+    "Rate-limit buckets in each table. A bucket can be reset once half as many others were used after it.")            \
   X(forward_device_burst, 5, 1000000, "forwards",                                                                      \
     "Burst of forwards per device and node. Messages to the same conversation within a minute count as one, but each " \
     "message that was already forwarded 5 times counts as 5. Excess requests fail with RESOURCE_EXHAUSTED.")           \

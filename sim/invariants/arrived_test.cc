@@ -359,6 +359,17 @@ TEST(Guesses, wrong_passwords_are_looked_at_a_few_times_and_let_nobody_in) {
   EXPECT_GT(guessed(1, second, client::OK), 0U);
 }
 
+TEST(Guesses, only_a_table_full_of_other_logins_resets_the_count) {
+  const auto guessed = [](std::uint64_t logins_between) {
+    History history;
+    for (std::uint64_t i = 1; i <= 10; ++i)
+      history.emplace_back(second, PasswordRefused{0, "ana", 7, client::UNAUTHENTICATED, i * logins_between});
+    return found(38, {}, history);
+  };
+  EXPECT_GT(guessed(Limits{}.rate_entries_max / 4), 0U);
+  EXPECT_EQ(guessed(Limits{}.rate_entries_max / 2), 0U);
+}
+
 TEST(Guesses, whom_the_server_could_not_answer_has_not_guessed) {
   const auto told_to_wait = [](client::Code before) {
     History history;

@@ -36,6 +36,9 @@ class Guesses : public Invariant {
           [&] { return absl::StrCat("node ", refused->node, " let somebody in by a wrong password"); });
     if (refused->code != client::UNAUTHENTICATED || limits_.rate_entries_max < entries_least) return;
     Tried& tried = tried_[{refused->node, {refused->handle, refused->address}}];
+    // A bucket can be evicted after half a table of other keys, and one verification uses up to two.
+    const std::uint64_t others = refused->verifications - std::exchange(tried.verifications, refused->verifications);
+    if (2 * others > limits_.rate_entries_max / 2) tried.times = 0;
     if (tried.times++ == 0) tried.since = at;
     const Time refill = static_cast<Time>(limits_.login_failure_refill_ms) * millisecond;
     const std::uint64_t most =
@@ -53,6 +56,7 @@ class Guesses : public Invariant {
   struct Tried {
     Time since = 0;
     std::uint64_t times = 0;
+    std::uint64_t verifications = 0;  // at the last guess
   };
   using Guesser = std::pair<std::uint32_t, std::pair<std::string, std::uint32_t>>;  // a node; an account, an address
 

@@ -90,6 +90,11 @@ void Logins::guess(VirtualNode& node, const Guesser& guesser) {
   world_.nodes.feed(node, std::move(call));
 }
 
+void Logins::count_verification(const VirtualNode& node, const Output& output) {
+  const auto* work = std::get_if<PasswordWork>(&output);
+  if (work != nullptr && work->kind == PasswordWork::Kind::Verify) ++verifications_[node.index];
+}
+
 void Logins::hash(VirtualNode& node, Time at, const PasswordWork& work) const {
   if (world_.account_calls.hash(node, at, work)) return;
   const auto caller = node.caller_of.find(work.call.value());
@@ -128,7 +133,8 @@ void Logins::answered(VirtualNode& node, Time at, const HttpAnswer& answer) {
   if (const auto guessed = guesses_.find({node.index, answer.call.value()}); guessed != guesses_.end()) {
     const Guesser guesser = guessed->second;
     guesses_.erase(guessed);
-    see(PasswordRefused{node.index, guesser.handle, guesser.address, static_cast<client::Code>(answer.code)});
+    see(PasswordRefused{node.index, guesser.handle, guesser.address, static_cast<client::Code>(answer.code),
+                        verifications_[node.index]});
     return guess(node, guesser);
   }
   const auto caller = node.caller_of.find(answer.call.value());

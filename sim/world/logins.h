@@ -30,6 +30,7 @@ class Logins : public Part {
   void sign_up(const Item& item);
   void guess(VirtualNode& node, const Guesser& guesser);
 
+  void count_verification(const VirtualNode& node, const Output& output);  // also those of the HTTP API
   void hash(VirtualNode& node, Time at, const PasswordWork& work) const;
   void hashed(VirtualNode& node, std::uint64_t token) const;
   void answered(VirtualNode& node, Time at, const HttpAnswer& answer);
@@ -37,6 +38,7 @@ class Logins : public Part {
 
  private:
   std::map<std::pair<std::uint32_t, std::uint64_t>, Guesser> guesses_;  // by node and call
+  std::map<std::uint32_t, std::uint64_t> verifications_;                // by node
 };
 
 }  // namespace chasqui::sim

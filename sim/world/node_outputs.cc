@@ -45,6 +45,7 @@ void Nodes::carry_out(VirtualNode& node, Time at, Outputs& outputs) {
       continue;
     }
     flush();
+    world_.logins.count_verification(node, output);
     if (auto* close = std::get_if<SessionClose>(&output)) {
       if (Auditor* auditor = world_.auditors.of_session(node, close->session)) world_.auditors.hang_up(node, *auditor);
       taps_[node.index].session_over(close->session, facts);
