@@ -95,10 +95,7 @@ void ArchiveGate::set_progress(ArchiveProgress progress) {
 bool ArchiveGate::delays(Now now, const Shard& shard, NodeId puller, RaftIndex index, Outputs& out) {
   if (!progress_.is_working || shards_.is_of_map(shard.id) || is_archived(shard.id, index)) return false;
   // The archive begins only after a cell's founding, which waits for this replica. The other replicas keep their logs.
-  if (const state::Cell* cell = placement_.cells().find(shard.id); cell != nullptr && cell->is_founding()) {
-    CHASQUI_MARK("snapshot_passes_archive");
-    return false;
-  }
+  if (const state::Cell* cell = placement_.cells().find(shard.id); cell != nullptr && cell->is_founding()) return false;
   out.emplace_back(ArchiveWanted{shard.id});
   const Wait& wait = waits_.try_emplace(shard.id, Wait{index, now.mono + wait_max}).first->second;
   if (wait.until <= now.mono || (shard.led() && !has_majority_without(shard, puller))) {
