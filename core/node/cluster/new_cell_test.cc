@@ -4,6 +4,7 @@
 #include "core/node/cluster/test_cells.h"
 #include "core/node/replication/archive_gate.h"
 #include "core/testing/api_calls.h"
+#include "core/testing/club.h"
 #include "core/testing/short_logs_town.h"
 #include "proto/api.pb.h"
 
@@ -49,6 +50,48 @@ TEST_F(MissedCell, the_node_does_not_return_a_list_without_that_cell) {
   const ApiAnswer& answer = world.api_answers.at(list.call);
   EXPECT_EQ(answer.code, client::UNAVAILABLE);
   EXPECT_NE(answer.message.find("would omit a cell"), std::string::npos) << answer.message;
+}
+
+// Ana knows the ID of a user of cell 1, which her cluster lacks, as it would after the restore of an older backup.
+class AbsentCell : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    Nodes original(1, first);
+    original.run_for(seconds(8));  // until the feature level has risen
+    ASSERT_EQ(add_cell(original).code, 0U);
+    set_closed(original, 0, true);
+    lost = original.provision("beto").user;
+    world.run_for(seconds(8));
+    ana = world.provision("ana");
+  }
+  client::Error error_for(const client::ClientFrame& request) {
+    const Client anas = world.connect(2, ana);
+    world.run_for(seconds(1));
+    world.send_frame(anas, request);
+    world.run_for(seconds(1));
+    return world.received(anas, client::ServerFrame::kError).at(0).error();
+  }
+
+  Nodes world{3, first};
+  Login ana;
+  UserId lost;
+};
+
+TEST_F(AbsentCell, its_user_is_not_added_to_a_group) {
+  const auto created =
+      api_test::body<api::Accepted>(api_test::call(world, &ana, api::Operation::create_group, "title: 'Team'"));
+  const ConversationId team = ConversationId::parse(created.conversation()).value_or(ConversationId());
+  const client::Error error = error_for(change_frame(1, team, add_member(lost)));
+  EXPECT_EQ(error.code(), client::INVALID_ARGUMENT) << error.message();
+  EXPECT_NE(error.message().find("deleted"), std::string::npos) << error.message();
+}
+
+TEST_F(AbsentCell, blocking_its_user_fails_permanently) {
+  client::ClientFrame request;
+  request.set_request_id(2);
+  request.mutable_set_gate()->set_user(lost.value());
+  request.mutable_set_gate()->set_gate(client::BLOCKED);
+  EXPECT_EQ(error_for(request).code(), client::NOT_FOUND);
 }
 
 TEST(FoundingCell, a_replica_that_needs_a_snapshot_does_not_wait_for_the_archive) {

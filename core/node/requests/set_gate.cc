@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/points.h"
+#include "core/node/absent_shards.h"
 #include "core/node/requests/requests.h"
 
 namespace chasqui::requests {
@@ -39,6 +40,18 @@ void gate_set(Service& node, Now now, const RequestPtr& request, const shard::Ga
                  out);
 }
 
+// This node's map may be outdated. A request to the shard ends with NOT_FOUND only if the leader of the map lacks the
+// shard too (ShardAsks::answer_if_absent).
+void refuse_unknown_shard(Service& node, Now now, const RequestPtr& request, ShardId unknown, Outputs& out) {
+  peer::MapWish wish;
+  wish.set_find_shard(static_cast<std::uint32_t>(unknown.value()));
+  const auto refuse = [&node, asker = request->asker](Now then, Outcome& found, Outputs& more) {
+    if (is_absent_shard(found)) return node.refuse(then, asker, client::NOT_FOUND, absent_cell, more);
+    node.refuse(then, asker, client::UNAVAILABLE, "that user's cell is not known here: try again", more, 200);
+  };
+  node.ask_shard(now, unknown, half_way(now, request->deadline), ShardAsk{std::move(wish), refuse}, out);
+}
+
 }  // namespace
 
 void set_gate(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
@@ -48,9 +61,8 @@ void set_gate(Service& node, Now now, Shard& shard, const RequestPtr& request, O
     return node.refuse(now, request->asker, client::INVALID_ARGUMENT, malformed_gate, out);
   }
   // An update for a shard that does not exist would stay parked forever.
-  if (!node.cells().contains(node.router().of_conversation(ConversationId::direct(request->user, other)).shard))
-    return node.refuse(now, request->asker, client::UNAVAILABLE, "that user's cell is not known here: try again", out,
-                       200);
+  const ShardId chat_shard = node.router().of_conversation(ConversationId::direct(request->user, other)).shard;
+  if (!node.cells().contains(chat_shard)) return refuse_unknown_shard(node, now, request, chat_shard, out);
   log::Command command;
   command.mutable_set_gate()->set_user(request->user.value());
   command.mutable_set_gate()->set_other(other.value());
