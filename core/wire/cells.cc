@@ -36,7 +36,9 @@ Cells::Cells(const state::ClusterMap& map, ShardCount first) : Cells(first) {
 void Cells::put(const state::Cell& cell) {
   CHASQUI_ASSERT(is_well_formed(cell, first_count()), "a cell is checked before it is listed");
   const auto place = std::ranges::lower_bound(cells_, cell.number(), {}, &state::Cell::number);
+  if (!cell.is_founding()) ++founded_count_;
   if (place != cells_.end() && place->number() == cell.number()) {
+    if (!place->is_founding()) --founded_count_;
     *place = cell;
   } else {
     cells_.insert(place, cell);
@@ -82,10 +84,6 @@ std::size_t Cells::shard_count() const {
 
 std::size_t Cells::shard_end() const {
   return first_shard_of(CellId(cells_.back().number()), first_count()).value() + cells_.back().shards();
-}
-
-std::uint32_t Cells::added_and_founded() const {
-  return static_cast<std::uint32_t>(std::ranges::count(cells_, false, &state::Cell::is_founding) - 1);
 }
 
 Cells Cells::founded() const {

@@ -65,10 +65,11 @@ class Cells {
 
   // Without the cells that are still being founded. Those store nothing yet, and their shards may have no leader.
   [[nodiscard]] Cells founded() const;
-  [[nodiscard]] std::uint32_t added_and_founded() const;  // how many of those there are besides cell 0
+  [[nodiscard]] std::uint32_t added_and_founded() const { return founded_count_ - 1; }  // those besides cell 0
 
  private:
   std::vector<state::Cell> cells_;
+  std::uint32_t founded_count_ = 1;
 };
 
 }  // namespace chasqui::wire
