@@ -128,6 +128,7 @@ void Job::append(const char* list, boost::json::value value) {
 }
 
 void Job::warn(const std::string& warning) {
+  if (const std::lock_guard lock(mutex_); !warnings_.insert(warning).second) return;
   append("warnings", boost::json::string(warning));
   std::fprintf(stderr, "chasqui: warning: %s\n", warning.c_str());
 }

@@ -57,9 +57,9 @@ class Job {
   [[nodiscard]] backup::Progress progress();
 
   // These four are thread-safe.
-  void notice(const std::string& line);  // on stderr
-  void print(const std::string& line);   // unless the output is JSON
-  void warn(const std::string& warning);
+  void notice(const std::string& line);   // on stderr
+  void print(const std::string& line);    // unless the output is JSON
+  void warn(const std::string& warning);  // once for each text
   void report_gap(ShardId shard, backup::IndexRange gap);
 
   // Prints the recovery point, warns of its holdbacks, and adds both to `object`.
@@ -75,6 +75,7 @@ class Job {
 
   std::mutex mutex_;
   std::set<std::pair<ShardId, std::uint64_t>> reported_gaps_;
+  std::set<std::string> warnings_;
   const char* step_ = "";
   std::uint32_t shards_ = 0;
   std::atomic<std::uint32_t> shards_done_{0};
