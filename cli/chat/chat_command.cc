@@ -79,19 +79,33 @@ class Chat {
     });
     session_.on_interrupt([this] { end(); });
     session_.channel().listen([this](const json::object& reply) { on_reply(reply); }, [](const absl::Status&) {});
-    device_.find(options_.who, [this](absl::StatusOr<ConversationId> found) {
-      if (!found.ok()) return session_.finish(found.status());
-      if (found->is_group()) return begin(*found);
-      peer_ = found->other_than(device_.me().user);
-      device_.name_of(peer_, [this](const std::string& name) { names_[peer_] = name; });
-      if (!names_.contains(peer_)) names_[peer_] = fold_handle(options_.who);
-      introduce_peer();
-      begin(*found);
-    });
+    choose_conversation();
     return session_.run();
   }
 
  private:
+  void choose_conversation() {
+    is_chosen_ = false;
+    tail_timer_.cancel();
+    device_.find(options_.who, [this](absl::StatusOr<ConversationId> found) {
+      if (!found.ok()) return session_.finish(found.status());
+      const UserId earlier = std::exchange(peer_, UserId());
+      if (found->is_group()) return begin(*found);
+      peer_ = found->other_than(device_.me().user);
+      device_.name_of(peer_, [this](const std::string& name) { names_[peer_] = name; });
+      if (!names_.contains(peer_)) names_[peer_] = fold_handle(options_.who);
+      if (peer_ != earlier) introduce_peer();
+      begin(*found);
+    });
+  }
+
+  // The device forgets its usernames when it learns of a restore, after which this one may belong to a new account.
+  void on_synced() {
+    if (!is_chosen_ || began_) return;
+    const bool is_stale = is_valid(peer_) && device_.known(options_.who) != peer_;
+    is_stale ? choose_conversation() : ask_tail();
+  }
+
   void begin(const ConversationId& conversation) {
     session_.no_timeout();
     conversation_ = conversation;
@@ -370,7 +384,7 @@ class Chat {
     } else if (const auto* described = std::get_if<client::GroupDescribed>(&happening)) {
       on_members(*described);
     } else if (std::holds_alternative<client::Synced>(happening)) {
-      if (is_chosen_) ask_tail();
+      on_synced();
     } else if (std::holds_alternative<client::Connected>(happening)) {
       if (began_ && std::exchange(said_offline_, false)) screen_.show_status("online");
     }

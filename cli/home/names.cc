@@ -69,13 +69,15 @@ std::optional<std::string> Names::handle(UserId user) const {
   return it == handles_.end() ? std::nullopt : std::optional(it->second);
 }
 
+void Names::forget_users() {
+  handles_.clear();
+  users_.clear();
+  people_.clear();
+}
+
 void Names::remember(UserId user, std::string_view handle) {
   if (this->handle(user) == std::string(handle) && this->user(handle) == user) return;
-  if (handles_.size() >= names_max) {
-    handles_.clear();
-    users_.clear();
-    people_.clear();
-  }
+  if (handles_.size() >= names_max) forget_users();
   handles_[user] = std::string(handle);
   users_[std::string(handle)] = user;
   nobodies_.erase(std::string(handle));
@@ -96,9 +98,7 @@ bool Names::may_be_bot(UserId user) const {
 void Names::set_epoch(HistoryEpoch epoch) {
   if (epoch == epoch_) return;
   epoch_ = epoch;
-  handles_.clear();
-  users_.clear();
-  people_.clear();
+  forget_users();
   nobodies_.clear();
   save();
 }

@@ -55,6 +55,7 @@ class Names {
     bool is_left = false;
   };
   void read(std::string_view key, std::string_view value);
+  void forget_users();
   void save() const;
 
   std::string path_;

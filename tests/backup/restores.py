@@ -7,6 +7,7 @@ import shutil
 from pyharness.backup_site import backup_site, timestamp
 from pyharness.deployment import PASSWORD
 from pyharness.scenarios import main, manual_scenario, scenario
+from pyharness.waiting import wait_for
 
 
 def lose_messages(site, roll_back, label):
@@ -37,6 +38,23 @@ def rewind(site):
     for label in "ab":  # the same backup twice
         lose_messages(site, lambda: epochs.append(site.restore()["epoch"]), label)
     assert 1 < epochs[0] < epochs[1]
+
+
+@scenario
+def lost_account(site):
+    """Dora is newer than the backup, and someone registers her username again."""
+    site.start_with_users()
+    site.backup("create")
+    site.cli("dora", "register", "dora", *PASSWORD)
+    for user in ("ana", "beto"):
+        site.send(user, "dora", "lost")
+    site.stop(1)
+    site.cli("beto", "chat", "dora", "--timeout", 1, text="queued\n", code=3)
+    site.restore()
+    site.cli("another", "register", "dora", *PASSWORD)
+    wait_for("Beto learns of the refusal", lambda: "was not sent" in site.cli("beto", "inbox").stderr, seconds=20)
+    site.cli("ana", "chat", "dora", text="to the new account\n")
+    assert site.read("another", "ana") == ["to the new account"]
 
 
 @scenario

@@ -55,10 +55,11 @@ std::uint64_t leaver_flag_of(Shard& shard, const Gated::Key& key) {
   return shard::recipient_flag(shard.machine.header(key.first), key.first, key.second);
 }
 
-// A flag proves that the account was looked for, even if a restore has since removed its traces.
-log::AccountStatus recipient_status(const peer::GateAnswer& answer, std::uint64_t leaver_flag) {
+// A restore can lose an account without a trace, while devices still have its ID. A cluster that was never restored
+// accepts messages to unused IDs, as released versions do.
+log::AccountStatus recipient_status(const peer::GateAnswer& answer, std::uint64_t leaver_flag, HistoryEpoch epoch) {
   if (answer.status() != log::ACCOUNT_UNKNOWN) return answer.status();
-  return leaver_flag != 0 ? log::ACCOUNT_DELETED : log::ACCOUNT_ACTIVE;
+  return leaver_flag != 0 || epoch > HistoryEpoch(1) ? log::ACCOUNT_DELETED : log::ACCOUNT_ACTIVE;
 }
 
 }  // namespace
@@ -286,7 +287,7 @@ void Sends::direct_answered(Now now, Shard& shard, const Gated::Key& key, Output
   known.set_version(answer.version());
   const bool is_stranger = is_stranger_to(node_.policy(), gated.sender_kind, account_kind_from(answer.kind()));
   known.set_trusted(!is_stranger && can_gain_trust(shard, recipient));
-  known.set_status(recipient_status(answer, gated.leaver_flag));
+  known.set_status(recipient_status(answer, gated.leaver_flag, shard.machine.history_epoch()));
   known.set_leaver_flag(gated.leaver_flag);
   propose_first(now, shard, key, known, out);
   next_gated(now, shard, key, out);
