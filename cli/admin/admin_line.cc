@@ -23,8 +23,12 @@ absl::StatusOr<boost::json::object> ask_until_done(const std::string& data_direc
   for (;;) {
     absl::StatusOr<boost::json::object> answer = ask_admin(data_directory, line);
     if (!answer.ok() || !answer->contains("why")) return answer;
-    if (std::chrono::steady_clock::now() >= deadline)
-      return absl::UnavailableError(answer->at("why").as_string().c_str());
+    if (std::chrono::steady_clock::now() >= deadline) {
+      return absl::UnavailableError(
+          absl::StrCat(answer->at("why").as_string().c_str(),
+                       ". The cluster has not confirmed this command for a minute. `chasqui cluster status` shows "
+                       "which nodes are missing and, once they are back, whether it took effect"));
+    }
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
 }

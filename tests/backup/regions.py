@@ -86,6 +86,10 @@ def survive_partition(site, length_s, client_of_walter="chasqui"):
         next(steps)
         set_faults(isHeld=True)
         next(steps)
+        if length_s > 60:
+            begun = time.monotonic()
+            site.cluster(4, "cell", "close", 0, code=3)
+            assert time.monotonic() < begun + 75, "a change of the cluster gives up after a minute"
         set_faults(delayMs=40)
         check = next(steps)
         site.wait_for_archive()
