@@ -22,11 +22,6 @@ peer::GateAnswers gates_of_absent_users(const peer::GateQuery& query) {
 
 }  // namespace
 
-bool is_absent_shard(const Outcome& found) {
-  const auto* refusal = std::get_if<gateway::Refusal>(&found);
-  return refusal != nullptr && refusal->code == client::NOT_FOUND;
-}
-
 Outcome outcome_without_shard(const client::ClientFrame& request) {
   if (request.has_hello()) return permanent_refusal(client::UNAUTHENTICATED, bad_token);
   if (request.has_lookup()) return permanent_refusal(client::NOT_FOUND, nobody);
@@ -53,7 +48,7 @@ Outcome outcome_without_shard(const AskedOfShard& request) {
     if (client::ClientFrame frame; query->has_frame() && frame.ParseFromString(query->frame()))
       return outcome_without_shard(frame);
   }
-  return permanent_refusal(client::NOT_FOUND, absent_cell);
+  return permanent_refusal(client::NOT_FOUND, "this ID belongs to a cell that the cluster does not have: check the ID");
 }
 
 }  // namespace chasqui

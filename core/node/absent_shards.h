@@ -9,11 +9,6 @@
 
 namespace chasqui {
 
-inline constexpr char absent_cell[] = "this ID belongs to a cell that the cluster does not have: check the ID";
-
-// `found` is the outcome of MapWish.find_shard.
-[[nodiscard]] bool is_absent_shard(const Outcome& found);
-
 // Reads find nothing, and writes are refused permanently.
 [[nodiscard]] Outcome outcome_without_shard(const client::ClientFrame& request);
 [[nodiscard]] Outcome outcome_without_shard(const AskedOfShard& request);

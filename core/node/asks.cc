@@ -77,7 +77,8 @@ void ShardAsks::answer_if_absent(Now now, std::uint64_t id, Outputs& out) {
   peer::MapWish wish;
   wish.set_find_shard(static_cast<std::uint32_t>(asked->shard.value()));
   const auto then = [this, id](Now later, Outcome& found, Outputs& more) {
-    if (!is_absent_shard(found)) return;
+    const auto* refusal = std::get_if<gateway::Refusal>(&found);
+    if (refusal == nullptr || refusal->code != client::NOT_FOUND) return;
     const auto* waiting = asks_.find(id);
     if (waiting == nullptr || waiting->at || waiting->may_be_proposed) return;  // the cell has been added since
     const auto* session = std::get_if<SessionAsk>(&waiting->body);

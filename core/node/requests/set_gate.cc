@@ -4,7 +4,6 @@
 
 #include "core/base/check.h"
 #include "core/base/points.h"
-#include "core/node/absent_shards.h"
 #include "core/node/requests/requests.h"
 
 namespace chasqui::requests {
@@ -46,7 +45,8 @@ void refuse_unknown_shard(Service& node, Now now, const RequestPtr& request, Sha
   peer::MapWish wish;
   wish.set_find_shard(static_cast<std::uint32_t>(unknown.value()));
   const auto refuse = [&node, asker = request->asker](Now then, Outcome& found, Outputs& more) {
-    if (is_absent_shard(found)) return node.refuse(then, asker, client::NOT_FOUND, absent_cell, more);
+    const auto* refusal = std::get_if<gateway::Refusal>(&found);
+    if (refusal != nullptr && refusal->code == client::NOT_FOUND) return node.respond(then, asker, *refusal, more);
     node.refuse(then, asker, client::UNAVAILABLE, "that user's cell is not known here: try again", more, 200);
   };
   node.ask_shard(now, unknown, half_way(now, request->deadline), ShardAsk{std::move(wish), refuse}, out);
