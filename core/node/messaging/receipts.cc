@@ -232,32 +232,43 @@ void Receipts::take(Now now, const peer::ReceiptItem& item, Outputs& out) {
 
 void Receipts::tell_due(Now now, Shard& shard, Outputs& out) {
   for (const fanout::GroupReceipts::Due& due : shard.leading->receipts.take(now, groups_per_step)) {
-    CHASQUI_ASSERT(!due.moved.empty(), "a group is due because a mark has moved");
-    Seq above = due.moved.front().above;
-    Seq to;
-    for (const fanout::GroupReceipts::Moved& moved : due.moved) {
-      above = std::min(above, moved.above);
-      to = std::max(to, moved.to);
-    }
-    if (const auto cached = cached_receipt_rows(shard, due.group, above, to)) {
-      tell_senders(now, due, *cached, out);
-      continue;
-    }
-    RangeRead events;
-    events.begin = keys::event(shard.id, due.group, above.next());
-    events.end = keys::event(shard.id, due.group, to.next());
-    events.rows_max = bounds::receipt_events_max;
-    events.bytes_max = events_bytes_max;
-    events.backwards = true;
-    const bool asked = node_.read(
-        {RangeRead::row(keys::group(shard.id, due.group)), RangeRead::row(keys::group_marks(shard.id, due.group)),
-         std::move(events)},
-        [this, due](Now then, ReadDone& done, Outputs& more) { tell_senders(then, due, done, more); }, out);
-    if (asked) continue;
-    // No room for a read: a second later.
+    if (try_tell(now, shard, due, out)) continue;
+    // The group is due again a second later.
     for (const fanout::GroupReceipts::Moved& moved : due.moved)
       (void)shard.leading->receipts.add(due.group, moved, now);
   }
+}
+
+// Returns false if there is no room for a read, or if newer watermarks could overtake those of a pending read.
+bool Receipts::try_tell(Now now, const Shard& shard, const fanout::GroupReceipts::Due& due, Outputs& out) {
+  if (groups_being_read_.contains(due.group)) return false;
+  CHASQUI_ASSERT(!due.moved.empty(), "a group is due because a mark has moved");
+  Seq above = due.moved.front().above;
+  Seq to;
+  for (const fanout::GroupReceipts::Moved& moved : due.moved) {
+    above = std::min(above, moved.above);
+    to = std::max(to, moved.to);
+  }
+  if (const auto cached = cached_receipt_rows(shard, due.group, above, to)) {
+    tell_senders(now, due, *cached, out);
+    return true;
+  }
+  RangeRead events;
+  events.begin = keys::event(shard.id, due.group, above.next());
+  events.end = keys::event(shard.id, due.group, to.next());
+  events.rows_max = bounds::receipt_events_max;
+  events.bytes_max = events_bytes_max;
+  events.backwards = true;
+  const auto on_read = [this, due](Now then, ReadDone& done, Outputs& more) {
+    groups_being_read_.erase(due.group);
+    tell_senders(then, due, done, more);
+  };
+  groups_being_read_.insert(due.group);
+  const bool is_started = node_.read({RangeRead::row(keys::group(shard.id, due.group)),
+                                      RangeRead::row(keys::group_marks(shard.id, due.group)), std::move(events)},
+                                     on_read, out);
+  if (!is_started) groups_being_read_.erase(due.group);
+  return is_started;
 }
 
 void Receipts::tell_senders(Now now, const fanout::GroupReceipts::Due& due, const ReadDone& done, Outputs& out) {

@@ -7,6 +7,7 @@
 // is lost a client asks for after its next Hello, or within 15 minutes.
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "core/fanout/marks.h"
@@ -61,6 +62,7 @@ class Receipts {
   void tell_acked(Now now, UserId user, const fanout::AckOrigin& ack, client::ServerFrame& frame, Outputs& out);
   void tell(Now now, UserId to, const client::Receipt& receipt, Outputs& out);
   void tell_here(Now now, Shard& shard, UserId to, const client::Receipt& receipt, Outputs& out);
+  bool try_tell(Now now, const Shard& shard, const fanout::GroupReceipts::Due& due, Outputs& out);
   void tell_senders(Now now, const fanout::GroupReceipts::Due& due, const ReadDone& done, Outputs& out);
   void tell_group(Now now, const std::vector<UserId>& users, const client::GroupReceipts& receipts, Outputs& out);
   void tell_group_here(Now now, Shard& shard, const std::vector<UserId>& users, const client::GroupReceipts& receipts,
@@ -74,6 +76,7 @@ class Receipts {
   Sessions& sessions_;
   PeerOutbox& peers_;
   Service& node_;
+  std::set<ConversationId> groups_being_read_;  // at most reads_outstanding_max
 };
 
 }  // namespace chasqui

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "core/base/index_marks.h"
 #include "core/testing/club.h"
+#include "core/testing/cluster.h"
 #include "core/testing/nodes.h"
 #include "core/testing/town.h"
 
@@ -130,6 +131,37 @@ TEST(NodeReceipts, many_marks_of_a_group_are_told_once_a_second) {
   EXPECT_LE(told, 8U) << "4 s of marks and 3 s after";
   EXPECT_EQ(t.marks(t.ana_phone, t.beto.user).read_seq(), 40U);
   EXPECT_EQ(t.marks(t.ana_phone, t.carla.user).read_seq(), 40U);
+}
+
+TEST(NodeReceipts, a_slow_read_does_not_move_a_watermark_back) {
+  testing::Cluster node;
+  const Login ana = node.provision("ana");
+  const Login beto = node.provision("beto");
+  const SessionId anas = node.connect(ana);
+  const SessionId betos = node.connect(beto);
+  const ConversationId club = ConversationId::group(ana.user, 1);
+  const auto send = [&node](SessionId session, const client::ClientFrame& frame) {
+    node.send_frame(session, frame);
+    node.run_for(seconds(2));
+  };
+  send(anas, change_frame(1, club, create_group("Club", {beto.user})));
+  for (std::uint64_t n = 2; n <= 20; ++n) node.send_frame(anas, text_frame(n, club, "hola"));
+  node.run_for(seconds(1));
+  node.hold_reads = true;
+  send(betos, ack(club, 20));  // too many events to take them from the cache
+  node.hold_reads = false;
+  node.send_frame(anas, text_frame(21, club, "hola"));
+  node.run_for(milliseconds(10));
+  send(betos, ack(club, 21));
+  ASSERT_GT(node.release_reads(), 0U);
+  node.run_for(seconds(3));
+  std::vector<std::uint64_t> delivered;
+  for (const client::ServerFrame& frame : node.received(anas)) {
+    for (const client::MemberMarks& marks : frame.group_receipts().members()) {
+      if (marks.user() == beto.user.value()) delivered.push_back(marks.delivered_seq());
+    }
+  }
+  EXPECT_EQ(delivered, (std::vector<std::uint64_t>{20, 21}));
 }
 
 TEST(NodeReceipts, a_reader_hears_nothing_of_seqs_outside_his_own_time) {
