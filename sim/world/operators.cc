@@ -194,7 +194,12 @@ void Operators::map_kept(const state::ClusterMap& kept) {
       if (holder.since == place.changed() && !holder.goes) fact.newcomers.push_back(index_of(holder.node));
     }
     for (const std::uint64_t founder : place.founders()) fact.founders.push_back(index_of(NodeId(founder)));
-    facts.emplace_back(std::move(fact));
+    facts.emplace_back(fact);
+    if (earlier.cells().contains(fact.shard) || !cell_of(fact.shard, {plan_.shards})) continue;
+    // A new cell can be placed on a node before the cluster knows that its store is lost.
+    for (const std::uint32_t node : fact.wanted) {
+      if (world_.stores.awaits_replacement(node, map_)) facts.emplace_back(ReplicaLost{node, fact.shard, true});
+    }
   }
   see_all(facts);
 }

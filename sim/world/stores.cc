@@ -147,6 +147,11 @@ std::string Stores::store_of(std::uint32_t node) const {
   return id;
 }
 
+bool Stores::awaits_replacement(std::uint32_t node, const state::ClusterMap& map) const {
+  return processes_[plan_.process_of(node)].lost > 0 &&
+         std::ranges::count(map.stores(), store_of(node), &state::ReplacedStore::store) == 0;
+}
+
 // Who has met nobody yet takes each for who it is.
 bool Stores::knows(std::uint32_t process, std::uint32_t other) const {
   if (options_.canary == "wiped_same_id") return true;

@@ -29,6 +29,8 @@ class Stores : public Part {
   [[nodiscard]] bool can_spare(std::uint32_t node) const;  // each of its shards has a majority of voters without it
   [[nodiscard]] std::string store_of(std::uint32_t node) const;
   [[nodiscard]] bool minds_store(std::uint32_t process, std::uint32_t other) const;  // that the other has now
+  // Whether the node has lost a store, and that map does not name its new one.
+  [[nodiscard]] bool awaits_replacement(std::uint32_t node, const state::ClusterMap& map) const;
   [[nodiscard]] bool can_be_replaced() const;
   void say_so(const Item& item);  // an operator, now and every few seconds
 
