@@ -42,7 +42,7 @@ Query embedded_creation(Call& call, UserId user, const std::string& handle, cons
 
 // Points the record `key` at a new user, unless its value is no longer `stored`.
 Task<> replace_embedded_record(Call& call, const std::string& key, const std::string& stored, const std::string& name) {
-  const ShardId home = keys::shard_of(key).value_or(ShardId());
+  const ShardId home = shard_of_key(key);
   const std::string handle = new_embedded_handle(call, home);
   const UserId user = co_await new_user_id(call, cell_for_new_account(call), handle);
   Query query = is_in_first_cell(user, call.shards()) ? embedded_creation(call, user, handle, name) : Query(home);

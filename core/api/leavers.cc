@@ -88,7 +88,7 @@ Task<bool> flag_members(Call& call, const std::vector<ConversationId>& conversat
     for (const UserId user : {conversation.lower(), conversation.higher()}) accounts.push_back(account_key(call, user));
   }
   for (const std::string& account : accounts) {
-    const ShardId home = keys::shard_of(account).value_or(ShardId());
+    const ShardId home = shard_of_key(account);
     if (risen.contains(home)) continue;
     const std::string key = keys::numbers(home);
     const std::string numbers = co_await get_row(call, key);
