@@ -1,5 +1,6 @@
 // Sends a file to the object store with a signed URL (protocol.md, Direct transfers).
 import type { FileSource } from './platform.js';
+import { unlessAborted } from './within.js';
 
 const stallMs = 15_000;
 const chunkBytes = 256 * 1024;
@@ -52,6 +53,7 @@ async function putStream(url: string, source: FileSource, onSent: OnSent, signal
   let offset = 0;
   const body = new ReadableStream<Uint8Array>({
     async pull(controller) {
+      signal.throwIfAborted();
       onSent(offset);
       const chunk = await source.read(offset, Math.min(offset + chunkBytes, source.sizeBytes));
       offset += chunk.length;
@@ -62,7 +64,7 @@ async function putStream(url: string, source: FileSource, onSent: OnSent, signal
   const headers = { 'Content-Length': String(source.sizeBytes) };
   // With redirects allowed, Node.js would keep a copy of the whole body.
   const init = { method: 'PUT', body, headers, signal, duplex: 'half', redirect: 'error', window: null } as const;
-  const response = await fetch(url, init);
+  const response = await unlessAborted(signal, fetch(url, init));
   await response.body?.cancel();
   return response.ok;
 }

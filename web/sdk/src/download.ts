@@ -47,6 +47,7 @@ async function* readFrom(url: string, offset: number): AsyncGenerator<Uint8Array
     const response = await receive(request, isDirect(url) ? directAnswerMs : stallMs);
     if (!response.ok || !response.body) throw await receive(problemOf(response));
     const reader = response.body.getReader();
+    stop.signal.addEventListener('abort', () => void reader.cancel().catch(() => undefined)); // See unlessAborted().
     let skipBytes = response.status === 206 ? 0 : offset; // A caching proxy may ignore Range.
     for (let read = await receive(reader.read()); !read.done; read = await receive(reader.read())) {
       if (read.value.length > skipBytes) yield read.value.subarray(skipBytes);

@@ -1,5 +1,6 @@
 // The servers of a cluster: any of them serves everybody. Whoever does not answer is left for the next one.
 import { ChasquiError, problemOf } from './error.js';
+import { unlessAborted } from './within.js';
 
 export const serversMax = 32;
 const answerMs = 10_000;
@@ -90,8 +91,9 @@ export async function ask(server: string, path: string, request: RequestInit, ti
   request.signal?.addEventListener('abort', abort);
   if (request.signal?.aborted) abort();
   try {
-    const response = await fetch(server + path, { ...request, signal: stop.signal });
-    const body = await response.text().catch(() => ''); // The status and the headers count even if the body is cut.
+    const response = await unlessAborted(stop.signal, fetch(server + path, { ...request, signal: stop.signal }));
+    // The status and the headers count even if the body is cut.
+    const body = await unlessAborted(stop.signal, response.text()).catch(() => '');
     return new Response(body || null, { status: response.status, headers: response.headers });
   } catch (error) {
     const cause: unknown = error instanceof Error ? (error.cause ?? error) : error;

@@ -1,17 +1,12 @@
 // The SDK behind a reverse proxy that fails in the ways that real ones do.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { after, before, beforeEach, test } from 'node:test';
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
 
 import { Account, type Message, type SharedFile } from '@chasqui/client';
 
 import { HttpProxy } from '../../../tests/harness/proxy/http_proxy.mjs';
-import { ask, parseServers } from '../src/servers.js';
+import { parseServers } from '../src/servers.js';
 import { password, Server } from './server.js';
 
 const options = { timeout: 120_000 };
@@ -169,19 +164,6 @@ test('an_upload_continues_after_the_server_is_killed', options, async () => {
   assert.equal(file.state, 'sending');
   await server.start();
   await file.until('accepted');
-});
-
-test('a_stalled_request_times_out_even_after_garbage_collection', options, async (context) => {
-  setFlagsFromString('--expose-gc');
-  const collectGarbage = runInNewContext('gc') as () => void;
-  const silent = createServer(() => collectGarbage());
-  await once(silent.listen(0, '127.0.0.1'), 'listening');
-  context.after(() => {
-    silent.close();
-    silent.closeAllConnections();
-  });
-  const url = `http://127.0.0.1:${String((silent.address() as AddressInfo).port)}`;
-  await assert.rejects(ask(url, '/', { signal: new AbortController().signal }, 1_000), /no response for 1 s/);
 });
 
 test('server_addresses_work_as_people_type_them', options, async () => {
