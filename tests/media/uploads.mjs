@@ -2,6 +2,7 @@
 //
 // What they have brought is what the command line brings: the same hash for the same bytes.
 import assert from 'node:assert/strict';
+import { File } from 'node:buffer';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -14,6 +15,8 @@ import * as tus from 'tus-js-client';
 
 import { programPath } from '../harness/node/processes.mjs';
 import { Server } from '../harness/node/server.mjs';
+
+globalThis.File ??= File; // Uppy needs this global, which Node.js 18 lacks.
 
 const { folder, url } = await Server.start();
 const password = join(folder, 'password');

@@ -9,8 +9,24 @@ import { Streams } from '../src/streams.js';
 const conversation = { id: 'chat' } as Conversation;
 const person = { id: '7', handle: 'support', name: '' };
 
+// Returns a function that advances the time. Node.js 18's mock.timers does not clear timers reliably.
+function mockTimers(t: TestContext): (ms: number) => void {
+  const timers = new Set<{ dueMs: number; callback: () => void }>();
+  let nowMs = 0;
+  t.mock.method(globalThis, 'setTimeout', (callback: () => void, delayMs: number) => {
+    const timer = { dueMs: nowMs + delayMs, callback };
+    timers.add(timer);
+    return timer;
+  });
+  t.mock.method(globalThis, 'clearTimeout', timers.delete.bind(timers));
+  return (ms) => {
+    nowMs += ms;
+    for (const timer of timers) if (timer.dueMs <= nowMs && timers.delete(timer)) timer.callback();
+  };
+}
+
 function follow(t: TestContext) {
-  t.mock.timers.enable({ apis: ['setTimeout'] });
+  const tick = mockTimers(t);
   const seen: string[] = [];
   const streams = new Streams(
     () => Promise.resolve(person),
@@ -24,17 +40,17 @@ function follow(t: TestContext) {
     streams.onMessage({ conversation, from: person, number } as Message);
     await Promise.resolve();
   };
-  return { seen, update, receive };
+  return { seen, update, receive, tick };
 }
 
 test('an_abandoned_stream_ends_ten_seconds_after_its_last_update', async (t) => {
-  const { seen, update } = follow(t);
+  const { seen, update, tick } = follow(t);
   await update('One', 1);
-  t.mock.timers.tick(9_000);
+  tick(9_000);
   await update('One', 1);
-  t.mock.timers.tick(9_999);
+  tick(9_999);
   assert.deepEqual(seen, ['One', 'One']);
-  t.mock.timers.tick(1);
+  tick(1);
   assert.deepEqual(seen, ['One', 'One', 'over unsent']);
 });
 
@@ -48,9 +64,9 @@ test('the_next_answer_waits_for_the_message_that_finishes_the_first', async (t) 
 });
 
 test('a_cancellation_after_a_message_of_someone_else_is_only_delayed', async (t) => {
-  const { seen, update } = follow(t);
+  const { seen, update, tick } = follow(t);
   await update('First', 1);
   await update('', 2, true);
-  t.mock.timers.tick(1_000);
+  tick(1_000);
   assert.deepEqual(seen, ['First', 'over unsent']);
 });
