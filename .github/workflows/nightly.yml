@@ -25,6 +25,7 @@ jobs:
           - pairs
           - lint fuzz
           - package release dockerfile
+          - debian_12
           - debian_13
           - dev_commands
     timeout-minutes: 355
