@@ -11,14 +11,17 @@ from pyharness.waiting import wait_for
 WAIT_S_MAX = 60
 
 
-def wait(programs: pathlib.Path, destination: pathlib.Path) -> list[str]:
-    """Returns nothing once the newest snapshot is verified and the archive has all earlier steps, or else the last listing."""
-    command = [str(programs / "chasqui"), "backup", "list", "--from", str(destination), "--json"]
+def wait(programs: pathlib.Path, folder: pathlib.Path, source: list[str]) -> list[str]:
+    """Returns nothing once the newest snapshot is verified and the archive has all earlier steps, or else the last listing.
+
+    `source` is the destination, followed by any flags that it needs. Its paths are relative to `folder`.
+    """
+    command = [str(programs / "chasqui"), "backup", "list", "--from", *source, "--json"]
     wanted_s = time.time()
     listings = []
 
     def is_archived() -> bool:
-        listing = subprocess.run(command, capture_output=True, text=True, check=False)
+        listing = subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
         listings.append(listing.stdout + listing.stderr)
         for history in json.loads(listing.stdout or "{}").get("histories", []):
             archived = datetime.datetime.fromisoformat(history.get("archived_until", "1970-01-01T00:00:00Z"))

@@ -15,9 +15,12 @@ OF_A_RUN = {"homes", "address", "released"}  # names of places that are others e
 # The archive that each case opens, and the transcript that creates each archive.
 ARCHIVES = {
     "kept": "kept", "commands": "kept", "frames": "kept", "killed": "killed", "cluster": "cluster", "sdk": "sdk",
-    "restored": "backup", "continued": "backup",
+    "restored": "backup", "continued": "backup", "bucket": "bucket", "recovered": "recovered",
 }
-STORIES = {"story": "kept", "cluster_story": "cluster", "sdk_story": "sdk", "backup_story": "backup"}
+STORIES = {
+    "story": "kept", "cluster_story": "cluster", "sdk_story": "sdk", "backup_story": "backup",
+    "bucket_story": "bucket", "recovered_story": "recovered",
+}
 
 
 def pack(archive: pathlib.Path, people: world.World, folders: list[str]) -> None:

@@ -23,7 +23,7 @@ QUERIES = (["group", "show"], ["cluster", "status"], ["devices", "--json"])  # r
 
 def set_up(people: world.World, steps: list[transcript.Step]) -> list[transcript.Step]:
     """Runs the leading steps that prepare a server's surroundings, starts the server, and returns those steps."""
-    leading = list(itertools.takewhile(lambda step: step.who in ("config", "receiver"), steps))
+    leading = list(itertools.takewhile(lambda step: step.who in ("config", "receiver", "file"), steps))
     for step in leading:
         people.answer(step)
     people.server.start()
@@ -61,7 +61,10 @@ def _differences(people: world.World, step: transcript.Step, kept_ms: int, patie
 
 def _settled(people: world.World, step: transcript.Step) -> list[str]:
     answer = people.answer(step)
+    until = time.monotonic() + ANSWER_S_MAX
     while _is_question(step) or _is_inbox(step):
+        if time.monotonic() > until:
+            raise SystemExit(f"the output of `{step.prompt()}` keeps changing: name those members after |varying\n{answer}")
         time.sleep(SETTLED_S)
         again = people.answer(step)
         if not again or again == answer:

@@ -77,7 +77,7 @@ def values(was: Any, now: Any, kept_ms: int, path: str = "") -> list[str]:
 
 
 def _is_aside(key: str, was: Any, now: Any, kept_ms: int) -> bool:
-    if key in VERSIONS:
+    if key in VERSIONS and isinstance(was, int):
         return isinstance(now, int)
     if key in MARKS:
         return isinstance(now, int) and now >= was

@@ -1,5 +1,6 @@
 """A server and people with homes of their own, all in one folder and on loopback; and what they do, step by step."""
 
+import concurrent.futures
 import hashlib
 import json
 import os
@@ -10,6 +11,7 @@ import socket
 import subprocess
 
 import backups
+import bucket
 import chat
 import clock
 import cluster
@@ -35,6 +37,7 @@ class World:
         self.names = transcript.Names(homes=str(folder))  # and `address`, once there is a server
         self.server = server.Server(self.programs, folder)
         self.cluster = cluster.Cluster(self.programs, folder)
+        self.object_store = bucket.ObjectStore(folder)
         self.sdk = sdk.CURRENT  # the package that `sdk$` steps import
         self.address = ""  # what the people are told; empty: the server's own
         self.kept_ms = 0  # when the unpacked archive was recorded
@@ -50,6 +53,7 @@ class World:
     def __exit__(self, kind: object, error: BaseException | None, trace: object) -> None:
         self.server.kill()
         self.cluster.close()
+        self.object_store.close()
         self._closed.close()
         if self._receiver:
             self._receiver.close()
@@ -69,13 +73,20 @@ class World:
                 self._receiver = self._receiver or receiver.Receiver()
                 lines = self._receiver.answer(*words)
             case "backup":
-                lines = backups.wait(self.programs, self.folder / words[1])
+                lines = backups.wait(self.programs, self.folder, words[1:])
+            case "bucket":
+                lines = self._bucket(*words)
             case "clock":
                 lines = [json.dumps({"time": clock.mark()})]
             case "home":
                 lines = self._copy(*words[1:])
             case "http":
                 lines = routes.request(self.address or self.server.address, self.folder, words)
+            case "nodes" if words[0] == "configure":
+                lines = []
+                self.cluster.configure(words[1], [int(number) for number in words[2:]], self._config)
+            case "each":
+                lines = self._run_on_each(words[0].split(","), words[1:])
             case "nodes":
                 lines = self._nodes(words[0], [int(number) for number in words[1:]])
             case "file":
@@ -114,7 +125,7 @@ class World:
             command, env=environment, input=stdin.encode(), capture_output=True, timeout=COMMAND_S_MAX,
             cwd=self.folder, start_new_session=True, check=False,
         )
-        lines = [line for line in ran.stdout.decode().split("\n") if line and not is_discarded]
+        lines = [line for line in re.split("\r\n" if "--csv" in words else "\n", ran.stdout.decode()) if line and not is_discarded]
         if words[1:] == ["--version"]:
             # Later versions have another number, and may print details below the first line.
             lines = [re.sub(r" \d+\.\d+\.\d+$", " 0.1.0", line) for line in lines[:1]]
@@ -122,6 +133,21 @@ class World:
             codes = _REFUSAL.findall(ran.stderr.decode(errors="replace"))
             lines.append(" ".join(["exit", str(ran.returncode), *codes]))
         return lines
+
+    def _run_on_each(self, nodes: list[str], words: list[str]) -> list[str]:
+        """Runs a command concurrently for each of the nodes, whose number replaces {node}."""
+        with concurrent.futures.ThreadPoolExecutor(len(nodes)) as pool:
+            outputs = pool.map(lambda node: self._run("operator", [word.replace("{node}", node) for word in words], ""), nodes)
+            return [line for output in outputs for line in output]
+
+    def _bucket(self, action: str, name: str = "") -> list[str]:
+        store = self.object_store
+        if action == "find":
+            return ["in the bucket" if store.holds(self.folder / name) else "not in the bucket"]
+        if action == "compare":
+            return store.compare()
+        {"start": store.start, "wait": store.wait_for_moves, "save": store.save}[action]()
+        return []
 
     def _talk(self, one: str, other: str, lines: list[str]) -> list[str]:
         sides = {}
@@ -176,7 +202,7 @@ class World:
             self.cluster.start(numbers, self._config)
         else:
             nodes = self.cluster
-            {"stop": nodes.stop, "kill": nodes.kill, "settle": nodes.settle}[action](numbers)
+            {"stop": nodes.stop, "kill": nodes.kill, "settle": nodes.settle, "finalize": nodes.finalize}[action](numbers)
         return []
 
     def _file(self, action: str, name: str, size: str = "0") -> list[str]:
@@ -188,7 +214,7 @@ class World:
             path.write_bytes((bytes(range(251)) * (int(size) // 251 + 1))[: int(size)])
             return []
         if action == "copy":
-            shutil.copy(path, self.folder)
+            os.chmod(shutil.copy(path, self.folder), 0o600)  # The server refuses a key that others can read.
             return []
         assert action == "consume", f"unknown file action: {action}"
         if not path.exists():
