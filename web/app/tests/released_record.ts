@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { Server } from '../../sdk/tests/server.js';
 import { dumpStorage } from './browser_storage.js';
-import { laptop, openBrowser, Visitor } from './people.js';
+import { laptop, openBrowser, until, Visitor } from './people.js';
 
 const archive = process.argv[2];
 assert(archive, 'pass the path of the archive to write');
@@ -28,6 +28,15 @@ try {
   server.chasqui('beto', 'react', 'ana', '1', '👍');
   await ana.page.locator('.reactions', { hasText: '👍' }).waitFor();
   await ana.choose('at the beach', 'Star');
+
+  // Do-not-disturb and a privacy setting come from another device. Opening the settings stores the latter.
+  server.chasqui('tablet', 'login', 'ana', '--password-file', server.store('password'));
+  server.chasqui('tablet', 'dnd', 'on');
+  server.chasqui('tablet', 'privacy', '--adds', 'contacts');
+  await ana.page.locator('.paused', { hasText: 'Do not disturb' }).waitFor();
+  await ana.click('Settings');
+  await until(async () => (await ana.page.getByLabel('Who can add me to groups').inputValue()) === 'contacts');
+  await ana.click('Close');
 
   await server.kill();
   await ana.page.locator('nav .row-title').click({ button: 'right' });

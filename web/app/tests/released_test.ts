@@ -38,7 +38,13 @@ for (const format of formats) {
     await ana.seesTick('unsent text', 'sending');
     await ana.seesTick('unsent file', 'sending');
     assert.equal(await ana.field.inputValue(), 'a draft');
-    // The database has no search index yet.
+    if (Number(format) >= 16) {
+      await ana.page.locator('.paused', { hasText: 'Do not disturb' }).waitFor();
+      await ana.click('Settings');
+      assert.equal(await ana.page.getByLabel('Who can add me to groups').inputValue(), 'contacts');
+      await ana.click('Close');
+    }
+    // Before format 16, the database has no search index.
     await ana.page.getByRole('searchbox').fill('the bea');
     await ana.page.locator('.found .row-last', { hasText: 'at the beach' }).waitFor();
     assert.deepEqual(ana.faults, []);
