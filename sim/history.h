@@ -342,6 +342,7 @@ struct BackupRestored {  // each store has all shards
   const SimStore* restored = nullptr;
   bool skips_deletions = false;
   std::vector<ShardId> other_shards = {};  // of the cells other than cell 0
+  std::string protocol_violation = {};     // of the parallel restore; `restored` is then empty
 };
 struct RecoveryChecked {  // the world has restored from the continuous backup, or has looked for gaps in it
   std::string subject;

@@ -27,6 +27,12 @@ Repository Repository::folder(const std::string& name) const {
   return folder;
 }
 
+Repository Repository::requiring(const std::string& path) const {
+  Repository guarded = *this;
+  guarded.marker_ = prefix_ + path;
+  return guarded;
+}
+
 Repository Repository::with_read_ahead() const {
   Repository reading = *this;
   reading.reads_ahead_ = true;

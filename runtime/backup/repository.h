@@ -41,6 +41,8 @@ class Repository {
 
   [[nodiscard]] Layout layout() const { return layout_; }                          // when the history was opened
   [[nodiscard]] Repository with_local_copies(const std::string& directory) const;  // see destination.h
+  // Its writes to a directory fail unless the object at `path` exists, so that none goes to a bare mount point.
+  [[nodiscard]] Repository requiring(const std::string& path) const;
   // A hint for readers that requests are slow, so they should make several at once.
   [[nodiscard]] Repository with_read_ahead() const;
   [[nodiscard]] bool reads_ahead() const { return reads_ahead_; }

@@ -1,24 +1,29 @@
-// `backup restore --parallel`: one node's part (docs/decisions/0033-restore-offline.md).
-//
-// A node restores the shards that it will lead, reconciles them with the other nodes, and uploads them. It then
-// downloads every shard of which it holds a replica, so all replicas begin with the same bytes.
+// `backup restore --parallel`: the I/O of one node's part. core/restore/participant.h makes the decisions.
 #include <algorithm>
 #include <boost/json.hpp>
+#include <chrono>
+#include <optional>
+#include <thread>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "core/restore/reconciliation.h"
+#include "core/restore/participant.h"
 #include "net/build_version.h"
+#include "net/clock.h"
+#include "runtime/backup/object_operations.h"
 #include "runtime/backup/writer.h"
+#include "runtime/base/parallel.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/process/store_layout.h"
-#include "runtime/restore/exchange.h"
 #include "runtime/restore/restore_steps.h"
 
 namespace chasqui::restore {
 namespace {
 
 using exchange::Summary;
+using parallel::Result;
+
+constexpr std::size_t outboxes_bytes_max = 64 << 20;
 
 std::string describe_request(const Job& job, const Request& request) {
   std::string text = absl::StrCat(build_version(), " ", request.history, " ", request.point.time_ms, " ",
@@ -32,24 +37,12 @@ std::string describe_request(const Job& job, const Request& request) {
   return text;
 }
 
-void add_counts(const Reapplied& counts, Summary& summary) {
-  summary.set_devices(summary.devices() + counts.devices);
-  summary.set_passwords(summary.passwords() + counts.passwords);
-  summary.set_blocks(summary.blocks() + counts.blocks);
-  summary.set_group_restrictions(summary.group_restrictions() + counts.group_changes);
-  summary.set_deletions(summary.deletions() + counts.deletions);
-}
-
-Reapplied counts_in(const Summary& summary) {
-  return {summary.devices(), summary.passwords(), summary.blocks(), summary.group_restrictions(), summary.deletions()};
-}
-
 class ParallelRestore {
  public:
-  ParallelRestore(Job& job, const Request& request, Exchange& exchange)
+  ParallelRestore(Job& job, const Request& request, backup::Repository exchange)
       : job_(job),
         request_(request),
-        exchange_(exchange),
+        exchange_(std::move(exchange)),
         directory_(request.target.plans.begin()->first),
         plan_(request.target.plans.begin()->second),
         placement_(restored_map(request, HistoryEpoch(1), nullptr), request.target.members, cells().first_count()),
@@ -58,89 +51,114 @@ class ParallelRestore {
       owners_[shard.value()] = process_of(placement_.replicas_of(shard).front());
   }
 
-  absl::Status run() {
-    for (;;) {
-      CHASQUI_ASSIGN(result, exchange_.result());
-      if (result) return write_stores(*result);
-      if (const absl::Status status = restore_own_shards(); !absl::IsAborted(status)) CHASQUI_TRY(status);
+  absl::Status run(bool resumes) {
+    parallel::Participant participant(settings(resumes), now().mono);
+    while (const parallel::Operation* operation = participant.operation()) {
+      Result result;
+      result.status = std::visit([&](const auto& kind) { return perform(kind, result); }, *operation);
+      participant.finish(now().mono, std::move(result));
     }
+    return participant.outcome();
   }
 
  private:
   [[nodiscard]] const wire::Cells& cells() const { return request_.source.cells(); }
+
+  [[nodiscard]] parallel::Settings settings(bool resumes) {
+    parallel::Settings settings;
+    settings.self = plan_.process;
+    for (const Member& member : request_.target.members) settings.all.emplace(member.domain);
+    settings.owners = owners_;
+    settings.request = describe_request(job_, request_);
+    settings.nonce = storage::random_store_id();
+    settings.source = job_.args.location.url;
+    settings.coverage = request_.source.coverage();
+    settings.resumes = resumes;
+    settings.outbox_bytes_max = std::min(backup::chunk_bytes, outboxes_bytes_max / settings.all.size());
+    settings.put_now = std::bind_front(&ParallelRestore::put_objects, this);
+    return settings;
+  }
 
   absl::StatusOr<std::vector<std::string>> copy_files(const State& state) {
     return for_each_file(job_, state,
                          [this](const backup::FileRef& file) { return request_.source.copy_file(file, directory_); });
   }
 
-  // The restore must contain all that any node has found in the backup, which may have grown since this node read it.
-  // Returns true if it had to read the backup again.
-  absl::StatusOr<bool> begin_run() {
-    CHASQUI_TRY(exchange_.begin_run());
-    CHASQUI_ASSIGN(coverages, exchange_.coverages());
-    point_ms_ = 0;
-    for (const auto& [process, coverage] : coverages) point_ms_ = std::max(point_ms_, coverage.point_ms);
-    const auto find_newer = [&] {
-      const Coverage own = request_.source.coverage();
-      return std::ranges::find_if(coverages, [&own](const auto& other) { return !own.includes(other.second); });
-    };
-    if (find_newer() == coverages.end()) return false;
+  absl::Status put_objects(const parallel::PutObjects& put) {
+    const backup::Repository folder = put.required.empty() ? exchange_ : exchange_.requiring(put.required);
+    return for_each_in_parallel(put.objects.size(), backup::parallel_requests,
+                                [&](std::size_t i) { return folder.put(put.objects[i].path, put.objects[i].content); });
+  }
+
+  absl::Status perform(const parallel::PutObjects& put, Result& /*result*/) { return put_objects(put); }
+
+  absl::Status perform(const parallel::ListObjects& list, Result& result) {
+    CHASQUI_ASSIGN(names, exchange_.list(list.folder));
+    result.names = std::move(names);
+    return absl::OkStatus();
+  }
+
+  absl::Status perform(const parallel::GetObject& get, Result& result) {
+    CHASQUI_ASSIGN(content, exchange_.get(get.path));
+    result.content = std::move(content);
+    return absl::OkStatus();
+  }
+
+  absl::Status perform(const parallel::RemoveObject& remove, Result& /*result*/) {
+    return exchange_.remove(remove.path);
+  }
+
+  static absl::Status perform(const parallel::Pause& pause, Result& /*result*/) {
+    std::this_thread::sleep_for(std::chrono::nanoseconds(pause.duration.ns));
+    return absl::OkStatus();
+  }
+
+  absl::Status perform(const parallel::ShowNotice& notice, Result& /*result*/) {
+    job_.notice(notice.text);
+    return absl::OkStatus();
+  }
+
+  absl::Status perform(const parallel::SurveyBackup& /*survey*/, Result& result) {
     CHASQUI_TRY(request_.source.refresh());
-    const auto newer = find_newer();
-    if (newer == coverages.end()) return true;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "--from ", job_.args.location.url, " lacks changes that node ", newer->first.value(),
-        " has found in its backup: use the same backup on all nodes, and not an older copy. If the backup has lost "
-        "files since that node started, run the command again there too"));
+    result.coverage = request_.source.coverage();
+    return absl::OkStatus();
   }
 
-  // Nothing has been changed yet, so another run can use the loaded shards, unless the backup has grown.
-  absl::StatusOr<Summary> agree(const Summary& loaded) {
-    for (;;) {
-      absl::StatusOr<Summary> agreed = exchange_.agree(loaded, std::bind_front(plan_history, std::cref(request_)));
-      if (!absl::IsAborted(agreed.status())) return agreed;
-      CHASQUI_ASSIGN(result, exchange_.result());
-      if (result) return agreed;
-      CHASQUI_ASSIGN(has_grown, begin_run());
-      if (has_grown) return agreed;
-    }
+  absl::Status perform(const parallel::LoadShards& /*load*/, Result& result) {
+    work_.emplace(request_, [this](ShardId shard) { return owners_.at(shard.value()) == plan_.process; });
+    CHASQUI_ASSIGN(loaded, work_->load(job_));
+    result.summary = std::move(loaded);
+    result.state = &work_->restored->state();
+    CHASQUI_ASSIGN(lost_files, copy_files(*result.state));
+    lost_files_ = std::move(lost_files);
+    return absl::OkStatus();
   }
 
-  absl::StatusOr<Reapplied> reconcile(const State& state, const Plan& plan) {
-    Reconciliation own(state, plan,
-                       [this](ShardId to, const Update& update) { exchange_.send(owners_.at(to.value()), update); });
-    for (int round = 0; round < Reconciliation::rounds; ++round) {
-      own.run_round();
-      const absl::Status status = exchange_.end_round(std::bind_front(&Reconciliation::receive, &own));
-      if (absl::IsAborted(status)) job_.notice("a node has started again, so this node reloads its shards");
-      CHASQUI_TRY(status);
-    }
-    return own.finish();
+  absl::Status perform(const parallel::ClaimHistory& claim, Result& result) {
+    CHASQUI_ASSIGN(epoch, claim_epoch(&request_.root, claim.highest));
+    result.epoch = epoch;
+    result.identity = storage::random_store_id();
+    return absl::OkStatus();
   }
 
-  absl::Status restore_own_shards() {
-    CHASQUI_TRY(begin_run().status());
-    WorkStores work(request_, [this](ShardId shard) { return owners_.at(shard.value()) == plan_.process; });
-    CHASQUI_ASSIGN(loaded, work.load(job_));
-    const State& state = work.restored->state();
-    CHASQUI_ASSIGN(lost_files, copy_files(state));
-    CHASQUI_ASSIGN(agreed, agree(loaded));
-    agreed.set_recovery_point_ms(point_ms_);
-    const Plan plan = work.plan(job_, agreed, lost_files);
-    CHASQUI_ASSIGN(counts, reconcile(state, plan));
+  absl::Status perform(const parallel::PreparePlan& prepare, Result& result) {
+    result.plan = work_->plan(job_, prepare.agreed, lost_files_);
+    return absl::OkStatus();
+  }
+
+  absl::Status perform(const parallel::UploadShards& upload, Result& /*result*/) {
+    const State& state = work_->restored->state();
     if (cells().has_added() && !state.is_elsewhere(ShardId(0)))
-      install_map(state, restored_map(request_, plan.epoch, nullptr));
-    CHASQUI_TRY(job_.for_each_shard("uploading", state.own_shards(), [&](ShardId shard) {
-      return backup::write_rows(exchange_.folder(), exchange_.run(), work.restored->node().store(), shard,
-                                job_.progress());
-    }));
-    Summary own;
-    add_counts(counts, own);
-    return exchange_.publish(own, [total = agreed](const std::vector<Summary>& all) mutable {
-      for (const Summary& part : all) add_counts(counts_in(part), total);
-      return total;
+      install_map(state, restored_map(request_, HistoryEpoch(upload.agreed.epoch()), nullptr));
+    const backup::Repository folder = exchange_.requiring(upload.required);
+    return job_.for_each_shard("uploading", state.own_shards(), [&](ShardId shard) {
+      return backup::write_rows(folder, upload.agreed.run(), work_->restored->node().store(), shard, job_.progress());
     });
+  }
+
+  absl::Status perform(const parallel::WriteStores& write, Result& /*result*/) {
+    work_.reset();
+    return write_stores(write.published);
   }
 
   absl::Status write_store(std::size_t place, std::uint64_t run) {
@@ -149,7 +167,7 @@ class ParallelRestore {
                                            [&](ShardId shard) { return placement_.holds(node, shard); }));
     CHASQUI_TRY(job_.for_each_shard("writing a store", store->state().own_shards(), [&](ShardId shard) {
       return store->load(shard, [&](const backup::RowSink& sink) {
-        return backup::read_rows(exchange_.folder(), run, shard, job_.progress(), sink);
+        return backup::read_rows(exchange_, run, shard, job_.progress(), sink);
       });
     }));
     CHASQUI_ASSIGN(lost_files, copy_files(store->state()));
@@ -170,17 +188,18 @@ class ParallelRestore {
     CHASQUI_TRY(write_memories(request_, restored_map(request_, epoch, &job_)));
     report_reapplied(job_, epoch, counts_in(result));
     for (std::size_t place = 0; place < plan_.nodes.size(); ++place) CHASQUI_TRY(write_store(place, result.run()));
-    return exchange_.finish();
+    return absl::OkStatus();
   }
 
   Job& job_;
   const Request& request_;
-  Exchange& exchange_;
+  const backup::Repository exchange_;
   const std::string& directory_;
   const ClusterPlan& plan_;
   const meta::Placement placement_;
   std::vector<ProcessId> owners_;  // by shard
-  std::int64_t point_ms_ = 0;      // the recovery point of the current run
+  std::optional<WorkStores> work_;
+  std::vector<std::string> lost_files_;  // of the shards in `work_`
 };
 
 }  // namespace
@@ -190,12 +209,7 @@ absl::Status restore_in_parallel(Job& job, const Request& request, bool resumes)
   location.url = job.args.parallel;
   CHASQUI_ASSIGN(root, job.open_root(location));
   const std::string folder = "restore-" + absl::BytesToHexString(request.target.cluster);
-  std::set<ProcessId> all;
-  for (const Member& member : request.target.members) all.emplace(member.domain);
-  Exchange exchange(job, root.folder(folder), request.target.plans.begin()->second.process, std::move(all),
-                    describe_request(job, request));
-  CHASQUI_TRY(exchange.enter(resumes, request.source.coverage()));
-  CHASQUI_TRY(ParallelRestore(job, request, exchange).run());
+  CHASQUI_TRY(ParallelRestore(job, request, root.folder(folder)).run(resumes));
   const std::string path = absl::StrCat(location.url, location.url.ends_with('/') ? "" : "/", folder);
   job.result["exchange"] = path;
   job.print(absl::StrCat("all nodes are restored. When they have started, delete ", path));

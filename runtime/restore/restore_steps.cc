@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "core/meta/wishes.h"
+#include "core/restore/participant.h"
 #include "net/clock.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/cluster/peer_memory.h"
@@ -14,21 +15,6 @@ namespace chasqui::restore {
 namespace {
 
 using exchange::Summary;
-
-Summary sum_of(const std::vector<Summary>& parts) {
-  Summary sum;
-  sum.set_complete_until_ms(INT64_MAX);
-  for (const Summary& part : parts) {
-    sum.set_highest_index(std::max(sum.highest_index(), part.highest_index()));
-    sum.set_highest_epoch(std::max(sum.highest_epoch(), part.highest_epoch()));
-    sum.set_last_change_ms(std::max(sum.last_change_ms(), part.last_change_ms()));
-    sum.set_shards_behind(sum.shards_behind() + part.shards_behind());
-    if (part.complete_until_ms() >= sum.complete_until_ms()) continue;
-    sum.set_complete_until_ms(part.complete_until_ms());
-    sum.set_earliest_shard(part.earliest_shard());
-  }
-  return sum;
-}
 
 std::string describe_restore(const Arguments& args, const RestorePoint& point, std::int64_t last_change_ms) {
   std::string target = point.time_ms == INT64_MAX ? "the latest state" : format_time(point.time_ms);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/restore/coverage.h"
 #include "core/restore/recovery.h"
 #include "runtime/restore/new_store.h"
 #include "storage/partial_blob.h"
@@ -15,17 +16,6 @@ namespace chasqui::restore {
 struct RestorePoint {
   std::int64_t time_ms = INT64_MAX;
   std::uint64_t backup = 0;  // if not 0: this snapshot, without the archive
-};
-
-// How much of one history a survey has found.
-struct Coverage {
-  std::int64_t point_ms = 0;  // the recovery point; 0 if there is none
-  // The sum of the shards' last indexes, modulo 2^64. It grows even if one shard holds the point back.
-  std::uint64_t index_sum = 0;
-
-  [[nodiscard]] bool includes(const Coverage& other) const {
-    return point_ms >= other.point_ms && static_cast<std::int64_t>(index_sum - other.index_sum) >= 0;
-  }
 };
 
 class Source {

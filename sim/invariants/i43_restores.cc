@@ -14,6 +14,8 @@ void Restores::see(Time at, const Fact& fact) {
   if (!fact.is<BackupRestored>()) return;
   at_ = at;
   fact_ = std::get<BackupRestored>(fact);
+  check(fact_.protocol_violation.empty(), at, [&] { return "in a parallel restore, " + fact_.protocol_violation; });
+  if (!fact_.protocol_violation.empty()) return;
   check_shards();
   check_own_entry();
   std::set<std::string> all;

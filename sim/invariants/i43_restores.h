@@ -1,5 +1,6 @@
 // I43. A restore of shards from different moments is complete and consistent, and gives no access back.
 //
+// - The nodes of the parallel restore finish under faults, and agree (core/testing/restoring_nodes.h).
 // - Each shard verifies, has a higher epoch, and continues above every Raft index of the old history.
 // - Each captured event is there, and each conversation records its restore point.
 // - The users' indexes agree with the conversations, and the conversations' gates with the users' blocks.

@@ -6,10 +6,28 @@
 #include "core/restore/recovery.h"
 #include "core/restore/restore.h"
 #include "core/shard/state_verifier.h"
-#include "sim/world/parallel_restore.h"
+#include "core/testing/restoring_nodes.h"
 #include "sim/world/parts.h"
 
 namespace chasqui::sim {
+namespace {
+
+restore::State restorable(SimStore& store, const wire::Cells& cells) {
+  return {store, [&store](const RangeRead& range) { return store.read(range); }, cells.first_count(), cells};
+}
+
+// Fills `restored`, or returns a violation of the protocol.
+std::string restore_in_parallel(const testing::restoring::Backup& backup, std::uint64_t choice, SimStore& restored) {
+  constexpr std::uint64_t faults = 4;
+  testing::restoring::RestoringNodes nodes(backup, 1 + choice / 8 % 4, choice, faults);
+  if (std::string violation = nodes.run(); !violation.empty()) return violation;
+  WriteBatch batch;
+  for (const auto& [key, value] : nodes.restored()) batch.put(key, value);
+  restored.write(batch);
+  return "";
+}
+
+}  // namespace
 
 std::vector<Row> verified_rows(const SimStore& store, ShardId shard) {
   std::vector<Row> rows;
@@ -76,13 +94,18 @@ void Backups::restore() const {
   SimStore latest;
   if (!recovers) load_latest(latest);
   for (const auto& [shard, capture] : captures_) note_position(latest, shard);
+  testing::restoring::Backup backup{cells};
+  backup.captured.set_rows({captured.all().begin(), captured.all().end()});
+  backup.latest.set_rows({latest.all().begin(), latest.all().end()});
+  backup.plan.skips_deletions = skips_deletions;
+  backup.plan.audit_entry = restore::restore_entry("backup.restore", {wall_at_start_ms + now() / millisecond}, "");
   SimStore restored;
-  restore::Plan restore_plan{HistoryEpoch(2), nullptr, skips_deletions};
-  restore_plan.audit_entry = restore::restore_entry("backup.restore", {wall_at_start_ms + now() / millisecond}, "");
-  restore_in_parallel(captured, latest, cells, restore_plan, 1 + choice / 8 % 4, choice, restored);
   const std::vector<ShardId> shards = cells.shards();
-  see(BackupRestored{
-      {plan_.shards}, &captured, &latest, &restored, skips_deletions, {shards.begin() + plan_.shards, shards.end()}});
+  BackupRestored fact{{plan_.shards}, &captured,       &latest,
+                      &restored,      skips_deletions, {shards.begin() + plan_.shards, shards.end()}};
+  fact.protocol_violation = restore_in_parallel(backup, choice, restored);
+  see(fact);
+  if (!fact.protocol_violation.empty()) return;
   const auto has_rows = [](const auto& capture) { return !capture.second.rows.empty(); };
   if (std::cmp_equal(std::ranges::count_if(captures_, has_rows), shards.size()))
     world_.continuation.run_on(restored, contained);

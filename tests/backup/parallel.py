@@ -136,6 +136,27 @@ def parallel_after_the_others_have_started(site):
 
 
 @scenario
+def parallel_exchange_is_briefly_away(site):
+    site.start_with_users()
+    site.send("ana", "team", "kept")
+    site.backup("create")
+    site.replace_cluster(3)
+    os.mkdir("exchange")
+    with contextlib.ExitStack() as stack:
+        first = start_restore(site, stack, 1)
+        log = pathlib.Path("restore-1.log")
+        wait_for("node 1 waits", lambda: "waiting for nodes 2, 3" in log.read_text())
+        os.rename("exchange", "unmounted")
+        wait_for("node 1 notices", lambda: "retrying" in log.read_text() or first.poll() is not None)
+        assert first.poll() is None, log.read_text()
+        os.rename("unmounted", "exchange")
+        restores = [first, start_restore(site, stack, 2), start_restore(site, stack, 3)]
+        assert [process.wait(60) for process in restores] == [0, 0, 0]
+    site.start_all()
+    assert site.read("beto") == ["kept"]
+
+
+@scenario
 def parallel_from_different_states_of_the_backup(site):
     """The backup grows after node 1 has read it, and node 2 is first given an older copy."""
     site.archive_continuously()
