@@ -43,6 +43,8 @@ absl::Status ProcessNodes::open() {
   CHASQUI_ASSIGN(lock, storage::DirectoryLock::take(config_.data_dir));
   lock_ = std::move(lock);
   CHASQUI_TRY(check_not_incomplete(config_.data_dir));
+  if (unlink((config_.data_dir + "/" + restored_file).c_str()) == 0)
+    CHASQUI_TRY(storage::sync_directory(config_.data_dir));
   CHASQUI_ASSIGN(binding, backup::update_binding(config_));
   CHASQUI_TRY(open_stores());
   if (absl::Status status = take_welcome(); !status.ok()) {

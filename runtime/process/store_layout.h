@@ -16,6 +16,9 @@ inline constexpr char incomplete_file[] = "INCOMPLETE";
 // Returns FailedPrecondition with the file's advice if the file exists.
 [[nodiscard]] absl::Status check_not_incomplete(const std::string& data_dir);
 
+// A data directory with this file has not been used since a parallel restore (runtime/restore/finished_restore.h).
+inline constexpr char restored_file[] = "RESTORED";
+
 // The directory of the store of the core node at `place` in its process.
 [[nodiscard]] std::string store_directory_in(const std::string& data_dir, std::size_t place);
 

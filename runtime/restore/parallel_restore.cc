@@ -15,6 +15,7 @@
 #include "runtime/base/parallel.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/process/store_layout.h"
+#include "runtime/restore/finished_restore.h"
 #include "runtime/restore/restore_steps.h"
 
 namespace chasqui::restore {
@@ -212,6 +213,7 @@ absl::Status restore_in_parallel(Job& job, const Request& request, bool resumes)
   CHASQUI_TRY(ParallelRestore(job, request, root.folder(folder)).run(resumes));
   const std::string path = absl::StrCat(location.url, location.url.ends_with('/') ? "" : "/", folder);
   job.result["exchange"] = path;
+  CHASQUI_TRY(parallel::resumable(record_finished_restore(job)));
   job.print(absl::StrCat("all nodes are restored. When they have started, delete ", path));
   return absl::OkStatus();
 }

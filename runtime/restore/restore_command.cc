@@ -13,6 +13,7 @@
 #include "runtime/config/cluster_plan.h"
 #include "runtime/config/machine.h"
 #include "runtime/process/store_layout.h"
+#include "runtime/restore/finished_restore.h"
 #include "runtime/restore/restore_directories.h"
 #include "runtime/restore/restore_steps.h"
 
@@ -135,6 +136,7 @@ absl::Status restore_on_one_machine(Job& job, const Request& request) {
 }  // namespace
 
 absl::Status run_restore(Job& job) {
+  if (report_finished_restore(job)) return absl::OkStatus();
   CHASQUI_ASSIGN(point, restore_point_of(job.args));
   CHASQUI_ASSIGN(root, job.open_root(job.args.location));
   CHASQUI_ASSIGN(histories, root.histories());

@@ -21,12 +21,14 @@ namespace fs = std::filesystem;
 constexpr const char* unfinished_restore = "the restore into this data directory has not finished";
 constexpr absl::string_view history_label = " of history ";
 
-// A mount point is empty even though it has lost+found.
+// A mount point is empty even though it has lost+found. So is a directory whose restore was killed while it wrote
+// INCOMPLETE.
 std::vector<fs::path> contents_of(const std::string& directory) {
   std::vector<fs::path> paths;
   if (!fs::exists(directory)) return paths;
   for (const fs::directory_entry& entry : fs::directory_iterator(directory)) {
-    if (entry.path().filename() != "lost+found") paths.push_back(entry.path());
+    const std::string name = entry.path().filename();
+    if (name != "lost+found" && name != absl::StrCat(incomplete_file, ".new")) paths.push_back(entry.path());
   }
   return paths;
 }

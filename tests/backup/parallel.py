@@ -157,6 +157,29 @@ def parallel_exchange_is_briefly_away(site):
 
 
 @scenario
+def parallel_rerun_after_finishing(site):
+    """A command that is killed just before it exits leaves the same directory as one that has exited."""
+    site.start_with_users()
+    site.send("ana", "team", "kept")
+    site.backup("create")
+    first = site.restore_in_parallel(nodes=3, starts=False)[3]
+    del first["written_bytes"]
+    site.start(1, 2)
+    shutil.rmtree("exchange")
+    assert json.loads(site.run(*site.restore_command(3)).stdout) == {**first, "resumed": True}
+    assert "is not empty" in site.run(*site.restore_command(3, "--skip-deletions"), code=1).stderr
+    site.start(3)
+    site.wait_until_ready(1, 2, 3)
+    assert site.read("beto") == ["kept"]
+    site.stop(3)
+    assert "is not empty" in site.run(*site.restore_command(3), code=1).stderr
+
+    os.mkdir("killed-at-the-start")
+    pathlib.Path("killed-at-the-start/INCOMPLETE.new").touch()
+    site.backup("restore", "--data-dir", "killed-at-the-start")
+
+
+@scenario
 def parallel_from_different_states_of_the_backup(site):
     """The backup grows after node 1 has read it, and node 2 is first given an older copy."""
     site.archive_continuously()
