@@ -5,6 +5,7 @@
 #include "core/base/bounds.h"
 #include "core/restore/steps.h"
 #include "core/shard/apply.h"
+#include "core/shard/commands/commands.h"
 #include "core/shard/direct.h"
 #include "core/shard/sender_row.h"
 
@@ -42,6 +43,38 @@ void drop_dangling_references(Editor& editor, const keys::Parsed& key, const Row
     group.clear_picture();
     editor.put(row.key, std::move(group));
   }
+}
+
+// Only the logout of the replaced device counts. The login would get another device ID, and may have failed.
+std::optional<log::Command> restriction_in(const log::AddDevice& login, const log::Command& /*whole*/) {
+  if (login.ends_device() == 0) return std::nullopt;
+  log::Command logout;
+  logout.mutable_remove_device()->set_user(login.user());
+  logout.mutable_remove_device()->set_device(login.ends_device());
+  return logout;
+}
+
+std::optional<log::Command> restriction_in(const log::Send& send, const log::Command& whole) {
+  if (send.about_kind() != client::About::DELETION && send.change().empty()) return std::nullopt;
+  return whole;
+}
+
+template <shard::BehindGap rule, class Body>
+std::optional<log::Command> select_by(const Body& body, const log::Command& whole) {
+  if constexpr (rule == shard::BehindGap::ApplyPart) return restriction_in(body, whole);
+  return rule == shard::BehindGap::Apply ? std::optional(whole) : std::nullopt;
+}
+
+// Returns the command to apply behind a gap, if any.
+std::optional<log::Command> select_behind_gap(const log::Command& command) {
+  switch (command.body_case()) {
+#define CHASQUI_COMMAND(Message, name, source, behind_gap) \
+  case log::Command::k##Message: return select_by<shard::BehindGap::behind_gap>(command.name(), command);
+    CHASQUI_COMMANDS(CHASQUI_COMMAND)
+#undef CHASQUI_COMMAND
+    case log::Command::BODY_NOT_SET: break;
+  }
+  return std::nullopt;
 }
 
 // What these commands expect may have been written in the gap before them.
@@ -162,22 +195,13 @@ HistoryEpoch next_epoch(HistoryEpoch highest_known, WallTime now) {
 }
 
 void apply_restrictions(const State& latest, ShardId shard, const log::Entry& entry) {
-  for (log::Command command : entry.commands()) {
-    if (command.add_device().ends_device() != 0) {  // the login itself would get another device ID here
-      const log::AddDevice login = command.add_device();
-      command.mutable_remove_device()->set_user(login.user());
-      command.mutable_remove_device()->set_device(login.ends_device());
-      command.clear_access_entry();  // it is unknown whether the login succeeded
-    }
-    const bool is_send = command.send().about_kind() == client::About::DELETION || !command.send().change().empty();
-    if (!is_send && !command.has_remove_device() && !command.has_renew_device() && !command.has_set_credential() &&
-        !command.has_delete_account() && !command.has_set_gate() && !command.has_set_privacy() && !command.has_hide() &&
-        !command.has_transaction() && !command.has_set_push() && !command.has_set_quiet()) {
-      continue;
-    }
+  for (const log::Command& archived : entry.commands()) {
+    std::optional<log::Command> selected = select_behind_gap(archived);
+    if (!selected) continue;
+    log::Command& command = *selected;
     drop_preconditions(latest, shard, command);
     shard::Machine machine(shard, latest.shards, latest.store);
-    if (is_send && !renumber(machine, *command.mutable_send())) continue;
+    if (command.has_send() && !renumber(machine, *command.mutable_send())) continue;
     log::Entry single;
     single.set_log_time_ms(entry.log_time_ms());
     *single.add_commands() = std::move(command);

@@ -42,7 +42,7 @@ static_assert(Limits{}.raft_entry_bytes_max < entry_bytes_max && Limits{}.raft_e
 // The one switch: a new kind of command does not compile until it has a row in commands.h.
 Effects run(const ShardView& view, const log::Command& command) {
   switch (command.body_case()) {
-#define CHASQUI_COMMAND(Message, name, source) \
+#define CHASQUI_COMMAND(Message, name, source, behind_gap) \
   case log::Command::k##Message: return name(view, command.name());
     CHASQUI_COMMANDS(CHASQUI_COMMAND)
 #undef CHASQUI_COMMAND

@@ -21,54 +21,63 @@ enum class CommandSource : std::uint8_t {
   ApiOrNode,
 };
 
-// One row per command: its message in log.proto, the name of both its field and its function, and its CommandSource.
-#define CHASQUI_COMMANDS(X)               \
-  X(CreateAccount, create_account, Node)  \
-  X(ReserveHandle, reserve_handle, Api)   \
-  X(AddDevice, add_device, ApiOrNode)     \
-  X(RemoveDevice, remove_device, Leader)  \
-  X(RenewDevice, renew_device, Leader)    \
-  X(TouchDevice, touch_device, Api)       \
-  X(NameDevice, name_device, Leader)      \
-  X(SetCredential, set_credential, Node)  \
-  X(DeleteAccount, delete_account, Node)  \
-  X(Send, send, Leader)                   \
-  X(Mark, mark, Api)                      \
-  X(Notify, notify, Leader)               \
-  X(MoveCursor, move_cursor, Leader)      \
-  X(CheckHash, check_hash, Leader)        \
-  X(Park, park, Leader)                   \
-  X(Unpark, unpark, Leader)               \
-  X(Expire, expire, Leader)               \
-  X(Hide, hide, Leader)                   \
-  X(SetPrivacy, set_privacy, Leader)      \
-  X(SetProfile, set_profile, Leader)      \
-  X(SetGate, set_gate, Leader)            \
-  X(Decline, decline, Leader)             \
-  X(StoreBlob, store_blob, Leader)        \
-  X(ForgetBlobs, forget_blobs, Leader)    \
-  X(ChangeMap, change_map, Leader)        \
-  X(ReplaceStores, replace_stores, Node)  \
-  X(RaiseLevel, raise_level, Leader)      \
-  X(Scrub, scrub, Leader)                 \
-  X(EraseGroup, erase_group, Leader)      \
-  X(Transaction, transaction, Api)        \
-  X(FinishWork, finish_work, Api)         \
-  X(FlagLeaver, flag_leaver, Api)         \
-  X(ApplyRetention, apply_retention, Api) \
-  X(ChangeChat, change_chat, Leader)      \
-  X(SetQuiet, set_quiet, Api)             \
-  X(SetPush, set_push, Api)               \
-  X(FinishPush, finish_push, Api)
+// What a restore does with a command that it finds behind a gap in the archive, where the log cannot be replayed. It
+// applies such commands only to the latest state, from which it carries over whatever has taken access away.
+enum class BehindGap : std::uint8_t {
+  Skip,       // the restore carries over nothing that it changes, or the new cluster repeats it by itself
+  Apply,      // it can revoke, hide, erase or silence something, or such commands depend on it
+  ApplyPart,  // only some of its forms can, which a restriction_in() in core/restore/restore.cc selects
+};
 
-#define CHASQUI_COMMAND(Message, name, source) \
+// One row per command: its message in log.proto, the name of both its field and its function, its CommandSource, and
+// its BehindGap.
+#define CHASQUI_COMMANDS(X)                      \
+  X(CreateAccount, create_account, Node, Skip)   \
+  X(ReserveHandle, reserve_handle, Api, Skip)    \
+  X(AddDevice, add_device, ApiOrNode, ApplyPart) \
+  X(RemoveDevice, remove_device, Leader, Apply)  \
+  X(RenewDevice, renew_device, Leader, Apply)    \
+  X(TouchDevice, touch_device, Api, Skip)        \
+  X(NameDevice, name_device, Leader, Skip)       \
+  X(SetCredential, set_credential, Node, Apply)  \
+  X(DeleteAccount, delete_account, Node, Apply)  \
+  X(Send, send, Leader, ApplyPart)               \
+  X(Mark, mark, Api, Skip)                       \
+  X(Notify, notify, Leader, Skip)                \
+  X(MoveCursor, move_cursor, Leader, Skip)       \
+  X(CheckHash, check_hash, Leader, Skip)         \
+  X(Park, park, Leader, Skip)                    \
+  X(Unpark, unpark, Leader, Skip)                \
+  X(Expire, expire, Leader, Skip)                \
+  X(Hide, hide, Leader, Apply)                   \
+  X(SetPrivacy, set_privacy, Leader, Apply)      \
+  X(SetProfile, set_profile, Leader, Apply)      \
+  X(SetGate, set_gate, Leader, Apply)            \
+  X(Decline, decline, Leader, Skip)              \
+  X(StoreBlob, store_blob, Leader, Skip)         \
+  X(ForgetBlobs, forget_blobs, Leader, Skip)     \
+  X(ChangeMap, change_map, Leader, Skip)         \
+  X(ReplaceStores, replace_stores, Node, Skip)   \
+  X(RaiseLevel, raise_level, Leader, Apply)      \
+  X(Scrub, scrub, Leader, Skip)                  \
+  X(EraseGroup, erase_group, Leader, Skip)       \
+  X(Transaction, transaction, Api, Apply)        \
+  X(FinishWork, finish_work, Api, Skip)          \
+  X(FlagLeaver, flag_leaver, Api, Skip)          \
+  X(ApplyRetention, apply_retention, Api, Skip)  \
+  X(ChangeChat, change_chat, Leader, Apply)      \
+  X(SetQuiet, set_quiet, Api, Apply)             \
+  X(SetPush, set_push, Api, Apply)               \
+  X(FinishPush, finish_push, Api, Skip)
+
+#define CHASQUI_COMMAND(Message, name, source, behind_gap) \
   [[nodiscard]] Effects name(const ShardView& view, const log::Message& command);
 CHASQUI_COMMANDS(CHASQUI_COMMAND)
 #undef CHASQUI_COMMAND
 
 // Returns Leader for an empty or unknown command.
 [[nodiscard]] inline CommandSource source_of(const log::Command& command) {
-#define CHASQUI_COMMAND(Message, name, source) \
+#define CHASQUI_COMMAND(Message, name, source, behind_gap) \
   if (command.body_case() == log::Command::k##Message) return CommandSource::source;
   CHASQUI_COMMANDS(CHASQUI_COMMAND)
 #undef CHASQUI_COMMAND
