@@ -25,10 +25,18 @@ struct ContinuedDevice {
   std::map<Position, client::Event> received;  // since the restore
 };
 
+// A request that names an account which the restored state lacks.
+struct LostAccountProbe {
+  const char* action = "";
+  client::Code expected = client::OK;
+  client::Error answer;  // empty if the request has succeeded
+};
+
 struct ContinuedRun {
   ShardCount shards;
   std::vector<const testing::MemStore*> replicas;  // each has all shards
   std::vector<const ContinuedDevice*> devices;
+  std::vector<LostAccountProbe> probes = {};
 };
 
 }  // namespace chasqui::sim

@@ -438,6 +438,8 @@ constexpr Canary all_canaries[] = {
     {235, "index_keeps_old_records", "the directory keeps old names, roles and deleted accounts", {48}, ""},
     {236, "deleted_user_stays_member", "a deleted user stays in groups that have no further events", {49}, ""},
     {237, "retention_ignores_age", "the retention sweep also erases young messages", {50}, ""},
+    {543, "lost_account_invited", "a group invites an account that a restore has lost", {55}, ""},
+    {544, "lost_account_blocked", "a block of an account that a restore has lost succeeds", {55}, ""},
     {238, "restore_lifts_suspension", "a restore ends the suspension of an account", {43}, ""},
     {239, "push_queues_not_resumed", "a new leader does not look for queued pushes", {51}, "push"},
     {240, "failed_push_finished", "a notification leaves the queue although its push has failed", {51}, "push"},

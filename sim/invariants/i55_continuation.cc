@@ -26,6 +26,13 @@ void RestoredClusterServes::see(Time at, const Fact& fact) {
   for (const ContinuedDevice* device : run_->devices) {
     for (const auto& [position, text] : device->accepted) check_message(*device, position, text);
   }
+  for (const LostAccountProbe& probe : run_->probes) {
+    if (probe.answer.code() == client::RESOURCE_EXHAUSTED) continue;  // a rate limit comes before the account
+    check(probe.answer.code() == probe.expected, at, [&] {
+      return absl::StrCat("after a restore, ", probe.action, " a lost account ends with ",
+                          client::Code_Name(probe.answer.code()), " ", probe.answer.message());
+    });
+  }
 }
 
 void RestoredClusterServes::expect(bool holds, const ContinuedDevice& device, const std::string& mistake) {

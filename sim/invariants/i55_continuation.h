@@ -3,6 +3,7 @@
 // - Each device whose login was restored catches up, and its messages are answered.
 // - It keeps no position beyond the restored conversation, and receives only what the cluster has stored.
 // - A new message is stored once and reaches every member. No hidden range covers it, although its seq may be reused.
+// - A lost account's ID cannot be added to a group or blocked, but it can be unblocked.
 // - Each replica still verifies.
 #pragma once
 

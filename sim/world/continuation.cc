@@ -4,7 +4,9 @@
 #include <deque>
 
 #include "absl/strings/str_cat.h"
+#include "core/shard/records.h"
 #include "core/testing/client_driver.h"
+#include "core/testing/club.h"
 #include "core/testing/restored_nodes.h"
 #include "sim/continued_run.h"
 #include "sim/world/parts.h"
@@ -79,6 +81,57 @@ void start_on(testing::Nodes& cluster, const SimStore& restored, const wire::Cel
   }
 }
 
+// Returns a user of the run who is newer than the backup, or else an ID that was never used.
+UserId find_lost_account(const std::deque<ReturningDevice>& devices, const SimStore& restored, ShardCount shards) {
+  for (const ReturningDevice& device : devices) {
+    const UserId user = device.driver.credentials().user;
+    const ShardId shard = shard_of(user, shards);
+    if (!restored.get(keys::account(shard, user)) && !restored.get(shard::deleted_key(shard, user))) return user;
+  }
+  return UserId(4'711);
+}
+
+// This replaces the device's session.
+std::vector<LostAccountProbe> probe_lost_account(testing::Nodes& cluster, const client::Credentials& own, UserId lost,
+                                                 Random& random) {
+  const testing::Client session = cluster.open(1);
+  std::uint64_t last_request = 0;
+  const auto ask = [&](client::ClientFrame request) {
+    client::Error error;
+    error.set_code(client::UNAVAILABLE);
+    for (int attempt = 0; attempt < 10 && error.code() == client::UNAVAILABLE && !cluster.closed(session); ++attempt) {
+      request.set_request_id(++last_request);
+      cluster.send_frame(session, request);
+      cluster.run_for(milliseconds(200));
+      for (const client::ServerFrame& frame : cluster.received(session)) {
+        if (frame.request_id() == last_request) error = frame.error();
+      }
+    }
+    return error;
+  };
+  const auto set_gate = [&](client::Gate gate) {
+    client::ClientFrame request;
+    request.mutable_set_gate()->set_user(lost.value());
+    request.mutable_set_gate()->set_gate(gate);
+    return ask(request);
+  };
+  client::ClientFrame hello = testing::hello_of({own.user, own.device, own.secret, ""}, Version(), INT64_MAX);
+  hello.mutable_hello()->set_can_rewind(true);
+  if (ask(hello).code() != client::OK) return {};
+  std::vector<LostAccountProbe> probes;
+  probes.push_back({"blocking", client::NOT_FOUND, set_gate(client::BLOCKED)});
+  probes.push_back({"unblocking", client::OK, set_gate(client::REQUEST)});
+  const ConversationId group = ConversationId::group(own.user, random.next_64());
+  if (random.below(2) == 0) {
+    probes.push_back({"creating a group with", client::INVALID_ARGUMENT,
+                      ask(testing::change_frame(1, group, testing::create_group("g", {lost})))});
+  } else if (ask(testing::change_frame(1, group, testing::create_group("g", {}))).code() == client::OK) {
+    probes.push_back(
+        {"adding", client::INVALID_ARGUMENT, ask(testing::change_frame(2, group, testing::add_member(lost)))});
+  }
+  return probes;
+}
+
 }  // namespace
 
 void Continuation::run_on(const SimStore& restored, const std::map<ShardId, RaftIndex>& contained) const {
@@ -106,6 +159,11 @@ void Continuation::run_on(const SimStore& restored, const std::map<ShardId, Raft
   run_until_quiet(cluster, devices);
 
   ContinuedRun run{{plan_.shards}, {}, {}};
+  const auto served = std::ranges::find_if(devices, [](const auto& device) { return device.seen.has_synced; });
+  if (served != devices.end()) {
+    const UserId lost = find_lost_account(devices, restored, run.shards);
+    run.probes = probe_lost_account(cluster, served->driver.credentials(), lost, random);
+  }
   for (std::size_t node = 1; node <= cluster.count(); ++node) {
     cluster.node(node).write_rows();
     run.replicas.push_back(&cluster.store(node));

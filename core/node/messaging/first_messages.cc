@@ -10,6 +10,7 @@
 #include "core/node/messaging/account_checks.h"
 #include "core/node/messaging/sends.h"
 #include "core/node/replication/proposals.h"
+#include "core/node/requests/account_traces.h"
 #include "core/node/service.h"
 #include "core/node/shards.h"
 #include "core/shard/direct.h"
@@ -55,11 +56,9 @@ std::uint64_t leaver_flag_of(Shard& shard, const Gated::Key& key) {
   return shard::recipient_flag(shard.machine.header(key.first), key.first, key.second);
 }
 
-// A restore can lose an account without a trace, while devices still have its ID. A cluster that was never restored
-// accepts messages to unused IDs, as released versions do.
-log::AccountStatus recipient_status(const peer::GateAnswer& answer, std::uint64_t leaver_flag, HistoryEpoch epoch) {
+log::AccountStatus recipient_status(const peer::GateAnswer& answer, std::uint64_t leaver_flag) {
   if (answer.status() != log::ACCOUNT_UNKNOWN) return answer.status();
-  return leaver_flag != 0 || epoch > HistoryEpoch(1) ? log::ACCOUNT_DELETED : log::ACCOUNT_ACTIVE;
+  return leaver_flag != 0 ? log::ACCOUNT_DELETED : log::ACCOUNT_ACTIVE;
 }
 
 }  // namespace
@@ -256,7 +255,10 @@ void Sends::gates_answered(Now now, Shard& shard, const Gated::Key& key, std::ui
     if (gated.is_counted) counted_.add(gated.sends.front().command.send());
     gated.sender_kind = account_kind_from(told->who_kind());
   }
-  for (std::size_t i = 0; i < users.size(); ++i) gated.answers[users[i]] = told->answers(static_cast<int>(i));
+  for (std::size_t i = 0; i < users.size(); ++i) {
+    peer::GateAnswer& answer = gated.answers[users[i]] = told->answers(static_cast<int>(i));
+    if (is_lost_account(shard, answer)) answer.set_status(log::ACCOUNT_DELETED);
+  }
   CHASQUI_ASSERT(gated.asked > 0, "each shard answers a round once");
   if (--gated.asked > 0) return;
   if (key.first.is_group()) return group_answered(now, shard, key, out);
@@ -287,7 +289,7 @@ void Sends::direct_answered(Now now, Shard& shard, const Gated::Key& key, Output
   known.set_version(answer.version());
   const bool is_stranger = is_stranger_to(node_.policy(), gated.sender_kind, account_kind_from(answer.kind()));
   known.set_trusted(!is_stranger && can_gain_trust(shard, recipient));
-  known.set_status(recipient_status(answer, gated.leaver_flag, shard.machine.history_epoch()));
+  known.set_status(recipient_status(answer, gated.leaver_flag));
   known.set_leaver_flag(gated.leaver_flag);
   propose_first(now, shard, key, known, out);
   next_gated(now, shard, key, out);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/keys.h"
+#include "core/base/levels.h"
 #include "core/base/points.h"
 #include "core/node/answers.h"
 #include "core/node/requests/account_traces.h"
@@ -36,15 +37,22 @@ peer::GateAnswer answer_from(const ReadDone& done, std::size_t at, RaftIndex as_
   return answer;
 }
 
+// A restore rebuilds the index of a lost account too, so only a tombstone then proves a deletion.
+std::vector<RangeRead> traces_of_deletion(const Shard& shard, UserId user) {
+  if (!may_have_lost_accounts(shard) || shard.machine.level() < levels::lost_accounts)
+    return account_traces(shard.id, user);
+  return {RangeRead::row(shard::deleted_key(shard.id, user))};
+}
+
 // Finds out which of the missing accounts were deleted. The first answers are about `users`.
-void respond_with_status(Service& node, Now now, const Asker& asker, const std::vector<UserId>& users,
-                         peer::GateAnswers answers, Outputs& out) {
+void respond_with_status(Service& node, Now now, const Shard& shard, const Asker& asker,
+                         const std::vector<UserId>& users, peer::GateAnswers answers, Outputs& out) {
   std::vector<RangeRead> reads;
   std::vector<int> answer_of_read;
   for (int i = 0; i < answers.answers_size() && std::cmp_less(i, users.size()); ++i) {
     if (answers.answers(i).status() != log::ACCOUNT_UNKNOWN) continue;
     const UserId user = users[static_cast<std::size_t>(i)];
-    for (RangeRead& read : account_traces(node.router().of_user(user).shard, user)) reads.push_back(std::move(read));
+    for (RangeRead& read : traces_of_deletion(shard, user)) reads.push_back(std::move(read));
     answer_of_read.resize(reads.size(), i);
   }
   if (reads.empty()) return node.respond(now, asker, std::move(answers), out);
@@ -89,12 +97,12 @@ void Gates::serve(Now now, Shard& shard, const Asker& asker, const peer::GateQue
   const std::vector<UserId> users(query.users().begin(), query.users().end());
   node_.read_for(
       now, asker, std::move(rows),
-      [this, asker, users, as_of = shard.machine.applied_index()](Now then, ReadDone& done, Outputs& outputs) {
+      [this, &shard, asker, users, as_of = shard.machine.applied_index()](Now then, ReadDone& done, Outputs& outputs) {
         peer::GateAnswers answers;
         for (std::size_t at = 0; at + 2 < done.results.size(); at += 3) {
           *answers.add_answers() = answer_from(done, at, as_of, then.wall);
         }
-        respond_with_status(node_, then, asker, users, std::move(answers), outputs);
+        respond_with_status(node_, then, shard, asker, users, std::move(answers), outputs);
       },
       out);
 }

@@ -25,4 +25,15 @@ namespace chasqui {
   return std::ranges::any_of(traces.results, [](const RangeResult& result) { return !result.rows.empty(); });
 }
 
+// A restore can lose an account while devices still have its ID, and someone else can then take its username. Direct
+// messages, additions to groups and blocks all refuse such an ID. A cluster that was never restored accepts unused IDs,
+// as released versions do.
+[[nodiscard]] inline bool may_have_lost_accounts(const Shard& shard) {
+  return shard.machine.history_epoch() > HistoryEpoch(1);
+}
+
+[[nodiscard]] inline bool is_lost_account(const Shard& asking, const peer::GateAnswer& answer) {
+  return answer.status() == log::ACCOUNT_UNKNOWN && may_have_lost_accounts(asking);
+}
+
 }  // namespace chasqui

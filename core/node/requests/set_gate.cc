@@ -2,9 +2,12 @@
 // feed in any case. Told at once, so that the answer can say that it is in force (docs/decisions/0013-gates.md).
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "core/base/check.h"
 #include "core/base/points.h"
+#include "core/node/requests/account_traces.h"
 #include "core/node/requests/requests.h"
+#include "core/shard/access.h"
 
 namespace chasqui::requests {
 namespace {
@@ -52,17 +55,9 @@ void refuse_unknown_shard(Service& node, Now now, const RequestPtr& request, Sha
   node.ask_shard(now, unknown, half_way(now, request->deadline), ShardAsk{std::move(wish), refuse}, out);
 }
 
-}  // namespace
-
-void set_gate(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
+void propose_gate(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
   const client::SetGate& wanted = request->frame.set_gate();
   const UserId other(wanted.user());
-  if (!is_valid(other) || other == request->user || !client::Gate_IsValid(wanted.gate())) {
-    return node.refuse(now, request->asker, client::INVALID_ARGUMENT, malformed_gate, out);
-  }
-  // An update for a shard that does not exist would stay parked forever.
-  const ShardId chat_shard = node.router().of_conversation(ConversationId::direct(request->user, other)).shard;
-  if (!node.cells().contains(chat_shard)) return refuse_unknown_shard(node, now, request, chat_shard, out);
   log::Command command;
   command.mutable_set_gate()->set_user(request->user.value());
   command.mutable_set_gate()->set_other(other.value());
@@ -77,6 +72,42 @@ void set_gate(Service& node, Now now, Shard& shard, const RequestPtr& request, O
   if (auto refused = node.enqueue(shard, command, std::move(proposer), now, request->deadline, true)) {
     node.respond(now, request->asker, *std::move(refused), out);
   }
+}
+
+// Only a block is refused, but the other gates wait for the answer too, so that they do not overtake one. Without an
+// answer the block is stored, because a user's protection must not depend on the other user's shard.
+void propose_gate_unless_lost(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
+  const UserId other(request->frame.set_gate().user());
+  peer::GateQuery query;
+  query.set_who(request->user.value());
+  query.add_users(other.value());
+  const auto decide = [&node, &shard, request, other](Now then, Outcome& outcome, Outputs& more) {
+    const auto* found = std::get_if<peer::GateAnswers>(&outcome);
+    const bool is_lost = found != nullptr && found->answers_size() == 1 && is_lost_account(shard, found->answers(0));
+    if (!is_lost || request->frame.set_gate().gate() != client::BLOCKED)
+      return propose_gate(node, then, shard, request, more);
+    shard::Refused refused = shard::account_deleted();
+    refused.message = absl::StrCat("user ", other.value(), " has had no account since the server was restored, so ",
+                                   "nobody was blocked: look up the username again, or upgrade this client");
+    node.respond(then, request->asker, as_refusal(refused), more);
+  };
+  node.ask_shard(now, node.router().of_user(other).shard, half_way(now, request->deadline),
+                 ShardAsk{std::move(query), decide}, out);
+}
+
+}  // namespace
+
+void set_gate(Service& node, Now now, Shard& shard, const RequestPtr& request, Outputs& out) {
+  const client::SetGate& wanted = request->frame.set_gate();
+  const UserId other(wanted.user());
+  if (!is_valid(other) || other == request->user || !client::Gate_IsValid(wanted.gate())) {
+    return node.refuse(now, request->asker, client::INVALID_ARGUMENT, malformed_gate, out);
+  }
+  // An update for a shard that does not exist would stay parked forever.
+  const ShardId chat_shard = node.router().of_conversation(ConversationId::direct(request->user, other)).shard;
+  if (!node.cells().contains(chat_shard)) return refuse_unknown_shard(node, now, request, chat_shard, out);
+  if (may_have_lost_accounts(shard)) return propose_gate_unless_lost(node, now, shard, request, out);
+  propose_gate(node, now, shard, request, out);
 }
 
 }  // namespace chasqui::requests
