@@ -233,7 +233,7 @@ void Device::hear(client::Happening&& happening) {
 // The command that queued the message may have exited long ago.
 void Device::warn_unless_reported(const client::SendRefused& refused) {
   if (std::exchange(is_refusal_reported_, false) || absl::IsCancelled(refused.status)) return;
-  warn(absl::StrCat("a queued message to conversation ", refused.conversation.hex(),
+  warn(absl::StrCat("a queued message to ", names_.describe(refused.conversation, me().user),
                     " was not sent: ", refused.status.message()));
 }
 
@@ -242,9 +242,9 @@ void Device::warn(const std::string& notice) const {
 }
 
 void Device::on_rewind(const client::Rewind& rewind) {
-  const std::string notice =
-      absl::StrCat("the server was restored from a backup: conversation ", rewind.conversation.hex(), " has lost the ",
-                   rewind.lost, rewind.lost == 1 ? " message" : " messages", " after #", rewind.last.value());
+  const std::string notice = absl::StrCat(
+      "the server was restored from a backup: ", names_.describe(rewind.conversation, me().user), " has lost the ",
+      rewind.lost, rewind.lost == 1 ? " message" : " messages", " after #", rewind.last.value());
   warn(notice);
   if (rewind_listener_) rewind_listener_(rewind);
 }

@@ -15,6 +15,8 @@ namespace json = boost::json;
 // names.json: {"ana": "USER", "eva": "-SECONDS": nobody was called so then, "#GROUP": "#SEQ TITLE", or "#SEQ- TITLE" if
 // the group was left}. What has no number alone behind it is passed over by a program that does not know it.
 // "@ana": "person" records that ana is not a bot. "!epoch": "#NUMBER" is the server's history epoch, unless that is 1.
+// "~USER": "@ana" is a username from before a restore.
+constexpr char former_mark = '~';
 constexpr char epoch_key[] = "!epoch";
 constexpr char group_mark = '#';
 constexpr char person_mark = '@';
@@ -48,6 +50,9 @@ void Names::read(std::string_view key, std::string_view value) {
     }
   } else if (key == epoch_key) {
     if (!value.empty() && absl::SimpleAtoi(text(value.substr(1)), &number)) epoch_ = HistoryEpoch(number);
+  } else if (key.starts_with(former_mark)) {
+    if (!value.empty() && absl::SimpleAtoi(text(key.substr(1)), &number))
+      former_handles_[UserId(number)] = value.substr(1);
   } else if (key.starts_with(person_mark)) {
     people_.emplace(key.substr(1));
   } else if (value.starts_with('-')) {
@@ -78,6 +83,7 @@ void Names::forget_users() {
 void Names::remember(UserId user, std::string_view handle) {
   if (this->handle(user) == std::string(handle) && this->user(handle) == user) return;
   if (handles_.size() >= names_max) forget_users();
+  former_handles_.erase(user);
   handles_[user] = std::string(handle);
   users_[std::string(handle)] = user;
   nobodies_.erase(std::string(handle));
@@ -98,9 +104,24 @@ bool Names::may_be_bot(UserId user) const {
 void Names::set_epoch(HistoryEpoch epoch) {
   if (epoch == epoch_) return;
   epoch_ = epoch;
+  if (former_handles_.size() + handles_.size() > names_max) former_handles_.clear();
+  former_handles_.merge(handles_);
   forget_users();
   nobodies_.clear();
   save();
+}
+
+std::string Names::describe(const ConversationId& conversation, UserId self) const {
+  if (conversation.is_group()) {
+    const std::string known = title(conversation).value_or("");
+    return known.empty() ? "the group " + conversation.hex() : absl::StrCat("the group \"", known, "\"");
+  }
+  if (conversation.is_with_oneself()) return "the chat with yourself";
+  for (const auto* handles : {&handles_, &former_handles_}) {
+    const auto found = handles->find(conversation.lower() == self ? conversation.higher() : conversation.lower());
+    if (found != handles->end()) return "the chat with " + found->second;
+  }
+  return "conversation " + conversation.hex();
 }
 
 void Names::remember_nobody(std::string_view folded_handle, std::int64_t now_s) {
@@ -149,6 +170,7 @@ void Names::save() const {
   for (const auto& [handle, user] : users_) object[handle] = absl::StrCat(user.value());
   for (const auto& [handle, since_s] : nobodies_) object[handle] = absl::StrCat("-", since_s);
   for (const std::string& handle : people_) object[person_mark + handle] = "person";
+  for (const auto& [user, handle] : former_handles_) object[former_mark + absl::StrCat(user.value())] = "@" + handle;
   for (const auto& [group, title] : titles_) {
     object[group_mark + group.hex()] = absl::StrCat("#", title.as_of.value(), title.is_left ? "- " : " ", title.title);
   }

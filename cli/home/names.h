@@ -37,6 +37,10 @@ class Names {
   // Forgets all usernames if the server has been restored, because a lost account's username is free again.
   void set_epoch(HistoryEpoch epoch);
 
+  // Names a conversation of `self` in a notice: by its title or username, even one from before a restore, or else by
+  // ID.
+  [[nodiscard]] std::string describe(const ConversationId& conversation, UserId self) const;
+
   // Nobody had that handle when it was asked; whether that was less than `age_s` ago.
   void remember_nobody(std::string_view folded_handle, std::int64_t now_s);
   [[nodiscard]] bool is_nobody(std::string_view folded_handle, std::int64_t now_s, std::int64_t age_s) const;
@@ -61,6 +65,7 @@ class Names {
   std::string path_;
   HistoryEpoch epoch_{1};
   std::map<UserId, std::string> handles_;
+  std::map<UserId, std::string> former_handles_;  // from before a restore; never used to find a user
   std::map<std::string, UserId, std::less<>> users_;
   std::map<std::string, std::int64_t, std::less<>> nobodies_;  // since when, in seconds
   std::set<std::string, std::less<>> people_;                  // handles

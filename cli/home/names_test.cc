@@ -41,6 +41,14 @@ TEST_F(NamesTest, usernames_are_forgotten_once_after_each_restore) {
   }
 }
 
+TEST_F(NamesTest, a_chat_with_a_lost_account_keeps_its_name_in_later_runs) {
+  Names(*home).remember(UserId(5), "ana");
+  Names(*home).set_epoch(HistoryEpoch(7));
+  Names(*home).remember(UserId(6), "ana");
+  EXPECT_EQ(Names(*home).describe(ConversationId::direct(UserId(1), UserId(5)), UserId(1)), "the chat with ana");
+  EXPECT_EQ(Names(*home).user("ana"), UserId(6));
+}
+
 TEST_F(NamesTest, what_was_heard_is_known_in_the_next_run) {
   Names names(*home);
   names.remember(UserId(7), "ana");

@@ -25,7 +25,7 @@ def lose_messages(site, roll_back, label):
     site.send("carla", "team", *expected[2:])
     texts, warnings = site.inbox("beto", expected[-1])
     assert texts == expected, texts
-    assert "restored from a backup" in warnings
+    assert 'restored from a backup: the group "team" has lost' in warnings, warnings
     assert site.read("beto") == ["kept", *expected]
 
 
@@ -52,7 +52,7 @@ def lost_account(site):
     site.cli("beto", "chat", "dora", "--timeout", 1, text="queued\n", code=3)
     site.restore()
     site.cli("another", "register", "dora", *PASSWORD)
-    wait_for("Beto learns of the refusal", lambda: "was not sent" in site.cli("beto", "inbox").stderr, seconds=20)
+    wait_for("Beto learns of the refusal", lambda: "the chat with dora was not sent" in site.cli("beto", "inbox").stderr, seconds=20)
     site.cli("ana", "chat", "dora", text="to the new account\n")
     assert site.read("another", "ana") == ["to the new account"]
 
