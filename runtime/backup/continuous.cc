@@ -8,7 +8,7 @@
 #include "core/base/text.h"
 #include "net/clock.h"
 #include "runtime/backup/holdback_text.h"
-#include "runtime/base/idle_priority.h"
+#include "runtime/base/background_priority.h"
 #include "runtime/base/logging.h"
 
 namespace chasqui::backup {
@@ -46,7 +46,7 @@ ContinuousBackup::ContinuousBackup(const Config& config, Repository root, std::u
       floors_(archiver_.log_floors()) {
   for (const auto& [node, store] : server_.stores)
     store->log().retain_from(floors_, map_shard_of(store->format().shards));
-  (void)snapshot_lane_.submit(&use_idle_priority);
+  (void)snapshot_lane_.submit(&use_background_priority);
 }
 
 ContinuousBackup::~ContinuousBackup() {

@@ -13,7 +13,7 @@
 #include "runtime/backup/binding.h"
 #include "runtime/backup/object_operations.h"
 #include "runtime/backup/writer.h"
-#include "runtime/base/idle_priority.h"
+#include "runtime/base/background_priority.h"
 #include "runtime/base/status_macros.h"
 #include "runtime/media/s3/open_object_store.h"
 #include "runtime/restore/job.h"
@@ -88,7 +88,7 @@ absl::StatusOr<std::vector<Checkpoint>> open_checkpoints(const std::string& data
 
 absl::Status upload_local_shards(Job& job, const std::string& data_dir, const json::object& info,
                                  const backup::Repository& history, backup::Backup& backup) {
-  if (job.args.bytes_per_s > 0) use_idle_priority();
+  if (job.args.bytes_per_s > 0) use_background_priority();
   // A follower learns of the latest commit with the next heartbeat.
   if (info.at("peers") != 0) std::this_thread::sleep_for(std::chrono::seconds(1));
   CHASQUI_ASSIGN(files, open_server_files(data_dir, info));

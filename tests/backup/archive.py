@@ -8,6 +8,7 @@ import time
 
 from pyharness.backup_site import backup_site, objects, reasons, timestamp
 from pyharness.deployment import flip_bit
+from pyharness.processes import running
 from pyharness.scenarios import main, manual_scenario, scenario
 from pyharness.waiting import wait_for
 
@@ -135,6 +136,25 @@ def node_without_destination(site):
     site.extra_config, site.source = "", ("--from", "incomplete")
     assert "nodes 2 and 3" in " ".join(site.restore()["warnings"])
     assert all(site.read("ana", group) == ["in the cluster"] for group in groups)
+
+
+@scenario
+def busy_machine(site):
+    """The server and the commands share one processor with two busy loops."""
+    site.shards = 64
+    site.start_with_users()
+    site.send("ana", "team", *(os.urandom(15_000).hex() for _ in range(200)))
+    site.stop(1)
+    site.archive_continuously()
+    os.sched_setaffinity(0, {max(os.sched_getaffinity(0))})
+    loop = ["sh", "-c", "while :; do :; done"]
+    with running(loop), running(loop):
+        site.start_all()
+        wait_for("a snapshot is verified", lambda: objects("*/catalog/1.verified"), 60)
+        threads = os.listdir(f"/proc/{site.servers[1].process.pid}/task")
+        assert {os.sched_getscheduler(int(thread)) for thread in threads} == {os.SCHED_OTHER, os.SCHED_BATCH}
+        site.send("ana", "team", "still chatting")
+        assert site.backup("create", "--rate", "16MiB")["complete"]
 
 
 @scenario
