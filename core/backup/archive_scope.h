@@ -30,6 +30,14 @@ struct ArchiveScope {
   }
 };
 
+// Since when the head's process has expected each node to take part. Older versions do not record it, which gives 0.
+[[nodiscard]] inline std::map<std::uint64_t, std::int64_t> members_since_ms(const format::StreamHead& head) {
+  std::map<std::uint64_t, std::int64_t> since;
+  for (int i = 0; i < head.members_size(); ++i)
+    since[head.members(i)] = i < head.members_since_ms_size() ? head.members_since_ms(i) : 0;
+  return since;
+}
+
 // Converts a head of either layout. Returns its valid watermarks and the time of the latest one.
 [[nodiscard]] inline WriterState writer_state(const format::Heads& heads) {
   constexpr std::int64_t interval_ms_max = 50'000;  // the most that can be configured; older versions do not record it

@@ -26,12 +26,20 @@ void describe(const Slice& slice, format::BundleTable::Extent& extent) {
   }
 }
 
+void set_members(format::StreamHead& head, const std::set<std::uint64_t>& members, WallTime now) {
+  const std::map<std::uint64_t, std::int64_t> known = members_since_ms(head);
+  head.mutable_members()->Assign(members.begin(), members.end());
+  head.clear_members_since_ms();
+  for (const std::uint64_t node : members)
+    head.add_members_since_ms(known.contains(node) ? std::min(known.at(node), now.ms) : now.ms);
+}
+
 }  // namespace
 
 Job ArchiveWriter::begin_round(Layout layout, std::set<std::uint64_t> members) {
   layout_ = layout;
   if (layout == Layout::Segments) co_return absl::OkStatus();
-  head_.mutable_members()->Assign(members.begin(), members.end());
+  set_members(head_, members, lane_.now().wall);
   if (!stream_) stream_ = StreamName{settings_.node, survey_.bundles().next_run(settings_.node), settings_.nonce};
   // A cell is listed before any bundle has its entries.
   const int cells_before = head_.cells_size();

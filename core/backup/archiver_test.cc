@@ -327,5 +327,28 @@ TEST(Archiver, a_new_cell_is_archived_from_its_first_entry_even_if_a_snapshot_co
   EXPECT_TRUE(cluster.has_whole_logs());
 }
 
+TEST(Archiver, a_node_that_has_just_joined_is_not_absent_yet) {
+  TestCluster cluster(2, 2);
+  cluster.rounds(8);
+  cluster.processes[3].is_newcomer = true;
+  cluster.rounds(4);
+  EXPECT_EQ(reasons(cluster.point().holdbacks), std::set<Reason>());
+  cluster.start(1);  // the restart of one node does not extend that time
+  cluster.rounds(2);
+  EXPECT_EQ(reasons(cluster.point().holdbacks), std::set{Reason::AbsentNode});
+}
+
+TEST(Archiver, no_node_is_absent_just_after_the_whole_cluster_has_started) {
+  TestCluster cluster(2, 1);
+  cluster.rounds(8);
+  for (auto& [node, process] : cluster.processes) process.archiver.reset();
+  cluster.rounds(20, false);
+  cluster.start(1);
+  cluster.rounds(1);
+  EXPECT_EQ(reasons(cluster.report(1).point.holdbacks), std::set<Reason>());
+  cluster.rounds(5);
+  EXPECT_EQ(reasons(cluster.report(1).point.holdbacks), std::set{Reason::AbsentNode});
+}
+
 }  // namespace
 }  // namespace chasqui::backup::archiver_test

@@ -336,6 +336,7 @@ void BundleSurvey::add_to(Inventory& inventory) const {
     for (const format::Heads::Head& one : stream.head->page().before().heads()) note_archived(one.shard(), one.index());
     WriterState& writer = inventory.writers[name.node] = writer_state(stream.head->watermarks());
     writer.time_ms = stream.head->time_ms();
+    writer.members_since_ms = members_since_ms(*stream.head);
     for (const auto& [shard, watermark] : writer.watermarks) {
       if (shard.value() < inventory.shards.size()) inventory.shards[shard.value()].watermarks.push_back(watermark);
     }

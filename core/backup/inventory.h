@@ -132,6 +132,7 @@ struct WriterState {
   std::int64_t time_ms = 0;  // by its clock
   std::int64_t interval_ms = 0;
   std::map<ShardId, Watermark> watermarks;
+  std::map<std::uint64_t, std::int64_t> members_since_ms = {};  // since when it has expected each node to take part
 };
 
 struct Inventory {

@@ -72,6 +72,15 @@ const WriterState* newest_writer(const Inventory& inventory, WallTime now) {
   return newest;
 }
 
+// A node that has just joined, or whose whole cluster has just started, gets time for its first round.
+bool has_been_awaited(const Inventory& inventory, std::uint64_t node, std::int64_t late_before_ms) {
+  return std::ranges::any_of(inventory.writers, [&](const auto& other) {
+    const WriterState& writer = other.second;
+    const auto since = writer.members_since_ms.find(node);
+    return writer.time_ms >= late_before_ms && since != writer.members_since_ms.end() && since->second < late_before_ms;
+  });
+}
+
 void add_holdbacks(ShardId id, const ShardInventory& shard, std::int64_t late_before_ms, WallTime now,
                    std::vector<Holdback>& holdbacks) {
   const bool is_newest_faulty = !shard.snapshots.empty() && shard.snapshots.back().fault;
@@ -129,7 +138,7 @@ RecoveryPoint recovery_point(const Inventory& inventory, WallTime now) {
   for (const std::uint64_t node : inventory.members) {
     const auto writer = inventory.writers.find(node);
     const std::int64_t time_ms = writer == inventory.writers.end() ? 0 : writer->second.time_ms;
-    if (time_ms < late_before_ms)
+    if (time_ms < late_before_ms && has_been_awaited(inventory, node, late_before_ms))
       point.holdbacks.push_back({.reason = Reason::AbsentNode, .node = node, .time_ms = time_ms});
   }
   for (const ShardId shard : inventory.shard_ids())

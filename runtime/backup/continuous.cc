@@ -146,7 +146,7 @@ void ContinuousBackup::log_report(const Report& report) {
     next_holdback_warning_ = MonoTime::never();
     return;
   }
-  // A node that has just started or joined is absent for a round. A lost object is reported immediately.
+  // After a restart, a shard is late for a round. A lost object is reported immediately.
   const bool is_loss = std::ranges::any_of(holdbacks, &Holdback::needs_snapshot);
   const Duration grace = seconds(is_loss ? 0 : 2 * static_cast<std::int64_t>(config_.backup_archive_interval_s));
   if (next_holdback_warning_ == MonoTime::never()) next_holdback_warning_ = time + grace;
@@ -175,10 +175,8 @@ std::int64_t ContinuousBackup::age_ms(const Report& report) const {
 }
 
 boost::json::object ContinuousBackup::describe() const {
-  Report current = report();
+  const Report current = report();
   const std::int64_t age = age_ms(current);
-  if (!current.has_surveyed && current.point.holdbacks.empty())
-    current.point.holdbacks.push_back({.reason = Holdback::Reason::Destination, .detail = "it has not been read yet"});
   boost::json::object described;
   add_json(current.point, described);
   if (current.point.time_ms) described["recovery_point_age_ms"] = age;
