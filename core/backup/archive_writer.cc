@@ -40,13 +40,43 @@ Job ArchiveWriter::begin_round(Layout layout, std::set<std::uint64_t> members) {
   layout_ = layout;
   if (layout == Layout::Segments) co_return absl::OkStatus();
   set_members(head_, members, lane_.now().wall);
-  if (!stream_) stream_ = StreamName{settings_.node, survey_.bundles().next_run(settings_.node), settings_.nonce};
+  if (!stream_ || is_stream_spent()) begin_stream();
   // A cell is listed before any bundle has its entries.
   const int cells_before = head_.cells_size();
   survey_.cells().copy_to(*head_.mutable_cells());
   if (head_.cells_size() > cells_before || !survey_.bundles().has_head(*stream_, head_.next_bundle()))
     CHASQUI_AWAIT_JOB(put_head());
   co_return absl::OkStatus();
+}
+
+// A round gets this far only if the destination is readable, so repeated failures suggest that the name is refused. If
+// a new name has not helped, the next one comes later, because each failed write may still have left a head.
+bool ArchiveWriter::is_stream_spent() const {
+  const std::uint64_t failures_max = head_writes_ > failures_ ? 2 : 16;
+  return head_writes_ >= settings_.head_writes_max || failures_ >= failures_max;
+}
+
+void ArchiveWriter::begin_stream() {
+  const std::uint64_t run = std::max(survey_.bundles().next_run(settings_.node), stream_ ? stream_->run + 1 : 0);
+  if (stream_) watermarks_ = announced_watermarks_;
+  stream_ = StreamName{settings_.node, run, settings_.nonce};
+  highest_ = announced_highest_;
+  head_writes_ = failures_ = 0;
+  open_page(0);
+}
+
+void ArchiveWriter::open_page(std::uint64_t number) {
+  format::Page& page = *head_.mutable_page();
+  page.Clear();
+  page.set_number(number);
+  for (const auto& [shard, index] : highest_) add_head(*page.mutable_before(), shard, {index, 0});
+  head_.set_next_bundle(number * bundles_per_page);
+}
+
+Job ArchiveWriter::put_listing(PutObject& put) {
+  Result stored = co_await lane_.perform(put);
+  failures_ = stored.status.ok() ? 0 : failures_ + 1;
+  co_return stored.status;
 }
 
 Job ArchiveWriter::put_slices(std::vector<Slice>& slices) {
@@ -90,12 +120,8 @@ Job ArchiveWriter::put_segments(std::vector<Slice>& slices) {
 Job ArchiveWriter::close_page() {
   const std::uint64_t number = head_.page().number();
   PutObject put{stream_->index_path(number), head_.page().SerializeAsString()};
-  CHASQUI_AWAIT(stored, lane_.perform(put));
-  format::Page& page = *head_.mutable_page();
-  page.Clear();
-  page.set_number(number + 1);
-  for (const auto& [shard, index] : highest_) add_head(*page.mutable_before(), shard, {index, 0});
-  head_.set_next_bundle(page.number() * bundles_per_page);
+  CHASQUI_AWAIT_JOB(put_listing(put));
+  open_page(number + 1);
   co_return absl::OkStatus();
 }
 
@@ -113,7 +139,10 @@ Job ArchiveWriter::put_head() {
   *head_.mutable_watermarks() = std::move(heads);
   head_.set_time_ms(lane_.now().wall.ms);
   PutObject put{stream_->head_path(), head_.SerializeAsString()};
-  CHASQUI_AWAIT(stored, lane_.perform(put));
+  ++head_writes_;
+  CHASQUI_AWAIT_JOB(put_listing(put));
+  announced_watermarks_ = watermarks_;
+  announced_highest_ = highest_;
   CHASQUI_AWAIT_JOB(survey_.add_head(lane_, *stream_, head_));
   co_return absl::OkStatus();
 }
@@ -124,6 +153,7 @@ void ArchiveWriter::check_invariants() const {
                  "the next bundle is in the open page, or that page is full");
   CHASQUI_ASSERT(stream_ || head_.next_bundle() == 0, "bundles belong to a stream");
   CHASQUI_ASSERT(watermarks_.size() <= shard_ids_max, "a head has one watermark for each shard");
+  CHASQUI_ASSERT(head_writes_ <= settings_.head_writes_max + 1, "a head has a bounded number of versions");
   std::uint64_t lowest = page_begin;
   for (const format::BundleTable& table : head_.page().tables()) {
     CHASQUI_ASSERT(lowest <= table.number() && table.number() < head_.next_bundle(),

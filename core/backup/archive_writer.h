@@ -1,4 +1,7 @@
 // Stores log entries and this node's watermarks in the layout of the history.
+//
+// Some stores limit the versions of an object. The writer therefore begins a new stream after a bounded number of
+// writes to its head, and when the head or an index is refused. To readers of any version, that looks like a restart.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +42,11 @@ class ArchiveWriter {
  private:
   Job put_segments(std::vector<Slice>& slices);
   Job close_page();
+  [[nodiscard]] bool is_stream_spent() const;
+  void begin_stream();
+  void open_page(std::uint64_t number);
+  // Writes a head or an index, whose name is used again after a failure.
+  Job put_listing(PutObject& put);
 
   const Settings& settings_;
   Lane& lane_;
@@ -47,7 +55,12 @@ class ArchiveWriter {
   std::map<ShardId, Watermark> watermarks_;
   std::optional<StreamName> stream_;
   format::StreamHead head_;
-  std::map<ShardId, std::uint64_t> highest_;  // in the stream's bundles
+  std::map<ShardId, std::uint64_t> highest_;  // in the bundles of this process
+  // As of the last head that was stored. A new stream continues from these, because no head lists the later bundles.
+  std::map<ShardId, Watermark> announced_watermarks_;
+  std::map<ShardId, std::uint64_t> announced_highest_;
+  std::uint64_t head_writes_ = 0;  // in this stream, including failed ones
+  std::uint64_t failures_ = 0;     // of put_listing(), in a row
 };
 
 }  // namespace chasqui::backup

@@ -350,5 +350,38 @@ TEST(Archiver, no_node_is_absent_just_after_the_whole_cluster_has_started) {
   EXPECT_EQ(reasons(cluster.report(1).point.holdbacks), std::set{Reason::AbsentNode});
 }
 
+TEST(Archiver, no_object_is_rewritten_without_bound_and_old_heads_are_pruned) {
+  for (const bool appends : {false, true}) {
+    TestCluster cluster(2, 2);
+    cluster.settings.head_writes_max = 5;
+    cluster.settings.snapshot_interval = seconds(150);
+    cluster.settings.keep_ms = 100'000;
+    cluster.start(1);
+    cluster.start(2);
+    cluster.rounds(3);
+    for (int round = 0; round < 80; ++round) {
+      cluster.rounds(1, appends);
+      expect_current(cluster);
+    }
+    for (const auto& [path, count] : cluster.destination.versions) EXPECT_LE(count, 5U) << path;
+    EXPECT_LE(cluster.destination.list("catalog/head-").size(), 14U);
+    EXPECT_EQ(cluster.inventory().shards[0].archived, cluster.logs[0].size());
+    EXPECT_TRUE(cluster.has_whole_logs());
+  }
+}
+
+TEST(Archiver, a_refused_head_delays_the_backup_only_briefly) {
+  TestCluster cluster(2, 2);
+  cluster.destination.head_versions_max = 6;
+  cluster.rounds(3);
+  for (int round = 0; round < 40; ++round) {
+    cluster.rounds(1);
+    EXPECT_GE(cluster.report(2).point.time_ms, cluster.now.wall.ms - 30'000);
+  }
+  EXPECT_GT(cluster.report(2).failures, 0U);
+  EXPECT_EQ(cluster.inventory().backups.size(), 1U);
+  EXPECT_TRUE(cluster.has_whole_logs());
+}
+
 }  // namespace
 }  // namespace chasqui::backup::archiver_test

@@ -52,7 +52,7 @@ class BundleSurvey {
   struct Stream {
     std::optional<format::StreamHead> head;
     bool has_head_object = false;
-    bool is_superseded = false;  // its node has started again, and its head was read after that
+    bool is_superseded = false;  // its node has begun another stream, and its head was read after that
     std::map<std::uint64_t, Summary> pages;
     std::map<std::uint64_t, Listed> folders;
     std::set<std::uint64_t> listed_pages;  // in an exhaustive survey

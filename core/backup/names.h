@@ -29,10 +29,10 @@ constexpr const char* catalog_folder = "catalog/";
 constexpr const char* all_files_folder = "files/";
 constexpr const char* damage_path = "catalog/damage";
 
-// The bundles that one run of one process has written. No other run writes to its names.
+// The bundles that one process has written under one head. No other process writes to its names.
 struct StreamName {
   std::uint64_t node = 0;
-  std::uint64_t run = 0;  // counts the node's starts
+  std::uint64_t run = 0;  // counts the node's streams
   std::uint64_t nonce = 0;
   friend auto operator<=>(const StreamName&, const StreamName&) = default;
 

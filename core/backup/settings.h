@@ -27,6 +27,7 @@ struct Settings {
 
   std::uint64_t bundle_bytes = 8 << 20;          // a round with more entries writes several bundles
   std::uint64_t page_bytes = 256 << 10;          // a page with larger tables is closed early, which bounds the head
+  std::uint64_t head_writes_max = 512;           // a new stream follows, because a versioned bucket keeps every write
   std::size_t retained_intervals_max = 240;      // how long the logs keep entries that cannot be archived
   std::uint64_t retained_bytes_max = 256 << 20;  // and how many; a restart loads them into memory
 };

@@ -24,10 +24,15 @@ class MemoryDestination {
   std::map<std::string, Object> objects;
   std::uint64_t writes = 0;
   std::uint64_t requests = 0;
+  std::map<std::string, std::uint64_t> versions;  // how often each path was written
+  std::uint64_t head_versions_max = UINT64_MAX;   // further writes to a stream's head are refused
 
   // Like a directory, it refuses writes without the marker.
   absl::Status put(const std::string& path, Object object) {
     if (!marker) return absl::UnavailableError("the history is gone");
+    if (path.starts_with("catalog/head-") && versions[path] >= head_versions_max)
+      return absl::FailedPreconditionError("the object has too many versions");
+    ++versions[path];
     ++writes;
     objects[path] = std::move(object);
     return absl::OkStatus();

@@ -99,6 +99,7 @@ absl::Status try_to_complete(const Repository& history, Backup& backup) {
 }
 
 absl::Status set_verified(const Repository& history, const Backup& backup, bool is_verified) {
+  if (is_verified && history.get(marker_path(backup.id, "verified")).ok()) return absl::OkStatus();
   return is_verified ? put_marker(history, backup, "verified") : history.remove(marker_path(backup.id, "verified"));
 }
 

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """Tests of backups in S3. MinIO is behind a proxy that counts requests and injects errors."""
 
+import collections
 import contextlib
 import pathlib
+import random
 import threading
 import time
 
@@ -63,6 +65,32 @@ def bucket_trouble(site, outage_s: int = 8):
         assert not pathlib.Path(site.data(1), "downloads").exists()
         site.start_all()
         assert (site.read("beto"), site.intact_files()) == (["0", "1", "2"], ["0.bin", "1.bin", "2.bin"])
+
+
+@scenario
+def version_limit(site):
+    """The store is slow, fails every tenth request, and keeps at most five versions of an object."""
+    versions, dice = collections.Counter(), random.Random(1)
+
+    def respond(method, path):
+        if dice.random() < 0.1:
+            return 503, "<Error><Code>SlowDown</Code></Error>"
+        versions[path] += method == "PUT"
+        return method == "PUT" and versions[path] > 5 and (400, "<Error><Code>MaxVersionsExceeded</Code></Error>")
+
+    with bucket(site) as proxy:
+        proxy.inject = respond
+        proxy.set_faults(delayMs=10, jitterMs=20)
+        site.start_with_users()
+        for number in range(3):
+            wait_for("another name is refused", lambda: sum(count > 5 for count in list(versions.values())) > number)
+            site.send("ana", "team", str(number))
+        site.wait_for_archive()
+        site.destroy()
+        assert site.states() == ["verified"] and "warnings" not in site.backup("verify")
+        site.extra_config = ""
+        site.restore()
+        assert site.read("beto") == ["0", "1", "2"]
 
 
 @manual_scenario
